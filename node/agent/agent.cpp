@@ -103,6 +103,7 @@ class Agent {
   std::unique_ptr<Handlers> handlers_;
   std::unique_ptr<RuntimeAdmin> admin_;
   bool leaving_ = false;
+  bool has_patience_ = true;  // with handlers, at the end; until a second signal
   bool limit_armed_ = false;
   bool warned_of_memory_ = false;
   std::optional<int> code_;  // set: the process is ending
@@ -177,7 +178,7 @@ int Agent::run() {
   runtime_->close();
   handlers_->flush();
   const Instant until = clock_.now() + kHandlerPatience;
-  while (code_ != kFailed && !handlers_->is_idle() && clock_.now() < until) {  // a second signal ends this too
+  while (code_ != kFailed && has_patience_ && !handlers_->is_idle() && clock_.now() < until) {
     loop_.restart();
     loop_.run_for(kHandlerLook);
   }
@@ -214,7 +215,12 @@ void Agent::wait_for_signal() {
 void Agent::on_signal(int signal) {
   wait_for_signal();
   if (signal == SIGHUP) return reload();
-  if (leaving_ || code_) {
+  if (code_) {  // it has left
+    log_.write_last(LogLevel::warning, "signal", "second signal: stops without waiting for the handlers");
+    has_patience_ = false;
+    return loop_.stop();
+  }
+  if (leaving_) {
     log_.write_last(LogLevel::warning, "signal", "second signal: stops without waiting for the leave");
     code_ = kFailed;
     return loop_.stop();

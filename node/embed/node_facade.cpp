@@ -136,6 +136,7 @@ void Body::stop_after_leave() {
 // The callback that asks for it runs while the core is at work.
 void Body::renew_later() {
   asio::post(loop, [this] {
+    if (ended) return;
     const auto renewed = runtime->renew();
     if (!renewed) say("error", renewed.error().message);
   });

@@ -36,9 +36,13 @@ std::string lines_joined(std::string text) {
   return text;
 }
 
-std::string what_of(const Handler& handler, const Occasion& occasion) {
+std::string name_of(const Handler& handler) {
   const std::string& program = handler.command.front();
-  return "'" + program.substr(program.rfind('/') + 1) + "' for " + occasion.name();
+  return "'" + program.substr(program.rfind('/') + 1) + "'";
+}
+
+std::string what_of(const Handler& handler, const Occasion& occasion) {
+  return name_of(handler) + " for " + occasion.name();
 }
 
 }  // namespace
@@ -130,15 +134,21 @@ void HandlerRunner::Shared::loop() {
   running.clear();  // which kills them
 }
 
-// Events that no program will be run for.
+// Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
 void HandlerRunner::Shared::drop(HandlerQueue& queue, const Handler& handler, const char* why) {
-  while (!queue.empty()) {
+  std::string names;
+  std::size_t count = 0;
+  for (; !queue.empty(); ++count) {
     const Occasion lost = queue.take();
-    ++counters.dropped;
-    const bool is_query = lost.event.kind == Event::Kind::query;  // somebody waits for the answer
-    tell({HandlerReport::End::failed, what_of(handler, lost) + ": not run, because " + why,
-          is_query ? std::optional(lost.event) : std::nullopt});
+    const std::string name = lost.name() + (lost.event.topic.empty() ? "" : ":" + lost.event.topic);
+    if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
+    if (lost.event.kind != Event::Kind::query) continue;
+    tell({HandlerReport::End::failed, what_of(handler, lost) + ": not run, because " + why, lost.event});
   }
+  if (count == 0) return;
+  counters.dropped += count;
+  tell({HandlerReport::End::failed,
+        name_of(handler) + ": " + std::to_string(count) + " waiting runs are dropped, because " + why + ": " + names});
 }
 
 void HandlerRunner::Shared::start_what_waits() {

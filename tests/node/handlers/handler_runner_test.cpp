@@ -199,7 +199,7 @@ TEST_CASE("what is killed at the end or never run is reported, and who asked get
     });
   };
   CHECK(count("'sh' for user: killed, because the agent ends", false) == 1);
-  CHECK(count("'sh' for user: not run, because the agent ends", false) == 2);
+  CHECK(count("'sh': 2 waiting runs are dropped, because the agent ends: user:deploy, user:deploy", false) == 1);
   CHECK(count("killed, because the agent ends", true) == 1);
   CHECK(count("not run, because the agent ends", true) == 1);
   CHECK(lab.runner.counters().dropped == 3);
