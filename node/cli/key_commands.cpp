@@ -159,6 +159,12 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
     return fail(o.member + " is the node of " + o.dir +
                 " itself, which cannot announce its own revocation; use the directory of another keymaster");
   }
+  BOOST_OUTCOME_TRY(const auto namesake, find_namesake(o.dir, o.member, id));
+  if (!namesake.empty()) {
+    return fail("the cluster has a member " + o.member + " with the id " + namesake +
+                ", and this authority knows it as " + to_hex(id) +
+                ": its ledger is older; run `quorumor authority learn`, or evict both by their ids");
+  }
   return id;
 }
 
@@ -184,10 +190,16 @@ Fallible<int> evict(const KeyOptions& o) {
       return success();
     });
   };
-  BOOST_OUTCOME_TRYV(authority.revoke(id, o.reason, key, wall_now(), tell));
+  // A ledger from a backup may have it as revoked, and not know that it was pardoned.
+  BOOST_OUTCOME_TRYV(authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id)));
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
                 "; fix that and run the same command again");
+  }
+  if (!may_be_revoked(o.dir, id)) {
+    return fail(o.member +
+                " is still a member, and has got no new key: its credential is newer than this machine's clock; "
+                "set the clock, then run the same command again");
   }
   if (!o.json) std::printf("%s (%s) is revoked; rotating the key.\n", o.member.c_str(), to_hex(id).c_str());
 

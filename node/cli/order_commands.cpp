@@ -68,8 +68,9 @@ Fallible<void> check_effect(const OrderOptions& o, const AuthorityRecord& record
     warn("the agent of " + o.dir + " knows no member " + to_hex(record.id()) +
          "; `quorumor members` lists those it knows");
   } else if (text(*member, "state") != "evicted") {
-    return fail(o.file + " has no effect: " + text(*member, "name") +
-                " has a newer credential than this revocation covers; have the authority revoke it again");
+    return fail(
+        o.file + " has no effect: " + text(*member, "name") +
+        " has a newer credential than this revocation covers; write a new one: `quorumor authority revoke --anew`");
   }
   return success();
 }

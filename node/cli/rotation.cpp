@@ -169,16 +169,29 @@ Fallible<json::object> ask_keys(const std::string& dir) {
   return std::move(value.get_object());
 }
 
-Fallible<std::optional<json::object>> find_member_of(const std::string& dir, const NodeId& id) {
+Fallible<json::array> ask_members(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/members"));
   BOOST_OUTCOME_TRY(const auto members, parse_json(body));
-  if (!members.is_array())
-    return fail("the agent of " + dir +
-                " gave an unexpected answer; use this program in the same version as the agent");
-  for (const json::value& member : members.get_array()) {
+  if (members.is_array()) return members.get_array();
+  return fail("the agent of " + dir + " gave an unexpected answer; use this program in the same version as the agent");
+}
+
+Fallible<std::optional<json::object>> find_member_of(const std::string& dir, const NodeId& id) {
+  BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
+  for (const json::value& member : members) {
     if (member.is_object() && text(member.get_object(), "id") == to_hex(id)) return std::optional(member.get_object());
   }
   return std::optional<json::object>();
+}
+
+Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id) {
+  BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
+  for (const json::value& member : members) {
+    if (!member.is_object() || text(member.get_object(), "name") != name) continue;
+    const std::string state = text(member.get_object(), "state"), other = text(member.get_object(), "id");
+    if (other != to_hex(id) && state != "evicted" && state != "left") return other;
+  }
+  return std::string();
 }
 
 std::string keys_text(const json::object& keys) {

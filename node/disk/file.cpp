@@ -264,12 +264,14 @@ void set_aside(const fs::path& path) {
   static_cast<void>(::rename(path.c_str(), (path.string() + ".damaged").c_str()));
 }
 
-void remove_leftovers(const fs::path& folder) {
+void remove_leftovers(const fs::path& folder, const std::string& of) {
   std::error_code ignored;
   std::vector<fs::path> leftovers;
   for (fs::directory_iterator at(folder, ignored), end; !ignored && at != end; at.increment(ignored)) {
     const std::string name = at->path().filename().string();
-    if (name.front() == '.' && name.find(kTemporaryMark) != std::string::npos) leftovers.push_back(at->path());
+    const std::size_t mark = name.find(kTemporaryMark);
+    const bool is_wanted = of.empty() ? name.front() == '.' : name.substr(0, mark) == "." + of;
+    if (mark != std::string::npos && is_wanted) leftovers.push_back(at->path());
   }
   for (const fs::path& leftover : leftovers) {
     const Descriptor old = open_to_overwrite(leftover);

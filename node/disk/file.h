@@ -61,8 +61,9 @@ Fallible<void> check_private_directory(const std::filesystem::path& path);
 // Renames `path` to `path`.damaged (replacing an older one), so that nothing is lost.
 void set_aside(const std::filesystem::path& path);
 // Deletes temporary files in `folder` left by a process that was killed while writing. Overwrites them first, because
-// they may hold secrets. Requires: the caller holds the lock that guards the folder.
-void remove_leftovers(const std::filesystem::path& folder);
+// they may hold secrets. `of`: only those of the file of this name. Requires: nobody else writes there (the caller
+// holds a lock).
+void remove_leftovers(const std::filesystem::path& folder, const std::string& of = {});
 
 // The path quoted for a shell, so that a command in a message can be pasted.
 std::string shell_word(const std::filesystem::path& path);

@@ -124,6 +124,16 @@ std::vector<std::string> admission_warnings(const LedgerEntry& entry, WallTime n
     out.push_back("the credential expires in the past (" + format_time(entry.not_after) +
                   "): other nodes refuse it, with an hour's tolerance for their clocks");
   }
+  const std::uint64_t hour = draw_number(now).value;
+  const bool has_draw =
+      !entry.draws || (hour >= entry.draws->first.value && hour - entry.draws->first.value < kDrawLinks);
+  if (entry.has_role(kKeymasterRole) && !has_draw) {
+    out.push_back(
+        "'" + entry.name +
+        "' can begin no epoch by this clock, because a clock was wrong at its first admission; if this clock is "
+        "right, make the node a new identity with `quorumor node init` in another directory, and admit that "
+        "with --replace");
+  }
   for (const std::string& role : entry.roles) {
     const bool is_nearly = suggest(role, {std::string(kKeymasterRole)}).has_value();
     if (role != kKeymasterRole && is_nearly) {

@@ -69,7 +69,10 @@ Fallible<int> back_up(const AuthorityOptions& o) {
   if (may_exist(o.out)) return fail(o.out + " exists, and a backup overwrites no file; give --out another name");
   BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
   BOOST_OUTCOME_TRY(const auto content, authority.backup());
-  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, content.view(), Privacy::secret));
+  const std::filesystem::path file(o.out);
+  // An interrupted backup has left the key there.
+  remove_leftovers(file.has_parent_path() ? file.parent_path() : ".", file.filename().string());
+  BOOST_OUTCOME_TRYV(write_file_atomically(file, content.view(), Privacy::secret));
   json::object out;
   describe(out, authority);
   out["backup"] = o.out;
@@ -98,11 +101,10 @@ Fallible<int> restore(const AuthorityOptions& o) {
       o.json,
       "Restored the authority '" + authority.label() + "' with " + std::to_string(ledger.entries().size()) +
           " members into " + o.out + ".\n" +
-          "Nodes that were admitted after this backup are not in it: admit them again under the same "
-          "names before you admit others.\nNodes that were revoked after it could be renewed by mistake: "
-          "fetch the file `verdicts` from a node's directory, and run\n  quorumor authority learn "
-          "--authority " +
-          shell_word(o.out) + " --from verdicts\n",
+          "What was decided after this backup is not in it: an admission again would give a node a second id, and a "
+          "renewal could let a revoked one in.\nBefore either, fetch the files `members` and `verdicts` from a node's "
+          "directory, and run for both\n  quorumor authority learn --authority " +
+          shell_word(o.out) + " --from FILE\n",
       out);
 }
 

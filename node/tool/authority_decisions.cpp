@@ -4,6 +4,7 @@
 #include "node/tool/authority_log.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -94,7 +95,7 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
     revocation = *replaced;
   } else {
     is_new = !known.is_revoked(*old);
-    revocation = is_new ? make_revocation(old->id, old, "", now) : *known.find_revocation(old->id);
+    revocation = make_revocation(old->id, old, is_new ? "" : known.find_revocation(old->id)->reason, now);
     then.put(revocation);
     then.forget(old->id);
     if (!wanted.zone) wanted.zone = old->zone;
@@ -128,13 +129,14 @@ Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const 
 }
 
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
-                                                     WallTime now, const Handover<AuthorityRecord>& hand_over) const {
+                                                     WallTime now, const Handover<AuthorityRecord>& hand_over,
+                                                     bool anew) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto known, ledger());
   const LedgerEntry* entry = known.find_id(id);
   const Revocation* before = known.find_revocation(id);
-  const bool is_again = before != nullptr && (entry == nullptr || known.is_revoked(*entry));
+  const bool is_again = !anew && before != nullptr && (entry == nullptr || known.is_revoked(*entry));
   const Revocation revocation = is_again ? *before : make_revocation(id, entry, reason, now);
   if (!is_valid(revocation)) {
     return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
@@ -147,20 +149,44 @@ Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std
   return order;
 }
 
-Fallible<std::size_t> AuthorityDirectory::learn(const std::vector<Revocation>& revocations, WallTime now) const {
+Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(std::vector<Credential> credentials,
+                                                                const std::vector<Revocation>& revocations,
+                                                                WallTime now) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto known, ledger());
   Ledger then = known;
-  std::size_t learned = 0;
+  Learned out;
   for (const Revocation& revocation : revocations) {
     const Revocation* held = then.find_revocation(revocation.id);
     if (held != nullptr && held->serial >= revocation.serial) continue;
     then.put(revocation);
-    ++learned;
+    ++out.revocations;
   }
-  BOOST_OUTCOME_TRYV(record(known, then, now, Handover<std::size_t>{}, learned));
-  return learned;
+  // Of a name that went from one machine to another, the newest credential has it: the former id is revoked by now.
+  std::sort(credentials.begin(), credentials.end(), [](const Credential& a, const Credential& b) {
+    return std::tie(b.serial, b.id) < std::tie(a.serial, a.id);
+  });
+  for (Credential& credential : credentials) {
+    const LedgerEntry* const held = then.find_id(credential.id);
+    if (held != nullptr && held->serial >= credential.serial) continue;
+    if (held != nullptr && !credential.draws) credential.draws = held->draws;  // only a keymaster's names them
+    const auto is_in_the_way = [&](const LedgerEntry* one) {
+      if (one == nullptr || one->id == credential.id) return false;
+      if (!then.is_revoked(*one) || one->serial > credential.serial) return true;
+      then.forget(NodeId(one->id));
+      return false;
+    };
+    if (is_in_the_way(then.find_name(credential.name)) || is_in_the_way(then.find_key(credential.identity)) ||
+        (held == nullptr && then.entries().size() >= kLedgerEntriesMax)) {
+      out.conflicts.push_back(credential.name);
+      continue;
+    }
+    then.put(std::move(credential));
+    ++out.credentials;
+  }
+  BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out));
+  return out;
 }
 
 }  // namespace quorumor

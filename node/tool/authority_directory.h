@@ -77,12 +77,18 @@ class AuthorityDirectory {
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
   // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
-  // same record, unless the member was pardoned in between.
+  // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
+  // has it as revoked, because the ledger does not know of a pardon: a new record.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
-                                   const Handover<AuthorityRecord>& hand_over = {}) const;
-  // Adds revocations that this ledger lacks, because it is older than they are. Returns how many those were. Requires:
-  // their signatures were verified.
-  Fallible<std::size_t> learn(const std::vector<Revocation>& revocations, WallTime now) const;
+                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
+  // Adds what this ledger lacks, because it is older: the newest credentials that this authority has issued, and its
+  // revocations. Requires: their signatures were verified.
+  struct Learned {
+    std::size_t credentials = 0, revocations = 0;
+    std::vector<std::string> conflicts;  // names that the ledger has given to another id or key since
+  };
+  Fallible<Learned> learn(std::vector<Credential> credentials, const std::vector<Revocation>& revocations,
+                          WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
   // authority's.
   AuthorityRecord sign(const SigningKey& key, const std::variant<Revocation, ForceLeave>& what) const;

@@ -1,6 +1,8 @@
-// `authority learn`: takes the revocations that a node has on its disk into the ledger. A ledger from a backup lacks
-// those that came after the backup, and would renew the credentials of revoked nodes.
+// `authority learn`: takes into the ledger what nodes have on their disks of this authority's decisions. A ledger from
+// a backup lacks those that came after the backup: it would give a member a second id, and renew the credentials of
+// revoked nodes.
 #include "authority/verdict_file.h"
+#include "membership/table/member_log.h"
 #include "node/disk/file.h"
 #include "node/tool/answer.h"
 #include "node/tool/authority_commands.h"
@@ -16,55 +18,116 @@ struct LearnOptions {
   bool json = false;
 };
 
-// `from`: a node's directory, or a copy of the file `verdicts` in it. A node that knows of no revocation has no such
-// file.
-Fallible<std::vector<Revocation>> read_revocations(const AuthorityDirectory& authority, const std::string& from) {
-  std::error_code ignored;
-  const bool is_directory = std::filesystem::is_directory(from, ignored);
-  const std::string file = is_directory ? (std::filesystem::path(from) / "verdicts").string() : from;
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kVerdictBytesMax, Privacy::open));
-  if (!bytes && is_directory) return std::vector<Revocation>{};
-  if (!bytes) return fail(file + " does not exist; give a node's directory, or the file `verdicts` in it");
-  const auto records = decode_verdicts(authority.cluster(), *bytes);
+// What this authority has signed.
+struct Found {
+  std::vector<Credential> credentials;
+  std::vector<Revocation> revocations;
+};
+
+void add_credential(const Authorities& authorities, Bytes record, Found& found) {
+  if (!is_signed_record(record)) return;
+  const Rumor rumor{RumorKind::credential, record, {}};
+  auto verified = verify_credential(authorities, rumor.content(), rumor.signature());
+  if (verified) found.credentials.push_back(std::move(verified.value().credential));
+}
+
+// False: it is no file of verdicts.
+Fallible<bool> read_verdicts(Authorities& authorities, const ClusterId& cluster, Bytes bytes, const std::string& file,
+                             Found& found) {
+  const auto records = decode_verdicts(cluster, bytes);
   if (!records) {
-    const bool is_foreign = records.error() == VerdictFileError::wrong_cluster;
-    return fail(file + (is_foreign ? " is of another cluster" : " is damaged, or is no node's file of verdicts"));
+    if (records.error() == VerdictFileError::wrong_cluster) return fail(file + " is of another cluster");
+    return false;
   }
-  Authorities authorities = authority.authorities();
   authorities.endorse_all(endorsements_of(records.value()));
-  std::vector<Revocation> out;
   for (const VerdictRecord& held : records.value()) {
     const Rumor rumor{held.kind, held.record, {}};
     if (held.kind != RumorKind::revocation || !is_signed_record(held.record)) continue;
     const auto revocation = decode_revocation(rumor.content());
     if (!revocation || !authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) continue;
-    out.push_back(revocation.value());
+    found.revocations.push_back(revocation.value());
+  }
+  return true;
+}
+
+Fallible<bool> read_members(const Authorities& authorities, const ClusterId& cluster, Bytes bytes,
+                            const std::string& file, Found& found) {
+  const auto log = decode_members(cluster, bytes);
+  if (!log) {
+    if (log.error() == SnapshotError::wrong_cluster) return fail(file + " is of another cluster");
+    return false;
+  }
+  for (const SnapshotRecord& member : log.value().snapshot.members) {
+    add_credential(authorities, member.credential, found);
+  }
+  return true;
+}
+
+bool read_own(const Authorities& authorities, Bytes bytes, Found& found) {
+  const auto bundle = decode_bundle(bytes);
+  if (!bundle) return false;
+  const SignedCredential& own = bundle.value().credential;
+  add_credential(authorities, join_record(own.content, own.signature), found);
+  return true;
+}
+
+// `from`: a node's directory, or a copy of one of the three files in it that matter. A node that knows of no revocation
+// has no file `verdicts`.
+Fallible<Found> read_decisions(const AuthorityDirectory& authority, const std::string& from) {
+  std::error_code ignored;
+  std::vector<std::string> files{from};
+  if (std::filesystem::is_directory(from, ignored)) {
+    files.clear();
+    for (const char* name : {"verdicts", "members", "credential"}) {  // the first names standby authorities
+      files.push_back((std::filesystem::path(from) / name).string());
+    }
+  }
+  Authorities authorities = authority.authorities();
+  Found out;
+  for (const std::string& file : files) {
+    BOOST_OUTCOME_TRY(const auto bytes, read_file(file, std::max(kVerdictBytesMax, kMemberLogBytesMax), Privacy::open));
+    if (!bytes && files.size() > 1) continue;
+    if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
+    BOOST_OUTCOME_TRY(const bool are_verdicts, read_verdicts(authorities, authority.cluster(), *bytes, file, out));
+    if (are_verdicts) continue;
+    BOOST_OUTCOME_TRY(const bool are_members, read_members(authorities, authority.cluster(), *bytes, file, out));
+    if (are_members || read_own(authorities, *bytes, out)) continue;
+    return fail(file + " is damaged, or is no node's file of verdicts or members");
   }
   return out;
 }
 
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto revocations, read_revocations(authority, o.from));
-  BOOST_OUTCOME_TRY(const std::size_t learned, authority.learn(revocations, wall_now()));
+  BOOST_OUTCOME_TRY(auto found, read_decisions(authority, o.from));
+  const std::size_t credentials = found.credentials.size(), revocations = found.revocations.size();
+  BOOST_OUTCOME_TRY(const auto learned, authority.learn(std::move(found.credentials), found.revocations, wall_now()));
+  for (const std::string& name : learned.conflicts) {
+    warn("a credential of '" + name +
+         "' is left out: this ledger has given the name or the key to another id since; revoke the id that "
+         "`quorumor members --json` shows twice");
+  }
   boost::json::object out;
-  out["revocations"] = revocations.size();
-  out["learned"] = learned;
+  out["credentials"] = credentials;
+  out["revocations"] = revocations;
+  out["learned_credentials"] = learned.credentials;
+  out["learned"] = learned.revocations;
   return print_answer(o.json,
-                      o.from + " has " + std::to_string(revocations.size()) + " revocations; " +
-                          std::to_string(learned) + " of them were not in the ledger.\n",
+                      o.from + " has " + std::to_string(credentials) + " credentials and " +
+                          std::to_string(revocations) + " revocations; " + std::to_string(learned.credentials) +
+                          " and " + std::to_string(learned.revocations) + " of them were not in the ledger.\n",
                       out);
 }
 
 }  // namespace
 
 void add_authority_learn(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("learn", "Take the revocations that a node knows into the ledger");
+  auto* c = group->add_subcommand("learn", "Take the admissions and revocations that a node knows into the ledger");
   const auto o = std::make_shared<LearnOptions>();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
-  add_path(c, "--from", o->from, "A node's directory, or a copy of its file `verdicts`")->required();
+  add_path(c, "--from", o->from, "A node's directory, or a copy of its file `members` or `verdicts`")->required();
   c->footer(
-      "After a restore from a backup: what was revoked since is not in the backup.\n"
+      "After a restore from a backup: what was decided since is not in the backup.\n"
       "Example:\n  quorumor authority learn --authority ~/authority --from /var/lib/quorumor");
   add_authority_common(c, o, chosen, [](const LearnOptions& options) { return finish(learn(options)); });
 }

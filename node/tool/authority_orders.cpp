@@ -15,7 +15,7 @@ namespace json = boost::json;
 struct VerdictOptions {
   std::string authority, member, reason, out, passphrase_file;
   std::uint64_t generation = 0;
-  bool json = false;
+  bool json = false, anew = false;
 };
 
 Fallible<SigningKey> open_key(const AuthorityDirectory& authority, const VerdictOptions& o) {
@@ -32,7 +32,7 @@ Fallible<int> revoke(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
   const auto hand_over = [&o](const AuthorityRecord& order) { return stage_file(o.out, encode_record(order)); };
-  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over));
+  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew));
   const Revocation& revocation = std::get<Revocation>(record.what);
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   if (ledger.find_id(id) == nullptr) {
@@ -100,6 +100,8 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   auto o = std::make_shared<VerdictOptions>();
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
+  c->add_flag("--anew", o->anew,
+              "Write a new order, not that of an earlier revocation: the member is in again, and this ledger is older");
   c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
   add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(revoke(options)); });
 

@@ -7,7 +7,6 @@
 
 #include <memory>
 #include <system_error>
-#include <vector>
 
 namespace quorumor {
 namespace {
@@ -28,7 +27,7 @@ class StagedFile {
   // A failure speaks of the place that the operator named.
   Fallible<void> stage(Bytes content) {
     BOOST_OUTCOME_TRYV(check_names_file(place_));
-    remove_rests();
+    remove_leftovers(folder(), staged_.filename().string());  // of a process that was killed while it wrote
     auto written = write_file_atomically(staged_, content, Privacy::open);
     is_staged_ = written.has_value();
     if (written) return success();
@@ -52,16 +51,6 @@ class StagedFile {
   }
 
  private:
-  // What was killed while it wrote: no secret, but nobody else takes it away.
-  void remove_rests() const {
-    std::error_code ignored;
-    std::vector<fs::path> rests;
-    const std::string begin = "." + staged_.filename().string() + ".tmp-";
-    for (fs::directory_iterator at(folder(), ignored), end; !ignored && at != end; at.increment(ignored)) {
-      if (at->path().filename().string().starts_with(begin)) rests.push_back(at->path());
-    }
-    for (const fs::path& rest : rests) fs::remove(rest, ignored);
-  }
   fs::path folder() const { return place_.has_parent_path() ? place_.parent_path() : fs::path("."); }
 
   fs::path place_, staged_;

@@ -204,3 +204,52 @@ TEST_CASE("a damaged authority makes no backup") {
   spill(a.path() / "ledger", "x");
   check_message(message_of(a.backup()), {"ledger line 1"});
 }
+
+TEST_CASE("learn: a ledger from a backup gets back what was decided since") {
+  AuthorityFixture f;
+  const AuthorityDirectory authority = f.make("authority");
+  const auto n1 = f.admit(authority, "n1").value().credential.credential;
+  const auto backup = authority.backup();
+  REQUIRE(backup.has_value());
+  const SigningKey key = authority.key(std::nullopt).value();
+  const auto n2 = f.admit(authority, "n2").value().credential.credential;
+  const auto order = authority.revoke(n1.id, "stolen", key, f.now);
+  REQUIRE(order.has_value());
+
+  const auto restored = AuthorityDirectory::restore(f.folder / "restored", backup.value().view(), "the backup");
+  REQUIRE(restored.has_value());
+  const Revocation revocation = std::get<Revocation>(order.value().what);
+  Credential taken = n2;  // a name that the restored ledger has given away
+  taken.id[0] ^= std::byte{1};
+  taken.identity[0] ^= std::byte{1};
+  taken.name = "n1";
+  taken.serial = Serial{1};
+  const auto learned = restored.value().learn({n2, n1, taken}, {revocation}, f.now);
+  REQUIRE(learned.has_value());
+  CHECK(learned.value().credentials == 1);
+  CHECK(learned.value().revocations == 1);
+  CHECK(learned.value().conflicts == std::vector<std::string>{"n1"});
+  const Ledger ledger = restored.value().ledger().value();
+  REQUIRE(ledger.find_name("n2") != nullptr);
+  CHECK(ledger.find_name("n2")->id == n2.id);
+  CHECK(ledger.is_revoked(*ledger.find_name("n1")));
+
+  // A machine was replaced since: its name goes to the new id, whose credential is newer.
+  Credential successor = taken;
+  successor.serial = Serial{n1.serial.value + 100};
+  REQUIRE(restored.value().learn({successor, n1}, {}, f.now).value().credentials == 1);
+  CHECK(restored.value().ledger().value().find_name("n1")->id == successor.id);
+}
+
+TEST_CASE("revoke: the same order again, unless the ledger is known to lack a pardon") {
+  AuthorityFixture f;
+  const AuthorityDirectory authority = f.make("authority");
+  const SigningKey key = authority.key(std::nullopt).value();
+  const NodeId id = f.admit(authority, "n1").value().credential.credential.id;
+  const auto serial = [&](WallTime at, bool anew) {
+    return std::get<Revocation>(authority.revoke(id, "stolen", key, at, {}, anew).value().what).serial;
+  };
+  const Serial first = serial(f.now, false);
+  CHECK(serial(f.now + 1h, false) == first);
+  CHECK(first < serial(f.now + 1h, true));
+}

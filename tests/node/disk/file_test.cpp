@@ -226,6 +226,10 @@ TEST_CASE("leftovers of a killed writer go, and nothing else") {
   remove_leftovers(folder.path());
   CHECK(!fs::exists(folder / ".ring.tmp-0123456789abcdef"));
   CHECK(files_in(folder.path()) == 4);
+  for (const char* name : {".a.tmp-01", ".a.b.tmp-01", ".b.tmp-01"}) spill(folder / name, "x");
+  remove_leftovers(folder.path(), "a");  // of this file alone
+  CHECK(!fs::exists(folder / ".a.tmp-01"));
+  CHECK(files_in(folder.path()) == 6);
 }
 
 TEST_CASE("a writer that is killed in the middle leaves the old file") {
