@@ -350,6 +350,9 @@ const char* to_string(RenewError error) noexcept {
     case RenewError::other_key: return "it is for another identity key; install it and restart the agent";
     case RenewError::not_newer: return "its serial is not above the present one; have the authority issue a new one";
     case RenewError::expired: return "it has expired; have the authority issue a new one, or check the clock";
+    case RenewError::not_yet:
+      return "it is not valid yet: this node's clock is behind the authority's, or the authority's was ahead; check "
+             "both, then have the authority issue a new one";
     case RenewError::revoked: return "it is revoked; have the authority issue a new one";
     case RenewError::ending: return "this node is silenced; restart it";
   }

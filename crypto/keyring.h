@@ -140,6 +140,9 @@ class Keyring {
   void stop_presuming();
   // Marks the entries of revoked signers, and drops those without a key that no held entry extends.
   void judge_signers(const IsRevoked& is_revoked);
+  // Sets aside the live epochs that this signer has begun, from that number on; their keys stay readable. Requires: an
+  // older epoch with a key is held.
+  void withdraw(const NodeId& signer, Epoch from);
   // Drops the entry if it has no key.
   void drop_keyless(const Digest& announcement);
 

@@ -156,6 +156,16 @@ bool Keyring::knows(const Digest& announcement) const noexcept {
          std::any_of(links_.begin(), links_.end(), [&](const Link& link) { return link.digest == announcement; });
 }
 
+void Keyring::withdraw(const NodeId& signer, Epoch from) {
+  for (std::size_t i = entries_.size(); i-- > 0;) {
+    if (entries_[i].epoch() < from || entries_[i].announcement.announcement.signer != signer) continue;
+    Entry out = std::move(entries_[i]);
+    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
+    lay_aside(std::move(out));
+  }
+  ++version_;
+}
+
 void Keyring::drop_keyless(const Digest& announcement) {
   const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
     return !entry.has_key() && entry.announcement.digest() == announcement;

@@ -26,9 +26,10 @@ void EventGaps::on_taken(Member& origin, Sequence sequence) {
     gaps_.erase(found);
   }
   EventsTaken& taken = origin.own_events();
-  if (sequence < taken.noticed) return;
-  notice(origin, sequence, false);
-  taken.noticed = sequence.next().value_or(sequence);
+  if (sequence < taken.shown) return;
+  notice(origin, taken.shown, sequence, false);
+  taken.shown = sequence.next().value_or(sequence);
+  taken.noticed = std::max(taken.noticed, taken.shown);
 }
 
 // Half of the numbers are ahead of what is known and half are behind: an origin sends ten a second, so that its 2^31
@@ -41,21 +42,21 @@ void EventGaps::on_stated(Member& origin, std::uint32_t next) {
   if (std::numeric_limits<std::uint64_t>::max() - known.value < ahead) return;
   const Sequence end{known.value + ahead};
   EventsTaken& taken = origin.own_events();
-  notice(origin, end, true);
+  notice(origin, taken.noticed, end, true);
   taken.noticed = end;
 }
 
-// Whatever is missing before `end` from the mark on, and of that no more than the newest.
-void EventGaps::notice(Member& origin, Sequence end, bool is_stated) {
+// Whatever is missing from `begin` to before `end`, and of that no more than the newest.
+void EventGaps::notice(Member& origin, Sequence begin, Sequence end, bool is_stated) {
   EventsTaken& taken = origin.own_events();
   if (!s_.joined) {
     taken.told = std::max(taken.told, end);  // history, for which no event behind it waits
     return;
   }
   const bool is_doubted = s_.now < doubted_until_[origin] || s_.quotas.floods(s_.now, origin);
-  const std::uint64_t missing = std::min<std::uint64_t>(end.value - taken.noticed.value, is_doubted  ? kDoubted
-                                                                                         : is_stated ? kStated
-                                                                                                     : kOfOrigin);
+  const std::uint64_t missing = std::min<std::uint64_t>(end.value - begin.value, is_doubted  ? kDoubted
+                                                                                 : is_stated ? kStated
+                                                                                             : kOfOrigin);
   if (missing == 0) return;
   for (std::uint64_t back = missing; back > 0; --back) add(origin, Sequence{end.value - back}, is_stated);
   trim(origin, is_doubted ? kDoubted : kOfOrigin);
@@ -68,7 +69,8 @@ void EventGaps::add(const Member& origin, Sequence sequence, bool is_stated) {
   due_ = gaps_.empty() ? gap.due : std::min(due_, gap.due);
   const auto place = std::lower_bound(gaps_.begin(), gaps_.end(), Before::key(gap), Before{});
   if (place != gaps_.end() && place->origin == gap.origin && place->sequence == sequence) {
-    *place = gap;  // a former process of its left that one open
+    if (place->generation != gap.generation) *place = gap;  // a former process of its left that one open
+    place->is_stated = place->is_stated && is_stated;
   } else {
     gaps_.insert(place, gap);
   }

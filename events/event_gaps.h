@@ -4,9 +4,10 @@
 // member that hears the origin also notices if the last event of a burst is missing.
 //
 // Rules:
-// * Missing events are noticed once, when a later sequence is taken or stated. The mark for this (EventsTaken::noticed)
-//   begins where the window begins: earlier events are history. Before this node has joined nothing counts as missing,
-//   because a sync follows.
+// * Missing events are noticed once, when a later sequence is taken or stated. There are two marks for this:
+//   EventsTaken::noticed, and EventsTaken::shown for what signed events show. Both begin where the window begins,
+//   because earlier events are history. Before this node has joined, nothing counts as missing, because a sync
+//   follows.
 // * Gossip comes first: a gap is asked for by a Want only after kGrace gossip intervals. The first Want goes to the
 //   origin if it was heard since the gap was noticed or just before, else to a random member; further ones alternate
 //   between the two, kTries in all, at growing intervals. After that nobody has the event any more, or its time is
@@ -72,7 +73,7 @@ class EventGaps {
   using Gaps = std::vector<Gap>;
   struct Before;
 
-  void notice(Member& origin, Sequence end, bool is_stated);
+  void notice(Member& origin, Sequence begin, Sequence end, bool is_stated);
   void add(const Member& origin, Sequence sequence, bool is_stated);
   void trim(Member& origin, std::size_t most);
   void doubt(Member& origin);

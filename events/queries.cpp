@@ -103,7 +103,8 @@ void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
   std::erase_if(sending_, [&](const Sending& s) { return s.asker == query.id && s.query == query.sequence; });
   if (sending_.size() == kSendingMost) drop_one();
   const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
-  sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now});
+  sending_.push_back(
+      {query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now, s_.now});
   if (!send(sending_.back())) sending_.pop_back();
 }
 
@@ -112,7 +113,8 @@ bool Queries::send(Sending& answer) {
   const bool is_there = asker != nullptr && asker->core && asker->core->core.at.generation == answer.generation;
   if (!is_there || s_.now > answer.until) return false;
   answer.due = s_.now + answer.pause;
-  answer.pause = std::min(2 * answer.pause, kAgainMost);
+  answer.pause = std::min(2 * answer.pause, std::max<Duration>(kAgainMost, (s_.now - answer.since) / 8));
+  if (!asker->is_live()) return true;  // it may come back, and then waits for the answer still
   const bool is_proven = s_.contacts[*asker].proven.has_value();
   if (!is_proven && !knocks_.own(*asker).take(s_.now, budgets::kKnocks)) return true;
   Message& message = sender_.blank(MessageKind::answer, answer.query);

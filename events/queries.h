@@ -11,7 +11,7 @@
 // * A member answers `received` if no handler there wants the query; else `working`, and later what the handler says.
 //   So an asker knows whom to wait for.
 // * The asker confirms every answer that reaches it. Until then the answer is sent again, at growing intervals, as long
-//   as the query has time. With one datagram in five lost, one answer in 100,000 gets lost in 10 s.
+//   as the query has time and the asker lives. With one datagram in five lost, one answer in 100,000 gets lost in 10 s.
 // * A long answer goes only to an address that the asker is proven to have: whoever claims another's address gets no
 //   member to flood it. To any other address `working` goes instead, a few times only (budgets::kKnocks), whatever is
 //   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
@@ -34,7 +34,8 @@ class Queries {
   static constexpr std::size_t kOpenMost = 16;
   static constexpr std::size_t kSendingMost = 64;
   static constexpr unsigned kToldMost = 5;
-  static constexpr Duration kAgain = 200ms, kAgainMost = 1s;  // after the first try, and after later ones
+  static constexpr Duration kAgain = 200ms, kAgainMost = 1s;  // after the first try, and after later ones; much later
+                                                              // an eighth of the answer's age, if that is more
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, UsesCounters, ReadsNextEvent,
                                 ReadsLive, UsesOutputs>;
@@ -76,7 +77,7 @@ class Queries {
     Sequence query;
     AnswerStatus status = AnswerStatus::received;
     ByteVector payload;
-    Instant until, due;
+    Instant until, due, since;
     Duration pause = kAgain;
   };
   bool take(const Member& from, Sequence query, AnswerStatus status, Bytes payload);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 #include <map>
 
 namespace quorumor {
@@ -62,7 +63,7 @@ void QuorumEvents::drop_one() {
       std::max_element(begun.begin(), begun.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
   const auto victim =
       std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.event.id == most->first; });
-  if (victim->is_own) report(*victim);
+  if (victim->own_until) report(*victim);
   open_.erase(victim);
 }
 
@@ -72,21 +73,21 @@ void QuorumEvents::take(Event statement) {
   if (std::any_of(done_.begin(), done_.end(), is_same)) return;
   const auto left = std::clamp<Duration>(statement.sent_at + statement.ttl - s_.wall_now(), 0s, kEventTtlMax);
   Open& open = find_or_open(statement, content);
-  open.until = std::max(open.until, s_.now + left);
-  open.is_own = open.is_own || statement.id == s_.id();
-  add(open, statement, s_.now + left);
-  if (deliver_if_agreed(open)) open_.erase(open_.begin() + (&open - open_.data()));
+  if (statement.id == s_.id()) open.own_until = s_.now + left;
+  if (add(open, statement, s_.now + left)) open.until = std::max(open.until, s_.now + left);
+  open.until = std::max(open.until, open.own_until.value_or(open.until));
+  if (deliver_if_agreed(open) || open.until <= s_.now) open_.erase(open_.begin() + (&open - open_.data()));
 }
 
-// Of those that are not drawn nothing is kept: they may be thousands.
-void QuorumEvents::add(Open& open, const Event& statement, Instant until) {
+// Of those that are not drawn nothing is kept: they may be thousands. True if the signer is drawn.
+bool QuorumEvents::add(Open& open, const Event& statement, Instant until) {
   Signer signer;
   signer.witness.accuser = statement.id;
   signer.witness.generation = statement.generation;
   signer.witness.epochs = drawing_epochs(s_.ring);
   signer.sequence = statement.sequence;
   signer.until = until;
-  if (!s_.policy->may_count(subject(), signer.witness)) return;
+  if (!s_.policy->may_count(subject(), signer.witness)) return false;
   const auto same = std::find_if(open.signers.begin(), open.signers.end(),
                                  [&](const Signer& s) { return s.witness.accuser == statement.id; });
   if (same == open.signers.end()) {
@@ -94,6 +95,19 @@ void QuorumEvents::add(Open& open, const Event& statement, Instant until) {
   } else if (same->witness.generation != statement.generation || same->until < until) {
     *same = std::move(signer);
   }
+  return true;
+}
+
+// When fewer of these signers' statements live than are needed: the longest TTLs of a few liars count for nothing.
+Instant QuorumEvents::ends(const Open& open, const std::vector<Witness>& signers, std::size_t needed) {
+  std::vector<Instant> ends;
+  for (const Signer& signer : open.signers) {
+    const bool counts = std::any_of(signers.begin(), signers.end(),
+                                    [&](const Witness& w) { return w.accuser == signer.witness.accuser; });
+    if (counts) ends.push_back(signer.until);
+  }
+  std::sort(ends.begin(), ends.end(), std::greater<>());
+  return ends[std::min(std::max<std::size_t>(needed, 1), ends.size()) - 1];
 }
 
 std::vector<Witness> QuorumEvents::counting(const Open& open) const {
@@ -112,7 +126,8 @@ std::vector<Witness> QuorumEvents::counting(const Open& open) const {
 
 bool QuorumEvents::deliver_if_agreed(Open& open) {
   const std::vector<Witness> signers = counting(open);
-  if (!s_.policy->judge(subject(), signers, {}).condemned) return false;
+  const Tally tally = s_.policy->judge(subject(), signers, {});
+  if (!tally.condemned) return false;
   Event out = std::move(open.event);
   for (const Witness& w : signers) {
     out.signers.emplace_back(s_.table.find(w.accuser)->credential->credential.name);
@@ -121,7 +136,7 @@ bool QuorumEvents::deliver_if_agreed(Open& open) {
   s_.out.push(std::move(out));
   ++s_.counters.events_delivered;
   if (done_.size() == kDoneMost) done_.erase(done_.begin());
-  done_.push_back({open.content, open.until});
+  done_.push_back({open.content, ends(open, signers, tally.needed)});
   return true;
 }
 
@@ -141,10 +156,12 @@ void QuorumEvents::on_ring() {
 
 void QuorumEvents::on_timer() {
   std::erase_if(done_, [this](const Done& done) { return done.until <= s_.now; });
-  std::erase_if(open_, [this](const Open& open) {
-    if (s_.now < open.until) return false;
-    if (open.is_own) report(open);
-    return true;
+  std::erase_if(open_, [this](Open& open) {
+    if (open.own_until && *open.own_until <= s_.now) {  // whatever others have stated for longer
+      report(open);
+      open.own_until.reset();
+    }
+    return open.until <= s_.now;
   });
 }
 
@@ -157,6 +174,9 @@ std::optional<Instant> QuorumEvents::next_deadline() const {
   };
   consider(open_);
   consider(done_);
+  for (const Open& open : open_) {
+    if (open.own_until) next = std::min(*next, *open.own_until);
+  }
   return next;
 }
 

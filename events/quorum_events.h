@@ -7,9 +7,9 @@
 // Rules:
 //  * A statement counts until its own TTL is over, and while its signer's process lives. A signer that has restarted
 //    must sign again.
-//  * What was delivered is not delivered again until the statements that it rested on have ended. After a restart,
-//    a node delivers it again only if k drawn members send statements that the node had not taken before.
-//  * If too few have signed when the last statement ends, a signer's own application hears that (Event::undeliverable).
+//  * What was delivered is not delivered again until fewer than k of the statements that it rested on live. After a
+//    restart, a node delivers it again only if k drawn members send statements that the node had not taken before.
+//  * If too few have signed when a signer's own statement ends, its application hears that (Event::undeliverable).
 //  * In a snapshot, statements of what is not delivered count as not taken: after a restart the next sync brings them.
 //
 // An attacker can still: state what nobody else states; that costs its own budget of events and is never delivered.
@@ -54,17 +54,18 @@ class QuorumEvents {
   };
   struct Open {
     Digest content{};
-    Event event;                  // as it will be delivered
-    Instant until;                // the end of the last statement
-    std::vector<Signer> signers;  // those that are drawn, or may be once others are out of reach
-    bool is_own = false;          // this node's application has signed
+    Event event;                         // as it will be delivered
+    Instant until;                       // the end of the last statement
+    std::vector<Signer> signers;         // those that are drawn, or may be once others are out of reach
+    std::optional<Instant> own_until{};  // this node's application has signed, and its TTL ends then
   };
   struct Done {
     Digest content{};
     Instant until;
   };
   Open& find_or_open(const Event& statement, const Digest& content);
-  void add(Open& open, const Event& statement, Instant until);
+  bool add(Open& open, const Event& statement, Instant until);
+  static Instant ends(const Open& open, const std::vector<Witness>& signers, std::size_t needed);
   void drop_one();
   bool deliver_if_agreed(Open& open);
   std::vector<Witness> counting(const Open& open) const;

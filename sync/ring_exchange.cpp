@@ -29,14 +29,18 @@ std::optional<SignedAnnouncement> verified(const RingTaking& state, const Keyrin
   return std::move(announcement.value());
 }
 
-// Of this node's word alone nobody else's is believed, so it asks as many as there are: those that are evicted can show
-// nothing. Before it has joined, it does not know how many there are.
+// A node with fewer than three other members asks all of them. The dead can show nothing, but the witnesses are never
+// fewer than half of the others: a node that an attacker has cut off may hold all but that attacker for dead. Before a
+// node has joined, it does not know how many members there are.
 std::size_t needed_to_graft(const RingTaking& state) noexcept {
   if (!state.joined) return Grafts::kAgreeing;
-  const auto& all = state.table.all();
-  const auto others = std::count_if(all.begin(), all.end(),
-                                    [&](const auto& m) { return m != state.self && m->state != MemberState::evicted; });
-  return std::clamp<std::size_t>(static_cast<std::size_t>(others), 1, Grafts::kAgreeing);
+  std::size_t others = 0, dead = 0;
+  for (const Member* m : state.table.all()) {
+    if (m == state.self || m->state == MemberState::left || m->state == MemberState::evicted) continue;
+    ++others;
+    if (m->state == MemberState::dead) ++dead;
+  }
+  return std::clamp<std::size_t>(others - std::min(dead, others / 2), 1, Grafts::kAgreeing);
 }
 
 // Have so many shown it by now, this giver among them?

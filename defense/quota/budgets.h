@@ -72,7 +72,10 @@ inline constexpr Rate kAnswers{16, 1s, 64};
 inline constexpr Rate kKnocks{1, 10s, 4};
 inline constexpr Rate kRefusals{1, 60s, 5};  // refused strangers that operators are told of, per reason
 
-constexpr Rate pings(const Crowd& c) { return {1, c.period * c.over(4, 12), c.live < 16 ? 200U : 64U}; }
+constexpr Rate pings(const Crowd& c) {
+  // In the smallest clusters a peer's probes alone take one a period; each second ping after a loss comes on top.
+  return {c.live < 8 ? 2U : 1U, c.period * c.over(4, 12), c.live < 16 ? 200U : 64U};
+}
 constexpr Rate hints(const Crowd& c) { return {1, 2 * c.period * c.over(8, 5), 12}; }
 constexpr Rate relays(const Crowd& c) { return {2, c.period * c.over(6, 12), 60}; }
 constexpr Rate wants(const Crowd& c) { return {2, Duration{1s} * c.over(4, 12), c.live < 16 ? 40U : 12U}; }

@@ -1,5 +1,7 @@
 #include "epochs/keymaster/keymaster.h"
 
+#include "epochs/rotation/epoch_pace.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -11,7 +13,8 @@ const char* to_string(KeysError error) noexcept {
     case KeysError::not_keymaster: return "this node's credential does not have the role keymaster";
     case KeysError::no_link:
       return "this node's credential lets it draw no observers at this hour: check the clock; if that is right, "
-             "have the authority admit this node again with the request that `quorumor node show --json` prints";
+             "have the authority admit this node again with the request that `quorumor node show --json` prints "
+             "(`admit` says if the node needs a new identity)";
     case KeysError::ending: return "this node is leaving";
     case KeysError::bad_parameters:
       return "a parameter of the next epoch is out of range (the minimum interval may double or halve at most, between "
@@ -70,6 +73,30 @@ WallTime Keymaster::signing_time(const Announcement& before) const {
   const WallTime now = s_.wall_now();
   const WallTime earliest = before.signed_at + std::chrono::seconds{before.parameters.min_interval_s};
   return earliest <= now + kSignedAheadMost / 2 ? std::max(now, earliest) : now;
+}
+
+// The first own epoch that was signed too soon after its predecessor, if no majority holds it. That happens where only
+// this node's clock was behind: the predecessor looked as if it came from the future. No member that holds the
+// predecessor ever takes such an epoch, nor any that follows it, so this node would go on without them for ever.
+std::optional<Epoch> Keymaster::stranded() const {
+  bool has_older_key = false;
+  for (const Keyring::Entry& entry : s_.ring.entries()) {
+    const Announcement& a = entry.announcement.announcement;
+    const Announcement* const before = s_.ring.predecessor_of(a);
+    const auto taken = s_.pace.taken_at(entry.announcement.digest());
+    if (has_older_key && a.signer == s_.id() && before != nullptr && taken && s_.now - *taken >= kStrandedAfter) {
+      const WallTime earliest = before->signed_at + std::chrono::seconds{before->parameters.min_interval_s};
+      if (a.signed_at < earliest && earliest <= s_.wall_now() && !is_shared(entry)) return a.epoch;
+    }
+    has_older_key = has_older_key || entry.has_key();
+  }
+  return std::nullopt;
+}
+
+// One member that lies about what it holds changes little.
+bool Keymaster::is_shared(const Keyring::Entry& entry) const {
+  const std::size_t alive = alive_members(s_.table);
+  return alive == 1 || 2 * holders_of(s_, entry) > alive;
 }
 
 // On top of the newest key: of a fork all pick the same, once they hold the same.
@@ -194,9 +221,16 @@ std::optional<Instant> Keymaster::rotates_at() const {
 }
 
 void Keymaster::on_timer() {
+  if (s_.now >= strands_at_ && !check()) {
+    strands_at_ = s_.now + kStrandedAfter / 3;
+    if (const auto from = stranded()) own_.withdraw(*from);
+  }
   if (!look_at_ || s_.now < *look_at_) return;
   look_at_ = s_.now + std::min(step() / 4, s_.config.rotate_interval / 20);
   if (s_.now < own_.retry_at()) return;  // the disk has just refused
+  // If most others do not hold the last key, they lack more than a new one: their credentials have expired, most
+  // likely. Each further epoch would push one that all share out of the ring.
+  if (!is_shared(*s_.ring.newest_with_key())) return;
   retire_if_due();
   rotate_if_due();
 }

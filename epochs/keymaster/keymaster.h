@@ -29,6 +29,7 @@ class Keymaster {
   static constexpr Duration kRetireAfterMost = 1h;  // and at most half an interval
   static constexpr Duration kOutgrownAfter = 1h;
   static constexpr std::uint32_t kOutgrown = 4;  // times the census
+  static constexpr Duration kStrandedAfter = 30s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration,
                                 ReadsSelf, UsesSecretRng, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
@@ -58,6 +59,8 @@ class Keymaster {
   Duration step() const noexcept;
   void plan();
   void outlive_signed();
+  std::optional<Epoch> stranded() const;
+  bool is_shared(const Keyring::Entry& entry) const;
   void rotate_if_due();
   void retire_if_due();
 
@@ -67,6 +70,7 @@ class Keymaster {
   HolderPoll& poll_;
   std::optional<Instant> rotate_at_;  // without the steps for the rank
   std::optional<Instant> look_at_;
+  Instant strands_at_;  // when to look for epochs that nobody else takes
   Instant newest_since_;
   Instant taken_at_;          // when this process took the newest key, by its own clock
   std::uint64_t newest_ = 0;  // the newest epoch's commitment

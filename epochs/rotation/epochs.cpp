@@ -314,6 +314,16 @@ void Epochs::warn_of_future() {
                ": somebody's clock is or was wrong; the next rotation waits for one interval by this machine's time");
 }
 
+void Epochs::withdraw_own(Epoch from) {
+  told_restored_ = std::max(told_restored_, s_.ring.newest()->epoch());  // it begins these numbers again, and rightly
+  s_.ring.withdraw(s_.id(), from);
+  s_.event(
+      Event::Kind::clock_warning, *s_.self,
+      "this node began epoch " + std::to_string(from.value) +
+          " while its clock was behind, so no other member takes it: it is withdrawn, and the next rotation follows "
+          "the epoch before it");
+}
+
 void Epochs::judge_signers() {
   s_.ring.judge_signers([this](const NodeId& signer, Serial serial) { return s_.verdicts.is_evicted(signer, serial); });
 }

@@ -64,6 +64,9 @@ class Epochs {
   // Does the same to a copy of the ring, without announcing anything.
   std::optional<KeysError> put_own(Keyring& ring, const SignedAnnouncement& announcement, EpochKey key) const;
 
+  // Gives up the epochs that this node has begun, from this number on: nobody else can take them.
+  void withdraw_own(Epoch from);
+
   // A member acked a probe of this node, in a frame under this epoch.
   void on_probe_acked(const Member& from, Epoch under);
   // The member has a new process: acks of the previous process no longer count.

@@ -54,7 +54,7 @@ void KeyExchange::want_announcements(Member& from, const std::optional<Endpoint>
   want_at_ = s_.now + kWantAgain;
   if (++vain_wants_ > kVainWants) {
     vain_wants_ = 0;
-    s_.effects.post(SyncWished{from.id()});
+    s_.effects.post(SyncWished{from.id(), true});
   }
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::announcement, {}, s_.ring.newest_with_key()->epoch().value});

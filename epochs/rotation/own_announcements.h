@@ -37,6 +37,7 @@ class OwnAnnouncements {
   bool is_pending() const noexcept { return pending_.has_value(); }
   // True if the next announcement could have a number that this generation has signed already.
   bool could_repeat() const noexcept;
+  void withdraw(Epoch from) { epochs_.withdraw_own(from); }
   // The result of the write. Does nothing if no announcement is pending.
   Outcome on_written(bool on_disk);
   // The earliest time to try again after a failed write.

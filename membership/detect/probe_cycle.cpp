@@ -53,11 +53,12 @@ void ProbeCycle::begin_period() {
   if (probes_.begin(member, ProbeKind::cycle)) ++s_.counters.probes;
 }
 
-// It claims only addresses that nobody else can use, such as a loopback one, and was not heard for a longest window.
-// Did that not count as a failed probe, its crash would never be noticed.
+// It was not heard for a longest window, and claims only addresses that nobody else can use, such as a loopback one, or
+// has never shown its addresses. Did that not count as a failed probe, its crash would never be noticed. (Whom this
+// node has not met, and knows no addresses of: membership/detect/watch.cpp.)
 bool ProbeCycle::is_nowhere(const Member& member) const {
-  return member.core && member.body && s_.policy->probes_itself() &&
-         s_.now - s_.contacts[member].last_heard >= 6 * transitions_.window_min();
+  return member.core && (member.body || member.met) && s_.policy->probes_itself() &&
+         s_.now - std::max(s_.contacts[member].last_heard, member.state_since) >= 6 * transitions_.window_min();
 }
 
 void ProbeCycle::ping_a_lost_one() {
@@ -85,14 +86,20 @@ bool ProbeCycle::ask_somebody(Message& question) {
   return sender_.send(*whom, question, options);
 }
 
-// Bodies that nobody has brought, and the first claims of newcomers of whom only the credential came: of the newest
-// members, because some credentials never get a claim.
+// * Bodies that nobody has brought.
+// * The claims of members that were known here, are out of reach, and are omitted because others omit them
+//   (membership/state/reaper.h): they may have left while this node was cut off, which no sync will tell it, because
+//   the digests agree.
+// * The first claims of newcomers of whom only the credential came: of the newest members, because some credentials
+//   never get a claim.
 void ProbeCycle::ask_for_parts() {
   Message& question = sender_.blank(MessageKind::want);
   const auto has_room = [&] { return question.wants.size() < question.wants.capacity(); };
   for (const Member* m : s_.table.unsettled()) {
     if (!has_room()) break;
     if (m->is_live() && m->core && !m->body) question.wants.push_back({RumorKind::body, m->id(), 0});
+    const bool follows = m->omitted && m->met && s_.now < m->state_since + s_.config.rank_after;
+    if (follows && m->state == MemberState::unreachable) question.wants.push_back({RumorKind::core, m->id(), 0});
   }
   const auto& all = s_.table.all();
   for (std::size_t i = 0; i < std::min(kNewest, all.size()) && has_room(); ++i) {

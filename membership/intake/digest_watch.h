@@ -7,8 +7,10 @@
 // difference is real, others show it as well, or it syncs itself: it sees the difference too.
 //
 // A liar can also show a member that member's own digest, and so hide what it has left out: as long as somebody agrees,
-// there is no lasting difference. So members that this node has asked for a second look (node/joining/second_look.h)
-// count for themselves. Each of them causes one sync in a sync_interval at most.
+// there is no lasting difference. So only members that this node itself has chosen to probe can agree, and only once a
+// probe: a liar cannot agree more often than its share of the members. And members that this node has asked for a
+// second look (node/joining/second_look.h) count for themselves. Each of them causes one sync in a sync_interval at
+// most.
 #pragma once
 
 #include "membership/table/per_member.h"
@@ -24,14 +26,15 @@ class DigestWatch {
  public:
   explicit DigestWatch(const MemberTable& table) : ignored_until_(table) {}
 
-  // True if the sender was asked for a second look, and disagrees although others agree.
-  bool note(Instant now, const Member& sender, bool agrees) {
+  // `was_probed`: the frame answers a probe of this node. True if the sender was asked for a second look, and disagrees
+  // although others agree.
+  bool note(Instant now, const Member& sender, bool agrees, bool was_probed) {
     const auto asked = std::find(asked_.begin(), asked_.end(), sender.id());
     const bool contradicts = asked != asked_.end() && !agrees && !since_ && now >= ignored_until_[sender];
     if (asked != asked_.end()) asked_.erase(asked);
     if (contradicts) ignored_until_.own(sender) = asked_ignored_until_;
     if (agrees) {
-      since_.reset();
+      if (was_probed) since_.reset();
     } else if (!since_ && now >= ignored_until_[sender]) {
       since_ = now;
       shown_by_ = sender.id();

@@ -34,13 +34,16 @@ WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, c
 
 void FrameIntake::note_sender(const Opened& frame, const Message& message) {
   const Member& sender = *frame.sender;
+  // Without the defense, whoever agrees ends a difference.
+  const bool was_probed = !s_.policy->probes_itself() ||
+                          (message.kind == MessageKind::ack && s_.contacts[sender].unanswered_since.has_value());
   s_.contacts.on_frame(s_.now, sender, frame.under, frame.is_newest);
   Contact& contact = s_.contacts.own(sender);
   // It only rises: a frame that was overtaken states a key that its sender may have wiped since.
   const EntryName stated{message.newest_epoch, message.newest_commitment};
   if (contact.stated.stands_before(stated)) contact.stated = stated;
   const bool agrees = message.digest == pair_digest(s_, sender) || reaper_.follows(sender, message.digest);
-  if (digests_.note(s_.now, sender, agrees)) s_.effects.post(SyncWished{sender.id()});
+  if (digests_.note(s_.now, sender, agrees, was_probed)) s_.effects.post(SyncWished{sender.id()});
 }
 
 void FrameIntake::apply_rumors(const Member& sender, const Message& message, Wants& missing) {

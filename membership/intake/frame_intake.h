@@ -17,7 +17,7 @@ namespace quorumor {
 class FrameIntake {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, UsesContacts, ReadsVerdicts, UsesQuotas,
-                                UsesCounters, UsesLinks, UsesEffects>;
+                                UsesCounters, UsesLinks, UsesEffects, UsesPolicy>;
 
   FrameIntake(const Needs& needs, Reaper& reaper, Sender& sender, Intake& intake, KeyExchange& keys)
       : s_(needs), reaper_(reaper), sender_(sender), intake_(intake), keys_(keys) {}

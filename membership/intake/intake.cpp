@@ -197,6 +197,9 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);
   if (restoring_) return IntakeResult::accepted;
+  const bool is_new_process = !before || before->generation != core.at.generation;
+  const bool began_here = s_.joined && began_at(s_.self->core->core.at.generation) < began_at(core.at.generation);
+  if (is_new_process && began_here && Sequence{1} < core.next_event) member.own_events().take_all();
   s_.effects.post(RecordHeld{RumorKind::core, core.id});
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};

@@ -16,7 +16,8 @@ std::optional<RenewError> OwnRenewal::check(const SignedCredential& offered) con
   if (c.id != s_.id()) return RenewError::other_node;
   if (c.identity != s_.identity.public_key()) return RenewError::other_key;
   if (c.serial <= s_.self->credential->credential.serial) return RenewError::not_newer;
-  if (check_validity(c, s_.wall_now()) == Validity::expired) return RenewError::expired;
+  const Validity validity = check_validity(c, s_.wall_now());
+  if (validity != Validity::valid) return validity == Validity::expired ? RenewError::expired : RenewError::not_yet;
   if (s_.verdicts.is_evicted(c.id, c.identity, c.serial)) return RenewError::revoked;
   return std::nullopt;
 }

@@ -114,6 +114,9 @@ void Transitions::on_accused(Member& member, const Member& accuser) {
   const bool is_doubted = member.state == MemberState::suspect && doubt(member) != nullptr;
   StateInputs in = inputs_of(member, tally);
   if (in.accused && !is_doubted && decide_state(in) == MemberState::suspect) begin_doubt(member);
+  // Held for Unreachable since before this node's own start (hold_gone): only a doubt has a last probe.
+  if (in.accused && member.state == MemberState::unreachable && doubt(member) == nullptr)
+    begin_doubt(member).until = s_.now;
   if (tally.suspected && doubt(member) != nullptr) doubt_of(member)->unheard = false;  // it rests on accusations now
   apply(member, in, "accused by " + std::string(accuser.credential->credential.name));
   if (doubt(member) != nullptr) plan(member, tally);

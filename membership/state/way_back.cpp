@@ -49,7 +49,8 @@ bool WayBack::repeats(const NodeId& peer, bool acks) {
   const auto oldest = std::min_element(doubters_.begin(), doubters_.end(),
                                        [](const Doubter& a, const Doubter& b) { return a.since < b.since; });
   if (doubters_.size() == doubters_.capacity() && s_.now >= oldest->since + kPatience) doubters_.erase(oldest);
-  if (doubters_.size() < doubters_.capacity()) doubters_.push_back({peer, s_.now});
+  if (doubters_.size() == doubters_.capacity()) return true;
+  doubters_.push_back({peer, s_.now});
   return false;
 }
 

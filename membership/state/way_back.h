@@ -14,8 +14,9 @@
 // lost: a peer that still has the belief states it again in its next frame.
 //
 // Bound: kDoubtersMost peers whose repetition is awaited. All are dropped when the coordinate changes, and each after a
-// minute; then another peer can take the place. Nobody else is asked. One peer that repeats its belief is enough to
-// move for all.
+// minute; then another peer can take the place. While there is no place, a first statement counts as a repetition, so
+// that liars who never repeat themselves keep nobody waiting. One peer that repeats its belief is enough to move for
+// all.
 #pragma once
 
 #include "membership/state/self_claim.h"

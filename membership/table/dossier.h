@@ -16,13 +16,17 @@ namespace quorumor {
 struct EventsTaken {
   EventWindow window;  // of the held core's generation
   Sequence noticed;    // missing events below it have been noticed (events/event_gaps.h)
+  Sequence shown;      // the same, but only as far as signed events show: a statement of the origin does not count
   Sequence told;       // the next to deliver to the application (events/event_sequencer.h)
 
   // Sequences below `other`'s next are treated as delivered: they predate this reader, or the next sync brings them.
   void begin(EventWindow other) noexcept {
     window = std::move(other);
-    noticed = told = window.next();
+    noticed = shown = told = window.next();
   }
+  // The process began while this reader was there, so none of its events is history, although its first claim that came
+  // here names a later one. Nothing is asked for: perhaps they have ended.
+  void take_all() noexcept { window = EventWindow(Sequence{1}); }
 };
 
 struct Dossier {

@@ -184,8 +184,11 @@ std::span<const Output> NodeCore::on_timer(Instant now) {
   if (i.state.silent) return i.end();
   if (i.state.links.needs_new_session_key()) {
     // More peers were forgotten than their marks can be kept for: with a new key nothing captured opens any more.
+    // Two keys in one generation are the proof of a copy: the key goes with a later generation.
     i.state.links.set_session(SessionKey::generate(i.state.secret_rng));
     i.self.advance();
+    i.self.outlive(i.state.generation);
+    return i.end();
   }
   // Each turn is over, with what follows from it, before the next machine has its own: a sweep that did not know of the
   // probes that have just ended would begin them again.

@@ -18,7 +18,9 @@ struct Consequences {
     if (e.needs_ring) i.joiner.bring_ring(e.peer);
   }
 
-  void operator()(const SyncWished& e) const { i.joiner.sync_with(e.peer); }
+  void operator()(const SyncWished& e) const {
+    e.by_its_word ? i.joiner.bring_ring(e.peer) : i.joiner.sync_with(e.peer);
+  }
   void operator()(const ProbeResult& e) const { i.watch.on_result(e); }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }

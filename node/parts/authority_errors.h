@@ -19,6 +19,7 @@ enum class RenewError : std::uint8_t {
   other_key,        // the same NodeId with another identity key: this requires a restart
   not_newer,        // a serial that is not greater than the present one
   expired,          // by this node's clock: no member would accept it
+  not_yet,          // it begins later, by this node's clock
   revoked,          // its serial is revoked too
   ending
 };

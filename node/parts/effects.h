@@ -52,6 +52,7 @@ struct StreamEnded {
 // This node needs a sync with this member, which has records that gossip does not bring.
 struct SyncWished {
   NodeId peer{};
+  bool by_its_word = false;  // only the member itself says so, unsigned: once in a sync_interval is enough
 };
 
 enum class ProbeKind : std::uint8_t { cycle, verify, first, last };  // membership/detect/probes.h

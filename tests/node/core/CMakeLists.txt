@@ -1,6 +1,6 @@
 quorumor_test(node_core MEMO COUNTS_MEMORY
   SOURCES ../../bench/fixture.cpp accuser_test.cpp address_conflict_test.cpp allocation_test.cpp alone_test.cpp
-    amplification_test.cpp answers_test.cpp audit_test.cpp bait_test.cpp cluster_test.cpp config_test.cpp detector_lab.cpp determinism_test.cpp effects_test.cpp
+    amplification_test.cpp answers_test.cpp audit_test.cpp bait_test.cpp cluster_test.cpp config_test.cpp detector_lab.cpp determinism_test.cpp digest_watch_test.cpp effects_test.cpp
     duration_text_test.cpp event_gaps_test.cpp event_intake_test.cpp event_sequencer_test.cpp events_test.cpp explanation_test.cpp
     force_leave_test.cpp foreign_chain_test.cpp gossip_test.cpp handshake_test.cpp held_back_test.cpp hostile_test.cpp intake_test.cpp
     join_test.cpp last_probe_length_test.cpp last_probe_test.cpp late_claims_test.cpp probes_test.cpp proof_test.cpp queries_test.cpp quorum_events_test.cpp nack_test.cpp passed_on_test.cpp pause_test.cpp pen_keeper_test.cpp rankings_test.cpp

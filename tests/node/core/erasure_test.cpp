@@ -1,6 +1,7 @@
 // A member that leaves the table: nothing that machines held of it stays, and whoever gets its place starts clean.
 #include "node/core/detector_lab.h"
 #include "sim/world/formed.h"
+#include "support/open_frame.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -163,4 +164,26 @@ TEST_CASE("erasure: amid whatever goes on; whoever lives is met again") {
         return true;
       },
       120s));
+}
+
+TEST_CASE("erasure: after more members than marks are kept of, a new session key comes with a later generation") {
+  DetectorLab lab(3);
+  Links& links = lab.impl.state.links;
+  Drbg rng(ByteArray<32>{}, "the gone");
+  ByteVector frame(limits::kDatagram), plain(limits::kDatagram);
+  for (std::size_t n = 0; n <= kGravesMax; ++n) {
+    NodeId id;
+    rng.fill(id);
+    Links gone(lab.f.cluster(), id, SessionKey::generate(rng));
+    const auto to = gone.put(lab.id(0), links.session_key());
+    const auto handle = links.put(id, gone.session_key());
+    const auto sealed = gone.seal(to, lab.f.epoch(), ByteVector(8), frame);
+    REQUIRE(open_frame(links, lab.f.ring(), sealed, plain));
+    links.remove(handle);
+  }
+  REQUIRE(links.needs_new_session_key());
+  lab.f.advance(1s);
+  lab.f.node().on_timer(lab.f.now());
+  CHECK_FALSE(links.needs_new_session_key());
+  CHECK(lab.impl.self.awaits_generation());  // two keys in one generation would be the proof of a copy
 }

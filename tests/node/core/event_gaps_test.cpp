@@ -291,3 +291,11 @@ TEST_CASE("long events are given in four datagrams at most, those that are over 
   lab.pass(16s);
   CHECK(given().empty());
 }
+
+TEST_CASE("of a burst that was only stated few are asked for; one event of it shows the others") {
+  GapLab lab;
+  lab.state(3, 51);
+  CHECK(lab.gaps().size() == EventGaps::kStated);
+  CHECK(lab.say(3, lab.header(3, 40)));
+  CHECK(lab.gaps().size() == 49);
+}

@@ -312,3 +312,20 @@ TEST_CASE("live events: small ones are held up to a number") {
   }
   CHECK(events.live().size() == Events::kLiveMax);
 }
+
+TEST_CASE("of a process that began while this node was there nothing is history, whichever claim of it came first") {
+  EventLab lab;
+  const Generation own = lab.f.node().stats().generation;
+  const std::uint64_t later = own.value + (std::uint64_t{1} << kGenerationRandomBits);
+  const auto event = [&](std::size_t origin) {
+    EventHeader e = lab.header(origin, 1);
+    e.generation = Generation{later};
+    return e;
+  };
+  lab.move_to_generation(2, later, 2);
+  CHECK_FALSE(lab.say(2, event(2)));  // before this node has joined, all is history
+  CoreAccess::impl(lab.f.node()).state.joined = true;
+  lab.move_to_generation(3, later, 2);
+  CHECK(lab.say(3, event(3)));
+  CHECK_FALSE(lab.say(3, event(3)));
+}

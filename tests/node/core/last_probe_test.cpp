@@ -296,3 +296,13 @@ TEST_CASE("last probe: with no way to reach it, it counts as failed") {
   lab.member(5).body.reset();
   CHECK(lab.pass_until([&] { return lab.state(5) == MemberState::dead; }, 30s));
 }
+
+TEST_CASE("last probe: a restart that finds a member Unreachable can still declare its death") {
+  LastProbeLab lab;
+  lab.answers.erase(5);
+  lab.act([&](Impl& i) { i.transitions.hold_gone(lab.member(5), MemberState::unreachable, lab.f.now()); });
+  REQUIRE(lab.doubt(5) == nullptr);
+  lab.accuse(2, 5, 2);
+  lab.accuse(3, 5, 3);
+  CHECK(lab.pass_until([&] { return lab.state(5) == MemberState::dead; }, 30s));
+}

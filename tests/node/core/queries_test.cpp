@@ -276,3 +276,22 @@ TEST_CASE("a query of a liar that claims another's address brings that address a
   REQUIRE(lab.world.run_until([&] { return CoreAccess::impl(lab.world.core(1)).queries.sending() == 0; }, 40s));
   CHECK(answers_out() >= sent + 40);
 }
+
+TEST_CASE("a query: an answer that nobody confirms is sent ever more seldom, and not to an asker that is dead") {
+  QueryLab lab(31, 4);
+  Question question;
+  question.name = "load";
+  question.timeout = std::chrono::minutes{50};
+  REQUIRE_FALSE(lab.ask(0, question));
+  constexpr auto kAnswers = static_cast<std::size_t>(MessageKind::answer);
+  lab.world.set_censor(0, [](const sim::World::Sent& sent) { return sent[kAnswers] > 0; });  // its receipts
+  const auto answers = [&] { return lab.world.peek(1).stats().counters.messages_out[kAnswers]; };
+  lab.world.run_for(5min);
+  CHECK(answers() > 20);
+  CHECK(answers() < 60);  // one a second would be 300
+  lab.world.crash(0);
+  REQUIRE(lab.world.run_until([&] { return lab.world.all_see(MemberState::dead, 0); }, 1min));
+  const auto until_death = answers();
+  lab.world.run_for(5min);
+  CHECK(answers() == until_death);
+}

@@ -140,3 +140,22 @@ TEST_CASE("quorum event: in a large cluster those count that are drawn, however 
     if (r.event.kind == Event::Kind::user_event) CHECK(r.event.signers.size() < 32);
   }
 }
+
+TEST_CASE("quorum event: one signature for an hour does not keep it from being delivered again") {
+  QuorumLab lab;
+  REQUIRE_FALSE(lab.sign(0, "flush", "all", 1h));
+  for (std::size_t round = 1; round <= 2; ++round) {
+    for (std::size_t i = 1; i < 12; ++i) REQUIRE_FALSE(lab.sign(i, "flush", "all", 10s));
+    lab.world.run_for(30s);
+    CHECK(lab.told("flush") == 12 * round);
+  }
+}
+
+TEST_CASE("quorum event: whoever signed in vain hears so when that signature ends, whatever others have signed") {
+  QuorumLab lab;
+  std::size_t drawn = 0;  // its word alone is not enough
+  REQUIRE_FALSE(lab.sign(drawn, "deploy", "v9", 1h));
+  REQUIRE_FALSE(lab.sign(drawn, "deploy", "v8", 10s));
+  lab.world.run_for(15s);
+  CHECK(lab.world.count(Event::Kind::undeliverable) == 1);
+}

@@ -138,6 +138,7 @@ TEST_CASE("what is no renewal of this node is refused with a reason, and changes
           c.not_before = wall_from_seconds(1'600'000'000);
           c.not_after = wall_from_seconds(1'600'000'001);
         })) == RenewError::expired);
+  CHECK(try_it(issue([&](Credential& c) { c.not_before = c.not_after - 1h; })) == RenewError::not_yet);
   SignedCredential forged = issue([](Credential&) {});
   forged.signature[3] ^= std::byte{1};
   CHECK(try_it(forged) == RenewError::wrong_signature);
@@ -150,7 +151,7 @@ TEST_CASE("what is no renewal of this node is refused with a reason, and changes
   CHECK(try_it(dressed_up) == RenewError::not_newer);
   CHECK(world.peek(1).stats().serial == before.serial);
   CHECK(world.peek(1).stats().incarnation == before.incarnation);
-  for (const RenewError e : {RenewError::expired, RenewError::revoked, RenewError::ending})
+  for (const RenewError e : {RenewError::expired, RenewError::not_yet, RenewError::revoked, RenewError::ending})
     CHECK(to_string(e)[0] != '?');
 }
 

@@ -155,3 +155,69 @@ TEST_CASE("a joiner whose own clock is years off is told so, with both times") {
   CHECK(lab.world.run_until([&] { return lab.world.all_alive(); }, 10s));
   CHECK(said.size() == 1);
 }
+
+TEST_CASE(
+    "the keymaster's clock alone was behind, and it rotated meanwhile: once it is right again, the others follow") {
+  RotationLab lab(47, 6, 1);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
+  lab.world.set_wall_offset_now(0, -Duration{1h});
+  lab.world.run_for(2s);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(2s);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(2s);
+  REQUIRE(lab.epoch_of(0) == Epoch{4});
+  CHECK(lab.epoch_of(3) == Epoch{2});  // nobody else takes what was signed before its predecessor
+  lab.world.set_wall_offset_now(0, 0s);
+  lab.world.run_for(Keymaster::kStrandedAfter + 15s);  // it gives up both, and takes a later generation to sign again
+  CHECK(lab.world.count(Event::Kind::clock_warning) > 0);
+  REQUIRE_FALSE(lab.rotate(0));
+  CHECK(lab.world.run_until([&] { return lab.all_hold(3) && lab.all_agree(); }, 10s));
+  CHECK(lab.world.count(Event::Kind::member_evicted) == 0);
+  CHECK(lab.world.count(Event::Kind::member_cloned) == 0);
+  CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
+}
+
+TEST_CASE("a keymaster to whose members no key may be given goes on with the key that they share") {
+  sim::World world(48);
+  ClusterParameters parameters;
+  parameters.min_interval_s = 1;
+  world.set_parameters(parameters);
+  for (std::size_t i = 0; i < 4; ++i) {
+    sim::NodeSpec s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
+    s.roles = i == 0 ? std::vector<std::string>{std::string(kKeymasterRole)} : std::vector<std::string>{};
+    if (i > 0) s.not_after = wall_from_seconds(1'700'000'000 + 30);  // all were admitted on one day
+    s.config.rotate_interval = 10s;
+    world.add(std::move(s));
+  }
+  world.start(0, true);
+  world.run_for(100ms);
+  for (std::size_t i = 1; i < 4; ++i) world.start(i);
+  REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
+  world.run_for(std::chrono::hours{2});  // with an hour's tolerance for clocks
+  CHECK(world.all_alive());
+  CHECK(world.count(Event::Kind::member_unreachable) == 0);
+}
+
+TEST_CASE("where a member is dead, one whose clock is behind asks as many as there are for a new epoch") {
+  RotationLab lab(49, 4, 1);
+  lab.world.crash(3);
+  REQUIRE(lab.world.run_until(
+      [&] { return lab.world.peek(1).stats().by_state[static_cast<std::size_t>(MemberState::dead)] == 1; }, 1min));
+  lab.world.set_wall_offset_now(1, -Duration{1h});
+  lab.world.run_for(2s);
+  REQUIRE_FALSE(lab.rotate(0));
+  CHECK(lab.world.run_until([&] { return lab.all_hold(2) && lab.all_agree(); }, 1min));
+}
+
+TEST_CASE("a member that has long reached nobody but one keymaster does not take that keymaster's word for an epoch") {
+  RotationLab lab(50, 12, 1);
+  for (std::size_t other = 2; other < 12; ++other) lab.world.crash(other);
+  lab.world.run_for(lab.world.spec(1).config.rank_after + 2min);
+  REQUIRE(lab.world.state_of(5, 1) == MemberState::dead);
+  lab.world.set_wall_offset_now(0, 1h);
+  REQUIRE_FALSE(lab.rotate(0));
+  lab.world.run_for(1min);
+  CHECK(lab.epoch_of(1) == Epoch{1});
+}

@@ -423,3 +423,12 @@ TEST_CASE("watch: an observer accuses whom nobody has heard and nobody can say w
   lab.pass(3s);
   CHECK(lab.counters().accusations_signed == 1);
 }
+
+TEST_CASE("watch: nor does one that was met, and has never shown its addresses") {
+  WatchLab lab(8);
+  lab.answers.erase(7);
+  lab.member(7).body = {};
+  lab.contact(7).proven.reset();
+  REQUIRE(bool{lab.member(7).met});
+  CHECK(lab.pass_until([&] { return lab.state(7) != MemberState::alive; }, 90s));
+}

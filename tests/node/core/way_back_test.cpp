@@ -127,10 +127,7 @@ TEST_CASE("way back: liars that never repeat themselves do not keep others from 
       i.intake.on_belief(stranger, lab.doubt(MessageKind::want).belief);
     }
   });
-  lab.repeat(4);
-  CHECK(lab.incarnation() == 1);
-  lab.pass(60s);
-  lab.repeat(4);
+  lab.say(4, lab.doubt(MessageKind::want));  // no place to note it: it counts
   CHECK(lab.incarnation() == 2);
 }
 
