@@ -108,7 +108,7 @@ void Sessions::begin_part(Session& session) {
     // Without those that are gone; but with the peer's own past, and with whoever has left an event behind.
     const auto events = intake_.events().live();
     for (auto it = all.rbegin(); it != all.rend(); ++it) {
-      const NodeId& id = (*it)->id();
+      const NodeId id = (*it)->id();
       const auto is_of = [&id](const Events::LiveKey& event) { return event.origin == id; };
       if (!(*it)->omitted || id == session.peer || std::any_of(events.begin(), events.end(), is_of)) {
         part.members.push_back(id_prefix(id));

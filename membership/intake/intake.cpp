@@ -24,6 +24,7 @@ bool says_only_that_it_lives(const Member& member, const Core& core) noexcept {
 IntakeResult Intake::take(const Rumor& rumor, const NodeId* sender) {
   told_by_ = sender;
   const IntakeResult result = count(judge(rumor));
+  told_by_ = nullptr;
   // What has no sender here came in an introduction or a hello, which spread nothing.
   const bool is_claim = RumorQueue::class_of(rumor.kind) == RumorQueue::Class::claims;
   if (result == IntakeResult::known && is_claim && sender != nullptr) {

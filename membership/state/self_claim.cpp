@@ -37,7 +37,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
 }
 
 void SelfClaim::announce(RumorQueue::Purpose purpose) {
-  const NodeId& id = s_.id();
+  const NodeId id = s_.id();
   s_.queue.push({RumorKind::credential, id, {}}, {RumorKind::credential, s_.self->credential->record, {}});
   s_.queue.push({RumorKind::core, id, {}}, {RumorKind::core, s_.self->core->record, {}}, purpose);
   s_.queue.push({RumorKind::body, id, {}}, {RumorKind::body, s_.self->body->record, {}});

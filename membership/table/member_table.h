@@ -51,7 +51,8 @@ struct Member {
   bool lapse_planned : 1 = false;
   bool copied : 1 = false;  // two processes run as it: it does not rank, but counts
 
-  const NodeId& id() const noexcept { return credential->credential.id; }
+  // A copy: the member's own frame can replace `credential` while its id is in use.
+  NodeId id() const noexcept { return credential->credential.id; }
   bool is_live() const noexcept { return state == MemberState::alive || state == MemberState::suspect; }
   bool counts() const noexcept { return is_live() && !lapsed; }  // included in n
 

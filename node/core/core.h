@@ -169,7 +169,7 @@ class NodeCore {
   KeysView keys() const;
   // At most `most` names in each list.
   Laggards laggards(Epoch epoch, std::size_t most) const;
-  const NodeId& id() const noexcept;
+  NodeId id() const noexcept;
   Credential credential() const;  // this node's credential in force
   const Keyring& ring() const noexcept;
   Snapshot snapshot() const;

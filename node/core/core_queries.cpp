@@ -116,7 +116,7 @@ std::optional<KeysError> NodeCore::check_keymaster() const { return impl_->keyma
 KeysView NodeCore::keys() const { return view_keys(impl_->state, impl_->epochs, impl_->keymaster); }
 Laggards NodeCore::laggards(Epoch epoch, std::size_t most) const { return laggards_of(impl_->state, epoch, most); }
 
-const NodeId& NodeCore::id() const noexcept { return impl_->state.id(); }
+NodeId NodeCore::id() const noexcept { return impl_->state.id(); }
 Credential NodeCore::credential() const { return impl_->state.self->credential->whole(); }
 const Keyring& NodeCore::ring() const noexcept { return impl_->state.ring; }
 

@@ -66,7 +66,7 @@ struct NodeParts {
   ForeignChains foreign;
   Sampler sampler{*this};
 
-  const NodeId& id() const noexcept { return self->id(); }
+  NodeId id() const noexcept { return self->id(); }
   WallTime wall_now() const noexcept { return ReadsClock(*this).wall_now(); }
   void event(Event::Kind kind, const Member& member, std::string reason) {
     UsesOutputs(*this).event(kind, member, std::move(reason));

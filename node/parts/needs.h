@@ -112,7 +112,7 @@ struct ReadsClock {
 struct ReadsSelf {
   template <class From>
   explicit ReadsSelf(From& from) : self(from.self) {}
-  const NodeId& id() const noexcept { return self->id(); }
+  NodeId id() const noexcept { return self->id(); }
   Member* const& self;
 };
 

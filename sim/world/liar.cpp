@@ -16,7 +16,7 @@ const ByteVector* Liar::record_about(Index subject) {
   Lie& lie = lies_[subject];
   if (lie.at == member->core->core.at && !lie.record.empty()) return &lie.record;
   lie.at = member->core->core.at;
-  lie.record = sign_accusation(s, std::span(&member->id(), 1), s.generation);
+  lie.record = sign_accusation(s, std::array<NodeId, 1>{member->id()}, s.generation);
   return lie.record.empty() ? nullptr : &lie.record;
 }
 
