@@ -34,8 +34,8 @@
 namespace quorumor {
 
 inline constexpr std::size_t kAnnouncedRevocationsMax = 16;
-// The latest signed time, the end of the year 9999 (ms): an interval can be added without overflow.
-inline constexpr std::int64_t kSignedTimeMax = 253'402'300'799'999;
+// The latest signed time, the year 2200 (ms): the difference of two times fits a Duration, which holds 292 years.
+inline constexpr std::int64_t kSignedTimeMax = 7'258'118'400'000;
 inline constexpr std::size_t kAnnouncementHead = 2 + 16 + 4 * 8 + 32;
 inline constexpr std::size_t kStatementContent = kAnnouncementHead + 32;
 inline constexpr std::size_t kAnnouncementContentMax =

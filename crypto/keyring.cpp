@@ -145,6 +145,7 @@ Result<void, RingError> Keyring::adopt(SignedAnnouncement signed_announcement, B
 
 Result<void, RingError> Keyring::graft(SignedAnnouncement a, ByteVector signer) {
   BOOST_OUTCOME_TRY(check_place(a.announcement, a.digest()));
+  if (is_first(a.announcement) && a.announcement.predecessor != Digest{}) return RingError::wrong_predecessor;
   return insert(entry_of(std::move(a), std::move(signer)));
 }
 

@@ -84,7 +84,7 @@ boost::container::static_vector<Bytes, kRememberedLinksMax> Keyring::remembered(
 void Keyring::start_over(Keyring fresh) {
   fresh.version_ = version_ + 1;
   for (Entry& entry : entries_) {
-    if (!fresh.is_held(entry.announcement.digest())) fresh.lay_aside(std::move(entry));
+    if (!fresh.has_verified(entry.announcement.digest())) fresh.lay_aside(std::move(entry));
   }
   *this = std::move(fresh);
 }

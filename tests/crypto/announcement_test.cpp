@@ -159,8 +159,8 @@ TEST_CASE("values at their limits pass, and one beyond is refused") {
   check(E::bad_value, u32(kFloorAt, 61));
   check({}, u64(kSignedAt, 0));
   check(E::bad_value, u64(kSignedAt, ~std::uint64_t{0}));
-  check({}, u64(kSignedAt, 253'402'300'799'999));
-  check(E::bad_value, u64(kSignedAt, 253'402'300'800'000));
+  check({}, u64(kSignedAt, 7'258'118'400'000));
+  check(E::bad_value, u64(kSignedAt, 7'258'118'400'001));
   check(E::malformed, byte(kCountAt, 1));
   check(E::malformed, byte(kCountAt, 3));
   check(E::malformed, [](ByteVector& c) { c.push_back(std::byte{0}); });

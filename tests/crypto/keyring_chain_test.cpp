@@ -115,5 +115,19 @@ TEST_CASE("starting over keeps what was readable readable, and shows that the ri
   CHECK(ring.version() > version);
 }
 
+TEST_CASE("whatever a giver shows, the ring can be read from its file again") {
+  Keyring ring = chain(2, 2);
+  SUBCASE("a first epoch that names a predecessor") {
+    CHECK_FALSE(ring.graft(announce(1, "other", test::test_digest("x"), 60)));
+  }
+  SUBCASE("a ring that has retired an epoch which is live here") {
+    Keyring fresh = chain(3, 3);
+    fresh.presume_retired(Epoch{1});
+    ring.start_over(std::move(fresh));
+    CHECK(ring.retired().size() == 1);
+  }
+  CHECK(Keyring::deserialize(kCluster, ring.serialize()));
+}
+
 }  // namespace
 }  // namespace quorumor
