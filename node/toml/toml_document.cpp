@@ -157,9 +157,23 @@ TomlProblem problem_of(std::string_view text, const toml::parse_error& error) {
   return {error.source().begin.line, error.source().begin.column, std::move(message)};
 }
 
+// toml++ limits nested brackets, but not the parts of a key: `a.a.a...` is a table in a table for each dot, and the
+// library walks them by recursion. Counting all dots bounds that depth without a second parser.
+std::optional<TomlProblem> find_too_many_dots(std::string_view text) {
+  constexpr unsigned kDotsMost = 4096;
+  unsigned dots = 0, line = 1;
+  for (const char c : text) {
+    if (c == '\n') ++line;
+    if (c != '.' || ++dots <= kDotsMost) continue;
+    return TomlProblem{line, 1, "more than " + std::to_string(kDotsMost) + " dots up to this line; shorten the file"};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text) {
+  if (const auto problem = find_too_many_dots(text)) return *problem;
   const toml::parse_result parsed = toml::parse(text);
   if (!parsed) return problem_of(text, parsed.error());
   return entries_of(text, parsed.table());

@@ -233,3 +233,11 @@ TEST_CASE("every key has a place, a type and words for people, and none stands t
     for (std::size_t j = 0; j < i; ++j) CHECK((keys[i].table != keys[j].table || keys[i].name != keys[j].name));
   }
 }
+
+TEST_CASE("a key of a hundred thousand parts is refused, and does not overflow the stack") {
+  std::string text = "runs = 1\n";
+  for (int i = 0; i < 130'000; ++i) text += "a.";
+  const auto parsed = parse_scenario(text + "b = 1\n", "s.toml");
+  REQUIRE_FALSE(parsed);
+  CHECK(parsed.error().front() == "s.toml:2:1: more than 4096 dots up to this line; shorten the file");
+}
