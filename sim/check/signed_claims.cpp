@@ -40,8 +40,7 @@ class SignedClaims final : public Checker {
   }
   void on_phase(const Stage& stage, Phase phase) override {
     read_all(stage);
-    const std::size_t n = stage.world.size();
-    if (phase == Phase::over) sample(stage, std::min(kAtEnd, n * n));
+    if (phase == Phase::over) sample(stage, kAtEnd);
   }
 
  private:
@@ -52,7 +51,7 @@ class SignedClaims final : public Checker {
   // Goes on where it stopped: first the readers one after another, then the next place in their tables.
   void sample(const Stage& stage, std::size_t count) {
     const World& world = stage.world;
-    for (; count > 0 && world.size() > 0; --count) {
+    for (count = std::min(count, world.size() * world.size()); count > 0; --count) {  // none twice
       if (++reader_ >= world.size()) {
         reader_ = 0;
         ++place_;
