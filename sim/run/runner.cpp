@@ -30,7 +30,7 @@ const char* name_of(Phase phase) {
 }  // namespace
 
 Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options)
-    : scenario_(scenario), options_(options), world_(seed), rng_(seed_bytes(seed), "run") {
+    : scenario_(scenario), options_(options), world_(seed, options.chain_links), rng_(seed_bytes(seed), "run") {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
   world_.set_on_fall([this](Index i) { on_fallen(i); });

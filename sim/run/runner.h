@@ -24,6 +24,7 @@ struct RunOptions {
   std::function<void(World&)> visit;           // called as the measured time begins: for what no scenario can say
   TraceWriter* trace = nullptr;                // records all that happens; outlives the run
   bool time_lines = true;                      // keep seconds and heat maps of a run that passed
+  std::uint32_t chain_links = kChainLinks;     // other chains draw other observers, and so give another run
 };
 
 // Requires: find_run_problems(scenario) is empty.

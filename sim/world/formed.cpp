@@ -105,4 +105,15 @@ World::Index start_formed(World& world, std::size_t n, const Config& config, std
   return first;
 }
 
+void unshare_records(World& world) {
+  for (World::Index i = 0; i < world.size(); ++i) {
+    if (!world.is_running(i)) continue;
+    for (Member* const m : CoreAccess::impl(world.core(i)).state.table.all()) {
+      m->credential = HeldCredential(m->credential->whole(), m->credential->record);
+      if (m->core) m->core = HeldCore(*m->core);
+      if (m->body) m->body = HeldBody(*m->body);
+    }
+  }
+}
+
 }  // namespace quorumor::sim

@@ -17,4 +17,8 @@ namespace quorumor::sim {
 World::Index start_formed(World& world, std::size_t n, const Config& config = {}, std::uint32_t zones = 0,
                           std::size_t keymasters = 1);
 
+// Gives each running node its own copy of every record, as real nodes have. A shared record outlives its replacement at
+// one node, and so hides a use after free from sanitizers. Changes no trace.
+void unshare_records(World& world);
+
 }  // namespace quorumor::sim

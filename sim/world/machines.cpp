@@ -8,9 +8,9 @@ namespace {
 // Two days before the beginning, for clocks that are behind.
 constexpr std::uint64_t kFirstDraw = 1'700'000'000 / 3600 - 48;
 
-std::optional<DrawOrigin> draws_of(const Credential& credential, const SigningKey& identity) {
+std::optional<DrawOrigin> draws_of(const Credential& credential, const SigningKey& identity, std::uint32_t links) {
   if (!credential.has_role(kKeymasterRole)) return std::nullopt;
-  return DrawOrigin{DrawNumber{kFirstDraw}, DrawChain(identity, kChainLinks).tip()};
+  return DrawOrigin{DrawNumber{kFirstDraw}, DrawChain(identity, links).tip()};
 }
 
 }  // namespace
@@ -42,7 +42,7 @@ World::Index World::make(NodeSpec spec, const Node* twin_of) {
   c.name = spec.name;
   c.roles = spec.roles;
   if (shared_secret_) c.roles.emplace_back(kSharedSecretRole);
-  c.draws = draws_of(c, identity);
+  c.draws = draws_of(c, identity, chain_links_);
   const SigningKey& authority = spec.foreign_authority ? foreign_ : authority_;
   node->authority = authority.public_key();
   node->cluster = make_cluster_id(authority.public_key(), "sim");
@@ -73,7 +73,7 @@ void World::set_roles(Index index, std::vector<std::string> roles) {
   Credential c = node.credential.credential;
   c.serial = Serial{c.serial.value + 1};
   c.roles = node.spec.roles = std::move(roles);
-  c.draws = draws_of(c, SigningKey::from_seed(node.identity_seed.bytes()));
+  c.draws = draws_of(c, SigningKey::from_seed(node.identity_seed.bytes()), chain_links_);
   node.credential = issue_credential(node.spec.foreign_authority ? foreign_ : authority_, node.cluster, c);
 }
 

@@ -9,6 +9,11 @@
 
 namespace quorumor::sim {
 
+// Of a keymaster's chain of draws: short, and so cheap, but long enough for clocks that are 200 days ahead.
+inline constexpr std::uint32_t kChainLinks = 8'192;
+// For worlds that are made hundreds of times a second: it covers the first 15 hours.
+inline constexpr std::uint32_t kChainLinksShort = 64;
+
 struct NodeSpec {
   std::string name;
   std::vector<std::string> roles;

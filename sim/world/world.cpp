@@ -19,8 +19,9 @@ ByteArray<32> seed_bytes(std::uint64_t seed) {
 
 }  // namespace
 
-World::World(std::uint64_t seed)
+World::World(std::uint64_t seed, std::uint32_t chain_links)
     : rng_(seed_bytes(seed), "world"),
+      chain_links_(chain_links),
       authority_(SigningKey::generate(rng_)),
       foreign_(SigningKey::generate(rng_)),
       cluster_(make_cluster_id(authority_.public_key(), "sim")),
@@ -33,6 +34,8 @@ WallTime World::wall(const Node& node) const {
   return wall_from_seconds(1'700'000'000) +
          std::chrono::duration_cast<std::chrono::milliseconds>(now_.time_since_epoch() + node.wall_offset);
 }
+
+WallTime World::wall_of(Index node) const { return wall(*nodes_[node]); }
 
 void World::join(Index node, const std::vector<Endpoint>& endpoints) {
   carry_out(node, nodes_[node]->core->join(now_, endpoints));
@@ -63,7 +66,7 @@ void World::start(Index index, bool bootstrap) {
   options.cluster = node.cluster;
   options.authority = node.authority;
   options.identity = SigningKey::from_seed(node.identity_seed.bytes());
-  options.draw_links = kChainLinks;
+  options.draw_links = chain_links_;
   options.credential = node.credential;
   options.endorsements = node.endorsements;
   options.members_told = node.spec.members_told;

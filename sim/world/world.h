@@ -38,7 +38,7 @@ class World {
   static constexpr std::size_t kZoneMax = 250 * 250;       // machines
   static constexpr std::uint32_t kZonesMax = 100 * 250;
 
-  explicit World(std::uint64_t seed);
+  explicit World(std::uint64_t seed, std::uint32_t chain_links = kChainLinks);
   ~World();
   World(const World&) = delete;
   World& operator=(const World&) = delete;
@@ -153,11 +153,11 @@ class World {
 
   // --- time ---
   Instant now() const noexcept { return now_; }
+  WallTime wall_of(Index node) const;
   void run_for(Duration duration);
   // Until `done` holds (checked after every event) or `limit` has passed; returns whether `done` holds.
   bool run_until(const std::function<bool()>& done, Duration limit);
-  // Calls `what` once when that moment comes.
-  void call_at(Instant at, std::function<void()> what);
+  void call_at(Instant at, std::function<void()> what);  // once, when that moment comes
 
   // --- what was seen ---
   const std::vector<Recorded>& events() const noexcept { return events_; }
@@ -216,8 +216,8 @@ class World {
   WallTime wall(const Node& node) const;
 
   Drbg rng_;
-  SigningKey authority_;
-  SigningKey foreign_;
+  std::uint32_t chain_links_;
+  SigningKey authority_, foreign_;
   ClusterId cluster_{};
   ClusterParameters parameters_;
   Instant now_;

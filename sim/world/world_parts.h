@@ -5,9 +5,6 @@
 
 namespace quorumor::sim {
 
-// Of a keymaster's chain of draws: short, and so cheap, but long enough for clocks that are 200 days ahead.
-inline constexpr std::uint32_t kChainLinks = 8'192;
-
 // What a blocked process has sent; its core's own bytes do not outlive its call.
 struct World::Waiting {
   Output output;  // Transmit or StreamRequest; its bytes are these:
