@@ -1,10 +1,10 @@
 # What `cmake --install` puts where: the program, the public headers, the archives behind them, and a CMake package
-# with one target for users: quorumor::quorumor.
+# with two targets for users: quorumor::quorumor, and quorumor::fuzz for their fuzz targets.
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/quorumor)
 
-# What a target links of ours, itself included. Tools (the agent, the command line, the simulator) stay out: they would
+# What a target links of ours, itself included. Tools (the agent, the command line, quorumor-sim) stay out: they would
 # make an embedding program's package need their libraries too.
 function(quorumor_closure target result)
   set(found ${${result}})
@@ -29,9 +29,12 @@ add_library(quorumor::quorumor ALIAS quorumor_quorumor)
 target_link_libraries(quorumor_quorumor INTERFACE quorumor_node_embed)
 set_target_properties(quorumor_quorumor PROPERTIES EXPORT_NAME quorumor)
 set_target_properties(quorumor_flags PROPERTIES EXPORT_NAME flags)
+add_library(quorumor::fuzz ALIAS quorumor_sim_embed)
+set_target_properties(quorumor_sim_embed PROPERTIES EXPORT_NAME fuzz)
 
 set(quorumor_targets "")
 quorumor_closure(quorumor_quorumor quorumor_targets)
+quorumor_closure(quorumor_sim_embed quorumor_targets)
 
 install(TARGETS ${quorumor_targets} EXPORT quorumorTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development

@@ -48,6 +48,7 @@ ARROWS = {
     "sim/world": ["node/core", "sim/net", "sim/disk"],
     # Its files are read, and mistakes explained, with what the agent has for its own.
     "sim/scenario": ["sim/net", "sim/disk", "node/toml", "node/disk"],
+    "sim/embed": ["sim/world", "sim/memo", "node/embed"],
     "sim/cast": ["sim/world", "sim/scenario"],
     "sim/check": ["sim/cast"],
     "sim/measure": ["sim/check", "sim/scenario"],

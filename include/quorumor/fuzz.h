@@ -1,5 +1,6 @@
-// Fuzzes what your program makes of other members' events. A member that was taken over can send any payload in a
-// validly signed event, so the code behind `Callbacks::on_event` must survive all of them.
+// Fuzzes what your program makes of other members. A member that was taken over can sign any payload, tag or answer,
+// and can come and go at any moment. There are two harnesses: QUORUMOR_FUZZ_EVENTS for a parser of payloads, and
+// QUORUMOR_FUZZ_CLUSTER (below) for a program with state. docs/FUZZING.md has an example of each. The first:
 //
 //   #include "quorumor/fuzz.h"
 //   void on_event(const quorumor::UserEvent& event) { ... }         // yours, or a call of it
@@ -21,9 +22,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdio>
 #include <cstring>
 #include <initializer_list>
 #include <string_view>
+#include <utility>
 
 namespace quorumor::fuzz {
 
@@ -69,6 +72,50 @@ inline std::string_view text_of(const std::uint8_t* data, std::size_t size) {
   return {reinterpret_cast<const char*>(data), size};
 }
 
+// --- A program in a cluster. Link the CMake target quorumor::fuzz. ---
+//
+//   quorumor::fuzz::Program start(quorumor::Node& node) { ... }     // makes your program's state, anew for each input
+//   QUORUMOR_FUZZ_CLUSTER(start, .events = {"deploy"}, .queries = {"load"}, .tags = {"port"})
+//
+// Your program is the member `self`, and joins the members n0, n1 and n2; n3 is admitted and not started. All run the
+// real protocol, in virtual time, without threads, sockets or files. An input is a script of at most 64 steps, one a
+// line; `#` begins a line of comment. BYTES is the rest of the line, with \xHH for any byte.
+//
+//   n1 event NAME BYTES     sends an event                n1 crash
+//   n1 agree NAME BYTES     all others propose an event   n1 start     or starts again
+//   n1 query NAME BYTES     asks all members              n1 leave
+//   n1 answer NAME BYTES    answers so from now on        n1 evict     the authority revokes n1
+//   n1 fail NAME BYTES      the same, as a failure        n1 forget    an operator removes n1, if it is gone
+//   n1 tag KEY BYTES                                      wait         5 s pass: a crashed member is dead then
+//   n1 untag KEY
+//
+// 120 ms pass after each other step. What no node would accept does nothing, such as a payload of 513 bytes.
+
+struct Setup {
+  std::vector<std::string> events{}, queries{}, tags{};        // the names and keys that the mutator uses
+  std::vector<std::string> quorum_events{}, refused_events{};  // as in NodeOptions
+};
+
+struct Program {
+  Callbacks callbacks{};
+  // Called after each step, in place of your program's own threads. Unlike callbacks, it may call `query` and `leave`.
+  std::function<void()> work{};
+};
+
+// Runs one script in a new cluster; the same script always does the same. `start` gets the node before it has joined.
+// Use the node on the calling thread only, and not after the Program is destroyed. Exceptions from your code pass
+// through, also those from callbacks. Returns one line about the first line that is no step; empty if there is none.
+std::string run_cluster(std::string_view script, const Setup& setup, const std::function<Program(Node&)>& start);
+
+// Changes `size` bytes in place to at most `most`, and returns how many they are now: LLVMFuzzerMutate does.
+using MutateBytes = std::size_t (*)(std::uint8_t* bytes, std::size_t size, std::size_t most);
+// Adds, removes or changes one step, in place. Returns the new size, at most `most` bytes.
+std::size_t mutate_script(std::uint8_t* script, std::size_t size, std::size_t most, unsigned seed, const Setup& setup,
+                          MutateBytes mutate_bytes);
+// Writes `one` with the steps of `other` at some place in it. Returns the size, at most `most` bytes.
+std::size_t cross_scripts(std::string_view one, std::string_view other, std::uint8_t* out, std::size_t most,
+                          unsigned seed);
+
 }  // namespace quorumor::fuzz
 
 // libFuzzer's entry points, for one handler and the names of events that it knows.
@@ -82,4 +129,26 @@ inline std::string_view text_of(const std::uint8_t* data, std::size_t size) {
                                                    std::uint8_t* out, std::size_t out_max, unsigned) { \
     return ::quorumor::fuzz::join(::quorumor::fuzz::text_of(one, one_size),                            \
                                   ::quorumor::fuzz::text_of(other, other_size), out, out_max);         \
+  }
+
+// libFuzzer's entry points, for a function that starts your program, and the fields of a Setup.
+#define QUORUMOR_FUZZ_CLUSTER(start, ...)                                                                              \
+  static const ::quorumor::fuzz::Setup quorumor_fuzz_setup{__VA_ARGS__};                                               \
+  extern "C" std::size_t LLVMFuzzerMutate(std::uint8_t*, std::size_t, std::size_t);                                    \
+  extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {                                  \
+    static bool has_warned = false;                                                                                    \
+    const std::string problem =                                                                                        \
+        ::quorumor::fuzz::run_cluster(::quorumor::fuzz::text_of(data, size), quorumor_fuzz_setup, start);              \
+    if (!problem.empty() && !std::exchange(has_warned, true)) std::fprintf(stderr, "quorumor: %s\n", problem.c_str()); \
+    return 0;                                                                                                          \
+  }                                                                                                                    \
+  extern "C" std::size_t LLVMFuzzerCustomMutator(std::uint8_t* data, std::size_t size, std::size_t most,               \
+                                                 unsigned seed) {                                                      \
+    return ::quorumor::fuzz::mutate_script(data, size, most, seed, quorumor_fuzz_setup, LLVMFuzzerMutate);             \
+  }                                                                                                                    \
+  extern "C" std::size_t LLVMFuzzerCustomCrossOver(const std::uint8_t* one, std::size_t one_size,                      \
+                                                   const std::uint8_t* other, std::size_t other_size,                  \
+                                                   std::uint8_t* out, std::size_t most, unsigned seed) {               \
+    return ::quorumor::fuzz::cross_scripts(::quorumor::fuzz::text_of(one, one_size),                                   \
+                                           ::quorumor::fuzz::text_of(other, other_size), out, most, seed);             \
   }

@@ -51,4 +51,10 @@ Fallible<void> check_event_rules(const EventRules& rules) {
   return success();
 }
 
+Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy) {
+  if (policy != EventPolicy::origin_signed || rules.rule_of(name) != EventRules::Rule::quorum) return success();
+  return fail("the configuration of this node believes '" + std::string(name) +
+              "' only of a quorum; sign it with `quorumor event --quorum`");
+}
+
 }  // namespace quorumor

@@ -9,6 +9,7 @@
 
 #include "node/disk/failure.h"
 #include "node/parts/output.h"
+#include "wire/records.h"
 
 #include <string>
 #include <string_view>
@@ -30,5 +31,8 @@ struct EventRules {
 // A usage failure if it is no pattern.
 Fallible<void> check_event_pattern(std::string_view pattern);
 Fallible<void> check_event_rules(const EventRules& rules);
+// Fails if the application sends alone what this node believes only of a quorum. The others' configuration is mostly
+// the same: the event would vanish without a word.
+Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy);
 
 }  // namespace quorumor

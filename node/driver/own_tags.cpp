@@ -15,14 +15,6 @@ Fallible<void> check_size(const Tags& tags) {
                 " bytes at most, with 3 for each tag");
 }
 
-// As a configuration alone must be.
-Fallible<void> check_all(const Tags& configured) {
-  for (const auto& [key, value] : configured) {
-    BOOST_OUTCOME_TRYV(check_tag(key, value));
-  }
-  return check_size(configured);
-}
-
 std::string changes_text(const TagChanges& changes) {
   std::string out;
   for (const auto& [key, value] : changes) out += value ? "set " + key + " " + *value + "\n" : "delete " + key + "\n";
@@ -54,6 +46,13 @@ Fallible<void> check_tag(std::string_view key, std::string_view value) {
   return success();
 }
 
+Fallible<void> check_tags(const Tags& tags) {
+  for (const auto& [key, value] : tags) {
+    BOOST_OUTCOME_TRYV(check_tag(key, value));
+  }
+  return check_size(tags);
+}
+
 Tags OwnTags::merged(const Tags& configured, const TagChanges& changes) {
   Tags out = configured;
   for (const auto& [key, value] : changes) {
@@ -77,7 +76,7 @@ Fallible<OwnTags> OwnTags::load(const std::filesystem::path& directory, const Ta
     }
     text.remove_prefix(end + 1);
   }
-  BOOST_OUTCOME_TRYV(check_all(configured));
+  BOOST_OUTCOME_TRYV(check_tags(configured));
   for (const auto& [key, value] : configured) {
     Tags more = out.configured_;
     more[key] = value;
@@ -111,7 +110,7 @@ Fallible<void> OwnTags::change(const TagChanges& changes) {
 }
 
 Fallible<void> OwnTags::configure(Tags configured) {
-  BOOST_OUTCOME_TRYV(check_all(configured));
+  BOOST_OUTCOME_TRYV(check_tags(configured));
   BOOST_OUTCOME_TRYV(check_size(merged(configured, changes_)));
   configured_ = std::move(configured);
   return success();

@@ -15,6 +15,7 @@ using TagChanges = std::map<std::string, std::optional<std::string>>;  // empty:
 
 // A usage failure that names the tag.
 Fallible<void> check_tag(std::string_view key, std::string_view value);
+Fallible<void> check_tags(const Tags& tags);  // each, and their size
 
 class OwnTags {
  public:

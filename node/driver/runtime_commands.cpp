@@ -29,12 +29,6 @@ void Runtime::Impl::join(const std::vector<std::string>& texts) {
 Fallible<void> Runtime::Impl::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                                         EventPolicy policy) {
   if (closed) return explain(BroadcastError::ending, payload.size());
-  // The others' configuration is mostly the same: the event would vanish without a word.
-  if (policy == EventPolicy::origin_signed && event_rules.rule_of(name) == EventRules::Rule::quorum &&
-      !is_own_name(name)) {
-    return fail("the configuration of this node believes '" + std::string(name) +
-                "' only of a quorum; sign it with `quorumor event --quorum`");
-  }
   if (const auto error = core->check_broadcast(name, payload.size(), ttl, policy)) {
     return explain(*error, payload.size());
   }
@@ -162,6 +156,7 @@ void Runtime::leave() {
 Fallible<void> Runtime::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                                   EventPolicy policy) {
   BOOST_OUTCOME_TRYV(check_application_name(name));
+  BOOST_OUTCOME_TRYV(check_own_event(impl_->event_rules, name, policy));
   return impl_->broadcast(name, payload, ttl, policy);
 }
 

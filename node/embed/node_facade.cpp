@@ -309,11 +309,6 @@ void EmbeddedNode::propose(const std::string& name, const std::string& payload, 
 
 Answers EmbeddedNode::query(const std::string& name, const std::string& payload, const QueryOptions& options) {
   if (on_own_thread()) throw Error("a callback cannot wait for a query's answers; ask from another thread");
-  Question question;
-  question.name = name;
-  question.payload = to_vector(as_bytes(payload));
-  question.timeout = options.timeout;
-  question.of = {options.names, options.tags, true};
   struct Collected {
     Answers answers;
     std::promise<Answers> all;
@@ -321,10 +316,9 @@ Answers EmbeddedNode::query(const std::string& name, const std::string& payload,
   auto collected = std::make_shared<Collected>();
   auto all = collected->all.get_future();
   const auto sent = ask([&] {
-    return body_->runtime->ask(std::move(question), [collected](const QueryNews& news) {
-      if (!news.is_over) return add_answer(news, collected->answers);
-      collected->answers.missing = news.missing;
-      collected->all.set_value(std::move(collected->answers));
+    return body_->runtime->ask(to_question(name, payload, options), [collected](const QueryNews& news) {
+      add_news(news, collected->answers);
+      if (news.is_over) collected->all.set_value(std::move(collected->answers));
     });
   });
   if (!sent) throw Error(sent.error().message);
@@ -356,21 +350,13 @@ void EmbeddedNode::close() {
 }
 
 std::vector<MemberInfo> EmbeddedNode::members() const {
-  return ask([this] {
-    std::vector<MemberInfo> out;
-    body_->runtime->core().for_each_member([&out](const MemberView& view) {
-      if (view.state != MemberState::unknown) out.push_back(to_info(view));
-    });
-    return out;
-  });
+  return ask([this] { return members_of(body_->runtime->core()); });
 }
 
 std::map<std::string, std::uint64_t> EmbeddedNode::stats() const {
   return ask([this] {
     const Runtime& runtime = *body_->runtime;
-    auto out = to_map(runtime.core().stats(), runtime.counters(), runtime.open_streams());
-    out["callback_failures"] = body_->callback_failures;
-    return out;
+    return to_map(runtime.core().stats(), runtime.counters(), runtime.open_streams(), body_->callback_failures);
   });
 }
 

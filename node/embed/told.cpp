@@ -26,6 +26,21 @@ std::chrono::system_clock::time_point to_system(WallTime at) noexcept {
       std::chrono::duration_cast<std::chrono::system_clock::duration>(at.time_since_epoch())};
 }
 
+MemberInfo to_info(const MemberView& view) {
+  MemberInfo out;
+  out.id = to_hex(view.id);
+  out.name = view.name;
+  out.zone = view.zone;
+  out.state = to_state(view.state, view.met);
+  out.generation = view.at.generation.value;
+  out.incarnation = view.at.incarnation.value;
+  out.tags = decode_tags(view.metadata);
+  out.self = view.self;
+  if (view.endpoints == nullptr) return out;
+  for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
+  return out;
+}
+
 }  // namespace
 
 Notice to_notice(const Event& event, WallTime at) {
@@ -56,8 +71,13 @@ UserEvent to_user_event(const Event& event) {
   return out;
 }
 
-void add_answer(const QueryNews& news, Answers& to) {
-  if (news.status == AnswerStatus::working) return;
+Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options) {
+  return {0, name, to_vector(as_bytes(payload)), options.timeout, {options.names, options.tags, true}};
+}
+
+void add_news(const QueryNews& news, Answers& to) {
+  if (news.is_over) to.missing = news.missing;
+  if (news.is_over || news.status == AnswerStatus::working) return;
   Answer answer;
   answer.member = news.member;
   if (news.status != AnswerStatus::received) answer.payload = as_text(news.payload);
@@ -65,22 +85,16 @@ void add_answer(const QueryNews& news, Answers& to) {
   to.answers.push_back(std::move(answer));
 }
 
-MemberInfo to_info(const MemberView& view) {
-  MemberInfo out;
-  out.id = to_hex(view.id);
-  out.name = view.name;
-  out.zone = view.zone;
-  out.state = to_state(view.state, view.met);
-  out.generation = view.at.generation.value;
-  out.incarnation = view.at.incarnation.value;
-  out.tags = decode_tags(view.metadata);
-  out.self = view.self;
-  if (view.endpoints == nullptr) return out;
-  for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
+std::vector<MemberInfo> members_of(const NodeCore& core) {
+  std::vector<MemberInfo> out;
+  core.for_each_member([&out](const MemberView& view) {
+    if (view.state != MemberState::unknown) out.push_back(to_info(view));
+  });
   return out;
 }
 
-std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCounters& driver, std::size_t streams) {
+std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCounters& driver, std::size_t streams,
+                                            std::uint64_t callback_failures) {
   const Counters& c = stats.counters;
   std::uint64_t dropped = 0;
   for (const std::uint64_t n : c.dropped) dropped += n;
@@ -112,6 +126,7 @@ std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCoun
       {"streams_accepted", driver.streams_accepted},
       {"streams_refused", driver.streams_refused},
       {"write_failures", driver.write_failures},
+      {"callback_failures", callback_failures},
       {"epoch", stats.epoch.value},
       {"health", static_cast<std::uint64_t>(stats.health)},
       {"joined", stats.joined ? 1U : 0U},

@@ -9,9 +9,11 @@ namespace quorumor {
 
 Notice to_notice(const Event& event, WallTime at);
 UserEvent to_user_event(const Event& event);
-void add_answer(const QueryNews& news, Answers& to);  // unless another follows
-MemberInfo to_info(const MemberView& view);
+Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options);
+void add_news(const QueryNews& news, Answers& to);  // a member's last answer, or who is missing in the end
+std::vector<MemberInfo> members_of(const NodeCore& core);
 // Counters and gauges by name.
-std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCounters& driver, std::size_t streams);
+std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCounters& driver, std::size_t streams,
+                                            std::uint64_t callback_failures);
 
 }  // namespace quorumor

@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Installs a built tree into an empty prefix and uses it as a stranger would: finds the package, builds examples/embed
-against it, and runs two embedded nodes on loopback until each has seen the other alive and one has left.
+against it, and runs two embedded nodes on loopback until each has seen the other alive and one has left. Then it
+fuzzes examples/fuzz/balancer.cpp, as docs/FUZZING.md says.
 
 Usage: install_test.py BUILD_DIRECTORY
 Exits with 0 if all of that worked; else it says what did not.
 """
 import os
 import queue
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -134,6 +136,17 @@ def check_cluster(program, quorumor, folder):
                 node.process.kill()
 
 
+def check_fuzzing(program, folder):
+    """The seed passes; the fuzzer finds the example's bug within a minute, and writes a script that shows it again."""
+    seeds = SOURCE / "examples" / "fuzz" / "scripts"
+    run(program, *seeds.iterdir())
+    (folder / "grown").mkdir()
+    subprocess.run([program, "-seed=1", "-max_total_time=60", "grown", seeds], cwd=folder, capture_output=True, check=False)
+    found = list(folder.glob("crash-*"))
+    if not found or b"std::out_of_range" not in subprocess.run([program, *found], capture_output=True, check=False).stderr:
+        raise Failed(f"the bug of examples/fuzz/balancer.cpp was not found; findings: {found}")
+
+
 def main():
     if len(sys.argv) != 2:
         print(__doc__.strip(), file=sys.stderr)
@@ -150,6 +163,13 @@ def main():
         run("cmake", "--build", folder / "embed")
         run(prefix / "bin" / "quorumor", "--version")
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
+        if shutil.which("clang++-14"):  # scripts/test installs it
+            run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",
+                "-DCMAKE_CXX_COMPILER=clang++-14")
+            run("cmake", "--build", folder / "fuzz")
+            check_fuzzing(folder / "fuzz" / "fuzz_balancer", folder / "fuzz")
+        else:
+            print("no clang++-14: examples/fuzz was not tried")
     print("install test: ok")
     return 0
 

@@ -35,3 +35,4 @@ set_tests_properties(sim_siege_swim+lifeguard PROPERTIES WILL_FAIL TRUE)
 quorumor_sim_test(sim_swarm 900 "slow;release" ${sim} swarm --seeds 200 --fast-crypto)
 set_tests_properties(sim_scenarios PROPERTIES COST 100)  # seconds: ctest begins with the longest
 set_tests_properties(sim_swarm PROPERTIES COST 45)
+quorumor_test(sim_embed SOURCES embed_test.cpp LINKS quorumor_sim_embed)

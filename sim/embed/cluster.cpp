@@ -1,0 +1,122 @@
+// The other members of an embedding program's simulated cluster: they do what a script says (quorumor/fuzz.h).
+#include "quorumor/fuzz.h"
+#include "sim/embed/simulated_node.h"
+#include "sim/embed/steps.h"
+#include "sim/memo/memo.h"
+#include "sim/world/authority.h"
+#include "sim/world/formed.h"
+
+namespace quorumor::fuzz {
+namespace {
+
+using Index = sim::World::Index;
+using Verb = Step::Verb;
+
+constexpr Index kSelf = Step::kMembers;
+constexpr Duration kAfterStep = 120ms;  // two rounds of gossip
+constexpr Duration kWait = 5s;          // a crash becomes a death
+
+class Others {
+ public:
+  explicit Others(sim::World& world) : world_(world) {
+    world_.set_recording(false);
+    sim::start_formed(world_, Step::kMembers - 1, Config::local());
+    for (const char* name : {"n3", "self"}) {
+      sim::NodeSpec spec;
+      spec.name = name;
+      spec.config = Config::local();
+      spec.seeds = {0, 1, 2};
+      world_.add(std::move(spec));
+    }
+    world_.set_listener([this](const sim::Recorded& r) {
+      const bool needs_reaction = r.event.kind == Event::Kind::query || r.event.kind == Event::Kind::left;
+      if (r.node != kSelf && needs_reaction) world_.call_at(r.at, [this, r] { react(r.node, r.event); });
+    });
+  }
+
+  // A step that the member's own node refuses, such as a payload that is too long, does nothing.
+  void take(const Step& step) {
+    const Index who = step.member;
+    switch (step.verb) {
+      case Verb::answer:
+      case Verb::fail: answers_[who][step.name] = step; return;
+      case Verb::agree: return agree(step);
+      case Verb::tag:
+      case Verb::untag: return tag(step);
+      case Verb::start: world_.restart(who); return tell_tags(who);
+      case Verb::evict: sim::revoke(world_, who, kSelf); return;
+      case Verb::forget:
+        sim::bring(world_, kSelf, [&](NodeCore& core) { return core.forget(world_.now(), world_.spec(who).name); });
+        return;
+      default: break;
+    }
+    if (!world_.is_running(who)) return;
+    if (step.verb == Verb::event) world_.broadcast(who, step.name, step.bytes);
+    if (step.verb == Verb::query) ask(step);
+    if (step.verb == Verb::leave) world_.leave(who);
+    if (step.verb == Verb::crash) world_.crash(who);
+  }
+
+ private:
+  void agree(const Step& step) {
+    for (Index i = 0; i < Step::kMembers; ++i) {
+      const Index who = (step.member + i) % Step::kMembers;
+      if (world_.is_running(who)) world_.broadcast(who, step.name, step.bytes, 60s, true);
+    }
+  }
+  void ask(const Step& step) {
+    const Question question{0, step.name, to_vector(as_bytes(step.bytes)), 1s, {}};
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.ask(world_.now(), question); });
+  }
+  void tag(const Step& step) {
+    Tags tags = tags_[step.member];
+    tags.erase(step.name);
+    if (step.verb == Verb::tag) tags[step.name] = step.bytes;
+    if (!is_tag_key(step.name) || !is_tag_value(step.bytes) || !encode_tags(tags)) return;
+    tags_[step.member] = std::move(tags);
+    tell_tags(step.member);
+  }
+  void tell_tags(Index who) {
+    if (world_.is_running(who)) world_.core(who).set_metadata(world_.now(), *encode_tags(tags_[who]));
+  }
+  void react(Index who, const Event& event) {
+    if (!world_.is_running(who)) return;
+    if (event.kind == Event::Kind::left) return world_.crash(who);
+    const auto found = answers_[who].find(event.topic);
+    world_.act(who, [&](NodeCore& core) {
+      if (found == answers_[who].end()) return core.answer(world_.now(), event, AnswerStatus::received);
+      const AnswerStatus status = found->second.verb == Verb::fail ? AnswerStatus::failed : AnswerStatus::answered;
+      return core.answer(world_.now(), event, status, as_bytes(found->second.bytes));
+    });
+  }
+
+  sim::World& world_;
+  std::array<Tags, Step::kMembers> tags_;
+  std::array<std::map<std::string, Step>, Step::kMembers> answers_;  // by the name of the query
+};
+
+}  // namespace
+
+std::string run_cluster(std::string_view script, const Setup& setup, const std::function<Program(Node&)>& start) {
+  crypto_init();
+  sim::set_fast_crypto(true);
+  const Steps steps = read_steps(script);
+  sim::World world(1, sim::kChainLinksShort);
+  Others others(world);
+  SimulatedNode node(world, kSelf, {setup.quorum_events, setup.refused_events});
+  const Program program = start(node);
+  // The program's state may still call the node while it is destroyed; then no callback may run.
+  const std::unique_ptr<Node, void (*)(Node*)> closes(&node, [](Node* last) { last->close(); });
+  node.set_callbacks(program.callbacks);
+  node.run_for(kAfterStep);
+  for (const Step& step : steps.all) {
+    if (node.is_closed()) break;
+    others.take(step);
+    node.run_for(step.verb == Verb::wait ? kWait : kAfterStep);
+    if (program.work && !node.is_closed()) program.work();
+  }
+  node.run_for(kAfterStep);
+  return steps.problem;
+}
+
+}  // namespace quorumor::fuzz

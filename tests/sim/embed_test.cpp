@@ -1,0 +1,146 @@
+// quorumor/fuzz.h: what a script makes an embedding program hear, and what that program can do.
+#include "quorumor/fuzz.h"
+#include "sim/embed/steps.h"
+
+#include <doctest/doctest.h>
+
+#include <set>
+
+using namespace quorumor;
+using namespace std::chrono_literals;
+
+namespace {
+
+using Lines = std::vector<std::string>;
+
+// All that the callbacks get, a line each.
+Lines heard_of(std::string_view script, const fuzz::Setup& setup = {}, const std::function<void(Node&)>& work = {}) {
+  Lines out;
+  const std::string problem = fuzz::run_cluster(script, setup, [&](Node& node) {
+    fuzz::Program program;
+    program.callbacks.on_notice = [&](const Notice& n) { out.push_back(n.kind + " " + n.member); };
+    program.callbacks.on_event = [&](const UserEvent& e) {
+      out.push_back((e.signers.empty() ? e.member : "quorum") + " says " + e.name + " " + e.payload);
+    };
+    program.callbacks.on_query = [&](const UserEvent& e) {
+      out.push_back(e.member + " asks " + e.name + " " + e.payload);
+      return "mine";
+    };
+    if (work) program.work = [&] { work(node); };
+    return program;
+  });
+  CHECK(problem == "");
+  return out;
+}
+
+bool has_once(const Lines& lines, const std::string& line) { return std::count(lines.begin(), lines.end(), line) == 1; }
+
+}  // namespace
+
+TEST_CASE("fuzzed cluster: each step reaches the program, and the same script does the same") {
+  const std::pair<const char*, const char*> kCases[] = {
+      {"", "alive n2"},
+      {"n1 event deploy v1 \\xff\\x5c\r\n", "n1 says deploy v1 \xff\\"},
+      {"# all sign\nn1 agree deploy v2", "quorum says deploy v2"},
+      {"n0 query load now", "n0 asks load now"},
+      {"n2 tag port 80", "updated n2"},
+      {"n3 start", "alive n3"},
+      {"n1 crash\nwait", "dead n1"},
+      {"n1 leave", "left n1"},
+      {"n1 evict", "evicted n1"},
+      {"n1 leave\nn1 forget", "forgotten n1"},
+      {"n1 leave\nwait\nn1 start\nn1 event back \nwait", "n1 says back "},
+  };
+  for (const auto& one : kCases) {
+    CAPTURE(std::string(one.first));
+    const Lines lines = heard_of(one.first);
+    CHECK(has_once(lines, one.second));
+    CHECK(heard_of(one.first) == lines);
+  }
+}
+
+TEST_CASE("fuzzed cluster: the program hears nothing that a real node would keep from it") {
+  const fuzz::Setup setup{.quorum_events = {"deploy"}, .refused_events = {"debug*"}};
+  const std::string script =
+      "n1 event deploy v1\nn1 query debug.heap\nn1 event quorumor.x\nn1 event UPPER\n"
+      "n1 tag port \\x00\nn3 event early\nn1 event long " +
+      std::string(513, 'x');
+  CHECK(heard_of(script, setup) == heard_of("", setup));
+  CHECK(has_once(heard_of("n1 agree deploy v1", setup), "quorum says deploy v1"));
+}
+
+TEST_CASE("fuzzed cluster: the program reads tags, and gets the answers of the script") {
+  std::map<std::string, std::string> said;
+  std::vector<MemberInfo> members;
+  Lines missing;
+  heard_of("n0 answer load 0.5\nn1 fail load no\nn1 tag a 1\nn1 tag b 2\nn1 untag a\nn2 crash", {}, [&](Node& node) {
+    const Answers answers = node.query("load", "", {.timeout = 1s});
+    said.clear();
+    for (const Answer& a : answers.answers) said[a.member] = a.payload.value_or("-") + (a.failed ? "!" : "");
+    missing = answers.missing;
+    members = node.members();
+  });
+  CHECK(said == decltype(said){{"n0", "0.5"}, {"n1", "no!"}, {"self", "mine"}});
+  CHECK(missing == Lines{"n2"});
+  const auto n1 = std::find_if(members.begin(), members.end(), [](const MemberInfo& m) { return m.name == "n1"; });
+  REQUIRE(n1 != members.end());
+  CHECK(n1->tags == decltype(said){{"b", "2"}});
+}
+
+TEST_CASE("fuzzed cluster: the node refuses what a real node refuses, leaves, and is silent once it is closed") {
+  const Lines lines = heard_of("wait\nn1 event late", {.quorum_events = {"deploy"}}, [](Node& node) {
+    CHECK_THROWS_AS(node.broadcast("deploy", ""), Error);
+    CHECK_THROWS_AS(node.broadcast("big", std::string(513, 'x')), Error);
+    CHECK_THROWS_AS(node.set_tags({{"a b", ""}}), Error);
+    CHECK_THROWS_AS(node.join({"[nowhere"}), Error);
+    node.set_tags({{"role", "web"}});
+    node.broadcast("hello", "all");
+    node.renew();
+    CHECK(node.leave());
+    node.close();
+    CHECK_THROWS_AS(node.query("load", ""), Error);
+    CHECK(node.members().front().tags.at("role") == "web");
+    CHECK(node.stats().at("events_sent") == 1);
+  });
+  CHECK(has_once(lines, "self says hello all"));
+  CHECK_FALSE(has_once(lines, "n1 says late "));
+}
+
+TEST_CASE("fuzzed cluster: what a callback throws is a finding") {
+  const auto start = [](Node& node) {
+    return fuzz::Program{{.on_event = [&node](const UserEvent&) { node.query("load", ""); }}};
+  };
+  CHECK_THROWS_AS(fuzz::run_cluster("n1 event x", {}, start), Error);
+}
+
+TEST_CASE("fuzzed cluster: a line that is no step is named, and left out") {
+  for (const char* line : {"n4 crash", "n1 chrash", "n1 event", "n1 crash now", "crash", "n/ crash"}) {
+    const fuzz::Steps steps = fuzz::read_steps(std::string("wait\n") + line);
+    CHECK(steps.all.size() == 1);
+    CHECK(steps.problem.starts_with(std::string("line 2 of a script, `") + line));
+  }
+}
+
+TEST_CASE("fuzzed cluster: mutations stay scripts, fit, and come to every step under the program's names") {
+  const fuzz::Setup setup{{"deploy"}, {"load"}, {"port"}};
+  const fuzz::MutateBytes append = [](std::uint8_t* bytes, std::size_t size, std::size_t most) {
+    if (size < most) bytes[size] = static_cast<std::uint8_t>("\n\\x41 \r\xff"[size % 8]);
+    return std::min(size + 1, most);
+  };
+  std::vector<std::uint8_t> buffer(300);
+  std::size_t size = 0;
+  std::set<fuzz::Step::Verb> verbs;
+  std::set<std::string> names;
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    const std::string before(fuzz::text_of(buffer.data(), size));
+    size = seed % 50 == 0 ? fuzz::cross_scripts(before, before, buffer.data(), buffer.size(), seed)
+                          : fuzz::mutate_script(buffer.data(), size, buffer.size(), seed, setup, append);
+    REQUIRE(size <= buffer.size());
+    const std::string script(fuzz::text_of(buffer.data(), size));
+    const fuzz::Steps steps = fuzz::read_steps(script);
+    REQUIRE(fuzz::write_steps(steps.all) == script);
+    for (const fuzz::Step& step : steps.all) verbs.insert(step.verb), names.insert(step.name);
+  }
+  CHECK(verbs.size() == fuzz::Step::kVerbs);
+  CHECK(names == std::set<std::string>{"", "deploy", "load", "port", "unexpected"});
+}
