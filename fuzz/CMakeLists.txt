@@ -2,9 +2,11 @@
 # that a small target is not slowed down by what a large one links. The program `replay` has all of them, and runs the
 # corpora as ordinary tests under every compiler.
 set(fuzz_targets
-  "envelope|quorumor_wire"
-  "links|quorumor_wire"
+  "envelope|quorumor_wire|quorumor_sim_memo"
+  "links|quorumor_wire|quorumor_sim_memo"
+  "ring|quorumor_wire"
   "message|quorumor_wire"
+  "introduction|quorumor_wire"
   "stream|quorumor_wire"
   "records|quorumor_defense_proof|quorumor_events"
   "models|quorumor_membership_spread|quorumor_defense_quorum|quorumor_sync"
@@ -15,37 +17,50 @@ set(fuzz_targets
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")
 
-set(fuzz_decoders envelope message stream records files insider)
+set(fuzz_decoders envelope message introduction stream records files insider)
 
 add_library(quorumor_fuzz STATIC message_mutator.cpp stream_mutator.cpp)
 target_include_directories(quorumor_fuzz PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(quorumor_fuzz PUBLIC quorumor_wire)
 
+add_library(fuzz_replaying OBJECT replay_main.cpp)
+add_library(fuzz_engine OBJECT EXCLUDE_FROM_ALL engine.cpp)
+target_link_libraries(fuzz_replaying PUBLIC quorumor_fuzz)
+target_link_libraries(fuzz_engine PUBLIC quorumor_fuzz)
+set_target_properties(fuzz_replaying PROPERTIES QUORUMOR_UNFUZZED ON)
 # Without an engine the programs replay files: for coverage, where only what a target needs is built.
-set(fuzz_main engine.cpp)
+set(fuzz_main fuzz_engine)
 if(NOT QUORUMOR_FUZZ_ENGINE)
-  set(fuzz_main replay_main.cpp)
+  set(fuzz_main fuzz_replaying)
 endif()
 
-set(fuzz_sources "")
+set(fuzz_objects "")
 set(fuzz_links "")
 foreach(target IN LISTS fuzz_targets)
   string(REPLACE "|" ";" target "${target}")
   list(POP_FRONT target name)
-  list(APPEND fuzz_sources ${name}.cpp)
+  add_library(fuzz_${name}_object OBJECT ${name}.cpp)  # compiled once, for both programs
+  target_link_libraries(fuzz_${name}_object PUBLIC quorumor_fuzz ${target})
+  if(NOT QUORUMOR_FUZZ)  # replays take less time than optimising
+    target_compile_options(fuzz_${name}_object PRIVATE -O0)
+  endif()
+  list(APPEND fuzz_objects fuzz_${name}_object)
   list(APPEND fuzz_links ${target})
   if(QUORUMOR_FUZZ)
-    add_executable(fuzz_${name} EXCLUDE_FROM_ALL ${name}.cpp ${fuzz_main})
-    # Behind all that it calls: elsewhere the engine may be an archive.
-    target_link_libraries(fuzz_${name} PRIVATE quorumor_fuzz ${target} ${QUORUMOR_FUZZ_ENGINE})
+    add_executable(fuzz_${name} EXCLUDE_FROM_ALL)
+    target_link_libraries(fuzz_${name} PRIVATE fuzz_${name}_object ${fuzz_main} ${QUORUMOR_FUZZ_ENGINE})
+    if(QUORUMOR_SANITIZE AND NOT CMAKE_CXX_COMPILER MATCHES afl)
+      # libFuzzer reads and clears all counters after each input, also those of code that nothing calls.
+      target_link_options(fuzz_${name} PRIVATE -Wl,--gc-sections,-z,start-stop-gc)
+    endif()
   endif()
   if(QUORUMOR_TESTS)
     add_test(NAME fuzz_corpus_${name} COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endforeach()
 
-add_executable(replay replay_main.cpp ${fuzz_sources})
-target_link_libraries(replay PRIVATE quorumor_fuzz ${fuzz_links})
+add_executable(replay)
+target_link_libraries(replay PRIVATE fuzz_replaying ${fuzz_objects})
 if(QUORUMOR_TESTS)
   # Of the targets that note their decoders' reasons.
   list(TRANSFORM fuzz_decoders PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/corpus/)
@@ -53,7 +68,9 @@ if(QUORUMOR_TESTS)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
-add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_certificates.cpp seeds_damaged.cpp seeds_files.cpp seeds_operators.cpp seeds_records.cpp seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp seeds_worlds.cpp)
+add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp seeds_files.cpp
+  seeds_insider.cpp seeds_operators.cpp seeds_records.cpp seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
+target_compile_options(make_seeds PRIVATE -O0)
 target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.
 if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE MATCHES address)

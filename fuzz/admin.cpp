@@ -6,6 +6,7 @@
 #include "node/admin/admin_session.h"
 #include "node/cli/http_response.h"
 #include "target.h"
+#include "text_mutator.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/connect_pair.hpp>
@@ -61,9 +62,30 @@ void check_answers(std::string_view answers) {
   QUORUMOR_ASSERT(reader.status() >= 200 && reader.status() < 600);
 }
 
+// Changes the body, and corrects Content-Length: else hardly a longer or shorter body would reach the API.
+std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint64_t seed) {
+  static constexpr std::string_view kLength = "Content-Length: ";
+  static constexpr const char* kValues[] = {"null", "true", "-1", "0", "1e999", "18446744073709551615",
+                                            "\"\"", "[]",   "{}"};
+  fuzz::Draw draw(seed);
+  const std::string_view request = as_text(buffer.first(size));
+  const std::size_t length = request.find(kLength), head = request.find("\r\n\r\n", length);
+  if (head == std::string_view::npos) return 0;
+  std::string body(request.substr(head + 4));
+  const std::size_t what = draw.below(4), at = draw.below(body.size() + 1), colon = body.find(':', at);
+  if (what == 0) fuzz::repeat_piece(body, buffer.size() - std::min(buffer.size(), head + 16), draw);
+  if (what == 1) body.erase(at, 1 + draw.below(8));
+  if (what == 2 && colon != std::string::npos) {
+    body.replace(colon + 1, body.find_first_of(",}", colon) - colon - 1, kValues[draw.below(std::size(kValues))]);
+  }
+  const std::string out =
+      std::string(request.substr(0, length + kLength.size())) + std::to_string(body.size()) + "\r\n\r\n" + body;
+  return out == request ? 0 : fuzz::put_mutated(as_bytes(out), buffer);
+}
+
 }  // namespace
 
-FUZZ_TARGET(admin) {
+FUZZ_TARGET(admin, mutate_body) {
   check_answers(ask(input, 0));
   check_answers(ask(input, input.size() / 2));
   HttpResponseReader reader;

@@ -3,7 +3,9 @@
 #include "target.h"
 
 #include <algorithm>
-#include <cstdint>
+#include <cinttypes>
+#include <cstdio>
+#include <cstdlib>
 
 using namespace quorumor;
 
@@ -23,8 +25,15 @@ constexpr unsigned kRoughEvery = 4;  // of the mutations of a target with its ow
 // libFuzzer's own mutations. Weak, because AFL++ has none to lend: it mutates by itself, and never calls the two below.
 extern "C" [[gnu::weak]] std::size_t LLVMFuzzerMutate(std::uint8_t* data, std::size_t size, std::size_t size_max);
 
+// Cap'n Proto records the stack in each exception, so for each malformed message, and nobody reads that. Sanitizers
+// find their stacks in another way.
+extern "C" int backtrace(void**, int) { return 0; }
+
 extern "C" int LLVMFuzzerInitialize(int*, char***) {
   crypto_init();
+  std::atexit([] {
+    if (fuzz::delivered != 0) std::fprintf(stderr, "stat::delivered_datagrams:      %" PRIu64 "\n", fuzz::delivered);
+  });
   return 0;
 }
 

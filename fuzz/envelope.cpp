@@ -13,6 +13,7 @@
 
 #include "envelope_keys.h"
 #include "reasons.h"
+#include "sim/memo/memo.h"
 #include "target.h"
 
 namespace {
@@ -154,6 +155,7 @@ void try_long(World& world, Bytes plain, const Choice& choice) {
 }  // namespace
 
 FUZZ_TARGET(envelope) {
+  sim::set_fast_crypto(true);
   Bytes content = input;
   const Choice choice = choose(content);
   World world(choice.sender);

@@ -4,7 +4,7 @@
 // word goes. Then time passes, and the members act on what they heard.
 //
 // No message of a member may end a process, nor make one hold more than its limits, nor cost it more signature checks
-// than a session may.
+// than a session may, nor leave it with files from which it cannot start.
 #include "lying_stream.h"
 #include "message_mutator.h"
 #include "sim/check/memory_bound.h"
@@ -106,16 +106,14 @@ std::size_t mutate_said(MutableBytes buffer, std::size_t size, Bytes other, std:
   }
   ByteVector out;
   for (const Said& each : said) fuzz::append_said(out, each);
-  if (out.size() > buffer.size()) return 0;
-  std::copy(out.begin(), out.end(), buffer.begin());
-  return out.size();
+  return fuzz::put_mutated(out, buffer);
 }
 
 }  // namespace
 
 FUZZ_TARGET(insider, mutate_said) {
   sim::set_fast_crypto(true);
-  sim::World world(fuzz::kInsiderSeed);
+  sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
   fuzz::form_insiders_cluster(world);
   Liar liar(world);
   for (const Said& said : fuzz::read_said(input, kSaidMost)) {
@@ -125,7 +123,9 @@ FUZZ_TARGET(insider, mutate_said) {
   world.run_for(1s);
   fuzz::note_outcome(world.trace_hash());
   for (sim::World::Index i = 0; i < world.size(); ++i) {
+    QUORUMOR_ASSERT(Keyring::deserialize(world.cluster(), world.peek(i).ring().serialize()));
     QUORUMOR_ASSERT(sim::find_overflow(world, i).empty());
     QUORUMOR_ASSERT(sim::memory_of(world, i) <= sim::memory_bound_of(world, i));
   }
+  world.restart(fuzz::kListener);  // asserts that its files can be read
 }

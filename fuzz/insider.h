@@ -15,6 +15,7 @@ inline constexpr sim::World::Index kListener = 0, kInsider = 1;
 inline void form_insiders_cluster(sim::World& world) {
   world.set_recording(false);
   sim::start_formed(world, 3, Config::local(), 0, 2);  // the liar is a keymaster, like the listener
+  sim::unshare_records(world);
   // The first epoch is an hour old: the liar may begin another.
   for (sim::World::Index i = 0; i < world.size(); ++i) world.set_wall_offset_now(i, 1h);
 }

@@ -3,6 +3,7 @@
 // mark is lost. Nothing opens from a peer whose key is of small order, which gives everybody the same secret.
 #include "base/codec.h"
 #include "envelope_keys.h"
+#include "sim/memo/memo.h"
 #include "target.h"
 
 #include <memory>
@@ -144,6 +145,7 @@ class Machine {
 }  // namespace
 
 FUZZ_TARGET(links) {
+  sim::set_fast_crypto(true);
   Machine machine;
   Reader in(input);
   for (std::size_t step = 0; step < kStepsMost && in.left() >= 2; ++step) {

@@ -35,7 +35,8 @@ int main() {
   quorumor::fuzz::make_file_seeds();
   quorumor::fuzz::make_damaged_seeds();
   quorumor::fuzz::make_certificate_seeds();
-  quorumor::fuzz::make_world_seeds();
+  quorumor::fuzz::make_core_seeds();
+  quorumor::fuzz::make_insider_seeds();
   quorumor::fuzz::make_stream_seeds();
   return 0;
 }

@@ -15,10 +15,38 @@ bool read_message(Bytes plain, Words& words, Message& out) {
 
 Bytes shortened(Bytes from, Draw& draw) { return from.first(draw.below(from.size() + 1)); }
 
+// One that either message names: a made-up id is nobody's, and ends at the first lookup.
+NodeId some_id(const Message& one, const Message& other, Draw& draw) {
+  std::vector<NodeId> ids{NodeId{}};
+  for (const Message* m : {&one, &other}) {
+    if (m->peer != NodeId{}) ids.push_back(m->peer);
+    for (const auto& want : m->wants) ids.push_back(want.id);
+    for (const Rumor& rumor : m->rumors) {
+      if (rumor.record.size() > sizeof(NodeId))
+        std::memcpy(ids.emplace_back().data(), &rumor.record[1], sizeof(NodeId));
+    }
+  }
+  return ids[draw.below(ids.size())];
+}
+
+// With the fields that a message of the new kind must have.
+void change_kind(Message& m, const NodeId& peer, Draw& draw) {
+  static constexpr ByteArray<128> kFiller{};
+  m.kind = static_cast<MessageKind>(draw.below(kMessageKinds));
+  m.peer = peer;
+  if (m.sealed.empty()) m.sealed = shortened(kFiller, draw);
+  if (m.epoch_key.empty()) m.epoch_key = Bytes(kFiller).first(32);
+}
+
+void change_wants(Message& m, const NodeId& id, Draw& draw) {
+  if (!m.wants.empty() && (m.wants.size() == m.wants.capacity() || draw.below(2) == 0)) m.wants.erase(m.wants.begin());
+  m.wants.push_back({static_cast<RumorKind>(1 + draw.below(kRumorKinds)), id, changed(0, draw)});
+}
+
 // Also to values that no honest member sends.
-void change_header(Message& m, Draw& draw) {
-  switch (draw.below(14)) {
-    case 0: m.kind = static_cast<MessageKind>(draw.below(kMessageKinds)); break;
+void change_header(Message& m, const Message& other, Draw& draw) {
+  switch (draw.below(17)) {
+    case 0: change_kind(m, some_id(m, other, draw), draw); break;
     case 1: m.newest_epoch.value = changed(m.newest_epoch.value, draw); break;
     case 2: m.newest_commitment = changed(m.newest_commitment, draw); break;
     case 3: m.digest = changed(m.digest, draw); break;
@@ -31,6 +59,9 @@ void change_header(Message& m, Draw& draw) {
     case 10: m.epoch_key = shortened(m.epoch_key, draw); break;
     case 11: m.sealed = shortened(m.sealed, draw); break;
     case 12: m.answer = shortened(m.answer, draw); break;
+    case 13: m.peer = some_id(m, other, draw); break;
+    case 14: change_wants(m, some_id(m, other, draw), draw); break;
+    case 15: m.generation.value = changed(m.generation.value, draw); break;
     default: m.incarnation.value = changed(m.incarnation.value, draw);
   }
 }
@@ -50,7 +81,7 @@ std::size_t mutate_message(MutableBytes buffer, std::size_t size, Bytes other, s
   std::deque<ByteVector> kept;
   for (std::size_t n = 1 + draw.below(3); n > 0; --n) {
     if (draw.below(3) == 0) {
-      change_header(message, draw);
+      change_header(message, second, draw);
     } else {
       change_rumors(message.rumors, second.rumors, message.rumors.capacity(), kept, draw);
     }

@@ -10,13 +10,14 @@
 namespace quorumor::fuzz {
 
 inline std::uint64_t changed(std::uint64_t value, Draw& draw) {
-  switch (draw.below(7)) {
+  switch (draw.below(8)) {
     case 0: return value + 1;
     case 1: return value - 1;
     case 2: return 0;
     case 3: return ~std::uint64_t{0};
     case 4: return std::uint64_t{1} << draw.below(64);
-    case 5: return value + (std::uint64_t{1} << 16);  // a generation's time, one step on
+    case 5: return value + (std::uint64_t{1} << 16);              // a generation's time, one step on
+    case 6: return value + (std::uint64_t{1} << draw.below(64));  // a time, from moments to centuries later
     default: return draw.next();
   }
 }

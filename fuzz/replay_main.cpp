@@ -1,7 +1,8 @@
 // Runs the corpora through the fuzz targets as ordinary tests.
 //
-//   replay TARGET FOLDER|FILE...     each file must go through without a crash, and do the same twice where the target
-//                                    says what it does (target.h); a folder without files is a failure
+//   replay TARGET FOLDER|FILE...     each file must go through without a crash, and do the same twice: give the same
+//                                    outcome (target.h), and take the same edges where the build counts them; a folder
+//                                    without files is a failure
 //   replay --list                    the names of the targets
 //   replay --reasons FOLDER...       each bears its target's name; the inputs must produce every reason for which a
 //                                    decoder refuses (reasons.h)
@@ -18,12 +19,41 @@
 using namespace quorumor;
 namespace fs = std::filesystem;
 
+// The linker's bounds of clang's counters, one for each edge; both are null in a build without them.
+extern "C" [[gnu::weak]] std::uint8_t __start___sancov_cntrs[], __stop___sancov_cntrs[];
+
 namespace {
 
-std::uint64_t outcome_of(const fuzz::Target& target, Bytes input) {
+struct Effect {
+  std::uint64_t outcome = 0, edges = 0;  // edges: a hash of which were taken, and how often
+};
+
+// Sets the counters back. Calls no function, because that might count.
+[[gnu::no_sanitize_address]] std::uint64_t take_edges() {
+  std::uint64_t out = 0;
+  for (std::uint8_t* edge = __start___sancov_cntrs; edge != __stop___sancov_cntrs; ++edge) {
+    if (*edge == 0) continue;
+    out = (out ^ static_cast<std::uint64_t>(edge - __start___sancov_cntrs) << 8 ^ *edge) * 0x100000001b3ULL;
+    *edge = 0;
+  }
+  return out;
+}
+
+Effect effect_of(const fuzz::Target& target, Bytes input) {
   fuzz::outcome() = 0;
+  take_edges();
   target.run(input);
-  return fuzz::outcome();
+  return {fuzz::outcome(), take_edges()};
+}
+
+// A first run may take other edges, because it makes constants and fills memos. Then a third must be like the second.
+const char* difference_in(const fuzz::Target& target, Bytes input) {
+  const Effect first = effect_of(target, input), second = effect_of(target, input);
+  if (first.outcome != second.outcome) return "the second run did something else";
+  // These two make large JSON objects, whose hashes Boost.JSON salts with their addresses.
+  if (target.name == "admin" || target.name == "decode") return nullptr;
+  if (first.edges == second.edges || effect_of(target, input).edges == second.edges) return nullptr;
+  return "each run takes other edges";
 }
 
 struct Replayed {
@@ -43,10 +73,9 @@ Replayed replay(const fuzz::Target& target, const fs::path& path) {
   const std::vector<char> bytes{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   if (!in) return {};
   const Bytes input = std::as_bytes(std::span(bytes));
-  const std::uint64_t first = outcome_of(target, input);
-  const bool is_alike = first == 0 || outcome_of(target, input) == first;
-  if (!is_alike) std::printf("%s: the second run did something else\n", path.c_str());
-  return {1, is_alike ? 0U : 1U};
+  const char* const difference = difference_in(target, input);
+  if (difference != nullptr) std::printf("%s: %s\n", path.c_str(), difference);
+  return {1, difference == nullptr ? 0U : 1U};
 }
 
 int list() {

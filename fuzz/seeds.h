@@ -21,7 +21,8 @@ void make_damaged_seeds();            // files: whole, and wrong in one value
 void make_operators_seeds(Rng& rng);  // part of the former
 void make_file_seeds();               // files, texts, admin, decode
 void make_certificate_seeds();        // files: whole, wrong in one value, and lying
-void make_world_seeds();              // insider, core
+void make_core_seeds();               // core
+void make_insider_seeds();            // insider: datagrams
 void make_stream_seeds();             // insider: whole syncs, and what a session refuses
 void make_refused_seeds();            // message, stream: whole, and wrong in one value
 

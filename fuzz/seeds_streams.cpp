@@ -38,7 +38,7 @@ class Speech {
 
 // The cluster as the target forms it. What its liar knows and says here is news to the listener there.
 struct Rehearsal {
-  sim::World world{kInsiderSeed};
+  sim::World world{kInsiderSeed, sim::kChainLinksShort};
   test::Storage storage;
 
   Rehearsal() { form_insiders_cluster(world); }

@@ -33,12 +33,15 @@ void make_messages(Rng& rng) {
     test::DatagramBuffer out;
     const Introduction introduction{reply, test::random_rumor(RumorKind::credential, rng, storage).record,
                                     test::random_rumor(RumorKind::core, rng, storage).record};
-    save(reply ? "message/introduction_reply" : "message/introduction", encode_introduction(introduction, out.bytes()));
+    save(reply ? "introduction/reply" : "introduction/first", encode_introduction(introduction, out.bytes()));
   }
   test::DatagramBuffer out;
   const Bytes ping = encode_message(test::random_message(MessageKind::ping, rng, storage), out.bytes());
   save("message/half_a_ping", ping.first(40));
   save("message/odd_size", ping.first(79));
+  save("introduction/half_a_ping", ping.first(40));
+  save("introduction/empty", ByteVector(8));
+  save("introduction/too_large", ByteVector(limits::kDatagram));
 }
 
 void make_streams(Rng& rng) {
@@ -107,8 +110,11 @@ void make_records(Rng& rng) {
   }
 }
 
-void make_links(Rng& rng) {
-  for (int n = 0; n < 12; ++n) save("links/life_" + std::to_string(n), test::random_bytes(rng, 128));
+void make_lives(Rng& rng) {
+  for (int n = 0; n < 12; ++n) {
+    const ByteVector steps = test::random_bytes(rng, 128);
+    for (const char* target : {"links", "ring"}) save(target + ("/life_" + std::to_string(n)), steps);
+  }
 }
 
 void make_models() {
@@ -130,7 +136,7 @@ void make_wire_seeds() {
   make_envelopes(rng);
   make_records(rng);
   make_models();
-  make_links(rng);
+  make_lives(rng);
 }
 
 }  // namespace quorumor::fuzz

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -25,6 +26,13 @@ struct Target {
   Mutate mutate = nullptr;
 };
 
+// How a Mutate ends: copies what it has made into `buffer`, and returns its size; 0 if it does not fit.
+inline std::size_t put_mutated(Bytes made, MutableBytes buffer) {
+  if (made.size() > buffer.size()) return 0;
+  std::copy(made.begin(), made.end(), buffer.begin());
+  return made.size();
+}
+
 // What a run has done, as one number; it stays 0 for targets that do not say. Whole nodes say it: a finding that the
 // same input does not show again is of no use, so replay_main.cpp runs such inputs twice and compares.
 inline std::uint64_t& outcome() {
@@ -32,6 +40,9 @@ inline std::uint64_t& outcome() {
   return value;
 }
 inline void note_outcome(std::uint64_t what) { outcome() = (outcome() ^ what) * 0x100000001b3ULL; }
+
+// Datagrams that whole nodes have received, over all inputs; the last lines of a run state it.
+inline std::uint64_t delivered = 0;
 
 // The targets that are linked into this program.
 inline std::vector<Target>& targets() {

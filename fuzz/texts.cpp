@@ -8,6 +8,7 @@
 #include "sim/run/runner.h"
 #include "sim/scenario/scenario_file.h"
 #include "target.h"
+#include "text_mutator.h"
 
 using namespace quorumor;
 
@@ -74,6 +75,14 @@ void read_passphrase(std::string_view text) {
 constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario, read_trace, read_address,
                                                 read_passphrase};
 
+std::size_t mutate_text(MutableBytes buffer, std::size_t size, Bytes, std::uint64_t seed) {
+  fuzz::Draw draw(seed);
+  if (draw.below(32) != 0) return 0;  // long inputs are slow
+  std::string text(as_text(buffer.first(size)));
+  fuzz::repeat_piece(text, buffer.size(), draw);
+  return fuzz::put_mutated(as_bytes(text), buffer);
+}
+
 }  // namespace
 
-FUZZ_TARGET(texts) { kTexts[fuzz::choose(input, std::size(kTexts))](as_text(input)); }
+FUZZ_TARGET(texts, mutate_text) { kTexts[fuzz::choose(input, std::size(kTexts))](as_text(input)); }

@@ -31,7 +31,7 @@ def describe(target):
 
 def line_of(run):
     found = len(run.findings())
-    return (f"{run.target:10} {run.runs:>12,} runs {run.runs / max(run.seconds(), 0.1):>9,.0f}/s {run.edges:>7,} edges "
+    return (f"{run.target:12} {run.runs:>12,} runs {run.runs / max(run.seconds(), 0.1):>9,.0f}/s {run.edges:>7,} edges "
             f"{run.corpus:>6,} inputs  {found or 'no'} finding{'s' if found != 1 else ''}")
 
 
@@ -94,7 +94,7 @@ def minimise(names, preset):
         before = len(os.listdir(f"fuzz/corpus/{name}"))
         subprocess.run([f"build/{preset}/fuzz/fuzz_{name}", "-set_cover_merge=1", f"-timeout={TIMEOUT}",
                         f"fuzz/corpus/{name}", f"{GROWN}/{name}"], check=True, capture_output=True, env=environment())
-        print(f"{name:10} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
+        print(f"{name:12} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
 
 
 def read_arguments():
@@ -130,7 +130,7 @@ def main():
     names = known if options.all or (options.coverage and not options.target) else options.target
     if options.list or not names:
         for target in known:
-            print(f"{target:10} {describe(target)}")
+            print(f"{target:12} {describe(target)}")
         return 0
     if options.coverage:
         return cover(names, options.seeds_only)

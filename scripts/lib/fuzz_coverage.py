@@ -9,6 +9,7 @@ from fuzz_runs import GROWN, ROOT, build
 
 FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
 ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/[^/]*$|/schema/"
+CORE_ROOMS = re.compile(r"(node/(?:core|joining|parts)|(?:membership|defense|epochs)/\w+|authority|events|sync|wire|crypto|base)/")
 
 
 def replay(names, seeds_only):
@@ -30,12 +31,17 @@ def exported(common, form):
                           text=True).stdout
 
 
+def source_of(path):
+    """The compiler reaches headers by links in the build's folder."""
+    return os.path.relpath(os.path.realpath(path), os.path.realpath(ROOT))
+
+
 def lines_of(common):
     """Path -> line -> how often."""
     out, path = {}, None
     for line in exported(common, "lcov").splitlines():
         if line.startswith("SF:"):
-            path = os.path.relpath(line[3:], ROOT)
+            path = source_of(line[3:])
         elif found := re.match(r"DA:(\d+),(\d+)", line):
             out.setdefault(path, {})[int(found[1])] = int(found[2])
     return out
@@ -45,7 +51,7 @@ def branches_of(common):
     """Path -> place -> how often it was true, and false; those in macros apart. A template's instances are added up."""
     out = {}
     for file in json.loads(exported(common, "text"))["data"][0]["files"]:
-        places = out.setdefault(os.path.relpath(file["filename"], ROOT), {})
+        places = out.setdefault(source_of(file["filename"]), {})
         for branch in file["branches"]:
             true, false = places.get(tuple(branch[:4]), (0, 0))
             places[tuple(branch[:4])] = (true + branch[4], false + branch[5])
@@ -56,11 +62,10 @@ def percent(part, whole):
     return f"{100 * part / max(whole, 1):.1f} %"
 
 
-def report_measured(common):
+def report_measured(lines, branches):
     """The totals of the files that fuzz/measured.txt lists, and where something is missing."""
     with open(MEASURED, encoding="utf-8") as text:
         wanted = re.compile("|".join(line.strip() for line in text if line.strip() and not line.startswith("#")))
-    lines, branches = lines_of(common), branches_of(common)
     totals = [0, 0, 0, 0]
     with open(f"{FOLDER}/missing.txt", "w", encoding="utf-8") as missing:
         for path in sorted(p for p in lines if wanted.fullmatch(p)):
@@ -74,12 +79,25 @@ def report_measured(common):
           f"the rest: {FOLDER}/missing.txt")
 
 
+def report_core(lines):
+    """The lines of node/core and of each room under it."""
+    rooms = {}
+    for path, counts in lines.items():
+        if room := CORE_ROOMS.match(path):
+            rooms.setdefault(room[1], []).extend(n > 0 for n in counts.values())
+    for room, reached in [*sorted(rooms.items()), ("node/core and the rooms under it", sum(rooms.values(), []))]:
+        print(f"{room:40} lines {percent(sum(reached), len(reached)):>7}  of {len(reached):,}")
+
+
 def cover(names, seeds_only):
     build("coverage", [f"fuzz_{name}" for name in names])
     common = replay(names, seeds_only)
     subprocess.run(["llvm-cov-14", "show", *common, "-format=html", f"-output-dir={FOLDER}/html",
                     "-show-line-counts-or-regions"], check=True, capture_output=True)
-    report_measured(common)
+    lines = lines_of(common)
+    report_measured(lines, branches_of(common))
+    if "core" in names:
+        report_core(lines)
     report = subprocess.run(["llvm-cov-14", "report", *common], check=True, capture_output=True, text=True).stdout
     total = report.strip().splitlines()[-1].split()
     print(f"{'all':40} lines {total[9]}, functions {total[6]}, branches {total[12]}; file by file: {FOLDER}/html/index.html")

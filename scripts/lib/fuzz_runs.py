@@ -13,6 +13,7 @@ FOLDER = "build/fuzz"
 GROWN = f"{FOLDER}/grown"
 PROGRESS = re.compile(r"#(\d+)\s+\S+\s+cov: (\d+) .*corp: (\d+)/(\S+) .*exec/s: (\d+)")
 TOTAL = re.compile(r"stat::number_of_executed_units: (\d+)")  # in the last lines; the progress before them may be old
+SHOWN_EVERY = 15  # seconds between two lines about a build
 TIMEOUT = 20  # seconds for one input
 
 
@@ -49,9 +50,17 @@ def build(preset, names, settings=()):
     configure = ["cmake", "--preset", preset, *settings]
     compile_them = ["cmake", "--build", "--preset", preset, "-j", str(os.cpu_count()), "--target", *names]
     for command in (configure, compile_them):
-        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        if done.returncode != 0:
-            print(done.stdout, file=sys.stderr)
+        said, shown_at = [], time.monotonic()
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            for line in process.stdout:
+                step = re.match(r"\[(\d+)/(\d+)\]", line)
+                if not step:
+                    said.append(line)
+                elif time.monotonic() - shown_at >= SHOWN_EVERY:
+                    shown_at = time.monotonic()
+                    print(f"building ({preset}): step {step[1]} of {step[2]}", file=sys.stderr, flush=True)
+        if process.returncode != 0:
+            print("".join(said), file=sys.stderr)
             fail("the fuzz targets do not build; the compiler's messages are above")
 
 
@@ -83,11 +92,14 @@ class Run:
 
     def command(self, seconds):
         return [self.program, f"-max_total_time={seconds}", f"-timeout={TIMEOUT}", "-rss_limit_mb=2048",
+                "-entropic=0",  # in libFuzzer 14 that schedule takes half of a large target's time
                 *(f"-{key}={value}" for key, value in options_of(self.target).items()), "-print_final_stats=1",
                 f"-artifact_prefix={self.found}/", self.grown, self.seeds]
 
     def environment(self):
-        return environment()
+        """No stack is recorded for each allocation: the command that shows a finding again has them. 16 MB of freed memory stay
+        poisoned, so that the heap stays in the processor's cache."""
+        return {"ASAN_OPTIONS": "malloc_context_size=0:quarantine_size_mb=16", **environment()}
 
     def seconds(self):
         """Of the processor: on a busy machine they are fewer than the clock's."""

@@ -1,0 +1,122 @@
+#include "events/selection.h"
+#include "insider.h"
+#include "node/core/impl.h"
+#include "seeds.h"
+#include "sim/world/signing.h"
+
+#include "../tests/wire/messages/message_samples.h"
+
+namespace quorumor::fuzz {
+namespace {
+
+// What an honest member would write into each of its messages.
+Message header_of(const NodeParts& s, MessageKind kind, const NodeId& listener) {
+  Message m;
+  m.kind = kind;
+  const Keyring::Entry& epoch = *s.ring.newest_with_key();
+  m.newest_epoch = m.epoch = epoch.epoch();
+  m.newest_commitment = epoch.name().commitment;
+  m.sequence = Sequence{1};
+  const Core core = s.self->core->whole();
+  m.belief = {core.at.generation, core.at.incarnation, MemberState::alive};
+  m.generation = core.at.generation;
+  m.incarnation = core.at.incarnation;
+  m.peer = listener;
+  m.next_event = 1;
+  return m;
+}
+
+void save_said(const std::string& name, const std::vector<Message>& messages) {
+  ByteVector out;
+  for (const Message& m : messages) {
+    test::DatagramBuffer space;
+    const Bytes plain = encode_message(m, space.bytes());
+    QUORUMOR_ASSERT(!plain.empty());
+    append_said(out, {Said::Way::datagram, 0, plain});
+  }
+  save("insider/" + name, out);
+}
+
+// Gossip of the liar's next epoch.
+void save_announcements(const NodeParts& s, Message gossip) {
+  Announcement a = s.ring.newest()->announcement.announcement;
+  a.predecessor = s.ring.newest()->announcement.digest();
+  a.epoch = Epoch{2};
+  a.signer = s.id();
+  a.generation = s.generation;
+  a.signed_at = s.wall_now();
+  a.link = *s.draws.link(s.self->credential->whole().draws, a.signed_at);
+  ByteVector record = join_record(encode_announcement(a), Signature{});  // the target signs it
+  gossip.rumors = {{RumorKind::announcement, record, {}}};
+  save_said("next_epoch", {gossip});
+  store_le<std::uint64_t>(&record[42], 13'569'465'600'000);  // signed in the year 2400
+  save_said("next_epoch_in_centuries", {gossip});
+}
+
+}  // namespace
+
+void make_insider_seeds() {
+  sim::World world(kInsiderSeed, sim::kChainLinksShort);
+  form_insiders_cluster(world);
+  NodeParts& s = CoreAccess::impl(world.core(kInsider)).state;
+  const NodeId listener = world.id(kListener), third = world.id(2);
+  test::Storage storage;
+  const auto with = [&](MessageKind kind, std::vector<Rumor> rumors) {
+    Message m = header_of(s, kind, third);
+    for (Rumor& rumor : rumors) m.rumors.push_back(rumor);
+    return m;
+  };
+  const Member& self = *s.self;
+  Core next = self.core->whole();
+  next.at.incarnation.value += 1;
+  const Rumor core{RumorKind::core, storage.keep(sim::sign_core(s, next)), {}};
+  const Rumor credential{RumorKind::credential, self.credential->record, {}};
+  const Rumor body{RumorKind::body, self.body->record, {}};
+  const Rumor accusation{RumorKind::accusation,
+                         storage.keep(sim::sign_accusation(s, std::array{third, listener}, s.generation)),
+                         {}};
+  const Bytes payload = as_bytes("payload");
+  const Sequence first = s.next_event;
+  const Rumor event{RumorKind::event, storage.keep(sim::sign_event(s, payload, 60s)), payload};
+  s.next_event = first;  // each input tells its own story: an event that waits for others is not delivered
+  const auto asks = [&](const Selection& of) {
+    const Bytes question = storage.keep(*encode_question(of, payload));
+    return Rumor{RumorKind::event, storage.keep(sim::sign_event(s, question, 60s, "uptime", EventPolicy::question)),
+                 question};
+  };
+  const std::string asked(s.table.find(listener)->credential->credential.name);
+  save_said("questions", {with(MessageKind::want, {asks({}), asks({{asked}, {}, false})}),
+                          with(MessageKind::want, {asks({{"nobody"}, {}, true})}),
+                          with(MessageKind::want, {asks({{}, {{"role", {"web", "db"}}}, true})})});
+  const auto& announced = s.ring.newest()->announcement;
+  const Rumor announcement{RumorKind::announcement,
+                           storage.keep(join_record(announced.content, announced.signature)),
+                           {}};
+  save_said("claims", {with(MessageKind::ping, {credential, core, body})});
+  save_said("accusation", {with(MessageKind::ping, {accusation}), with(MessageKind::ack, {accusation, core})});
+  save_said("event", {with(MessageKind::want, {event}), with(MessageKind::want, {event, announcement})});
+  save_announcements(s, with(MessageKind::ping, {}));
+  Message wants = with(MessageKind::want, {});
+  for (std::size_t kind = 1; kind <= kRumorKinds; ++kind) {
+    const auto wanted = static_cast<RumorKind>(kind);
+    const bool placed = wanted == RumorKind::announcement || wanted == RumorKind::event;
+    wants.wants.push_back({wanted, kind % 2 == 0 ? third : listener, placed ? 1U : 0U});
+  }
+  save_said("wants", {wants});
+  Message relay = with(MessageKind::relay, {});
+  relay.sealed = storage.keep(ByteVector(60, std::byte{0x51}));
+  Message relayed = relay;
+  relayed.kind = MessageKind::relayed;
+  save_said("relays", {relay, relayed, with(MessageKind::nack, {}), with(MessageKind::hint, {})});
+  Message key = with(MessageKind::epoch_key, {});
+  key.epoch_key = storage.keep(ByteVector(32, std::byte{7}));
+  save_said("keys", {with(MessageKind::epoch_key_request, {}), key});
+  Message answer = with(MessageKind::answer, {});
+  answer.status = AnswerStatus::answered;
+  answer.answer = payload;
+  Message receipt = with(MessageKind::answer, {});
+  receipt.is_receipt = true;
+  save_said("answers", {answer, receipt, answer});
+}
+
+}  // namespace quorumor::fuzz
