@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <functional>
 #include <map>
 
 namespace quorumor {
@@ -98,18 +97,6 @@ bool QuorumEvents::add(Open& open, const Event& statement, Instant until) {
   return true;
 }
 
-// When fewer of these signers' statements live than are needed: the longest TTLs of a few liars count for nothing.
-Instant QuorumEvents::ends(const Open& open, const std::vector<Witness>& signers, std::size_t needed) {
-  std::vector<Instant> ends;
-  for (const Signer& signer : open.signers) {
-    const bool counts = std::any_of(signers.begin(), signers.end(),
-                                    [&](const Witness& w) { return w.accuser == signer.witness.accuser; });
-    if (counts) ends.push_back(signer.until);
-  }
-  std::sort(ends.begin(), ends.end(), std::greater<>());
-  return ends[std::min(std::max<std::size_t>(needed, 1), ends.size()) - 1];
-}
-
 std::vector<Witness> QuorumEvents::counting(const Open& open) const {
   const EpochList epochs = drawing_epochs(s_.ring);
   std::vector<Witness> out;
@@ -136,7 +123,7 @@ bool QuorumEvents::deliver_if_agreed(Open& open) {
   s_.out.push(std::move(out));
   ++s_.counters.events_delivered;
   if (done_.size() == kDoneMost) done_.erase(done_.begin());
-  done_.push_back({open.content, ends(open, signers, tally.needed)});
+  done_.push_back({open.content, open.until});
   return true;
 }
 

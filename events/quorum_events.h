@@ -7,8 +7,9 @@
 // Rules:
 //  * A statement counts until its own TTL is over, and while its signer's process lives. A signer that has restarted
 //    must sign again.
-//  * What was delivered is not delivered again until fewer than k of the statements that it rested on live. After a
-//    restart, a node delivers it again only if k drawn members send statements that the node had not taken before.
+//  * What was delivered is not delivered again until all statements that it rested on have ended: else a liar's short
+//    TTL would have late signers cause it twice. After a restart, a node delivers it again only if k drawn members send
+//    statements that the node had not taken before.
 //  * If too few have signed when a signer's own statement ends, its application hears that (Event::undeliverable).
 //  * In a snapshot, statements of what is not delivered count as not taken: after a restart the next sync brings them.
 //
@@ -65,7 +66,6 @@ class QuorumEvents {
   };
   Open& find_or_open(const Event& statement, const Digest& content);
   bool add(Open& open, const Event& statement, Instant until);
-  static Instant ends(const Open& open, const std::vector<Witness>& signers, std::size_t needed);
   void drop_one();
   bool deliver_if_agreed(Open& open);
   std::vector<Witness> counting(const Open& open) const;

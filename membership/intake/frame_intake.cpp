@@ -35,8 +35,8 @@ WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, c
 void FrameIntake::note_sender(const Opened& frame, const Message& message) {
   const Member& sender = *frame.sender;
   // Without the defense, whoever agrees ends a difference.
-  const bool was_probed = !s_.policy->probes_itself() ||
-                          (message.kind == MessageKind::ack && s_.contacts[sender].unanswered_since.has_value());
+  const bool was_probed = !s_.policy->probes_itself() || (message.kind == MessageKind::ack && frame.is_newest &&
+                                                          s_.contacts[sender].unanswered_since.has_value());
   s_.contacts.on_frame(s_.now, sender, frame.under, frame.is_newest);
   Contact& contact = s_.contacts.own(sender);
   // It only rises: a frame that was overtaken states a key that its sender may have wiped since.

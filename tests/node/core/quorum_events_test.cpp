@@ -141,13 +141,13 @@ TEST_CASE("quorum event: in a large cluster those count that are drawn, however 
   }
 }
 
-TEST_CASE("quorum event: one signature for an hour does not keep it from being delivered again") {
-  QuorumLab lab;
-  REQUIRE_FALSE(lab.sign(0, "flush", "all", 1h));
-  for (std::size_t round = 1; round <= 2; ++round) {
-    for (std::size_t i = 1; i < 12; ++i) REQUIRE_FALSE(lab.sign(i, "flush", "all", 10s));
-    lab.world.run_for(30s);
-    CHECK(lab.told("flush") == 12 * round);
+TEST_CASE("quorum event: one signature for a moment does not have late signers deliver it twice") {
+  QuorumLab lab(4);  // all are drawn
+  REQUIRE_FALSE(lab.sign(0, "flush", "all", 2s));
+  for (std::size_t i = 1; i < 4; ++i) {
+    REQUIRE_FALSE(lab.sign(i, "flush", "all"));
+    lab.world.run_for(5s);
+    CHECK(lab.told("flush") == 4);
   }
 }
 
