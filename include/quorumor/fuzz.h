@@ -86,10 +86,11 @@ inline std::string_view text_of(const std::uint8_t* data, std::size_t size) {
 //   n1 query NAME BYTES     asks all members              n1 leave
 //   n1 answer NAME BYTES    answers so from now on        n1 evict     the authority revokes n1
 //   n1 fail NAME BYTES      the same, as a failure        n1 forget    an operator removes n1, if it is gone
-//   n1 tag KEY BYTES                                      wait         5 s pass: a crashed member is dead then
+//   n1 tag KEY BYTES                                      wait         5 s pass: enough for a quorum to declare a death
 //   n1 untag KEY
 //
-// 120 ms pass after each other step. What no node would accept does nothing, such as a payload of 513 bytes.
+// 120 ms pass after each other step. What no node would accept does nothing, such as a payload of 513 bytes;
+// answers are cut to 900 bytes. After several changes of one member's tags, the next arrive late: add a `wait`.
 
 struct Setup {
   std::vector<std::string> events{}, queries{}, tags{};        // the names and keys that the mutator uses

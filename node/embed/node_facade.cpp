@@ -292,7 +292,7 @@ bool EmbeddedNode::leave(std::chrono::milliseconds timeout) {
   if (on_own_thread()) return false;  // it would wait for itself
   asio::post(body_->loop, [body = body_.get()] { body->runtime->leave(); });
   std::unique_lock lock{body_->mutex};
-  body_->changed.wait_for(lock, timeout, [this] { return body_->left.has_value() || body_->ended; });
+  body_->changed.wait_for(lock, to_wait(timeout), [this] { return body_->left.has_value() || body_->ended; });
   return body_->left.value_or(false);
 }
 

@@ -4,6 +4,8 @@
 #include "node/driver/event_name.h"
 #include "wire/tags.h"
 
+#include <algorithm>
+
 namespace quorumor {
 
 namespace {
@@ -70,6 +72,8 @@ UserEvent to_user_event(const Event& event) {
   out.signers = event.signers;
   return out;
 }
+
+Duration to_wait(std::chrono::milliseconds timeout) { return std::clamp<std::chrono::milliseconds>(timeout, 0s, 1h); }
 
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options) {
   return {0, name, to_vector(as_bytes(payload)), options.timeout, {options.names, options.tags, true}};

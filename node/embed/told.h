@@ -9,6 +9,7 @@ namespace quorumor {
 
 Notice to_notice(const Event& event, WallTime at);
 UserEvent to_user_event(const Event& event);
+Duration to_wait(std::chrono::milliseconds timeout);  // 0 to 1 h: `milliseconds::max()` would overflow
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options);
 void add_news(const QueryNews& news, Answers& to);  // a member's last answer, or who is missing in the end
 std::vector<MemberInfo> members_of(const NodeCore& core);

@@ -84,7 +84,7 @@ void SimulatedNode::join(const std::vector<std::string>& endpoints) {
 bool SimulatedNode::leave(std::chrono::milliseconds timeout) {
   if (in_callback_) return false;
   if (!is_closed()) world_.leave(index_);
-  run_for(timeout, [this] { return left_.has_value() || is_closed(); });
+  run_for(to_wait(timeout), [this] { return left_.has_value() || is_closed(); });
   return left_.value_or(false);
 }
 
@@ -92,9 +92,13 @@ void SimulatedNode::send(const std::string& name, const std::string& payload, st
                          EventPolicy policy) {
   require(check_application_name(name));
   require(check_own_event(rules_, name, policy));
-  const auto error = is_closed() ? BroadcastError::ending
-                                 : world_.broadcast(index_, name, payload, ttl, policy == EventPolicy::corroborated);
+  const auto error =
+      is_closed() ? BroadcastError::ending : world_.peek(index_).check_broadcast(name, payload.size(), ttl, policy);
   if (error) require(explain(*error, payload.size()));
+  const auto send_now = [this, name, payload, ttl, policy] {
+    if (!is_closed()) world_.broadcast(index_, name, payload, ttl, policy == EventPolicy::corroborated);
+  };
+  in_callback_ ? world_.call_at(world_.now(), send_now) : send_now();
 }
 
 void SimulatedNode::broadcast(const std::string& name, const std::string& payload, std::chrono::milliseconds ttl) {
@@ -126,7 +130,7 @@ void SimulatedNode::set_tags(const std::map<std::string, std::string>& tags) {
 // As if the operator had just installed a newer credential.
 void SimulatedNode::renew() {
   const auto error = is_closed() ? RenewError::ending : sim::renew(world_, index_);
-  if (error) throw Error(to_string(*error));
+  if (error && !in_callback_) throw Error(to_string(*error));
 }
 
 // The core stands still instead of ending: it has the last known values.

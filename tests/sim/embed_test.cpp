@@ -96,7 +96,7 @@ TEST_CASE("fuzzed cluster: the node refuses what a real node refuses, leaves, an
     node.set_tags({{"role", "web"}});
     node.broadcast("hello", "all");
     node.renew();
-    CHECK(node.leave());
+    CHECK(node.leave(std::chrono::milliseconds::max()));
     node.close();
     CHECK_THROWS_AS(node.query("load", ""), Error);
     CHECK(node.members().front().tags.at("role") == "web");
@@ -104,6 +104,18 @@ TEST_CASE("fuzzed cluster: the node refuses what a real node refuses, leaves, an
   });
   CHECK(has_once(lines, "self says hello all"));
   CHECK_FALSE(has_once(lines, "n1 says late "));
+}
+
+TEST_CASE("fuzzed cluster: a callback's events leave after it has returned, so its own burst does not make it throw") {
+  std::size_t echoes = 0;
+  fuzz::run_cluster("n1 event go", {}, [&](Node& node) {
+    const auto on_event = [&](const UserEvent& event) {
+      if (event.name == "echo") ++echoes;
+      for (int i = 0; i < 60 && event.name == "go"; ++i) node.broadcast("echo", "");
+    };
+    return fuzz::Program{{.on_event = on_event}};
+  });
+  CHECK(echoes == 50);  // a node's burst
 }
 
 TEST_CASE("fuzzed cluster: what a callback throws is a finding") {
