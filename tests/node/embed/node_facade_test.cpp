@@ -3,10 +3,10 @@
 #include "node/driver/event_name.h"
 #include "node/embed/library_words.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <cstdio>
 #include <future>
 #include <set>
 #include <sstream>
@@ -15,6 +15,22 @@ using namespace quorumor;
 using test::Embedded;
 using test::holds_soon;
 using test::Log;
+
+namespace {
+
+// Starts a program, which counts the sockets of `process`: a process id, or "self" for those that the program has got.
+// This process cannot look at its own descriptors without a race, since the nodes' threads open and close them.
+int sockets_of(const std::string& process) {
+  FILE* const output = ::popen(("ls -l /proc/" + process + "/fd 2>/dev/null | grep -c socket:").c_str(), "r");
+  REQUIRE(output != nullptr);
+  int sockets = 0;
+  const int fields = std::fscanf(output, "%d", &sockets);
+  ::pclose(output);
+  REQUIRE(fields == 1);
+  return sockets;
+}
+
+}  // namespace
 
 TEST_CASE("two embedded nodes see each other; one leaves and the other hears it") {
   Embedded e;
@@ -161,18 +177,13 @@ TEST_CASE("from a callback: tags and a renewal follow once it has returned; what
 }
 
 TEST_CASE("no program that the application starts gets a socket of the node") {
+  const int inherited = sockets_of("self");  // from the program that runs this test
   Embedded e;
   const auto a = e.start_first(Embedded::into(e.log_a), true);
   const auto b = e.start_second(*a, Embedded::into(e.log_b));
   REQUIRE(e.log_b.wait_for("joined"));
-  int sockets = 0;
-  for (int fd = 0; fd < 256; ++fd) {
-    struct stat info {};
-    if (::fstat(fd, &info) != 0 || !S_ISSOCK(info.st_mode)) continue;
-    ++sockets;
-    CHECK((::fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0);
-  }
-  CHECK(sockets >= 5);  // UDP and TCP of both, and the admin socket
+  CHECK(sockets_of(std::to_string(::getpid())) >= inherited + 5);  // UDP and TCP of both, and the admin socket
+  CHECK(holds_soon([&] { return sockets_of("self") == inherited; }));  // a stream may be half opened: close_on_exec.h
 }
 
 TEST_CASE("destroyed from its own callback") {
