@@ -133,7 +133,7 @@ void make_snapshots() {
   const std::size_t gone = floors - 1 - 8;
   const auto early = little_endian<std::int64_t>(-1);
   wrong.at(0, "magic", byte('X'));
-  wrong.at(42, "members", little_endian<std::uint32_t>(kSnapshotMembersMax + 1));
+  wrong.at(47, "members", little_endian<std::uint32_t>(kSnapshotMembersMax + 1));
   wrong.at(gone, "alive_since", byte(0));
   wrong.at(gone, "state_low", byte(static_cast<unsigned>(MemberState::suspect)));
   wrong.at(gone, "state_high", byte(7));
@@ -143,7 +143,7 @@ void make_snapshots() {
   wrong.at(windows, "windows", little_endian<std::uint32_t>(kSnapshotWindowsMax + 1));
   ByteVector record = little_endian<std::uint16_t>(kSnapshotRecordMax + 1);
   record.resize(2 + kSnapshotRecordMax + 1);
-  wrong.instead(46, 2 + 80, "record", record);
+  wrong.instead(51, 2 + 80, "record", record);
 }
 
 // A whole, and two changes behind it: the second forgets a member.
@@ -174,7 +174,7 @@ void make_member_lists() {
   wrong.at(second, "change_magic", byte('X'));
   wrong.at(second + 6, "change_length", little_endian<std::uint32_t>(0xffffffff));
   wrong.at(second + kPieceHead + 6, "change_of_another_cluster", byte(1));
-  wrong.at(second + kPieceHead + 42, "change_members", little_endian<std::uint32_t>(kSnapshotMembersMax + 1));
+  wrong.at(second + kPieceHead + 47, "change_members", little_endian<std::uint32_t>(kSnapshotMembersMax + 1));
   save("decode/members", log);
 }
 

@@ -191,7 +191,7 @@ void make_dictionaries() {
   save_dictionary("admin",
                   {"GET ", "POST ", "/v1/", " HTTP/1.1\r\n", "\r\n\r\n", "Content-Length: ", "Connection: close",
                    "Transfer-Encoding: chunked", "Expect: 100-continue", "0\r\n\r\n", "\":", "null", "1e999"});
-  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP3", "QMEMS1", "QMEMS+",
+  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP4", "QMEMS1", "QMEMS+",
                                         "QVERD1", "QGENR1", "QCERT1", "QIDEN1", "QIDNS1", "QRNGS1", "QSEAL1", "qreq2-"};
   save_dictionary("files", magics);
   save_dictionary("decode", magics);

@@ -3,16 +3,17 @@
 //
 // Each announcement of an epoch states a census: how many live members its signer, a keymaster, knew. A node that knows
 // fewer live members than a quarter of the census is probably eclipsed: it says so, and looks for others
-// (node/joining/joiner.h). A quarter, because liars are taken to be fewer: a tenth by default.
+// (node/joining/joiner.h).
 //
-// A newcomer that is probably eclipsed declares no member dead either. A node that has once met a quarter of the census
-// itself, in this process or an earlier one, may: so a cluster that loses most of its members at once can still declare
-// them dead, and a census that is too high silences only nodes without a memory. Below kLeast members no liar is
-// tolerated, so nothing is asked. See docs/adr/0050-a-census-tells-newcomers-that-they-are-eclipsed.md.
+// A node declares no member dead until it has heard enough members itself, in this process or an earlier one: a quarter
+// of the census, and more than can lie. Records do not count here, because liars can show the genuine records of
+// members that this node will never reach. Once is enough: so a cluster that loses most of its members can still
+// declare them dead. Below kLeast members no liar is tolerated, so nothing is asked. See
+// docs/adr/0050-a-census-tells-newcomers-that-they-are-eclipsed.md.
 //
-// What remains: liars that include a keymaster can state a census of 1, which protects newcomers as little as none, or
-// one of kMost, with which newcomers declare nobody dead until honest keymasters have lowered it, to a quarter with
-// each epoch. Not thread-safe.
+// What remains: a keymaster that lies can state a census of 1, which protects newcomers as little as none. Or it states
+// kMost: then nodes that start declare nobody dead, until the authority tells them the true number, or honest
+// keymasters have lowered the census, to a quarter with each epoch. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -27,41 +28,51 @@ class Census {
   static constexpr std::size_t kShare = 4;       // a quarter is enough
   static constexpr std::uint32_t kMost = 16384;  // a cluster has no more members (wire/links.h)
 
-  // `remembered`: the most live members that this node met at once before its start; 0: none.
-  explicit Census(std::size_t remembered = 0) noexcept : met_(std::max<std::size_t>(remembered, 1)) {}
+  // `heard_before`: most_heard() before this node's start; 0: unknown.
+  explicit Census(std::size_t heard_before = 0) noexcept : most_heard_(std::max<std::size_t>(heard_before, 1)) {}
 
-  // Of the newest epoch whose key this node holds.
-  void set_stated(std::uint32_t members) noexcept {
+  // Of the newest epoch whose key this node holds. `beta_ppm`: the share of the members that may lie, in millionths.
+  void set_stated(std::uint32_t members, std::uint32_t beta_ppm) noexcept {
     stated_ = std::min(members, kMost);
+    const auto liars = static_cast<std::size_t>(std::uint64_t{stated_} * beta_ppm / 1'000'000);
+    needed_ = std::max((stated_ + kShare - 1) / kShare, std::max<std::size_t>(liars, 1) + 2);
     judge();
   }
-  // `met`: live members that this process has heard itself; `live`: with those that it knows from others only. Both
+  // `heard`: live members that this process has heard itself; `live`: with those that it knows from others only. Both
   // include this node.
-  void on_live(std::size_t met, std::size_t live) noexcept {
-    met_ = std::max(met_, met);
+  void on_live(std::size_t heard, std::size_t live) noexcept {
+    heard_ = heard;
+    most_heard_ = std::max(most_heard_, heard);
     live_ = live;
     judge();
   }
+  // This node has had the time to hear the members that it was told of. Until it has heard enough, the others do not
+  // count.
+  void end_patience() noexcept { is_patient_ = false; }
 
-  bool may_judge() const noexcept { return has_met_enough_ || knows_enough(); }  // which members are dead
-  bool knows_enough() const noexcept { return is_share(live_); }                 // at present
+  bool may_judge() const noexcept { return stated_ < kLeast || has_heard_enough_; }  // which members are dead
+  // At present.
+  bool knows_enough() const noexcept { return stated_ < kLeast || (believes_others() && kShare * live_ >= stated_); }
   std::size_t stated() const noexcept { return stated_; }
-  std::size_t live() const noexcept { return live_; }
+  std::size_t needed() const noexcept { return needed_; }  // heard at once, to judge: this node and one honest included
+  std::size_t heard() const noexcept { return heard_; }
+  std::size_t most_heard() const noexcept { return most_heard_; }  // at once, ever
+  std::size_t live() const noexcept { return believes_others() ? live_ : heard_; }
 
  private:
-  bool is_share(std::size_t members) const noexcept { return stated_ < kLeast || kShare * members >= stated_; }
-  void judge() noexcept { has_met_enough_ = has_met_enough_ || (stated_ >= kLeast && is_share(met_)); }
+  bool believes_others() const noexcept { return is_patient_ || may_judge(); }
+  void judge() noexcept { has_heard_enough_ = has_heard_enough_ || (stated_ >= kLeast && most_heard_ >= needed_); }
 
-  std::size_t met_;  // at most at once
-  std::size_t stated_ = 0, live_ = 1;
-  bool has_met_enough_ = false;
+  std::size_t most_heard_;
+  std::size_t stated_ = 0, needed_ = 0, heard_ = 1, live_ = 1;
+  bool has_heard_enough_ = false, is_patient_ = true;
 };
 
-// What a keymaster states that knows `live` members, after an epoch that stated `before`: never less than a quarter of
-// that. A keymaster that is eclipsed must not publish the liars' world, and yet the census of a cluster that has really
-// shrunk comes down with each rotation.
-constexpr std::uint32_t census_to_state(std::uint32_t live, std::uint32_t before) noexcept {
-  return std::max(live, std::min(before, Census::kMost) / 4);
+// What a keymaster states that knows `live` members, where the census is `before`: never less than a quarter of that. A
+// keymaster that is eclipsed must not publish the liars' world, and yet the census of a cluster that has really shrunk
+// comes down with each rotation.
+constexpr std::uint32_t census_to_state(std::uint32_t live, std::size_t before) noexcept {
+  return std::max(live, static_cast<std::uint32_t>(before / 4));
 }
 
 }  // namespace quorumor

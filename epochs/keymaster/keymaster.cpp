@@ -125,7 +125,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   if (options.min_interval_s) a.parameters.min_interval_s = *options.min_interval_s;
   a.revocations = revocations_to_announce(s_.verdicts, before);
   a.signed_at = signing_time(before);
-  a.census = census_to_state(live(), before.census);
+  a.census = census_to_state(live(), s_.census.stated());
   if (!is_valid(a) || !may_follow(before.parameters, a.parameters)) return KeysError::bad_parameters;
   const auto link = s_.draws.link(s_.self->credential->whole().draws, a.signed_at);
   if (!link) return KeysError::no_link;

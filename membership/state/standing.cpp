@@ -18,6 +18,7 @@ Standing::Part Standing::part_of(const Member& m) noexcept {
   Part out;
   out.counted = m.counts();
   out.met_live = m.is_live() && m.met;
+  out.heard_live = m.is_live() && m.heard;
   out.unanswering = m.is_live() && m.lapsed;
   out.gone = is_out_of_reach(m.state) && !m.lapsed;
   out.dead = m.state == MemberState::dead && !m.lapsed;
@@ -48,6 +49,15 @@ void Standing::meet(Member& member) {
   adjust(member, before);
 }
 
+void Standing::hear(Member& member) {
+  meet(member);
+  if (member.heard) return;
+  member.heard = true;
+  if (!member.is_live()) return;
+  ++heard_live_;
+  tell_census();
+}
+
 void Standing::set_copied(Member& member, bool copied) {
   if (member.copied == copied) return;
   member.copied = copied;
@@ -62,6 +72,7 @@ void Standing::on_failed_probe(Member& member) {
 void Standing::adopt(Member& member) {
   schedule_.add(member.slot, s_.secret_rng);
   ++met_live_;
+  ++heard_live_;
 }
 
 void Standing::adjust(Member& member, const Part& before) {
@@ -70,6 +81,7 @@ void Standing::adjust(Member& member, const Part& before) {
   move(gone_, before.gone, after.gone);
   move(dead_, before.dead, after.dead);
   move(met_live_, before.met_live, after.met_live);
+  move(heard_live_, before.heard_live, after.heard_live);
   move(s_.unanswering, before.unanswering, after.unanswering);
   move(s_.live, before.counted, after.counted);
   if (before.counted && !after.counted) schedule_.remove(member.slot);
@@ -80,7 +92,12 @@ void Standing::adjust(Member& member, const Part& before) {
 // Without a quorum the count is a timer's, and of all: plain SWIM knows no candidates.
 void Standing::tell_live() {
   s_.policy->on_live(s_.policy->probes_itself() ? met_live_ : s_.live, s_.now);
-  s_.census.on_live(met_live_, s_.live);
+  tell_census();
+}
+
+void Standing::tell_census() {
+  if (heard_live_ > s_.census.most_heard()) s_.snapshot_dirty = true;
+  s_.census.on_live(heard_live_, s_.live);
 }
 
 void Standing::lapse(Member& member) {

@@ -33,18 +33,19 @@ class Standing {
  public:
   // The counts that a member is part of; taken before a change.
   struct Part {
-    bool counted = false, met_live = false, unanswering = false, gone = false, dead = false;
+    bool counted = false, met_live = false, heard_live = false, unanswering = false, gone = false, dead = false;
   };
   static Part part_of(const Member& member) noexcept;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, UsesSecretRng, UsesTable, ReadsContacts, UsesPolicy, UsesLive,
-                                UsesUnanswering, UsesCensus>;
+                                UsesUnanswering, UsesCensus, UsesSnapshot>;
 
   explicit Standing(const Needs& needs) : s_(needs) {}
 
   // The member's state has changed; `before` is what it was part of.
   void on_state(Member& member, const Part& before);
   void meet(Member& member);
+  void hear(Member& member);  // it is met, and counts for the census
   void set_copied(Member& member, bool copied);
   // This node's own probe of the member failed.
   void on_failed_probe(Member& member);
@@ -66,11 +67,13 @@ class Standing {
   void lapse_if_due(Member& member);
   void make_room();
   void tell_live();
+  void tell_census();
 
   Needs s_;
   ProbeSchedule schedule_;
   std::priority_queue<Due> due_;  // at most one of a member
   std::size_t met_live_ = 1;      // Alive or Suspect, and met; this node included
+  std::size_t heard_live_ = 1;    // of those, heard
   std::size_t gone_ = 0;          // Dead or Unreachable, and ranked
   std::size_t dead_ = 0;          // of those, Dead
 };

@@ -84,7 +84,7 @@ void Transitions::on_confirmed(Member& member) {
 }
 
 void Transitions::on_heard(Member& member) {
-  standing_.meet(member);
+  standing_.hear(member);
   // Its frame opened under the session key of the held core, so that core is current.
   if (member.state == MemberState::unknown && member.core) return on_confirmed(member);
   if (member.state != MemberState::unreachable) return;
@@ -186,8 +186,8 @@ std::string Transitions::missing(const Member& member, const Tally& tally) const
            " accusers needed";
   }
   if (!may_judge(s_)) {
-    const std::string known = std::to_string(s_.census.live()) + " live members of about ";
-    return "accused by enough, but this node knows only " + known + std::to_string(s_.census.stated());
+    const std::string known = std::to_string(s_.census.heard()) + " live members of about ";
+    return "accused by enough, but this node has heard only " + known + std::to_string(s_.census.stated());
   }
   if (!holds_all(s_)) return "accused by enough, but this node has no room for all members (members_max)";
   if (!may_declare()) return "accused by enough, but this node has not synced with enough members yet";

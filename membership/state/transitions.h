@@ -31,7 +31,7 @@ class Transitions {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSecretRng, ReadsRing, UsesTable, ReadsContacts,
                                 ReadsMuting, ReadsVerdicts, ReadsAblation, UsesPolicy, ReadsJoined, UsesLive,
-                                UsesUnanswering, UsesCensus, UsesSyncs, UsesOutputs, UsesEffects>;
+                                UsesUnanswering, UsesCensus, UsesSnapshot, UsesSyncs, UsesOutputs, UsesEffects>;
 
   explicit Transitions(const Needs& needs) : s_(needs) {}
 

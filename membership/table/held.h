@@ -22,8 +22,8 @@ struct HeldCredential {
     PublicKey identity{};
     Serial serial;
     WallTime not_after;
-    std::string_view name, zone;  // into the record
-    bool is_keymaster = false;    // it has that role
+    std::string_view name, zone;   // into the record
+    bool is_keymaster = false;     // it has that role
     bool admitted_itself = false;  // it has the role shared-secret: identities are free in its cluster
   } credential;
   ByteVector record;

@@ -48,6 +48,7 @@ NodeId id_of(const SnapshotRecord& record) noexcept {
 Snapshot merge(std::vector<Snapshot>& pieces) {
   Snapshot out;
   out.live_peak = pieces.back().live_peak;
+  out.heard_peak = pieces.back().heard_peak;
   boost::unordered_flat_set<NodeId, IdHash> told;
   for (auto piece = pieces.rbegin(); piece != pieces.rend(); ++piece) {
     std::vector<NodeId> here;

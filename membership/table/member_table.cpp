@@ -85,6 +85,7 @@ Member* MemberTable::adopt(const Member& original) {
   member->state_since = original.state_since;
   member->omitted = original.omitted;
   member->met = original.met;
+  member->heard = original.heard;
   add_leaf(*member);
   note(*member);
   return member;

@@ -47,6 +47,7 @@ struct Member {
   bool omitted = false;                      // from the digest; written by MemberTable alone
   // Whether the member counts; written by membership/state/standing.h alone:
   bool met : 1 = false;     // this process has heard it, or took a core newer than its first
+  bool heard : 1 = false;   // this process has heard it; no other member can bring that about by showing records
   bool lapsed : 1 = false;  // it neither ranks nor counts
   bool lapse_planned : 1 = false;
   bool copied : 1 = false;  // two processes run as it: it does not rank, but counts

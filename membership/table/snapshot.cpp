@@ -7,9 +7,9 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kMagic = "QSNAP3";
+constexpr std::string_view kMagic = "QSNAP4";
 constexpr std::size_t kChecksumBytes = sizeof(Digest);
-constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4;
+constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4 + 4;
 
 Digest checksum(Bytes bytes) noexcept { return hash("quorumor snapshot", {bytes}); }
 
@@ -83,6 +83,7 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   w.raw(as_bytes(kMagic));
   w.raw(cluster);
   w.u32(snapshot.live_peak);
+  w.u32(snapshot.heard_peak);
   w.u32(static_cast<std::uint32_t>(snapshot.members.size()));
   for (const SnapshotRecord& record : snapshot.members) {
     w.bytes16(record.credential);
@@ -106,15 +107,14 @@ Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes 
   if (!equal(checksum(content), bytes.last(kChecksumBytes))) return SnapshotError::damaged;
 
   Reader r(content);
-  const bool has_magic = equal(r.raw(kMagic.size()), as_bytes(kMagic));
-  const ClusterId of = r.array<32>();
-  const std::uint32_t live_peak = r.u32();
-  const std::size_t count = r.u32();
-  if (!has_magic || count > kSnapshotMembersMax) return SnapshotError::damaged;
-  if (of != cluster) return SnapshotError::wrong_cluster;
+  if (!equal(r.raw(kMagic.size()), as_bytes(kMagic))) return SnapshotError::other_layout;
+  if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
 
   Snapshot out;
-  out.live_peak = live_peak;
+  out.live_peak = r.u32();
+  out.heard_peak = r.u32();
+  const std::size_t count = r.u32();
+  if (count > kSnapshotMembersMax) return SnapshotError::damaged;
   for (std::size_t i = 0; i < count && !r.failed(); ++i) {
     SnapshotRecord record;
     record.credential = to_vector(r.bytes16());

@@ -4,14 +4,15 @@
 // those that were forgotten it holds the floors (floors.h).
 //
 // Also stored: which events of each member were delivered already (membership/table/event_window.h), so that a restart
-// delivers none twice; and the live peak: the most members held live at once, from which quorums are computed.
+// delivers none twice; the live peak: the most members held live at once, from which quorums are computed; and the
+// heard peak: the most that this node has ever heard itself, which the census asks for (defense/sampling/census.h).
 //
-// Layout: "QSNAP3" | cluster id 32 | live peak u32 | member count u32 | {credential bytes16 | core bytes16 | body
-// bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64 | generation u64 | incarnation u64 |
-// until u64} ... | window count u32 | {origin 16 | generation u64 | from u64 | newest u64 | seen u64 x 16} ... |
-// BLAKE2b-256 of all before. Integers are little-endian, times are ms since 1970; state and since are 0 unless the
-// member was gone. A damaged snapshot is set aside; that costs speed, and events that are still live may be delivered
-// again.
+// Layout: "QSNAP4" | cluster id 32 | live peak u32 | heard peak u32 | member count u32 | {credential bytes16 | core
+// bytes16 | body bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64 | generation u64 |
+// incarnation u64 | until u64} ... | window count u32 | {origin 16 | generation u64 | from u64 | newest u64 | seen u64
+// x 16} ... | BLAKE2b-256 of all before. Integers are little-endian, times are ms since 1970; state and since are 0
+// unless the member was gone. A damaged snapshot is set aside; that costs speed, and events that are still live may be
+// delivered again.
 #pragma once
 
 #include "base/result.h"
@@ -35,6 +36,7 @@ struct SnapshotRecord {
     friend bool operator==(const Gone&, const Gone&) = default;
   };
   std::optional<Gone> gone{};
+  friend bool operator==(const SnapshotRecord&, const SnapshotRecord&) = default;
 };
 struct SnapshotWindow {
   NodeId origin{};
@@ -43,10 +45,11 @@ struct SnapshotWindow {
   friend bool operator==(const SnapshotWindow&, const SnapshotWindow&) = default;
 };
 struct Snapshot {
-  std::uint32_t live_peak = 0;  // 0: unknown
+  std::uint32_t live_peak = 0, heard_peak = 0;  // 0: unknown
   std::vector<SnapshotRecord> members;
   std::vector<Floor> floors;
   std::vector<SnapshotWindow> windows;
+  friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 inline constexpr std::size_t kSnapshotMembersMax = 16384;
 // A record's three parts, each signed or digested elsewhere, are 528, 179 and 1,000 bytes at most.
@@ -54,11 +57,11 @@ inline constexpr std::size_t kSnapshotRecordMax = 2048;
 inline constexpr std::size_t kSnapshotWindowsMax = kSnapshotMembersMax;
 inline constexpr std::size_t kSnapshotWindow = 16 + 8 + 8 + 8 + 8 * EventWindow::kWords;
 inline constexpr std::size_t kSnapshotFloor = 16 + 4 * 8;
-inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 4 + 4 + 32 +
+inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 4 + 4 + 4 + 32 +
                                                  kSnapshotMembersMax * (kSnapshotRecordMax + 3 * 2 + 1 + 8) +
                                                  Floors::kMost * kSnapshotFloor + kSnapshotWindowsMax * kSnapshotWindow;
 
-enum class SnapshotError : std::uint8_t { damaged, wrong_cluster };
+enum class SnapshotError : std::uint8_t { damaged, wrong_cluster, other_layout };
 // Requires: at most kSnapshotMembersMax members, each of at most kSnapshotRecordMax bytes, Floors::kMost floors and
 // kSnapshotWindowsMax windows; times from 1970 to kRecordTimeMax.
 ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot);

@@ -142,6 +142,8 @@ class NodeCore {
   // Replaces this node's credential by a newer one without a restart: the same id and key, a higher serial. Requires:
   // the caller has written it to disk.
   Result<std::span<const Output>, RenewError> renew(Instant now, const SignedCredential& credential);
+  // The authority's word on how many members live, from a newer bundle: as CoreOptions::members_told.
+  std::span<const Output> tell_members(Instant now, std::uint32_t members, WallTime told_at);
   // At most limits::kMetadata bytes; false otherwise.
   bool set_metadata(Instant now, Bytes metadata);
 

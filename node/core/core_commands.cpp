@@ -50,6 +50,14 @@ std::span<const Output> NodeCore::join_by_names(Instant now, std::span<const End
   return impl_->end();
 }
 
+std::span<const Output> NodeCore::tell_members(Instant now, std::uint32_t members, WallTime told_at) {
+  impl_->begin(now);
+  impl_->state.members_told = members;
+  impl_->state.members_told_at = told_at;
+  impl_->state.adapt_census();
+  return impl_->end();
+}
+
 std::span<const Output> NodeCore::leave(Instant now) {
   impl_->begin(now);
   impl_->leave.begin();

@@ -83,7 +83,7 @@ struct NodeCore::Impl {
   void on_written(Persist::What what, bool on_disk);
   Snapshot snapshot() const;  // member_writer.cpp, as the next six
   ByteVector next_members();
-  std::uint32_t live_peak() const;
+  Snapshot snapshot_head() const;
   std::uint64_t hash_of(const Member& member) const;
   std::optional<SnapshotWindow> window_of(const Member& member) const;
   void remember(const Member& member, Snapshot& in) const;

@@ -64,13 +64,16 @@ std::uint64_t NodeCore::Impl::hash_of(const Member& member) const {
   return out.value;
 }
 
-std::uint32_t NodeCore::Impl::live_peak() const {
-  return static_cast<std::uint32_t>(std::min<std::size_t>(state.policy->basis(), kLinksMax));
+// What each piece says anew.
+Snapshot NodeCore::Impl::snapshot_head() const {
+  Snapshot out;
+  out.live_peak = static_cast<std::uint32_t>(std::min<std::size_t>(state.policy->basis(), kLinksMax));
+  out.heard_peak = static_cast<std::uint32_t>(state.census.most_heard());
+  return out;
 }
 
 Snapshot NodeCore::Impl::snapshot() const {
-  Snapshot out;
-  out.live_peak = live_peak();
+  Snapshot out = snapshot_head();
   out.members.reserve(state.table.size());
   out.floors = state.floors.all();
   for (const auto& m : state.table.all()) remember(*m, out);
@@ -80,8 +83,8 @@ Snapshot NodeCore::Impl::snapshot() const {
 
 // Empty if the disk has everything.
 ByteVector NodeCore::Impl::next_members() {
-  Snapshot change;
-  change.live_peak = live_peak();
+  Snapshot change = snapshot_head();
+  const bool is_new_head = std::exchange(writer.head, change) != change;
   change.floors = std::exchange(writer.floors, {});
   const bool is_first = writer.whole_bytes == 0;
   for (const auto& m : state.table.all()) {
@@ -91,8 +94,7 @@ ByteVector NodeCore::Impl::next_members() {
     remember(*m, change);
     remember_renewal(*m, change);
   }
-  const bool is_news = !change.members.empty() || !change.floors.empty() || change.live_peak != writer.live_peak;
-  writer.live_peak = change.live_peak;
+  const bool is_news = !change.members.empty() || !change.floors.empty() || is_new_head;
   if (!is_first && !is_news) return {};
   const bool is_small = change.members.size() <= kSnapshotMembersMax / 2 && change.floors.size() <= Floors::kMost;
   if (!is_first && is_small) {

@@ -18,7 +18,7 @@ struct MemberWriter {
   std::vector<Floor> floors;     // of the members that were forgotten since: their records on disk no longer count
   std::size_t whole_bytes = 0;   // 0: nothing is written yet
   std::size_t change_bytes = 0;  // behind the whole
-  std::uint32_t live_peak = 0;
+  Snapshot head;                 // without its lists
 };
 
 }  // namespace quorumor

@@ -24,14 +24,14 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       persisted_basis(options.snapshot.live_peak),
       members_told(options.members_told),
       members_told_at(options.members_told_at),
-      census(persisted_basis),
+      census(options.snapshot.heard_peak),
       out(kOutputsMax),
       now(start),
       wall_offset(wall.time_since_epoch() - start.time_since_epoch()) {
   ByteVector record = join_record(options.credential.content, options.credential.signature);
   self = table.insert(std::move(options.credential), std::move(record));
   QUORUMOR_ASSERT(self != nullptr);
-  self->met = true;
+  self->met = self->heard = true;
   sampler.set_groups(Groups(std::move(options.networks), std::move(options.system_of)));
   adapt_policy();
 }
@@ -54,11 +54,17 @@ void NodeParts::adapt_policy() {
     policy->on_live(defends ? std::max<std::size_t>(met, 1) : live, now);
   }
   policy->on_ring(ring);
+  adapt_census();
+}
+
+// The newer word counts. Why the authority's may be the greater: liars may show an early epoch, of when the cluster was
+// small. Why it may be the smaller: the cluster has shrunk and no keymaster is left, or a keymaster has lied.
+void NodeParts::adapt_census() {
+  const Keyring::Entry* newest = ring.newest_with_key();
   if (newest == nullptr) return;
-  // Liars may show an early epoch, which was announced when the cluster was small, and before the authority spoke.
   const Announcement& a = newest->announcement.announcement;
-  const bool is_older = a.signed_at < members_told_at;
-  census.set_stated(is_older ? std::max(a.census, members_told) : a.census);
+  census.set_stated(members_told != 0 && a.signed_at < members_told_at ? members_told : a.census,
+                    a.parameters.beta_ppm);
 }
 
 }  // namespace quorumor

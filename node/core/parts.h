@@ -74,6 +74,7 @@ struct NodeParts {
   // Called when the ring has changed: installs the policy that the newest epoch requires, and gives it the epochs and
   // all members.
   void adapt_policy();
+  void adapt_census();
 };
 
 }  // namespace quorumor

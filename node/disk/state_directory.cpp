@@ -143,6 +143,7 @@ Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::strin
     }
     if (decoded) return std::move(decoded.value().snapshot);
     if (decoded.error() == SnapshotError::wrong_cluster) why = "is for another cluster";
+    if (decoded.error() == SnapshotError::other_layout) why = "was written by another version of quorumor";
   }
   set_aside(file);
   note = file.string() + " " + why + " and was set aside as " + file.filename().string() +

@@ -154,15 +154,22 @@ void Joiner::on_timer() {
   if (s_.joined && !s_.foreign.empty() && s_.now >= seek_foreign_at_) seek_foreign();
 }
 
+// A newcomer pings the members that it was told of one after the other: a large cluster takes its time.
+Instant Joiner::tells_few_at() const {
+  const auto to_hear = static_cast<std::int64_t>(may_judge(s_) ? 0 : s_.census.needed());
+  return *few_since_ + kFewPatience + Duration{1s} * to_hear / s_.config.proving_pings;
+}
+
 void Joiner::watch_census() {
-  if (!s_.joined || knows_enough(s_)) {
+  if (!s_.joined || (knows_enough(s_) && may_judge(s_))) {
     few_since_.reset();
     few_told_ = false;
     return;
   }
   if (!few_since_) few_since_ = s_.now;
-  if (few_told_ || s_.now < *few_since_ + kFewPatience) return;
+  if (few_told_ || s_.now < tells_few_at()) return;
   few_told_ = true;
+  s_.census.end_patience();
   s_.event(Event::Kind::eclipsed, *s_.self,
            "knows " + std::to_string(s_.census.live()) + " live members of about " +
                std::to_string(s_.census.stated()) + (may_judge(s_) ? "" : ", and declares nobody dead"));
@@ -271,7 +278,7 @@ std::optional<Instant> Joiner::next_deadline() const {
   if (s_.joined && s_.grafts.pause(s_.now) && (!next || seek_at_ < *next)) next = seek_at_;
   if (s_.joined && (!next || seek_lost_at_ < *next)) next = seek_lost_at_;
   if (s_.joined && !s_.foreign.empty() && (!next || seek_foreign_at_ < *next)) next = seek_foreign_at_;
-  if (few_since_ && !few_told_ && (!next || *few_since_ + kFewPatience < *next)) next = *few_since_ + kFewPatience;
+  if (few_since_ && !few_told_ && (!next || tells_few_at() < *next)) next = tells_few_at();
   const auto at = sync_at();
   if (at && (!next || *at < *next)) next = at;
   return next;

@@ -25,7 +25,7 @@ class Joiner {
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, ReadsRing,
                       UsesTable, ReadsContacts, UsesJoined, ReadsLeaving, ReadsSilent, ReadsLive, ReadsUnanswering,
-                      ReadsCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts, UsesForeign, UsesOutputs>;
+                      UsesCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts, UsesForeign, UsesOutputs>;
 
   Joiner(const Needs& needs, Sessions& sessions, ProbeCycle& probe_cycle, FrameIntake& frames)
       : s_(needs), sessions_(sessions), probe_cycle_(probe_cycle), frames_(frames) {}
@@ -92,6 +92,7 @@ class Joiner {
   void sync_with_somebody();
   bool needs_syncs() const noexcept;
   void watch_census();
+  Instant tells_few_at() const;  // requires: few_since_
   void seek_foreign();
   void seek_witness();
   void seek_the_lost();

@@ -114,6 +114,7 @@ std::optional<json::object> decoded_snapshot(Bytes bytes) {
   out["format"] = "snapshot";
   out["cluster"] = to_hex(cluster);
   out["live_peak"] = held.live_peak;
+  out["heard_peak"] = held.heard_peak;
   out["event_windows"] = held.windows.size();
   json::array members;
   for (const SnapshotRecord& member : held.members) {

@@ -45,7 +45,7 @@ bool lacks_witnesses(const Stage& stage, World::Index reader, World::Index subje
   }
   if (basis > honest + 1 + 2 * quorum.observers) return true;
   // So many are gone that a newcomer takes itself for eclipsed, until the next epoch states how many are left.
-  if (!state.census.may_judge() && Census::kShare * running.live() < state.census.stated()) return true;
+  if (!state.census.may_judge() && running.live() < state.census.needed()) return true;
   std::size_t most = 0;
   for (const Keyring::Entry& entry : state.ring.entries()) {
     Observers observers(running, entry.seed);

@@ -4,7 +4,7 @@
 //   * each of them is Alive at each other one;
 //   * crashed members are Dead (or unknown), and members that left are Left or Dead. Unreachable is accepted if there
 //     is no quorum, or if fewer than k of the members that may accuse the subject still live, or at a newcomer if fewer
-//     than a quarter of the members that the newest epoch's census states still live;
+//     members still live than it must hear by the census;
 //   * revoked members are Evicted wherever they are known, whether they run or lie;
 //   * the digests of all member tables are equal.
 // Members that lie and run need not fulfil this, and others may hold them in any state.

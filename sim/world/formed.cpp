@@ -40,7 +40,7 @@ void collect(Everybody& everybody, const NodeParts& node) {
   member->body = HeldBody(*self.body);
   everybody.contacts.push_back(contact_with(self, node.now, *node.ring.newest_with_key()));
   everybody.table.set_state(*member, self.state, self.state_since);
-  member->met = true;
+  member->met = member->heard = true;
 }
 
 // What intake leaves behind once everybody's claims have come.
@@ -51,6 +51,7 @@ void implant(Impl& reader, const std::vector<Impl*>& members, const Everybody& e
   s.policy->expect(members.size());
   s.live = members.size();
   s.policy->on_live(s.live, s.now);
+  s.census.on_live(s.live, s.live);
   for (std::size_t i = 0; i < members.size(); ++i) {
     if (members[i] == &reader) continue;
     Member* const member = s.table.adopt(*everybody.table.all()[i]);

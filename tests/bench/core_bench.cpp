@@ -14,7 +14,7 @@ using Clock = std::chrono::steady_clock;
 // Frames are sealed in batches outside the measured time: each counter is good for one frame only.
 void receive(benchmark::State& state, Fixture& f, const Message& message, std::size_t outputs) {
   f.prove();
-  CoreAccess::impl(f.node()).state.quotas.lift();  // they are charged all the same
+  CoreAccess::impl(f.node()).state.quotas.lift();                      // they are charged all the same
   f.node().on_datagram(f.now(), f.peer().endpoint, f.frame(message));  // the first one has an answer more
   constexpr std::size_t kBatch = 512;
   std::vector<ByteVector> frames(kBatch);

@@ -5,46 +5,68 @@
 namespace quorumor {
 namespace {
 
-TEST_CASE("census: a newcomer that knows less than a quarter of its cluster does not know enough") {
+constexpr std::uint32_t kTenth = 100'000;
+
+TEST_CASE("census: a newcomer judges once it has heard a quarter of its cluster, whatever it was told") {
   Census census;
   CHECK(census.may_judge());  // nothing is stated yet
-  census.set_stated(40);
+  census.set_stated(40, kTenth);
   CHECK(!census.may_judge());
   census.on_live(2, 9);
+  CHECK(!census.knows_enough());
+  census.on_live(9, 40);
+  CHECK(census.knows_enough());
   CHECK(!census.may_judge());
-  census.on_live(2, 10);
+  census.end_patience();  // the other 31 do not answer
+  CHECK(!census.knows_enough());
+  CHECK(census.live() == 9);
+  census.on_live(10, 40);
   CHECK(census.may_judge());
-  census.on_live(2, 9);  // it had heard of them from others only, and never met them
-  CHECK(!census.may_judge());
+  CHECK(census.knows_enough());
+  CHECK(census.live() == 40);
 }
 
-TEST_CASE("census: a node that has once met a quarter of its cluster may judge it for good, also after a restart") {
+TEST_CASE("census: the liars alone are never enough") {
+  for (const std::uint32_t beta_ppm : {0U, kTenth, 250'000U, 333'333U}) {
+    for (std::uint32_t members = Census::kLeast; members < 200; ++members) {
+      const std::size_t liars = std::max<std::size_t>(1, std::size_t{members} * beta_ppm / 1'000'000);
+      Census census;
+      census.set_stated(members, beta_ppm);
+      census.on_live(1 + liars, members);
+      REQUIRE(!census.may_judge());
+      census.on_live(members - liars, members);  // and all that are honest always are
+      REQUIRE(census.may_judge());
+    }
+  }
+}
+
+TEST_CASE("census: a node that has once heard a quarter of its cluster may judge it for good, also after a restart") {
   Census census;
-  census.set_stated(40);
+  census.set_stated(40, kTenth);
   census.on_live(10, 40);
   census.on_live(2, 2);  // nearly all are gone, or it is cut off from them
   CHECK(census.may_judge());
   CHECK(!census.knows_enough());
-  census.set_stated(1000);
+  census.set_stated(1000, kTenth);
   CHECK(census.may_judge());
-  Census restarted(10);
-  restarted.set_stated(40);
+  Census restarted(census.most_heard());
+  restarted.set_stated(40, kTenth);
   CHECK(restarted.may_judge());
   Census was_eclipsed(5);
-  was_eclipsed.set_stated(40);
+  was_eclipsed.set_stated(40, kTenth);
   CHECK(!was_eclipsed.may_judge());
 }
 
-TEST_CASE("census: members met before the announcement count too; few members are never too few") {
+TEST_CASE("census: members heard before the announcement count too; few members are never too few") {
   Census old;
   old.on_live(30, 30);
   old.on_live(1, 1);
-  old.set_stated(40);
+  old.set_stated(40, kTenth);
   CHECK(old.may_judge());
   Census small;
-  small.set_stated(3);
+  small.set_stated(3, kTenth);
   CHECK(small.may_judge());
-  small.set_stated(5);
+  small.set_stated(5, kTenth);
   CHECK(!small.may_judge());
 }
 
@@ -53,7 +75,9 @@ TEST_CASE("census: an eclipsed keymaster lowers it to a quarter at most") {
   CHECK(census_to_state(300, 1000) == 300);
   CHECK(census_to_state(4000, 1000) == 4000);
   CHECK(census_to_state(2, 3) == 2);
-  CHECK(census_to_state(5, ~std::uint32_t{0}) == Census::kMost / 4);  // a liar has stated it
+  Census of_a_liar;
+  of_a_liar.set_stated(~std::uint32_t{0}, kTenth);
+  CHECK(census_to_state(5, of_a_liar.stated()) == Census::kMost / 4);
 }
 
 }  // namespace

@@ -46,6 +46,57 @@ TEST_CASE(
   CHECK(lab.world.run_until(knows_enough, 60s));
 }
 
+TEST_CASE("census: genuine claims of members that a newcomer cannot reach do not let it judge, nor after a restart") {
+  RotationLab lab(35, 20);
+  sim::World& world = lab.world;
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(world.run_until([&] { return lab.all_hold(2); }, 10s));
+  const auto late = world.add(test::spec("late", {6}));
+  world.set_reachable([late](std::size_t a, std::size_t b) { return (a == 6 || a == late) == (b == 6 || b == late); });
+  world.start(late);
+  REQUIRE(world.run_until([&] { return world.peek(late).stats().joined; }, 5s));
+  for (std::size_t i = 7; i < 20; ++i) {  // member 6 shows a second claim of each, as if it had just been made
+    world.restart(i);
+    const Member& origin = *CoreAccess::impl(world.core(i)).state.self;
+    REQUIRE(test::offer(world, late, RumorKind::core, to_vector(origin.core->record)) == IntakeResult::accepted);
+  }
+  const auto may_judge = [&] { return world.peek(late).stats().may_judge; };
+  const auto reports = [&](const sim::Recorded& r) { return r.node == late && r.event.kind == Event::Kind::eclipsed; };
+  CHECK_FALSE(world.run_until(may_judge, 35s));
+  CHECK(std::any_of(world.events().begin(), world.events().end(), reports));
+  CHECK_FALSE(world.peek(late).stats().knows_enough);
+  world.restart(late);
+  CHECK_FALSE(world.run_until(may_judge, 10s));
+  world.set_reachable(nullptr);
+  CHECK(world.run_until(may_judge, 60s));
+  world.run_for(15s);  // its list is on disk
+  world.set_reachable([late](std::size_t a, std::size_t b) { return (a == late) == (b == late); });
+  world.restart(late);
+  CHECK(may_judge());
+}
+
+TEST_CASE("census: the authority's newer word is the way out where a cluster has shrunk and no keymaster is left") {
+  RotationLab lab(36, 20);
+  sim::World& world = lab.world;
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(world.run_until([&] { return lab.all_hold(2); }, 10s));
+  const WallTime before = world.wall_of(0) - 1min;
+  for (std::size_t i = 0; i < 17; ++i) world.leave(i);
+  world.run_for(20s);
+  const auto late = world.add(test::spec("late", {19}));
+  world.start(late);
+  world.run_for(1min);
+  const auto tell = [&](WallTime at) {
+    world.act(late, [&](NodeCore& core) { return core.tell_members(world.now(), 4, at); });
+    return world.peek(late).stats();
+  };
+  CHECK_FALSE(tell(before).may_judge);  // the keymaster's word is newer
+  const Stats told = tell(world.wall_of(late));
+  CHECK(told.census == 4);
+  CHECK(told.may_judge);
+  CHECK(told.knows_enough);
+}
+
 TEST_CASE("census: liars that show an early epoch hide nothing from a newcomer that the authority told how many live") {
   RotationLab lab(34, 12);
   CHECK(census_of(lab, 6) == 1);

@@ -30,6 +30,7 @@ Snapshot make_snapshot(std::size_t members) {
     out.windows.push_back(window);
   }
   out.live_peak = static_cast<std::uint32_t>(members * 3);
+  out.heard_peak = static_cast<std::uint32_t>(members * 2);
   return out;
 }
 
@@ -37,18 +38,6 @@ ClusterId cluster_of(unsigned char n) {
   ClusterId out{};
   out[3] = std::byte{n};
   return out;
-}
-
-bool is_same(const Snapshot& a, const Snapshot& b) {
-  if (a.members.size() != b.members.size() || a.windows != b.windows || a.floors != b.floors ||
-      a.live_peak != b.live_peak)
-    return false;
-  for (std::size_t i = 0; i < a.members.size(); ++i) {
-    const auto& x = a.members[i];
-    const auto& y = b.members[i];
-    if (x.credential != y.credential || x.core != y.core || x.body != y.body || x.gone != y.gone) return false;
-  }
-  return true;
 }
 
 // What decode says of content with a right checksum.
@@ -66,7 +55,7 @@ TEST_CASE("snapshots come back as they were") {
     const Snapshot before = make_snapshot(members);
     const auto after = decode_snapshot(cluster_of(1), encode_snapshot(cluster_of(1), before));
     REQUIRE(after.has_value());
-    CHECK(is_same(before, after.value()));
+    CHECK(before == after.value());
   }
 }
 
@@ -110,7 +99,7 @@ TEST_CASE("what a right checksum covers is still judged") {
   REQUIRE(!other.has_value());
   CHECK(other.error() == SnapshotError::wrong_cluster);
 
-  constexpr std::size_t kCountAt = 6 + 32 + 4;
+  constexpr std::size_t kCountAt = 6 + 32 + 4 + 4;
   for (const std::uint32_t count : {0U, 1U, 3U, 16384U, 16385U, 0xffffffffU}) {
     CAPTURE(count);
     ByteVector odd = content;
@@ -123,8 +112,8 @@ TEST_CASE("what a right checksum covers is still judged") {
   magic[0] = std::byte{'X'};
   CHECK(!decode_content(cluster_of(1), magic).has_value());
   ByteVector former = content;
-  former[5] = std::byte{'2'};  // layout 2 had no floors: set aside
-  CHECK(!decode_content(cluster_of(1), former).has_value());
+  former[5] = std::byte{'3'};
+  CHECK(decode_content(cluster_of(1), former).error() == SnapshotError::other_layout);
   // Before the windows: two floors, and their number. One whose time no credential has is damage.
   const std::size_t floors_at = content.size() - kSnapshotWindow - 4 - 2 * kSnapshotFloor - 4;
   REQUIRE(load_le<std::uint32_t>(content.data() + floors_at) == 2);

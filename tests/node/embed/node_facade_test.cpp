@@ -182,7 +182,7 @@ TEST_CASE("no program that the application starts gets a socket of the node") {
   const auto a = e.start_first(Embedded::into(e.log_a), true);
   const auto b = e.start_second(*a, Embedded::into(e.log_b));
   REQUIRE(e.log_b.wait_for("joined"));
-  CHECK(sockets_of(std::to_string(::getpid())) >= inherited + 5);  // UDP and TCP of both, and the admin socket
+  CHECK(sockets_of(std::to_string(::getpid())) >= inherited + 5);      // UDP and TCP of both, and the admin socket
   CHECK(holds_soon([&] { return sockets_of("self") == inherited; }));  // a stream may be half opened: close_on_exec.h
 }
 
