@@ -133,6 +133,7 @@ void make_snapshots() {
   const std::size_t gone = floors - 1 - 8;
   const auto early = little_endian<std::int64_t>(-1);
   wrong.at(0, "magic", byte('X'));
+  wrong.at(46, "anchors", byte(kAnchorsMax + 1));
   wrong.at(47, "members", little_endian<std::uint32_t>(kSnapshotMembersMax + 1));
   wrong.at(gone, "alive_since", byte(0));
   wrong.at(gone, "state_low", byte(static_cast<unsigned>(MemberState::suspect)));
@@ -157,6 +158,7 @@ void make_member_lists() {
   }
   changed.members = {whole.members.back()};
   changed.windows.emplace_back();
+  forgotten.anchors.push_back(NodeId{std::byte{2}});
   forgotten.floors.push_back({NodeId{std::byte{1}}, {}, kThen});
   ByteVector log = encode_members(cluster, whole);
   const std::size_t second = log.size();

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kMagic = "QSNAP4";
 constexpr std::size_t kChecksumBytes = sizeof(Digest);
-constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4 + 4;
+constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4 + 1 + 4;
 
 Digest checksum(Bytes bytes) noexcept { return hash("quorumor snapshot", {bytes}); }
 
@@ -71,8 +71,8 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   QUORUMOR_ASSERT(snapshot.members.size() <= kSnapshotMembersMax);
   QUORUMOR_ASSERT(snapshot.floors.size() <= Floors::kMost);
   QUORUMOR_ASSERT(snapshot.windows.size() <= kSnapshotWindowsMax);
-  std::size_t size = kHeaderBytes + 2 * sizeof(std::uint32_t) + snapshot.floors.size() * kSnapshotFloor +
-                     snapshot.windows.size() * kSnapshotWindow;
+  std::size_t size = kHeaderBytes + snapshot.anchors.size() * sizeof(NodeId) + 2 * sizeof(std::uint32_t) +
+                     snapshot.floors.size() * kSnapshotFloor + snapshot.windows.size() * kSnapshotWindow;
   for (const SnapshotRecord& record : snapshot.members) {
     QUORUMOR_ASSERT(content_bytes(record) <= kSnapshotRecordMax);
     size += content_bytes(record) + 3 * sizeof(std::uint16_t) + sizeof(std::uint8_t) + sizeof(std::uint64_t);
@@ -84,6 +84,8 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   w.raw(cluster);
   w.u32(snapshot.live_peak);
   w.u32(snapshot.heard_peak);
+  w.u8(static_cast<std::uint8_t>(snapshot.anchors.size()));
+  for (const NodeId& id : snapshot.anchors) w.raw(id);
   w.u32(static_cast<std::uint32_t>(snapshot.members.size()));
   for (const SnapshotRecord& record : snapshot.members) {
     w.bytes16(record.credential);
@@ -113,6 +115,9 @@ Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes 
   Snapshot out;
   out.live_peak = r.u32();
   out.heard_peak = r.u32();
+  const std::size_t anchors = r.u8();
+  if (anchors > kAnchorsMax) return SnapshotError::damaged;
+  for (std::size_t i = 0; i < anchors; ++i) out.anchors.push_back(r.array<16>());
   const std::size_t count = r.u32();
   if (count > kSnapshotMembersMax) return SnapshotError::damaged;
   for (std::size_t i = 0; i < count && !r.failed(); ++i) {

@@ -4,15 +4,16 @@
 // those that were forgotten it holds the floors (floors.h).
 //
 // Also stored: which events of each member were delivered already (membership/table/event_window.h), so that a restart
-// delivers none twice; the live peak: the most members held live at once, from which quorums are computed; and the
-// heard peak: the most that this node has ever heard itself, which the census asks for (defense/sampling/census.h).
+// delivers none twice; the live peak: the most members held live at once, from which quorums are computed; the heard
+// peak: the most that this node has ever heard itself (defense/sampling/census.h); and the anchors: the members to dial
+// first (node/joining/anchors.h).
 //
-// Layout: "QSNAP4" | cluster id 32 | live peak u32 | heard peak u32 | member count u32 | {credential bytes16 | core
-// bytes16 | body bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64 | generation u64 |
-// incarnation u64 | until u64} ... | window count u32 | {origin 16 | generation u64 | from u64 | newest u64 | seen u64
-// x 16} ... | BLAKE2b-256 of all before. Integers are little-endian, times are ms since 1970; state and since are 0
-// unless the member was gone. A damaged snapshot is set aside; that costs speed, and events that are still live may be
-// delivered again.
+// Layout: "QSNAP4" | cluster id 32 | live peak u32 | heard peak u32 | anchor count u8 | id 16 ... | member count u32 |
+// {credential bytes16 | core bytes16 | body bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64
+// | generation u64 | incarnation u64 | until u64} ... | window count u32 | {origin 16 | generation u64 | from u64 |
+// newest u64 | seen u64 x 16} ... | BLAKE2b-256 of all before. Integers are little-endian, times are ms since 1970;
+// state and since are 0 unless the member was gone. A damaged snapshot is set aside; that costs speed, and events that
+// are still live may be delivered again.
 #pragma once
 
 #include "base/result.h"
@@ -20,6 +21,8 @@
 #include "membership/table/event_window.h"
 #include "membership/table/floors.h"
 #include "wire/message.h"
+
+#include <boost/container/static_vector.hpp>
 
 #include <optional>
 #include <vector>
@@ -44,8 +47,11 @@ struct SnapshotWindow {
   EventWindow::Saved window;
   friend bool operator==(const SnapshotWindow&, const SnapshotWindow&) = default;
 };
+inline constexpr std::size_t kAnchorsMax = 4;
+using AnchorIds = boost::container::static_vector<NodeId, kAnchorsMax>;
 struct Snapshot {
   std::uint32_t live_peak = 0, heard_peak = 0;  // 0: unknown
+  AnchorIds anchors;
   std::vector<SnapshotRecord> members;
   std::vector<Floor> floors;
   std::vector<SnapshotWindow> windows;
@@ -57,7 +63,7 @@ inline constexpr std::size_t kSnapshotRecordMax = 2048;
 inline constexpr std::size_t kSnapshotWindowsMax = kSnapshotMembersMax;
 inline constexpr std::size_t kSnapshotWindow = 16 + 8 + 8 + 8 + 8 * EventWindow::kWords;
 inline constexpr std::size_t kSnapshotFloor = 16 + 4 * 8;
-inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 4 + 4 + 4 + 32 +
+inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 1 + 16 * kAnchorsMax + 4 + 4 + 4 + 32 +
                                                  kSnapshotMembersMax * (kSnapshotRecordMax + 3 * 2 + 1 + 8) +
                                                  Floors::kMost * kSnapshotFloor + kSnapshotWindowsMax * kSnapshotWindow;
 

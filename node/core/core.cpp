@@ -146,8 +146,10 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.self.begin();
   i.epochs.begin();
   i.keymaster.on_ring();
+  i.anchors.restore(snapshot.anchors);
   i.joiner.add_seeds(seeds, false);
   i.joiner.remember_members();
+  i.roll_call.begin();
 }
 
 NodeCore::~NodeCore() = default;

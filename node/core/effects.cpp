@@ -11,8 +11,9 @@ struct Consequences {
 
   void operator()(const StreamEnded& e) const {
     if (e.succeeded) i.intake.on_stream_over(e.peer);
+    const bool may_have_taught = !e.inbound || !i.state.joined;
     if (e.purpose != StreamPurpose::probe) i.joiner.on_ended(e);
-    if (e.purpose != StreamPurpose::probe && e.succeeded && !e.inbound) i.second_look.on_synced(e.peer);
+    if (e.purpose != StreamPurpose::probe && e.succeeded && may_have_taught) i.second_look.on_synced(e.peer);
     if (e.succeeded) i.probes.on_stream_answer(e.peer);
     if (e.shows_other_keys) i.joiner.on_other_keys(e.peer);
     if (e.needs_ring) i.joiner.bring_ring(e.peer);

@@ -13,6 +13,7 @@
 #include "node/core/receiver.h"
 #include "node/core/registry.h"
 #include "node/joining/joiner.h"
+#include "node/joining/roll_call.h"
 #include "node/joining/second_look.h"
 
 namespace quorumor {
@@ -23,10 +24,11 @@ struct NodeCore::Impl {
 
   NodeParts state;
   // In order of dependency (registry.h).
-  using Machines = RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Revocations, Sender, EventGaps,
-                              QuorumEvents, EventSequencer, Events, Queries, Epochs, LateClaims, Intake, KeyExchange,
-                              FrameIntake, Sessions, Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster,
-                              ProbeCycle, Accuser, Watch, Gossiper, Relayer, Receiver, Joiner, SecondLook>;
+  using Machines =
+      RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Revocations, Sender, EventGaps, QuorumEvents,
+                 EventSequencer, Events, Queries, Epochs, LateClaims, Intake, KeyExchange, FrameIntake, Sessions,
+                 Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch, Gossiper,
+                 Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
   Machines machines{state};
   SelfClaim& self = machines.get<SelfClaim>();
   OwnRenewal& renewal = machines.get<OwnRenewal>();
@@ -55,7 +57,9 @@ struct NodeCore::Impl {
   Watch& watch = machines.get<Watch>();
   Gossiper& gossiper = machines.get<Gossiper>();
   Receiver& receiver = machines.get<Receiver>();
+  Anchors& anchors = machines.get<Anchors>();
   Joiner& joiner = machines.get<Joiner>();
+  RollCall& roll_call = machines.get<RollCall>();
   SecondLook& second_look = machines.get<SecondLook>();
   std::optional<Instant> due;      // when on_timer should be called next, as of the last call
   std::uint64_t ring_told = 0;     // the version that the machines were told of

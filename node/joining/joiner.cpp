@@ -74,6 +74,7 @@ void Joiner::remember_some(const Fits& fits) {
 }
 
 void Joiner::remember_members() {
+  if (redraws_ == 0) remember_some([this](const Member& m) { return anchors_.has(m) && !was_gone(m); });
   remember_some([](const Member& m) { return !was_gone(m); });
   remember_some([](const Member& m) { return m.state != MemberState::left; });
   remember_some([](const Member&) { return true; });

@@ -16,6 +16,7 @@
 
 #include "membership/detect/probe_cycle.h"
 #include "membership/intake/frame_intake.h"
+#include "node/joining/anchors.h"
 #include "sync/sessions.h"
 
 namespace quorumor {
@@ -27,8 +28,8 @@ class Joiner {
                       UsesTable, ReadsContacts, UsesJoined, ReadsLeaving, ReadsSilent, ReadsLive, ReadsUnanswering,
                       UsesCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts, UsesForeign, UsesOutputs>;
 
-  Joiner(const Needs& needs, Sessions& sessions, ProbeCycle& probe_cycle, FrameIntake& frames)
-      : s_(needs), sessions_(sessions), probe_cycle_(probe_cycle), frames_(frames) {}
+  Joiner(const Needs& needs, Sessions& sessions, ProbeCycle& probe_cycle, FrameIntake& frames, Anchors& anchors)
+      : s_(needs), sessions_(sessions), probe_cycle_(probe_cycle), frames_(frames), anchors_(anchors) {}
 
   static constexpr std::size_t kSeedsMax = 64;
   static constexpr Duration kFewPatience = 30s;  // until few members are reported; a join takes seconds
@@ -42,10 +43,10 @@ class Joiner {
   // Addresses from an operator. `remembered` ones (from a snapshot) are tried only until this node has joined,
   // and knows enough of its cluster.
   void add_seeds(std::span<const Endpoint> endpoints, bool remembered);
-  // Adds members of the snapshot as seeds, until there are kRemembered of them: first those that were not gone. Spread
-  // over networks: an attacker that has taken over the addresses of one network must not be all that a restarted node
-  // dials. Every kRedraw until this node has joined, others take the places of those that were tried in vain. After
-  // kRedrawsAlone a node without other seeds counts as joined, and goes on dialling: perhaps it is all that is left.
+  // Adds members of the snapshot as seeds, until there are kRemembered of them: the anchors (anchors.h), then members
+  // that were not gone. Every kRedraw until this node has joined, others take the places of those that were tried in
+  // vain. After kRedrawsAlone a node without other seeds counts as joined, and goes on dialling: perhaps it is all that
+  // is left. (Members that it misses after the join: roll_call.h.)
   void remember_members();
   // What all names from an operator resolve to now: at most kSeedsMax, in addition to the other seeds. `news` are tried
   // at once. Addresses that the names no longer resolve to are still tried while there is room.
@@ -102,6 +103,7 @@ class Joiner {
   Sessions& sessions_;
   ProbeCycle& probe_cycle_;
   FrameIntake& frames_;
+  const Anchors& anchors_;
   PerMember<std::optional<Instant>> synced_at_{s_.table};  // when a sync with a member last began
   std::vector<Seed> seeds_;
   Instant redraw_at_;  // Instant{}: no member was drawn

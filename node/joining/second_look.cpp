@@ -25,14 +25,18 @@ void SecondLook::on_timer() {
 std::optional<Instant> SecondLook::next_deadline() const { return left_ > 0 ? std::optional(at_) : std::nullopt; }
 
 void SecondLook::look() {
-  constexpr std::size_t kAsked = DigestWatch::Asked::static_capacity;
-  const Member* const peer = s_.table.find(taught_by_);
-  const auto drawn = s_.sampler.draw_elsewhere<kAsked>(s_.table.all(), kAsked, peer != nullptr ? *peer : *s_.self,
-                                                       [this](const Member& m) { return is_peer(s_, m); });
+  const Member* teacher = s_.table.find(taught_by_);
+  if (teacher == nullptr) teacher = s_.self;
+  Member* const any =
+      s_.sampler.draw_one(s_.table.all(), [&](const Member& m) { return is_peer(s_, m) && &m != teacher; });
+  Member* const elsewhere = s_.sampler.draw_elsewhere(s_.table.all(), {&teacher, 1},
+                                                      [&](const Member& m) { return is_peer(s_, m) && &m != any; });
   DigestWatch::Asked asked;
-  for (const Member* const member : drawn) asked.push_back(member->id());
+  for (const Member* const member : {any, elsewhere}) {
+    if (member != nullptr) asked.push_back(member->id());
+  }
   frames_.ask_for_second_look(asked, s_.now + s_.config.sync_interval);
-  for (Member* const member : drawn) probes_.ping(*member, {});
+  for (const NodeId& id : asked) probes_.ping(*s_.table.find(id), {});
 }
 
 }  // namespace quorumor

@@ -73,23 +73,24 @@ class Sampler {
                                          [this](const Member& m) { return place_of(m); });
     });
   }
-  // The same as `draw`, but members of the groups that `than` is in are drawn only if there are too few others.
-  template <std::size_t Most, class Fits>
-  Drawn<Most> draw_elsewhere(const Members& from, std::size_t count, const Member& than, const Fits& fits) {
-    const Groups::Place there = place_of(than);
-    Drawn<Most> out =
-        draw<Most>(from, count, [&](const Member& m) { return fits(m) && !Groups::are_together(place_of(m), there); });
-    const auto is_out = [&out](const Member& m) { return std::find(out.begin(), out.end(), &m) != out.end(); };
-    const auto others =
-        draw<Most>(from, count - out.size(), [&](const Member& m) { return fits(m) && !is_out(m) && &m != &than; });
-    out.insert(out.end(), others.begin(), others.end());
-    return out;
-  }
   // One member that matches; nullptr if there is none.
   template <class Fits>
   Member* draw_one(const Members& from, const Fits& fits) {
     const auto one = draw<1>(from, 1, fits);
     return one.empty() ? nullptr : one.front();
+  }
+  // The same, but none of `than`; and a member of their groups only if no other matches. This favours members of small
+  // groups, so a caller must not depend on such draws alone.
+  template <class Fits>
+  Member* draw_elsewhere(const Members& from, std::span<const Member* const> than, const Fits& fits) {
+    const auto is_elsewhere = [&](const Member& m) {
+      const Groups::Place here = place_of(m);
+      return std::none_of(than.begin(), than.end(),
+                          [&](const Member* t) { return Groups::are_together(here, place_of(*t)); });
+    };
+    const auto is_other = [&](const Member& m) { return std::find(than.begin(), than.end(), &m) == than.end(); };
+    Member* const elsewhere = draw_one(from, [&](const Member& m) { return fits(m) && is_elsewhere(m); });
+    return elsewhere != nullptr ? elsewhere : draw_one(from, [&](const Member& m) { return fits(m) && is_other(m); });
   }
 
  private:

@@ -115,6 +115,9 @@ std::optional<json::object> decoded_snapshot(Bytes bytes) {
   out["cluster"] = to_hex(cluster);
   out["live_peak"] = held.live_peak;
   out["heard_peak"] = held.heard_peak;
+  json::array anchors;
+  for (const NodeId& id : held.anchors) anchors.emplace_back(to_hex(id));
+  out["anchors"] = std::move(anchors);
   out["event_windows"] = held.windows.size();
   json::array members;
   for (const SnapshotRecord& member : held.members) {

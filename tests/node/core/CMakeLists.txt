@@ -9,7 +9,7 @@ quorumor_test(node_core MEMO COUNTS_MEMORY
     undefended_test.cpp watch_test.cpp way_back_test.cpp wiped_test.cpp wire_privacy_test.cpp
   LINKS quorumor_sim_world)
 quorumor_test(node_rotation MEMO
-  SOURCES eclipsed_test.cpp provisional_test.cpp rotation_brick_test.cpp rotation_clock_test.cpp rotation_heal_test.cpp rotation_hostile_test.cpp rotation_pairs_test.cpp rotation_test.cpp
+  SOURCES eclipsed_test.cpp provisional_test.cpp remembered_test.cpp rotation_brick_test.cpp rotation_clock_test.cpp rotation_heal_test.cpp rotation_hostile_test.cpp rotation_pairs_test.cpp rotation_test.cpp
     small_halves_test.cpp two_epochs_test.cpp
   LINKS quorumor_sim_world)
 quorumor_test(node_erasure SOURCES ../../bench/fixture.cpp detector_lab.cpp erasure_test.cpp LINKS quorumor_sim_world)

@@ -67,6 +67,7 @@ TEST_CASE("only what has changed is written, and nothing if nothing has") {
   Lab lab(21);
   CHECK(lab.wholes == 1);
   CHECK(lab.is_current());
+  lab.world.run_for(kAnchorsMax * Config::local().rejoin_interval + 10s);  // it chooses its anchors
   const std::size_t before = lab.size(), written = lab.changes;
   lab.world.run_for(60s);
   CHECK(lab.changes == written);

@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
+
 namespace quorumor {
 namespace {
 
@@ -68,18 +70,74 @@ TEST_CASE("sampler: elsewhere means another zone or network, as long as there ar
   const auto index = [&](const Member& m) { return *sampling.world.find(m.id()); };
   for (Member* const m : s.table.all())
     const_cast<std::string_view&>(m->credential->credential.zone) = index(*m) < 8 ? "west" : "east";
-  const Member& than = *s.table.find(sampling.world.id(1));  // in the west
-  const auto any = [&](const Member& m) { return &m != s.self; };
+  const Member* const than = s.table.find(sampling.world.id(1));  // in the west
   for (int round = 0; round < 300; ++round) {
-    const auto drawn = s.sampler.draw_elsewhere<2>(s.table.all(), 2, than, any);
-    REQUIRE(drawn.size() == 2);
-    CHECK(drawn[0] != drawn[1]);
-    for (const Member* const m : drawn) CHECK((index(*m) >= 8 && index(*m) % 4 != 1));
+    const Member* const any =
+        s.sampler.draw_elsewhere(s.table.all(), {&than, 1}, [&](const Member& m) { return &m != s.self; });
+    CHECK((index(*any) >= 8 && index(*any) % 4 != 1));
+    const Member* const west =
+        s.sampler.draw_elsewhere(s.table.all(), {&than, 1}, [&](const Member& m) { return index(m) < 3; });
+    CHECK(west != than);
   }
-  const auto few = s.sampler.draw_elsewhere<3>(s.table.all(), 3, than,
-                                               [&](const Member& m) { return index(m) < 4 || index(m) == 10; });
-  REQUIRE(few.size() == 3);  // one in the east, and two of the three others in the west
-  CHECK(index(*few[0]) == 10);
+  CHECK(s.sampler.draw_elsewhere(s.table.all(), {&than, 1}, [&](const Member& m) { return &m == than; }) == nullptr);
+}
+
+TEST_CASE("sampler: members that are drawn at once are in different networks") {
+  Sampling sampling(false);
+  NodeParts& s = sampling.own();
+  for (int round = 0; round < 300; ++round) {
+    std::set<std::size_t> networks;
+    for (const Member* const m : s.sampler.draw_spread<4>(s.table.all(), 4, [](const Member&) { return true; })) {
+      networks.insert(*sampling.world.find(m->id()) % 4);
+    }
+    REQUIRE(networks.size() == 4);
+  }
+}
+
+TEST_CASE("sampler: draws follow from the secret generator, and from nothing that others can know") {
+  for (const bool shared_secret : {false, true}) {
+    const auto draws = [&](std::uint8_t secret) {
+      Sampling sampling(shared_secret);
+      NodeParts& s = sampling.own();
+      s.secret_rng = Drbg(ByteArray<32>{std::byte{secret}}, "secret");
+      std::vector<NodeId> out;
+      for (int i = 0; i < 20; ++i)
+        out.push_back(s.sampler.draw_one(s.table.all(), [](const Member&) { return true; })->id());
+      return out;
+    };
+    CHECK(draws(1) == draws(1));
+    CHECK(draws(1) != draws(2));
+  }
+}
+
+// The honest members share the zone of the liar that has taught this node, and its two friends are elsewhere.
+TEST_CASE("second look: two liars in other groups do not get all of them") {
+  Sampling sampling(false);
+  sim::World& world = sampling.world;
+  world.run_for(1s);
+  auto& impl = CoreAccess::impl(world.core(0));
+  for (Member* const m : impl.state.table.all())
+    const_cast<std::string_view&>(m->credential->credential.zone) = *world.find(m->id()) % 12 == 2 ? "east" : "west";
+  std::size_t of_liars = 0, of_honest = 0;
+  for (int round = 0; round < 5; ++round) {
+    impl.second_look.on_synced(world.id(1));
+    while (const auto at = impl.second_look.next_deadline()) {
+      world.run_for(*at - world.now() - 1us);
+      world.act(0, [&](NodeCore&) {
+        impl.begin(world.now());
+        impl.state.now = *at;
+        impl.second_look.on_timer();
+        impl.state.now = world.now();
+        for (const Output& ping : impl.state.out.list()) {
+          ++(*world.find(std::get<Transmit>(ping).to) % 12 == 2 ? of_liars : of_honest);
+        }
+        return std::span<const Output>{};
+      });
+    }
+  }
+  CHECK(of_liars + of_honest == 5 * 2 * SecondLook::kLooks);
+  CHECK(of_liars >= 5 * SecondLook::kLooks);
+  CHECK(of_honest >= 3 * SecondLook::kLooks);
 }
 
 TEST_CASE("sampler: who has forged lately is drawn only if nobody else fits") {

@@ -31,6 +31,7 @@ Snapshot make_snapshot(std::size_t members) {
   }
   out.live_peak = static_cast<std::uint32_t>(members * 3);
   out.heard_peak = static_cast<std::uint32_t>(members * 2);
+  for (std::size_t i = 2; i < std::min(members, 2 + kAnchorsMax); ++i) out.anchors.push_back(out.floors[i].id);
   return out;
 }
 
@@ -64,6 +65,7 @@ TEST_CASE("the largest snapshot fits its bound") {
   SnapshotRecord largest;
   largest.credential = ByteVector(kSnapshotRecordMax);
   full.members.assign(kSnapshotMembersMax, largest);
+  full.anchors.resize(kAnchorsMax);
   full.floors.resize(Floors::kMost);
   full.windows.resize(kSnapshotWindowsMax);
   const ByteVector bytes = encode_snapshot(cluster_of(1), full);
@@ -99,7 +101,11 @@ TEST_CASE("what a right checksum covers is still judged") {
   REQUIRE(!other.has_value());
   CHECK(other.error() == SnapshotError::wrong_cluster);
 
-  constexpr std::size_t kCountAt = 6 + 32 + 4 + 4;
+  constexpr std::size_t kCountAt = 6 + 32 + 4 + 4 + 1;
+  ByteVector anchors = content;
+  anchors[kCountAt - 1] = std::byte{kAnchorsMax + 1};
+  anchors.insert(anchors.begin() + kCountAt, (kAnchorsMax + 1) * sizeof(NodeId), std::byte{1});
+  CHECK(!decode_content(cluster_of(1), anchors).has_value());
   for (const std::uint32_t count : {0U, 1U, 3U, 16384U, 16385U, 0xffffffffU}) {
     CAPTURE(count);
     ByteVector odd = content;
