@@ -253,7 +253,7 @@ bool Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
     s_.has_met_old_key = !may_have_old_key;
     const IntakeResult result = frames_.take(session.peer, rumor);
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
-    if (result == IntakeResult::forged) session.forged += rumor.kind == RumorKind::proof ? kChecksOfProof : 1;
+    if (result == IntakeResult::forged) note_forged(session, rumor);
     if (session.forged > kForgedMost) return refuse(session, Refusal::malformed), false;
     if (rumor.kind != RumorKind::core) continue;
     if (result == IntakeResult::known) on_known_core(session, rumor);
@@ -262,6 +262,12 @@ bool Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
   if (session.turn != Turn::closing) return true;
   session.shows_other_keys = shows_other_keys(s_.ring, rumors);  // a probe's answer ends with its claim
   return finish(session, true, std::nullopt), false;
+}
+
+// It costs the peer's reputation, as in a datagram (node/parts/sampler.h).
+void Sessions::note_forged(Session& session, const Rumor& rumor) {
+  session.forged += rumor.kind == RumorKind::proof ? kChecksOfProof : 1;
+  if (const Member* const peer = s_.table.find(session.peer)) s_.quotas.take(s_.now, *peer, Channel::forgeries);
 }
 
 // A TLS session with its address proves an endpoint that the peer claims.

@@ -106,6 +106,7 @@ class Sessions {
   void tell_refusal(const Session& session, Refusal reason);
   void finish(Session& session, bool succeeded, std::optional<Refusal> refusal);
   void report(const Session& session, bool succeeded, std::optional<Refusal> refusal);
+  void note_forged(Session& session, const Rumor& rumor);
   void note_peer_address(Session& session);
 
   Needs s_;

@@ -103,6 +103,8 @@ TEST_CASE("a peer whose records are forged is refused after some: a stream costs
   }
   CHECK(lab.closed);
   CHECK(lab.counters().signature_checks - before == Sessions::kForgedMost + 1);
+  const NodeParts& own = lab.impl.state;
+  CHECK_FALSE(own.quotas.allows(own.now, lab.member(StreamLab::kPeer), Channel::forgeries));  // and its reputation
 }
 
 TEST_CASE("records that name a former key, and do not verify, are dropped unread after some; the rest counts") {
