@@ -8,7 +8,9 @@ std::map<Endpoint, std::string> living_members(const NodeCore& core) {
   std::map<Endpoint, std::string> out;
   core.for_each_member([&out](const MemberView& m) {
     if (m.state != MemberState::alive || m.endpoints == nullptr) return;
-    for (const Endpoint& endpoint : *m.endpoints) out.emplace(endpoint, m.name);
+    for (const Endpoint& endpoint : *m.endpoints) {
+      if (m.self || endpoint == m.proven) out.emplace(endpoint, m.name);
+    }
   });
   core.for_each_reached_seed([&out](const Endpoint& at, std::string_view name) { out.emplace(at, name); });
   return out;

@@ -11,7 +11,8 @@
 
 namespace quorumor {
 
-// The names of live members by the addresses that they claim, or at which they answered this node as a seed.
+// The names of live members by the addresses that they have proven, or at which they answered this node as a seed. A
+// claim is not enough: a liar could claim an honest seed's address, and so hide that this seed does not answer.
 std::map<Endpoint, std::string> living_members(const NodeCore& core);
 
 class SeedNews {

@@ -61,6 +61,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     }
     const Contact& contact = impl_->state.contacts[*m];
     const RoundTrips& trips = impl_->probes.round_trips(*m);
+    v.proven = contact.proven;
     v.answers = contact.answers;
     if (contact.last_heard != Instant{}) v.heard = impl_->state.now - contact.last_heard;
     if (contact.unanswered_since) v.phi = trips.phi(impl_->state.now - *contact.unanswered_since);

@@ -46,10 +46,14 @@ void UsesOutputs::event(Event::Kind kind, const Member& member, std::string reas
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
   if (const auto& proven = own.contacts[member].proven) return proven;
   if (!member.body) return std::nullopt;
+  std::optional<Endpoint> of_other_family;
   for (const Endpoint& e : member.body->endpoints) {
-    if (!e.is_unusable() && (!e.is_loopback() || own.is_loopback_cluster())) return e;
+    if (e.is_unusable() || (e.is_loopback() && !own.is_loopback_cluster())) continue;
+    const auto is_alike = [&e](const Endpoint& ours) { return ours.family == e.family; };
+    if (std::any_of(own.advertise.begin(), own.advertise.end(), is_alike)) return e;
+    if (!of_other_family) of_other_family = e;
   }
-  return std::nullopt;
+  return of_other_family;
 }
 
 }  // namespace quorumor

@@ -196,8 +196,9 @@ std::uint64_t pair_digest(const Needs<ReadsSelf, ReadsTable, ReadsVerdicts>& own
 
 std::size_t alive_members(const MemberTable& table) noexcept;  // Alive and counted, this node included
 
-// Where a member can be reached: its proven endpoint, else the first usable endpoint of its body. Loopback addresses
-// are refused outside loopback clusters: a lying member must not direct this node at its own local services.
+// Where a member can be reached: its proven endpoint, else the first usable endpoint of its body, of an IP version that
+// this node has if there is one. Loopback addresses are refused outside loopback clusters: a lying member must not
+// direct this node at its own local services.
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 
 }  // namespace quorumor

@@ -136,6 +136,7 @@ struct MemberView {
   WallTime not_after;  // of its credential
   Coordinate at;
   const std::vector<Endpoint>* endpoints = nullptr;  // nullptr: body unknown
+  std::optional<Endpoint> proven;                    // the one of them at which it has answered this node
   Bytes metadata;
   AnswerPath answers = AnswerPath::none;
   std::optional<Duration> heard;        // how long ago its last frame came

@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
-"""How nodes get into a cluster without a typed address or without an authority, with real agents.
+"""How nodes get into a cluster without a typed address, without an authority, or by two IP versions, with real agents.
 
     joins.py PATH_TO_QUORUMOR
 """
 import json
 import os
 import sys
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import Place, end_well_on_signals, wait  # noqa: E402
+from agents import Place, end_well_on_signals, free_port, wait  # noqa: E402
 
 PATIENCE = 60
 
@@ -55,7 +56,67 @@ def check_shared_secret(program):
     print("ok    nodes admit themselves by a passphrase, and those with another stay out")
 
 
+def check_two_ip_versions(program):
+    """`four` and `six` have one IP version each. They reach `both` by that version, whichever address it names first, and
+    each other by relays."""
+    place = Place(program)
+    place.authority()
+    names = ["first", "both", "four", "six"]
+    for name in names:
+        place.node(name, roles=["keymaster"] if name == "first" else [])
+    place.start("first", bootstrap=True, more=["--bind", first_by_six := f"[::1]:{free_port('::1')}"])
+    place.start("four", join=["first"])
+    place.host = "::1"
+    place.start("six", more=["--join", first_by_six])
+    place.start("both", more=["--bind", f"127.0.0.1:{free_port()}", "--join", first_by_six])
+
+    def answers(reader, name):
+        return place.states(reader).get(name, {}).get("answers")
+
+    wait(lambda: place.all_alive(names), PATIENCE)
+    wait(lambda: answers("four", "both") == answers("six", "both") == "direct", PATIENCE)
+    wait(lambda: answers("four", "six") == answers("six", "four") == "relay", PATIENCE)
+    place.agents["six"].kill()
+    wait(lambda: all(place.states(reader)["six"]["state"] == "dead" for reader in names[:3]), PATIENCE)
+    assert place.all_alive_of(names[:3])
+    place.close()
+    print("ok    members with IPv4, with IPv6 and with both form one cluster")
+
+
+def check_claimed_seed(program):
+    """A member that claims an address does not make `join` of that address succeed."""
+    place = Place(program)
+    place.cluster(2)
+    nobody = f"127.0.0.1:{free_port()}"
+    place.node("liar")
+    place.start("liar", join=["n1"], more=["--advertise", nobody])
+    wait(lambda: place.states("n2").get("liar", {}).get("endpoints") == [nobody], PATIENCE)
+    done = place.call("join", nobody, "--dir", place.path("n2"))
+    assert done.returncode == 1 and "liar" not in done.stdout, done
+    assert "n1" in place.run("join", place.address("n1"), "--dir", place.path("n2"))
+    place.close()
+    print("ok    join names the member that answered, not one that claims the address")
+
+
+def check_census_of_the_authority(program):
+    """A running node takes the number of members from a renewed bundle."""
+    place = Place(program)
+    place.cluster(2)
+    for members, knows_enough in ((1000, False), (2, True)):
+        time.sleep(1.1)  # the authority's word counts if it is newer than the epoch, in whole seconds
+        place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", "--members", str(members),
+                  "--out", bundle := place.path(f"{members}.bundle"))
+        place.run("node", "install", "--dir", place.path("n2"), bundle)
+        census = place.ask("n2", "status")["census"]
+        assert (int(census["members"]), census["knows_enough"], census["may_judge"]) == (members, knows_enough, knows_enough), census
+    place.close()
+    print("ok    the authority tells a running node how many members live")
+
+
 if __name__ == "__main__":
     end_well_on_signals()
     check_introducers(sys.argv[1])
     check_shared_secret(sys.argv[1])
+    check_two_ip_versions(sys.argv[1])
+    check_claimed_seed(sys.argv[1])
+    check_census_of_the_authority(sys.argv[1])
