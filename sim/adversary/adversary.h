@@ -42,7 +42,7 @@ class Adversary {
 struct Behaviour {
   std::string_view name;     // as in scenarios
   std::string_view what;     // one sentence for people
-  std::string_view against;  // what is meant to stop it, or "nothing yet"
+  std::string_view against;  // what stops it
   bool insider = true;       // needs `who`
   bool needs_target = false;
   bool in_bounds = true;  // a run's promises hold against it today, with no more liars than the quorum tolerates

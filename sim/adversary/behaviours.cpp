@@ -31,7 +31,6 @@ constexpr Behaviour drawn_apart(Behaviour b) {
   return b;
 }
 
-// "nothing yet" names what would: each is in docs/THREAT_MODEL.md, "What is not defended yet".
 constexpr Behaviour kBehaviours[] = {
     // --- accusers ---
     insider("false-accuser", "accuses members that chance names, at their present claims, to 64 members at a time",
