@@ -7,7 +7,7 @@ cmake -S "$SRC/capnproto" -B "$WORK/capnproto" -G Ninja -DCMAKE_BUILD_TYPE=None 
   -DWITH_OPENSSL=OFF -DWITH_ZLIB=OFF
 cmake --build "$WORK/capnproto" --target kj capnp
 
-names=${QUORUMOR_TARGETS:-$(sed -n 's/^  "\([a-z]*\)|.*/\1/p' "$SRC/quorumor/fuzz/CMakeLists.txt")}
+names=${QUORUMOR_TARGETS:-$(sed -n 's/^  "\([A-Za-z0-9_]*\)|.*/\1/p' "$SRC/quorumor/fuzz/CMakeLists.txt")}
 cmake -S "$SRC/quorumor" -B "$WORK/quorumor" -G Ninja -DCMAKE_BUILD_TYPE=None -DQUORUMOR_TESTS=OFF \
   -DQUORUMOR_WERROR=OFF -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc" -DQUORUMOR_FUZZ=ON "-DQUORUMOR_FUZZ_ENGINE=$LIB_FUZZING_ENGINE" \
   "-DCapnProto_capnp_IMPORTED_LOCATION=$(find "$WORK/capnproto" -name libcapnp.a)" \
