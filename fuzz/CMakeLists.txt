@@ -65,6 +65,8 @@ if(QUORUMOR_TESTS)
   # Of the targets that note their decoders' reasons.
   list(TRANSFORM fuzz_decoders PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/corpus/)
   add_test(NAME fuzz_reasons COMMAND replay --reasons ${fuzz_decoders})
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  add_test(NAME fuzz_campaign COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.

@@ -12,6 +12,9 @@ import os
 import re
 import sys
 
+import fuzz_campaign
+import fuzz_runs
+
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 DATA = os.path.join(ROOT, "docs", "figures")
 EVIDENCE = os.path.join(ROOT, "docs", "EVIDENCE.md")
@@ -401,6 +404,11 @@ def table_siege():
                   "isolated"], rows)
 
 
+def table_fuzzing():
+    header, rows, total = fuzz_campaign.summary(data("fuzzing")["points"], fuzz_runs.targets())
+    return f"{table(header, rows)}\n\n{total}"
+
+
 def table_lifeguard():
     points = data("lifeguard")["points"]
     settings = lambda p: (p["part"].split(".", 1)[1], p["at"].get("action.1.who"))
@@ -463,6 +471,7 @@ TABLES = {
     "rapid heavy-loss": lambda: table_rapid("heavy-loss"), "bootstrap": table_bootstrap, "half-lost": table_half_lost,
     "half-crash": table_half_crash, "sampling": table_sampling, "sampling network": table_sampling_network,
     "sampling many": table_sampling_many, "sampling trusted": table_sampling_trusted, "sync": table_sync,
+    "fuzzing": table_fuzzing,
 }
 
 

@@ -5,7 +5,7 @@ import re
 import shutil
 import subprocess
 
-from fuzz_runs import GROWN, ROOT, build
+from fuzz_runs import ROOT, build, grown_folders
 
 FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
 ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/[^/]*$|/schema/"
@@ -17,8 +17,8 @@ def replay(names, seeds_only):
     programs, profiles = [f"{FOLDER}/fuzz/fuzz_{name}" for name in names], f"{FOLDER}/profiles"
     shutil.rmtree(profiles, ignore_errors=True)
     for name, program in zip(names, programs):
-        folders = [f"fuzz/corpus/{name}"] + ([] if seeds_only else [f"{GROWN}/{name}"])
-        subprocess.run([program, name, *(f for f in folders if os.path.isdir(f) and os.listdir(f))], check=True,
+        folders = [f"fuzz/corpus/{name}"] + ([] if seeds_only else grown_folders(name))
+        subprocess.run([program, name, *folders], check=True,
                        stdout=subprocess.DEVNULL, env=dict(os.environ, LLVM_PROFILE_FILE=f"{profiles}/{name}.profraw"))
     merged = f"{FOLDER}/fuzz.profdata"
     subprocess.run(["llvm-profdata-14", "merge", "-o", merged, profiles], check=True)

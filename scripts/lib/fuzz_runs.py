@@ -4,6 +4,7 @@ import hashlib
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -11,10 +12,11 @@ import time
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
 FOLDER = "build/fuzz"
 GROWN = f"{FOLDER}/grown"
-PROGRESS = re.compile(r"#(\d+)\s+\S+\s+cov: (\d+) .*corp: (\d+)/(\S+) .*exec/s: (\d+)")
+PROGRESS = re.compile(r"#(\d+)\s+\S+\s+cov: (\d+) .*corp: (\d+)/(\S+) .*exec/s: (\d+)(?: rss: \S+)?")
 TOTAL = re.compile(r"stat::number_of_executed_units: (\d+)")  # in the last lines; the progress before them may be old
 SHOWN_EVERY = 15  # seconds between two lines about a build
 TIMEOUT = 20  # seconds for one input
+INTERRUPTED = (72, -signal.SIGINT, -signal.SIGTERM)  # libFuzzer's exit code; the signals themselves while it starts
 
 
 def fail(text, code=1):
@@ -23,7 +25,7 @@ def fail(text, code=1):
 
 
 def targets():
-    with open("fuzz/CMakeLists.txt", encoding="utf-8") as listed:
+    with open(f"{ROOT}/fuzz/CMakeLists.txt", encoding="utf-8") as listed:
         return re.findall(r'^  "(\w+)\|', listed.read(), re.MULTILINE)
 
 
@@ -36,6 +38,12 @@ def options_of(target):
     if os.path.exists(f"fuzz/{target}.dict"):
         found["dict"] = f"fuzz/{target}.dict"
     return found
+
+
+def grown_folders(target):
+    """The folders in which either engine has kept inputs."""
+    folders = (f"{GROWN}/{target}", f"{GROWN}/{target}.aflpp/default/queue")
+    return [folder for folder in folders if os.path.isdir(folder) and os.listdir(folder)]
 
 
 def instrumented_capnp(engine="libfuzzer"):
@@ -73,25 +81,34 @@ def environment():
 
 
 class Run:
-    """One libFuzzer process, and what its log says. Ends with the first finding."""
+    """One libFuzzer process, and what its log says. It ends with the first finding, or when `watch` sees that it has used its
+    CPU seconds."""
 
     preset = "fuzz"
+    watched_every = 0.25  # seconds
 
-    def __init__(self, target, seconds, program=None, folder=FOLDER, seeds=None):
-        self.target, self.began, self.used = target, time.monotonic(), 0.0
+    @classmethod
+    def program_of(cls, target):
+        return f"build/{cls.preset}/fuzz/fuzz_{target}"
+
+    def __init__(self, target, seconds, program=None, folder=FOLDER, seeds=None, log=None):
+        self.target, self.allowed, self.began, self.used = target, seconds, time.monotonic(), 0.0
         self.seeds = seeds or f"fuzz/corpus/{target}"
-        self.program = program or f"build/{self.preset}/fuzz/fuzz_{target}"
-        self.runs = self.edges = self.corpus = 0
-        self.grown, self.found, self.log = f"{folder}/grown/{target}", f"{folder}/findings/{target}", f"{folder}/{target}.log"
+        self.program = program or self.program_of(target)
+        self.runs = self.edges = self.corpus = self.bytes_read = 0
+        self.line = ""  # the last line of progress
+        self.grown, self.found = f"{folder}/grown/{target}", f"{folder}/findings/{target}"
+        self.log = log or f"{folder}/{target}.log"
         for path in (self.grown, self.found):
             os.makedirs(path, exist_ok=True)
-        self.before = set(os.listdir(self.found))
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(self.command(seconds), stdout=log, stderr=subprocess.STDOUT,
+        self.before = self.kept()
+        with open(self.log, "wb") as out:
+            self.process = subprocess.Popen(self.command(seconds), stdout=out, stderr=subprocess.STDOUT,
                                             env=self.environment())
 
     def command(self, seconds):
-        return [self.program, f"-max_total_time={seconds}", f"-timeout={TIMEOUT}", "-rss_limit_mb=2048",
+        """-max_total_time counts the clock's seconds, so it only ends a process whose script was killed."""
+        return [self.program, f"-max_total_time={round(20 * seconds) + 600}", f"-timeout={TIMEOUT}", "-rss_limit_mb=2048",
                 "-entropic=0",  # in libFuzzer 14 that schedule takes half of a large target's time
                 *(f"-{key}={value}" for key, value in options_of(self.target).items()), "-print_final_stats=1",
                 f"-artifact_prefix={self.found}/", self.grown, self.seeds]
@@ -111,15 +128,42 @@ class Run:
             pass  # it has ended
         return self.used
 
+    def watch(self):
+        """Reads the progress, and stops the process when its time is over. Returns whether the process has ended."""
+        is_due = self.seconds() >= self.allowed  # before `poll`, which takes the process out of /proc
+        has_ended = self.process.poll() is not None
+        self.read()
+        if is_due and self.line and not has_ended:
+            self.process.send_signal(signal.SIGUSR1)  # unlike SIGINT, this never cuts the seeds or a report short
+        return has_ended
+
+    def wait(self):
+        while not self.watch():
+            time.sleep(self.watched_every)
+
     def read(self):
-        for line in self.text().splitlines():
+        with open(self.log, "rb") as log:
+            log.seek(self.bytes_read)
+            lines, newline, _ = log.read().rpartition(b"\n")
+        self.bytes_read += len(lines + newline)
+        for line in lines.decode(errors="replace").splitlines():
             if found := PROGRESS.match(line):
                 self.runs, self.edges, self.corpus = int(found[1]), int(found[2]), int(found[3])
+                self.line = " ".join(found[0].split())
             elif found := TOTAL.match(line):
                 self.runs = int(found[1])
 
+    def kept(self):
+        """With the times: a finding that recurs has the same name again."""
+        return {(entry.name, entry.stat().st_mtime_ns) for entry in os.scandir(self.found)}
+
     def findings(self):
-        return sorted(set(os.listdir(self.found)) - self.before)
+        """The names of the inputs that this run has written."""
+        return sorted(name for name, _ in self.kept() - self.before)
+
+    def finding_count(self):
+        """A process that fails without leaving an input has found something too."""
+        return len(self.findings()) or int(self.process.returncode not in (None, 0, *INTERRUPTED))
 
     def text(self):
         with open(self.log, encoding="utf-8", errors="replace") as log:

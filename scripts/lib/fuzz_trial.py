@@ -13,7 +13,7 @@ import fuzz_runs as fuzz
 
 PLANTED, PROGRAMS = "tests/planted/fuzz", "build/fuzz-trial"
 HUNT = f"{PROGRAMS}/hunt"
-PRESET = "asan"  # the build of scripts/test, so that little is left to compile
+PRESET = fuzz.Run.preset  # the build of scripts/fuzz: the trial judges the programs that people run
 
 
 class Bug:
@@ -76,9 +76,9 @@ class Hunt:
         """True if it has ended with a seed, which is gone now."""
         before = processor_time()
         run = fuzz.Run(self.target, seconds, self.program, HUNT, f"{HUNT}/seeds")
-        run.process.wait()
+        run.wait()
         found = run.findings()
-        if run.process.returncode == 0 and not found:
+        if not run.finding_count():
             return False
         self.said = brief((run.said() or [f"it ended with {run.process.returncode}"])[0])
         is_seed = "INITED" not in run.text()  # libFuzzer says that after the last seed
@@ -103,9 +103,9 @@ def forget_seed(digest):
 def hunt_all(bugs, seconds):
     os.makedirs(PROGRAMS, exist_ok=True)
     targets = sorted({bug.target for bug in bugs})
-    fuzz.build(PRESET, [f"fuzz_{target}" for target in targets])
+    fuzz.build(PRESET, [f"fuzz_{target}" for target in targets], fuzz.instrumented_capnp())
     for target in targets:
-        if said := Hunt(target, f"build/{PRESET}/fuzz/fuzz_{target}", 1).said:
+        if said := Hunt(target, fuzz.Run.program_of(target), 1).said:
             fuzz.fail(f"{target} finds something without any planted bug: {said}")
     print("| planted bug | target | seeds that show it | without them | what the target says |\n|---|---|---|---|---|", flush=True)
     found = 0

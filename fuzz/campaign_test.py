@@ -1,0 +1,99 @@
+"""The logic of scripts/fuzz and of its campaign, with a shell script in place of libFuzzer."""
+import contextlib
+import io
+import os
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scripts", "lib"))
+import fuzz_campaign
+from fuzz_campaign import Campaign, read_points, seconds_of, summary
+from fuzz_runs import Run
+from fuzz_session import Once, drive
+
+LINE = "#7 NEW cov: 11 ft: 12 corp: 3/9b lim: 4 exec/s: 5 rss: 30Mb"
+FAKE = """#!/bin/sh
+trap 'echo stat::number_of_executed_units: 9; exit 0' USR1
+trap 'exit 72' INT
+echo '%s L: 1/1 MS: 1 ChangeBit-'
+%s
+while :; do :; done
+"""
+CRASH = "echo input >build/fuzz/findings/a/crash-1; exit 1"
+PART = fuzz_campaign.PART_SECONDS = 0.05
+Run.watched_every = 0.01
+
+
+def install(**actions):
+    for target, action in actions.items():
+        with open(Run.program_of(target), "w", encoding="utf-8") as file:
+            file.write(FAKE % (LINE, action))
+        os.chmod(Run.program_of(target), 0o755)
+
+
+def run(plan, jobs=1):
+    with contextlib.redirect_stdout(io.StringIO()):
+        return drive(plan, jobs)
+
+
+def order():
+    return "".join(point["target"] for point in read_points())
+
+
+class CampaignTest(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        for path in ("docs/figures", "build/fuzz/fuzz"):
+            os.makedirs(path)
+        install(a="", b="")
+
+    def test_each_call_goes_on_with_the_target_that_has_the_least_time(self):
+        for version in ("v1", "v2"):
+            self.assertEqual(run(Campaign("ab", 100, PART, version), jobs=2), 0)
+        self.assertEqual([(p["target"], p["version"], p["runs"], p["edges"], p["inputs"], p["line"]) for p in read_points()],
+                         [("a", "v1", 9, 11, 3, LINE), ("b", "v2", 9, 11, 3, LINE)])
+
+    def test_without_a_budget_the_campaign_ends_at_the_aim(self):
+        run(Campaign("ab", 3 * PART, None, "v"), jobs=2)
+        points = read_points()
+        self.assertGreaterEqual(min(seconds_of(points, target) for target in "ab"), 3 * PART)
+        run(Campaign("ab", 3 * PART, None, "v"))
+        self.assertEqual(read_points(), points)
+
+    def test_waiting_for_the_processor_is_no_time(self):
+        install(a="sleep 0.3")
+        run(Campaign("a", PART, None, "v"))
+        self.assertEqual(order(), "a")
+
+    def test_a_finding_ends_its_target_and_resets_its_time(self):
+        run(Campaign("a", PART, None, "v"))
+        install(a=CRASH)
+        self.assertEqual(run(Campaign("ab", 100, 20 * PART, "v")), 1)
+        self.assertEqual(order().count("a"), 2)
+        self.assertEqual(summary(read_points(), "ab")[1][0], ["`a`", 0, 0, 11, 1, "v", f"`{LINE}`"])
+
+    def test_a_finding_that_recurs_and_a_bare_failure_count(self):
+        install(a=CRASH, b="exit 3")
+        for _ in range(2):
+            again = Run("a", 100)
+            again.wait()
+            self.assertEqual(again.findings(), ["crash-1"])
+        self.assertEqual(run(Once("b", 100, Run)), 1)
+
+    def test_an_interruption_keeps_the_part_and_is_no_finding(self):
+        install(a="kill -TERM $PPID")
+        self.assertEqual(run(Campaign("ab", 100, None, "v")), 130)
+        self.assertEqual([(p["target"], p["findings"], p["line"]) for p in read_points()], [("a", 0, LINE)])
+
+    def test_a_build_does_not_change_a_campaign(self):
+        campaign = Campaign("a", PART, None, "v")
+        install(a=CRASH)
+        self.assertEqual(run(campaign), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
