@@ -1,5 +1,7 @@
 #include "node/driver/name_lookup.h"
 
+#include "node/driver/srv_reply.h"
+
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -22,7 +24,6 @@ namespace {
 constexpr int kTimeoutMs = 2000;  // of the first try of a server; c-ares doubles it each round
 constexpr int kTries = 3;
 constexpr Duration kTickMost = 1s;
-constexpr std::size_t kTargetsMax = 32;  // hosts that a service's records name; the preferred ones count
 
 Fallible<void> start_library() {
   static const int status = ares_library_init(ARES_LIB_INIT_ALL);
@@ -44,23 +45,6 @@ std::optional<Endpoint> endpoint_of(const ares_addrinfo_node& node, std::uint16_
   ByteArray<16> raw{};
   std::memcpy(raw.data(), &from.sin6_addr, raw.size());
   return Endpoint::v6(raw, port);
-}
-
-// By priority (RFC 2782). Weights do not count: a node tries all addresses that it joins by.
-std::vector<HostPort> targets_of(const unsigned char* reply, int size) {
-  ares_srv_reply* list = nullptr;
-  if (ares_parse_srv_reply(reply, size, &list) != ARES_SUCCESS) return {};
-  std::vector<std::pair<unsigned, HostPort>> found;
-  for (const ares_srv_reply* at = list; at != nullptr; at = at->next) {
-    if (at->port != 0) found.push_back({at->priority, {at->host, at->port}});
-  }
-  ares_free_data(list);
-  std::stable_sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-  std::vector<HostPort> out;
-  for (auto& [priority, target] : found) {
-    if (out.size() < kTargetsMax) out.push_back(std::move(target));
-  }
-  return out;
 }
 
 }  // namespace
@@ -135,7 +119,7 @@ void NameLookup::Query::on_services(void* self, int status, int, unsigned char* 
   Query& query = *static_cast<Query*>(self);
   if (status == ARES_EDESTRUCTION) return;
   if (status != ARES_SUCCESS) return query.fail_with(ares_strerror(status));
-  std::vector<HostPort> hosts = targets_of(reply, size);
+  std::vector<HostPort> hosts = hosts_in_srv_reply(std::as_bytes(std::span(reply, static_cast<std::size_t>(size))));
   if (hosts.empty()) return query.fail_with("its records name no host");
   query.resolve(std::move(hosts));
 }

@@ -2,78 +2,18 @@
 
 #include "base/assert.h"
 #include "crypto/passphrase.h"
+#include "node/tool/authority_formats.h"
 #include "node/tool/authority_key.h"
-#include "node/tool/stored_json.h"
-
-#include <boost/json/array.hpp>
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 
 namespace quorumor {
 namespace {
 
 namespace fs = std::filesystem;
-namespace json = boost::json;
 
 constexpr const char* kAuthority = "authority";
 constexpr const char* kKey = "key";
 constexpr const char* kLedger = "ledger";
-constexpr std::string_view kFormat = "quorumor-authority-1";
-constexpr std::string_view kStandbyFormat = "quorumor-authority-standby-1";
-constexpr std::string_view kBackupFormat = "quorumor-authority-backup-1";
 constexpr std::size_t kSmallFileMax = 4096;  // the description, and the key sealed or not
-
-Digest backup_checksum(std::string_view text) noexcept { return hash("quorumor authority backup", {as_bytes(text)}); }
-
-struct Description {
-  std::string label;
-  PublicKey key{};
-  Authorities authorities;
-};
-
-std::string encode_description(const std::string& label, const PublicKey& key, const Authorities& authorities) {
-  const bool is_standby = key != authorities.root();
-  json::object out;
-  out["format"] = is_standby ? kStandbyFormat : kFormat;
-  out["label"] = label;
-  out["key"] = to_hex(key);
-  out["cluster"] = to_hex(authorities.cluster());
-  if (is_standby) {
-    out["root"] = to_hex(authorities.root());
-    json::array chain;
-    for (const ByteVector& record : authorities.endorsements()) chain.push_back(json::string(to_hex(record)));
-    out["endorsements"] = std::move(chain);
-  }
-  return json::serialize(out) + "\n";
-}
-
-// A standby's: nothing unless each is signed by the root or by one before it.
-std::optional<Authorities> decode_chain(const json::object& object, const std::string& label) {
-  const auto root = array_from_hex<32>(text_at(object, "root").value_or(""));
-  const json::value* chain = object.if_contains("endorsements");
-  if (!root || chain == nullptr || !chain->is_array()) return std::nullopt;
-  Authorities out(*root, make_cluster_id(*root, label));
-  for (const json::value& each : chain->get_array()) {
-    const auto record = each.is_string() ? from_hex(std::string(each.get_string())) : std::nullopt;
-    if (!record || out.endorse(*record) != Authorities::Fit::news) return std::nullopt;
-  }
-  return out;
-}
-
-// Nothing unless it is to the byte what encode_description writes; the cluster id doubles as a checksum.
-std::optional<Description> decode_description(std::string_view text) {
-  const auto object = parse_stored_object(text);
-  if (!object) return std::nullopt;
-  const auto label = text_at(*object, "label");
-  const auto key = array_from_hex<32>(text_at(*object, "key").value_or(""));
-  if (!label || !key || !is_valid_label(*label) || !is_valid_public_key(*key)) return std::nullopt;
-  const bool is_standby = text_at(*object, "format") == kStandbyFormat;
-  auto authorities =
-      is_standby ? decode_chain(*object, *label) : std::optional(Authorities(*key, make_cluster_id(*key, *label)));
-  if (!authorities || !authorities->holds(*key)) return std::nullopt;
-  if (encode_description(*label, *key, *authorities) != text) return std::nullopt;
-  return Description{*label, *key, std::move(*authorities)};
-}
 
 // A new authority's directory, or why there cannot be one here.
 Fallible<void> make_place(const fs::path& path) {
@@ -206,7 +146,7 @@ Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger) c
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
   if (written) written = write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
   if (written) {
-    const std::string description = encode_description(label_, public_key_, authorities_);
+    const std::string description = encode_description({label_, public_key_, authorities_});
     written = write_file_atomically(path_ / kAuthority, as_bytes(description), Privacy::secret);
   }
   if (written) return success();
@@ -252,41 +192,19 @@ Fallible<void> AuthorityDirectory::write_ledger(const Ledger& ledger) const {
 Fallible<WipedBytes> AuthorityDirectory::backup() const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   static_cast<void>(guard);
-  BOOST_OUTCOME_TRY(const auto stored, key_file());
-  BOOST_OUTCOME_TRY(const auto known, ledger());
+  BOOST_OUTCOME_TRY(auto stored, key_file());
+  BOOST_OUTCOME_TRY(auto known, ledger());
   if (!is_passphrase_box(stored.view())) {
     BOOST_OUTCOME_TRYV(key(std::nullopt));  // no backup of a damaged key
   }
-  json::object out;
-  out["format"] = kBackupFormat;
-  out["authority"] = encode_description(label_, public_key_, authorities_);
-  out["key"] = to_hex(stored.view());
-  out["ledger"] = known.serialize();
-  const std::string check = to_hex(backup_checksum(json::serialize(out)));
-  out["check"] = check;
-  std::string text = json::serialize(out) + "\n";
-  WipedBytes content(to_vector(as_bytes(text)));
-  wipe({reinterpret_cast<std::byte*>(text.data()), text.size()});
-  return content;
+  return encode_backup({{label_, public_key_, authorities_}, std::move(stored), std::move(known)});
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file) {
-  const Failure damaged = fail(file + " is damaged or not a backup of an authority; use another backup");
-  auto object = parse_stored_object(as_text(backup));
-  if (!object || text_at(*object, "format") != kBackupFormat) return damaged;
-  const auto check = text_at(*object, "check");
-  object->erase("check");
-  if (!check || *check != to_hex(backup_checksum(json::serialize(*object)))) return damaged;
-  auto description = decode_description(text_at(*object, "authority").value_or(""));
-  const auto key = from_hex(text_at(*object, "key").value_or(""));
-  const auto lines = text_at(*object, "ledger");
-  if (!description || !key || !lines) return damaged;
-
-  AuthorityDirectory out(path, description->label, description->key, std::move(description->authorities));
-  const WipedBytes stored(*key);
-  BOOST_OUTCOME_TRY(const auto ledger, Ledger::parse(out.cluster(), *lines, file + " (ledger)"));
+  BOOST_OUTCOME_TRY(const auto read, decode_backup(backup, file));
+  AuthorityDirectory out(path, read.description.label, read.description.key, read.description.authorities);
   BOOST_OUTCOME_TRYV(make_place(path));
-  BOOST_OUTCOME_TRYV(out.write(stored.view(), ledger));
+  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger));
   return out;
 }
 

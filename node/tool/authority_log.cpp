@@ -86,14 +86,19 @@ void add_to_authority_log(const fs::path& folder, const Ledger& before, const Le
 Fallible<std::vector<json::object>> read_authority_log(const fs::path& folder, const Ledger& ledger) {
   const fs::path file = folder / kLog;
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kAuthorityLogMax, Privacy::secret));
+  return parse_authority_log(bytes ? as_text(*bytes) : std::string_view(), ledger, file.string());
+}
+
+Fallible<std::vector<json::object>> parse_authority_log(std::string_view text, const Ledger& ledger,
+                                                        const std::string& file) {
   std::vector<json::object> out;
   std::unordered_set<std::string> told;
-  std::string_view rest = bytes ? as_text(*bytes) : std::string_view();
+  std::string_view rest = text;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find('\n'), rest.size());
     auto line = parse_stored_object(rest.substr(0, end));
     if (!line || !is_whole(*line)) {
-      return fail(file.string() + " line " + std::to_string(out.size() + 1) +
+      return fail(file + " line " + std::to_string(out.size() + 1) +
                   " is damaged; move the file away: the ledger still has the newest credential of each node");
     }
     rest.remove_prefix(std::min(end + 1, rest.size()));

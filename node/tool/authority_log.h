@@ -25,5 +25,8 @@ void add_to_authority_log(const std::filesystem::path& folder, const Ledger& bef
 // Oldest first.
 Fallible<std::vector<boost::json::object>> read_authority_log(const std::filesystem::path& folder,
                                                               const Ledger& ledger);
+// The same from the file's content; `file` is for messages.
+Fallible<std::vector<boost::json::object>> parse_authority_log(std::string_view text, const Ledger& ledger,
+                                                               const std::string& file);
 
 }  // namespace quorumor
