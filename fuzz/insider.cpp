@@ -1,7 +1,7 @@
 // What a member can say who lies. The input is a list of messages for another member: the liar's core seals datagrams
-// as it would seal its own, and streams are the liar's from the first hello on (lying_stream.h). Records that the liar
-// makes in its own name are signed again, so that whatever a mutation writes into them is believed as far as a member's
-// word goes. Then time passes, and the members act on what they heard.
+// as it would seal its own, also introductions and relayed frames, and streams are the liar's from the first hello on
+// (lying_stream.h). Records that the liar makes in its own name are signed again, so that whatever a mutation writes
+// into them is believed as far as a member's word goes. Then time passes, and the members act on what they heard.
 //
 // No message of a member may end a process, nor make one hold more than its limits, nor cost it more signature checks
 // than a session may, nor leave it with files from which it cannot start.
@@ -18,31 +18,50 @@ namespace {
 constexpr std::size_t kSaidMost = 32;
 fuzz::HeardInSessions heard;
 
-// Empty if these bytes are no message: then they are sealed as they are.
-Bytes signed_again(const NodeParts& liar, Bytes plain, MutableBytes out) {
+// Empty if the liar has no link to the listener.
+ByteVector short_frame(NodeParts& liar, const NodeId& listener, const Keyring::Entry& epoch, Bytes plain) {
+  const Member* const to = liar.table.find(listener);
+  const Links::Handle link = to == nullptr ? Links::kNone : link_to(liar, *to);
+  ByteVector out(limits::kDatagram);
+  out.resize(link == Links::kNone ? 0 : liar.links.seal(link, epoch, plain, out).size());
+  return out;
+}
+
+// Empty if the frame is too long to be carried.
+Bytes carrying(Bytes frame, const NodeId& liar, const Keyring::Entry& epoch, MutableBytes out) {
   Message message;
-  if (!decode_message(plain, message)) return {};
-  std::deque<ByteVector> records;
-  for (Rumor& rumor : message.rumors) fuzz::sign_again(liar, rumor, records);
+  message.kind = MessageKind::relayed;
+  message.newest_epoch = epoch.epoch();
+  message.newest_commitment = epoch.name().commitment;
+  message.peer = liar;
+  message.sealed = frame;
   return encode_message(message, out);
 }
 
-void send_datagram(sim::World& world, Bytes said) {
-  std::array<std::uint64_t, limits::kDatagram / 8> words{}, again{};
-  const Bytes plain = std::as_bytes(std::span(words)).first(said.size());
-  std::copy(said.begin(), said.end(), std::as_writable_bytes(std::span(words)).begin());
-  ByteVector datagram(limits::kDatagram);
-  sim::with_core(world, fuzz::kInsider, [&](auto& impl) {
-    NodeParts& s = impl.state;
-    const Member* const to = s.table.find(world.id(fuzz::kListener));
-    const Keyring::Entry* const epoch = s.ring.newest_with_key();
-    const Links::Handle link = to == nullptr ? Links::kNone : link_to(s, *to);
-    const Bytes signed_plain = signed_again(s, plain, std::as_writable_bytes(std::span(again)));
-    datagram.resize(link == Links::kNone || epoch == nullptr
-                        ? 0
-                        : s.links.seal(link, *epoch, signed_plain.empty() ? plain : signed_plain, datagram).size());
-  });
-  if (!datagram.empty()) world.inject(fuzz::kListener, world.endpoint(fuzz::kInsider), datagram);
+// Bytes that do not decode are sealed as they are.
+ByteVector frame_of(NodeParts& liar, const NodeId& listener, const Said& said) {
+  const Keyring::Entry* const epoch = liar.ring.newest_with_key();
+  if (epoch == nullptr) return {};
+  const auto words = test::aligned_copy(said.plain);
+  const Bytes plain = std::as_bytes(std::span(words)).first(said.plain.size());
+  std::deque<ByteVector> records;
+  test::DatagramBuffer space;
+  Bytes again;
+  if (Message message; said.is_message() && decode_message(plain, message)) {
+    fuzz::sign_again(liar, {message.rumors.data(), message.rumors.size()}, records);
+    again = encode_message(message, space.bytes());
+  } else if (Introduction introduction; !said.is_message() && decode_introduction(plain, introduction)) {
+    introduction.core = fuzz::signed_again(liar, RumorKind::core, introduction.core, records);
+    again = encode_introduction(introduction, space.bytes());
+  }
+  if (again.empty() || again.size() > said.size_max()) again = plain;
+  if (said.way == Said::Way::introduction) {
+    ByteArray<limits::kDatagram> out;
+    return to_vector(seal_long(out, again, Nonce192{}, listener, epoch->secrets));
+  }
+  ByteVector frame = short_frame(liar, listener, *epoch, again);
+  if (said.way == Said::Way::datagram) return frame;
+  return short_frame(liar, listener, *epoch, carrying(frame, liar.id(), *epoch, space.bytes()));
 }
 
 class Liar {
@@ -50,8 +69,13 @@ class Liar {
   explicit Liar(sim::World& world) : world_(world) {}
 
   void say(const Said& said) {
-    if (said.way == Said::Way::datagram) {
-      for (std::size_t i = 0; i <= said.again; ++i) send_datagram(world_, said.plain);
+    if (said.way == Said::Way::introduction) {
+      introduction_ = seal(said);
+      return;
+    }
+    if (said.is_message()) {
+      for (std::size_t i = 0; i <= said.again; ++i) send(seal(said));
+      introduction_.clear();
       return;
     }
     if (said.way != Said::Way::stream && said.way != Said::Way::raw) {
@@ -62,16 +86,30 @@ class Liar {
   }
 
  private:
+  ByteVector seal(const Said& said) {
+    ByteVector out;
+    sim::with_core(world_, fuzz::kInsider,
+                   [&](auto& impl) { out = frame_of(impl.state, world_.id(fuzz::kListener), said); });
+    return out;
+  }
+  void send(Bytes frame) {
+    ByteVector datagram = introduction_;
+    datagram.insert(datagram.end(), frame.begin(), frame.end());
+    datagram.resize(std::min(datagram.size(), limits::kDatagram));
+    if (!datagram.empty()) world_.inject(fuzz::kListener, world_.endpoint(fuzz::kInsider), datagram);
+  }
+
   sim::World& world_;
+  ByteVector introduction_;                  // sealed, for the next datagram
   std::optional<fuzz::LyingStream> stream_;  // the last one; the listener's end of those before stays open
   std::uint32_t streams_ = 0;
 };
 
 ByteVector mutated(const Said& said, Bytes other, std::uint64_t seed) {
-  const bool is_datagram = said.way == Said::Way::datagram;
   ByteVector out = to_vector(said.plain);
-  out.resize(is_datagram ? limits::kPlain : std::max(out.size(), limits::kStreamMessage / 2));
-  const auto mutate = is_datagram ? fuzz::mutate_message : fuzz::mutate_stream_message;
+  out.resize(said.is_of_stream() ? std::max(out.size(), said.size_max() / 2) : said.size_max());
+  auto mutate = said.is_message() ? fuzz::mutate_message : fuzz::mutate_introduction;
+  if (said.is_of_stream()) mutate = fuzz::mutate_stream_message;
   out.resize(mutate(out, said.plain.size(), other, seed));
   return out;
 }
@@ -96,8 +134,10 @@ std::size_t mutate_said(MutableBytes buffer, std::size_t size, Bytes other, std:
     said.push_back(others[draw.below(others.size())]);
   } else if (what == 4) {
     one.again = static_cast<std::uint8_t>(draw.below(2) == 0 ? 0 : draw.next());
-  } else if (what == 5 && one.way != Said::Way::datagram) {
-    one.way = static_cast<Said::Way>(1 + draw.below(Said::kWays - 1));
+  } else if (what == 5 && one.is_of_stream()) {
+    one.way = static_cast<Said::Way>(1 + draw.below(Said::kStreamWays));
+  } else if (what == 5 && one.is_message()) {
+    one.way = one.way == Said::Way::datagram ? Said::Way::relayed : Said::Way::datagram;
   } else {
     const Bytes second = others.empty() ? Bytes{} : others[draw.below(others.size())].plain;
     made = mutated(one, second, draw.next());

@@ -28,10 +28,19 @@ struct Said {
     dialled_to_sync,  // or of one that the listener opens to it
     dialled_to_join,
     dialled_to_probe,
-    stream,  // a further message of the last stream
-    raw      // bytes of it, as they are
+    stream,       // a further message of the last stream
+    raw,          // bytes of it, as they are
+    relayed,      // a frame of the liar's own, inside a datagram that says that the liar carries it
+    introduction  // a long frame, which goes before the next datagram
   };
-  static constexpr std::size_t kWays = 7;
+  static constexpr std::size_t kWays = 9, kStreamWays = 6;  // those of streams follow `datagram`
+
+  bool is_message() const { return way == Way::datagram || way == Way::relayed; }
+  bool is_of_stream() const { return !is_message() && way != Way::introduction; }
+  std::size_t size_max() const {
+    if (way == Way::introduction) return limits::kDatagram - limits::kLongOverhead;
+    return is_message() ? limits::kPlain : limits::kStreamMessage;
+  }
 
   Way way = Way::datagram;
   std::uint8_t again = 0;  // how often it is said once more
@@ -53,8 +62,7 @@ inline std::vector<Said> read_said(Bytes input, std::size_t most) {
     Said said;
     said.way = static_cast<Said::Way>(in.u8() % Said::kWays);
     said.again = in.u8();
-    const std::size_t longest = said.way == Said::Way::datagram ? limits::kPlain : limits::kStreamMessage;
-    said.plain = in.raw(std::min({std::size_t{in.u16()}, in.left(), longest}));
+    said.plain = in.raw(std::min({std::size_t{in.u16()}, in.left(), said.size_max()}));
     out.push_back(said);
   }
   return out;

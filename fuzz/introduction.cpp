@@ -2,7 +2,7 @@
 // must encode again to something that decodes to the same fields.
 #include "../tests/wire/messages/message_samples.h"
 
-#include "mutations.h"
+#include "message_mutator.h"
 #include "reasons.h"
 #include "target.h"
 
@@ -14,15 +14,9 @@ auto introductions =
     fuzz::Reasons::of<DecodeError>("decode_introduction",
                                    {{{DecodeError::misaligned}, "nodes open frames into aligned buffers"}});
 
-std::size_t mutate_pointer(MutableBytes buffer, std::size_t size, Bytes, std::uint64_t seed) {
-  fuzz::Draw draw(seed);
-  fuzz::change_pointer(buffer.first(size), draw);
-  return size;
-}
-
 }  // namespace
 
-FUZZ_TARGET(introduction, mutate_pointer) {
+FUZZ_TARGET(introduction, fuzz::mutate_introduction) {
   const auto words = test::aligned_copy(input);
   Introduction first, second;
   if (!introductions.note(decode_introduction(std::as_bytes(std::span(words)).first(input.size()), first))) return;

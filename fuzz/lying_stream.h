@@ -104,11 +104,9 @@ class LyingStream {
   // Empty if the message is too long once it is whole.
   ByteVector framed(StreamMessage& message, bool is_first, std::deque<ByteVector>& records) const {
     const NodeParts& liar = sim::state_of(world_, kInsider);
-    for (Rumor& rumor : message.rumors) sign_again(liar, rumor, records);
+    sign_again(liar, message.rumors, records);
     for (RingEntryView& entry : message.ring.entries) {
-      Rumor announcement{RumorKind::announcement, entry.announcement, {}};
-      sign_again(liar, announcement, records);
-      entry.announcement = announcement.record;
+      entry.announcement = signed_again(liar, RumorKind::announcement, entry.announcement, records);
     }
     const auto content = session_proof_content(!listener_.is_server(), StreamEnd::kExporter);
     message.hello.proof = liar.identity.sign(SignDomain::session, liar.cluster, content);

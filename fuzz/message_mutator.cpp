@@ -6,11 +6,11 @@ namespace {
 
 using Words = std::array<std::uint64_t, limits::kDatagram / 8>;
 
-// Decodes what lies anywhere in memory; the message's views point into `words`.
-bool read_message(Bytes plain, Words& words, Message& out) {
-  if (plain.empty() || plain.size() > sizeof words) return false;
+// Copies what lies anywhere in memory to where a decoder can read it. Empty if it is too long.
+Bytes aligned_in(Words& words, Bytes plain) {
+  if (plain.empty() || plain.size() > sizeof words) return {};
   std::memcpy(words.data(), plain.data(), plain.size());
-  return decode_message(std::as_bytes(std::span(words)).first(plain.size()), out).has_value();
+  return std::as_bytes(std::span(words)).first(plain.size());
 }
 
 Bytes shortened(Bytes from, Draw& draw) { return from.first(draw.below(from.size() + 1)); }
@@ -76,8 +76,8 @@ std::size_t mutate_message(MutableBytes buffer, std::size_t size, Bytes other, s
   }
   Words words, other_words, out;
   Message message, second;
-  if (!read_message(buffer.first(size), words, message)) return 0;
-  static_cast<void>(read_message(other, other_words, second));
+  if (!decode_message(aligned_in(words, buffer.first(size)), message)) return 0;
+  static_cast<void>(decode_message(aligned_in(other_words, other), second));
   std::deque<ByteVector> kept;
   for (std::size_t n = 1 + draw.below(3); n > 0; --n) {
     if (draw.below(3) == 0) {
@@ -86,10 +86,29 @@ std::size_t mutate_message(MutableBytes buffer, std::size_t size, Bytes other, s
       change_rumors(message.rumors, second.rumors, message.rumors.capacity(), kept, draw);
     }
   }
-  const Bytes encoded = encode_message_unchecked(message, std::as_writable_bytes(std::span(out)));
-  if (encoded.empty() || encoded.size() > buffer.size()) return 0;
-  std::copy(encoded.begin(), encoded.end(), buffer.begin());
-  return encoded.size();
+  return put_mutated(encode_message_unchecked(message, std::as_writable_bytes(std::span(out))), buffer);
+}
+
+std::size_t mutate_introduction(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed) {
+  Draw draw(seed);
+  Words words, other_words, out;
+  Introduction introduction, second;
+  if (draw.below(4) == 0 || !decode_introduction(aligned_in(words, buffer.first(size)), introduction)) {
+    change_pointer(buffer.first(size), draw);
+    return size;
+  }
+  const bool has_second = decode_introduction(aligned_in(other_words, other), second).has_value();
+  const auto part = draw.below(4) == 0 ? &Introduction::credential : &Introduction::core;
+  ByteVector record = to_vector(introduction.*part);
+  switch (draw.below(6)) {
+    case 0: introduction.reply = !introduction.reply; break;
+    case 1:
+      if (has_second) record = to_vector(second.*part);
+      break;
+    default: change_record(record, introduction.credential, draw);
+  }
+  introduction.*part = record;
+  return put_mutated(encode_introduction(introduction, std::as_writable_bytes(std::span(out))), buffer);
 }
 
 }  // namespace quorumor::fuzz

@@ -1,6 +1,7 @@
 // Changes a message so that it stays one: fields take values that decide something (the same, one more, the greatest),
-// rumors are dropped, repeated, exchanged, taken from another message. One change in four is to a word of the encoding
-// as Cap'n Proto reads it: a pointer's kind, offset or size. Bytes that are no message stay as they are.
+// rumors are dropped, repeated, exchanged, given another kind, taken from another message. One change in four is to a
+// word of the encoding as Cap'n Proto reads it: a pointer's kind, offset or size. Bytes that are no message stay as
+// they are.
 #pragma once
 
 #include "wire/message.h"
@@ -9,8 +10,9 @@
 
 namespace quorumor::fuzz {
 
-// As Target::Mutate says; for the plaintext of one datagram, or of one message of a stream.
+// As Target::Mutate says; for the plaintext of one datagram, of one introduction, or of one message of a stream.
 std::size_t mutate_message(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed);
+std::size_t mutate_introduction(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed);
 std::size_t mutate_stream_message(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed);
 
 // Draws for mutators: fast, and the same for the same seed (splitmix64).

@@ -25,19 +25,31 @@ inline std::uint64_t changed(std::uint64_t value, Draw& draw) {
 // The layouts are packed, so a number may begin at any byte; ids are 16 bytes after the version. `other`: another
 // record, whose id may be taken.
 inline void change_record(ByteVector& record, Bytes other, Draw& draw) {
-  if (record.size() < 32) return;
+  if (record.size() < 17) return;
   if (draw.below(3) == 0) {
     if (other.size() >= 17) std::copy_n(other.begin() + 1, 16, record.begin() + 1);
     return;
   }
-  std::byte* const at = record.data() + draw.below(record.size() - 8);
+  std::byte* const at = record.data() + draw.below(record.size() - 7);
   store_le(at, changed(load_le<std::uint64_t>(at), draw));
+}
+
+// The same bytes as a rumor of another kind, cut or filled to a size that this kind may have.
+inline void change_rumor_kind(Rumor& rumor, std::deque<ByteVector>& kept, Draw& draw) {
+  ByteVector& record = kept.emplace_back(to_vector(rumor.content()));
+  const Signature signature = rumor.signature();
+  rumor.kind = static_cast<RumorKind>(1 + draw.below(kRumorKinds));
+  const SizeRange sizes = content_size(rumor.kind);
+  record.resize(std::clamp(record.size(), sizes.min, sizes.max));
+  if (rumor.is_signed()) record = join_record(record, signature);
+  rumor.record = record;
+  if (rumor.kind != RumorKind::event) rumor.payload = {};
 }
 
 // `most`: how many may be there. `kept` holds what changed rumors view.
 template <class Rumors>
 void change_rumors(Rumors& rumors, const Rumors& others, std::size_t most, std::deque<ByteVector>& kept, Draw& draw) {
-  const std::size_t what = draw.below(5);
+  const std::size_t what = draw.below(7);
   if (what == 0 && !others.empty() && rumors.size() < most) {
     rumors.push_back(others[draw.below(others.size())]);
     return;
@@ -50,6 +62,8 @@ void change_rumors(Rumors& rumors, const Rumors& others, std::size_t most, std::
     rumors.push_back(Rumor(rumors[at]));
   } else if (what == 3) {
     std::swap(rumors[at], rumors.front());
+  } else if (what == 4) {
+    change_rumor_kind(rumors[at], kept, draw);
   } else {
     kept.push_back(to_vector(rumors[at].record));
     change_record(kept.back(), rumors[draw.below(rumors.size())].record, draw);

@@ -1,8 +1,13 @@
+#include "authority.h"
+#include "defense/proof/equivocation.h"
 #include "events/selection.h"
 #include "insider.h"
 #include "node/core/impl.h"
 #include "seeds.h"
+#include "signing.h"
+#include "sim/world/authority.h"
 #include "sim/world/signing.h"
+#include "wire/tags.h"
 
 #include "../tests/wire/messages/message_samples.h"
 
@@ -26,19 +31,27 @@ Message header_of(const NodeParts& s, MessageKind kind, const NodeId& listener) 
   return m;
 }
 
-void save_said(const std::string& name, const std::vector<Message>& messages) {
-  ByteVector out;
+// `out`: what the liar says before the messages.
+void save_said(const std::string& name, const std::vector<Message>& messages, Said::Way way = Said::Way::datagram,
+               ByteVector out = {}) {
   for (const Message& m : messages) {
     test::DatagramBuffer space;
     const Bytes plain = encode_message(m, space.bytes());
     QUORUMOR_ASSERT(!plain.empty());
-    append_said(out, {Said::Way::datagram, 0, plain});
+    append_said(out, {way, 0, plain});
   }
   save("insider/" + name, out);
 }
 
-// Gossip of the liar's next epoch.
-void save_announcements(const NodeParts& s, Message gossip) {
+Message with_rumors(Message m, std::initializer_list<Rumor> rumors) {
+  m.rumors.assign(rumors);
+  return m;
+}
+
+// The target adds the liar's signature, and the digest of a body beside a core.
+ByteVector unsigned_record(Bytes content) { return join_record(content, Signature{}); }
+
+Announcement next_epoch_of(const NodeParts& s) {
   Announcement a = s.ring.newest()->announcement.announcement;
   a.predecessor = s.ring.newest()->announcement.digest();
   a.epoch = Epoch{2};
@@ -46,7 +59,75 @@ void save_announcements(const NodeParts& s, Message gossip) {
   a.generation = s.generation;
   a.signed_at = s.wall_now();
   a.link = *s.draws.link(s.self->credential->whole().draws, a.signed_at);
-  ByteVector record = join_record(encode_announcement(a), Signature{});  // the target signs it
+  return a;
+}
+
+void save_claims(const NodeParts& s, const Message& ping) {
+  Core next = s.self->core->whole();
+  next.at.incarnation.value += 1;
+  const ByteVector core = unsigned_record(encode_core(next));
+  Body body = decode_body(s.self->body->record).value();
+  body.metadata = *encode_tags({{"role", "web"}});
+  save_said("other_body", {with_rumors(ping, {{RumorKind::core, core, {}}, {RumorKind::body, encode_body(body), {}}})});
+  Message ack = ping;
+  ack.kind = MessageKind::ack;
+  save_said("relayed", {with_rumors(ping, {{RumorKind::core, core, {}}}), ack}, Said::Way::relayed);
+
+  const auto save_introduction = [&](const std::string& name) {
+    test::DatagramBuffer space;
+    const ByteVector record = unsigned_record(encode_core(next));
+    ByteVector first;
+    append_said(first, {Said::Way::introduction, 0,
+                        encode_introduction({false, s.self->credential->record, record}, space.bytes())});
+    save_said(name, {ping}, Said::Way::datagram, first);
+  };
+  save_introduction("introduction");
+  next.at.generation.value += 1;
+  next.session_key[0] ^= std::byte{1};  // then the frame behind the introduction does not open
+  save_introduction("introduction_of_another_session");
+}
+
+// Proofs against the liar itself: it can sign no others.
+void save_proofs(NodeParts& s, const Message& ping) {
+  const auto save_proof = [&](const std::string& name, RumorKind kind, Bytes one, Bytes other) {
+    const auto proof = prove(kind, unsigned_record(one), other.empty() ? ByteVector() : unsigned_record(other),
+                             s.self->credential->record);
+    QUORUMOR_ASSERT(proof);
+    save_said("proof_" + name, {with_rumors(ping, {{RumorKind::proof, encode_proof(*proof), {}}})});
+  };
+  const Core core = s.self->core->whole();
+  Core other = core;
+  other.leaving = true;
+  save_proof("cores", RumorKind::core, encode_core(core), encode_core(other));
+  other.session_key[0] ^= std::byte{1};
+  save_proof("copy", RumorKind::core, encode_core(core), encode_core(other));
+  const ByteVector record = sim::sign_event(s, {}, 60s);
+  EventHeader event = decode_event(content_of(record)).value();
+  event.name = "other";
+  save_proof("events", RumorKind::event, content_of(record), encode_event(event));
+  Announcement a = next_epoch_of(s);
+  const ByteVector first = encode_announcement(a);
+  a.link[0] ^= std::byte{1};
+  save_proof("epochs", RumorKind::announcement, first, encode_announcement(a));
+  save_proof("draw", RumorKind::announcement, encode_announcement(a), {});
+}
+
+// The liar passes on what an authority has signed: a force-leave, and a standby's endorsement and revocation.
+void save_orders(sim::World& world, const Message& ping) {
+  save_said("force_leave",
+            {with_rumors(ping, {{RumorKind::force_leave, sim::sign_force_leave(world, 2, kListener), {}}})});
+  const SigningKey& standby = authority();
+  const ByteVector endorsement =
+      sign_endorsement(world.authority(), world.cluster(), {standby.public_key(), wall_from_seconds(1)});
+  const ByteVector revocation =
+      sign_content(standby, world.cluster(), RumorKind::revocation, content_of(sim::sign_revocation(world, 2)));
+  save_said("endorsement",
+            {with_rumors(ping, {{RumorKind::endorsement, endorsement, {}}, {RumorKind::revocation, revocation, {}}})});
+}
+
+// Gossip of the liar's next epoch.
+void save_announcements(const NodeParts& s, Message gossip) {
+  ByteVector record = unsigned_record(encode_announcement(next_epoch_of(s)));
   gossip.rumors = {{RumorKind::announcement, record, {}}};
   save_said("next_epoch", {gossip});
   store_le<std::uint64_t>(&record[42], 13'569'465'600'000);  // signed in the year 2400
@@ -61,10 +142,8 @@ void make_insider_seeds() {
   NodeParts& s = CoreAccess::impl(world.core(kInsider)).state;
   const NodeId listener = world.id(kListener), third = world.id(2);
   test::Storage storage;
-  const auto with = [&](MessageKind kind, std::vector<Rumor> rumors) {
-    Message m = header_of(s, kind, third);
-    for (Rumor& rumor : rumors) m.rumors.push_back(rumor);
-    return m;
+  const auto with = [&](MessageKind kind, std::initializer_list<Rumor> rumors) {
+    return with_rumors(header_of(s, kind, third), rumors);
   };
   const Member& self = *s.self;
   Core next = self.core->whole();
@@ -117,6 +196,10 @@ void make_insider_seeds() {
   Message receipt = with(MessageKind::answer, {});
   receipt.is_receipt = true;
   save_said("answers", {answer, receipt, answer});
+  const Message ping = with(MessageKind::ping, {});
+  save_claims(s, ping);
+  save_proofs(s, ping);
+  save_orders(world, ping);
 }
 
 }  // namespace quorumor::fuzz
