@@ -3,6 +3,8 @@
 // that is accepted must encode again to something that decodes to the same fields.
 #include "../tests/wire/messages/message_samples.h"
 
+#include "base/codec.h"
+#include "message_mutator.h"
 #include "reasons.h"
 #include "target.h"
 #include "wire/first_frame.h"
@@ -87,9 +89,42 @@ std::vector<Got> read_in_pieces(Bytes stream, std::size_t cap, std::size_t piece
   return out;
 }
 
+// What stands behind each length in an input.
+std::vector<Bytes> frames_in(Bytes input) {
+  std::vector<Bytes> out;
+  Reader in(input);
+  in.u8();
+  while (in.left() > 4) {
+    const std::size_t size = in.u32();
+    if (size > in.left()) break;
+    if (size != 0) out.push_back(in.raw(size));
+  }
+  return out;
+}
+
+// Changes the message in one frame, and corrects the frame's length.
+std::size_t mutate_frame(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed) {
+  fuzz::Draw draw(seed);
+  const Bytes input = buffer.first(size);
+  const std::vector<Bytes> frames = frames_in(input), others = frames_in(other);
+  if (frames.empty()) return 0;
+  const Bytes frame = frames[draw.below(frames.size())];
+  const Bytes second = others.empty() ? Bytes{} : others[draw.below(others.size())];
+  ByteVector made = to_vector(frame);
+  made.resize(buffer.size());
+  made.resize(fuzz::mutate_stream_message(made, frame.size(), second, draw.next()));
+  if (made.empty()) return 0;
+  const auto at = static_cast<std::size_t>(frame.data() - input.data());
+  ByteVector out = to_vector(input.first(at));
+  store_le(&out[at - 4], static_cast<std::uint32_t>(made.size()));
+  for (const Bytes part : {Bytes(made), input.subspan(at + frame.size())})
+    out.insert(out.end(), part.begin(), part.end());
+  return fuzz::put_mutated(out, buffer);
+}
+
 }  // namespace
 
-FUZZ_TARGET(stream) {
+FUZZ_TARGET(stream, mutate_frame) {
   if (input.empty()) return;
   const auto first = std::to_integer<std::size_t>(input.front());
   const std::size_t cap = first % 2 == 0 ? limits::kStreamUnauthenticated : limits::kStreamMessage;
