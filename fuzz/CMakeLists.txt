@@ -17,7 +17,7 @@ set(fuzz_targets
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")
 
-set(fuzz_decoders envelope message introduction stream records files insider)
+set(fuzz_decoders envelope message introduction stream records files texts decode insider)
 
 add_library(quorumor_fuzz STATIC message_mutator.cpp stream_mutator.cpp)
 target_include_directories(quorumor_fuzz PUBLIC ${PROJECT_SOURCE_DIR}/tests)
@@ -70,8 +70,8 @@ if(QUORUMOR_TESTS)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
-add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp seeds_files.cpp
-  seeds_insider.cpp seeds_operators.cpp seeds_records.cpp seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
+add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_authority.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp
+  seeds_files.cpp seeds_insider.cpp seeds_operators.cpp seeds_records.cpp seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
 target_compile_options(make_seeds PRIVATE -O0)
 target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.
@@ -83,5 +83,5 @@ if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/grown)
   add_test(NAME fuzz_example COMMAND fuzz_inventory -max_total_time=60 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/
                                      ${CMAKE_CURRENT_BINARY_DIR}/grown ${PROJECT_SOURCE_DIR}/examples/fuzz/seeds)
-  set_tests_properties(fuzz_example PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: [a-z]+-buffer-overflow")
+  set_tests_properties(fuzz_example PROPERTIES PASS_REGULAR_EXPRESSION "AddressSanitizer: (heap-buffer-overflow|use-after-poison)")
 endif()

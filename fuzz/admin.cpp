@@ -31,6 +31,9 @@ std::string take_answers(boost::asio::io_context& loop, Socket& client) {
 std::string ask(Bytes request, std::size_t cut) {
   boost::asio::io_context loop;
   FakeHandler handler;
+  LogRing log;
+  log.add(WallTime{}, LogLevel::info, "start", "message", "n1");
+  handler.log_ring = &log;
   EventRing events;
   events.add(WallTime{}, some_event("reason"));
   const auto shared = std::make_shared<AdminShared>(AdminShared{handler, events, {}, {}, 0, {}});

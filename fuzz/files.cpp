@@ -16,12 +16,18 @@
 #include "node/disk/generation_file.h"
 #include "node/disk/sealed_file.h"
 #include "node/disk/seed_file.h"
+#include "node/tool/authority_formats.h"
+#include "node/tool/authority_log.h"
 #include "node/tool/authority_record.h"
 #include "node/tool/certificate_view.h"
 #include "node/tool/ledger.h"
 #include "node/tool/pem_identity.h"
+#include "node/tool/stored_json.h"
 #include "reasons.h"
+#include "sealed_box.h"
 #include "target.h"
+
+#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 
@@ -29,6 +35,7 @@ using namespace quorumor;
 
 namespace {
 
+using fuzz::Outcomes;
 using fuzz::Reasons;
 
 auto rings =
@@ -41,6 +48,12 @@ auto member_logs = Reasons::of<SnapshotError>("decode_members");
 auto verdicts = Reasons::of<VerdictFileError>("decode_verdicts");
 auto bundles = Reasons::of<CredentialError>("decode_bundle");
 auto tokens = Reasons::of<RequestError>("parse_request_token");
+auto boxes = Reasons::of<PassphraseError>("a sealed box",
+                                          {{{PassphraseError::out_of_memory}, "no key is derived from an input"}});
+Outcomes opened_boxes("PassphraseKey::open"), generations("decode_generation"), seeds("decode_seed"),
+    sealed_files("parse_sealed_file"), renewals("decode_renewal"), introducers("verify_introducers"),
+    orders("decode_record"), ledgers("Ledger::parse"), pems("parse_pem_identity"), certificates("decode_certificate"),
+    descriptions("decode_description"), backups("decode_backup"), logs("parse_authority_log");
 
 // A ring, a snapshot and a verdict file name their cluster after six characters.
 ClusterId cluster_in(Bytes bytes) {
@@ -128,24 +141,24 @@ void read_verdicts(Bytes bytes) {
 }
 
 void read_generation(Bytes bytes) {
-  const auto generation = decode_generation(bytes);
+  const auto generation = generations.note(decode_generation(bytes));
   if (generation) QUORUMOR_ASSERT(equal(encode_generation(*generation), bytes));
 }
 
 constexpr SeedLayout kIdentity{"QIDEN1", "quorumor identity"};
 
 void read_identity(Bytes bytes) {
-  const auto key = decode_seed(kIdentity, bytes);
+  const auto key = seeds.note(decode_seed(kIdentity, bytes));
   if (key) QUORUMOR_ASSERT(equal(encode_seed(kIdentity, *key).view(), bytes));
   static_cast<void>(parse_sealed_file(kSealedIdentity, bytes));
   // A sealed file has a checksum of another domain.
   const auto sealed = fuzz::with_checksum(bytes, [](Bytes body) { return hash("quorumor sealed file", {body}); });
-  const auto file = parse_sealed_file(kSealedIdentity, sealed);
+  const auto file = sealed_files.note(parse_sealed_file(kSealedIdentity, sealed));
   if (file) QUORUMOR_ASSERT(is_passphrase_box(file->box) && file->box.size() < bytes.size());
 }
 
 void read_renewal(Bytes bytes) {
-  const auto renewal = decode_renewal(bytes);
+  const auto renewal = renewals.note(decode_renewal(bytes));
   if (renewal) QUORUMOR_ASSERT(equal(encode_renewal(renewal->credential, renewal->endorsements), bytes));
 }
 
@@ -158,7 +171,7 @@ void read_introducers(Bytes content) {
   Reader r(content);
   const NodeId id = r.array<16>();
   const Introducers told = verify_introducers(authorities, id, record);
-  if (told.empty()) return;
+  if (!introducers.note(!told.empty())) return;
   QUORUMOR_ASSERT(equal(sign_introducers(key, ClusterId{}, id, told), record));
   QUORUMOR_ASSERT(verify_introducers(authorities, id, join_record(content, {})).empty());
 }
@@ -182,7 +195,7 @@ void read_token(Bytes bytes) {
 }
 
 void read_order(Bytes bytes) {
-  if (const auto order = decode_record(bytes, "FILE")) {
+  if (const auto order = orders.note(decode_record(bytes, "FILE"))) {
     QUORUMOR_ASSERT(equal(encode_record(order.value()), bytes));
     QUORUMOR_ASSERT(is_record_size(order.value().kind(), order.value().rumor().size()));
   }
@@ -193,7 +206,7 @@ void read_order(Bytes bytes) {
 }
 
 void read_ledger(Bytes bytes) {
-  const auto ledger = Ledger::parse(ClusterId{}, as_text(bytes), "FILE");
+  const auto ledger = ledgers.note(Ledger::parse(ClusterId{}, as_text(bytes), "FILE"));
   if (!ledger) return;
   const Ledger& l = ledger.value();
   for (const LedgerEntry& entry : l.entries()) {
@@ -220,7 +233,7 @@ void read_ledger(Bytes bytes) {
 
 void read_pem(Bytes bytes) {
   if (bytes.size() > kPemMax) return;
-  const auto key = parse_pem_identity(as_text(bytes), "FILE", std::nullopt);
+  const auto key = pems.note(parse_pem_identity(as_text(bytes), "FILE", std::nullopt));
   if (key) QUORUMOR_ASSERT(!public_key_pem(key.value().public_key()).empty());
   // A key is encrypted or not: one of the two ways refuses it.
   const Passphrase passphrase(to_vector(as_bytes("secret")));
@@ -239,7 +252,7 @@ bool convinces(Bytes file) {
 
 void read_certificate(Bytes bytes) {
   const bool follows = convinces(bytes);
-  const auto read = decode_certificate(bytes);
+  const auto read = certificates.note(decode_certificate(bytes));
   QUORUMOR_ASSERT(read || !follows);
   if (!read) return;
   const Certificate& c = read->certificate;
@@ -249,6 +262,60 @@ void read_certificate(Bytes bytes) {
   const ByteVector one_signer = encode_certificate(fuzz::OneSigner(key, c.cluster).sign(c), key);
   QUORUMOR_ASSERT(one_signer.size() == bytes.size());
   static_cast<void>(convinces(one_signer));
+}
+
+// Only the unchanged box opens. A cost beyond the bounds is refused before Argon2id runs.
+void read_box(Bytes bytes) {
+  static const ByteVector kBox = fuzz::sealed_box();
+  static const PassphraseKey kKey = PassphraseKey::of(kBox, as_bytes(fuzz::kBoxPassphrase)).value();
+  if (kKey.has_salt_of(bytes)) {
+    const auto opened = opened_boxes.note(boxes.note(kKey.open(bytes, fuzz::kBoxPurpose)));
+    return QUORUMOR_ASSERT(opened.has_value() == equal(bytes, kBox));
+  }
+  Reader r(bytes);
+  r.raw(6);
+  const std::uint32_t passes = r.u32(), memory_kib = r.u32();
+  if (passes >= 1 && passes <= kPassesMax && memory_kib >= fuzz::kBoxCost.memory_kib && memory_kib <= kMemoryKibMax)
+    return;
+  const auto refused = boxes.note(open_with_passphrase(bytes, as_bytes(fuzz::kBoxPassphrase), fuzz::kBoxPurpose));
+  QUORUMOR_ASSERT(!refused && refused.error() == PassphraseError::damaged);
+}
+
+void read_description(Bytes bytes) {
+  const auto description = descriptions.note(decode_description(as_text(bytes)));
+  if (description) QUORUMOR_ASSERT(equal(as_bytes(encode_description(*description)), bytes));
+}
+
+// JSON has many ways to say the same, so only the second encoding must equal the first.
+void read_backup_as_it_is(Bytes bytes) {
+  const auto backup = backups.note(decode_backup(bytes, "FILE"));
+  if (!backup) return;
+  const WipedBytes file = encode_backup(backup.value());
+  const auto again = decode_backup(file.view(), "FILE");
+  QUORUMOR_ASSERT(again && equal(encode_backup(again.value()).view(), file.view()));
+}
+
+void read_backup(Bytes bytes) {
+  read_backup_as_it_is(bytes);
+  auto object = parse_stored_object(as_text(bytes));
+  if (!object) return;
+  object->erase("check");
+  const std::string check = to_hex(hash("quorumor authority backup", {as_bytes(boost::json::serialize(*object))}));
+  (*object)["check"] = check;
+  read_backup_as_it_is(as_bytes(boost::json::serialize(*object)));
+}
+
+// The ledger's revocation appears, whether the file has it or not; the lines come in the order of their times.
+void read_log(Bytes bytes) {
+  Ledger ledger(ClusterId{});
+  ledger.put(Revocation{NodeId{}, Serial{3}, WallTime{}, "stolen"});
+  const auto log = logs.note(parse_authority_log(as_text(bytes), ledger, "FILE"));
+  if (!log) return;
+  const auto& lines = log.value();
+  QUORUMOR_ASSERT(
+      std::any_of(lines.begin(), lines.end(), [](const auto& line) { return text_at(line, "did") == "revoked"; }));
+  QUORUMOR_ASSERT(std::is_sorted(lines.begin(), lines.end(),
+                                 [](const auto& a, const auto& b) { return text_at(a, "at") < text_at(b, "at"); }));
 }
 
 struct FileReader {
@@ -269,6 +336,10 @@ constexpr FileReader kReaders[] = {
     {read_renewal, ""},                        // ':'
     {read_certificate, ""},                    // ';'
     {read_members, ""},                        // '<'
+    {read_box, ""},                            // '='
+    {read_description, ""},                    // '>'
+    {read_backup, ""},                         // '?'
+    {read_log, ""},                            // '@'
 };
 
 }  // namespace

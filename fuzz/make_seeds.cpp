@@ -35,6 +35,7 @@ int main() {
   quorumor::fuzz::make_file_seeds();
   quorumor::fuzz::make_damaged_seeds();
   quorumor::fuzz::make_certificate_seeds();
+  quorumor::fuzz::make_authority_seeds();
   quorumor::fuzz::make_core_seeds();
   quorumor::fuzz::make_insider_seeds();
   quorumor::fuzz::make_stream_seeds();

@@ -97,4 +97,21 @@ class Reasons {
   std::vector<Reason> reasons_;
 };
 
+// For a decoder without an enum of reasons, which returns an optional or a message: some input must be accepted, and
+// some input must be refused.
+class Outcomes {
+ public:
+  explicit Outcomes(std::string_view decoder) : seen_(Reasons::of<Outcome>(decoder)) {}
+
+  template <class Result>
+  Result note(Result result) {
+    seen_.see(result ? Outcome::accepted : Outcome::refused);
+    return result;
+  }
+
+ private:
+  enum class Outcome { accepted, refused };
+  Reasons seen_;
+};
+
 }  // namespace quorumor::fuzz

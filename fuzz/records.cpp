@@ -39,6 +39,7 @@ auto credentials = Reasons::of<CredentialError>(
     {{{CredentialError::malformed, CredentialError::bad_name, CredentialError::bad_validity}, "they decode before"}});
 auto statements = Reasons::of<AnnouncementError>("decode_statement",
                                                  {{{AnnouncementError::bad_signature}, "verify_proof looks at it"}});
+fuzz::Outcomes endorsements("decode_endorsement"), questions("decode_question"), tag_lists("decode_tags");
 
 void check_credential(Bytes content) {
   const Credential c = decode_credential(content).value();
@@ -57,7 +58,7 @@ void check_body(Bytes content) {
   const Body body = decode_body(content).value();
   QUORUMOR_ASSERT(peek_body_id(content) == body.id);
   const Tags tags = decode_tags(body.metadata);
-  if (!tags.empty()) QUORUMOR_ASSERT(equal(encode_tags(tags).value(), body.metadata));
+  if (tag_lists.note(!tags.empty())) QUORUMOR_ASSERT(equal(encode_tags(tags).value(), body.metadata));
 }
 
 void check_announcement(Bytes content) {
@@ -96,7 +97,7 @@ void check_proof(Bytes content) {
 
 // Tags may come in any order, and one of them twice: then another encoding says the same.
 void check_question(Bytes payload) {
-  const auto question = decode_question(payload);
+  const auto question = questions.note(decode_question(payload));
   if (!question) return;
   const auto again = encode_question(question->of, question->payload);
   if (!again) return;  // the values of a tag that came twice may be too many
@@ -113,6 +114,7 @@ FUZZ_TARGET(records, fuzz::mutate_list) {
   if (kind == RumorKind::body) static_cast<void>(peek_body_id(input));  // nodes do so first
   const auto again =
       test::reencoded(kind, input, [kind](auto error) { decoders[static_cast<std::size_t>(kind) - 1].see(error); });
+  if (kind == RumorKind::endorsement) endorsements.note(again.has_value());
   if (!again) return;
   QUORUMOR_ASSERT(equal(*again, input));
   QUORUMOR_ASSERT(content_size(kind).contains(input.size()));

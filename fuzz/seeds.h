@@ -1,5 +1,5 @@
 // Makes the committed corpus: for each target some of everything that is valid, and a few things that are nearly so.
-// After a layout has changed, `scripts/fuzz --seeds` writes all of them again.
+// After a layout has changed, `scripts/fuzz --seeds` writes these seeds again.
 #pragma once
 
 #include "base/bytes.h"
@@ -15,11 +15,12 @@ inline void save(const std::string& name, std::string_view text) { save(name, as
 // The same behind the character that chooses a decoder (input.h): '0' for the first.
 void save_chosen(const std::string& name, std::size_t decoder, Bytes bytes);
 
-void make_wire_seeds();               // envelope, message, stream, records, models
+void make_wire_seeds();               // envelope, message, stream, records, models, decode
 void make_record_seeds();             // records: the same of signed contents
 void make_damaged_seeds();            // files: whole, and wrong in one value
 void make_operators_seeds(Rng& rng);  // part of the former
 void make_file_seeds();               // files, texts, admin, decode
+void make_authority_seeds();          // files: whole, and wrong in one value
 void make_certificate_seeds();        // files: whole, wrong in one value, and lying
 void make_core_seeds();               // core
 void make_insider_seeds();            // insider: datagrams

@@ -7,6 +7,7 @@
 #include "node/agent/config_text.h"
 #include "node/disk/generation_file.h"
 #include "node/disk/seed_file.h"
+#include "node/driver/srv_reply.h"
 #include "node/tool/authority_record.h"
 #include "node/tool/ledger.h"
 #include "seeds.h"
@@ -113,11 +114,13 @@ ByteVector read_from_repository(const std::string& path) {
 
 void make_texts() {
   save_chosen("texts/configuration", 0, as_bytes(kConfiguration));
+  save_chosen("texts/configuration_cut", 0, as_bytes(kConfiguration).first(12));
   for (const std::string name : {"rotation", "two-sites", "attacks/false-accuser"}) {
     save_chosen("texts/scenario_" + name.substr(name.find('/') + 1), 1,
                 read_from_repository("sim/scenarios/" + name + ".toml"));
   }
   save_chosen("texts/trace", 2, as_bytes(make_trace()));
+  save_chosen("texts/trace_of_nothing", 2, as_bytes(kConfiguration));
   for (const std::string passphrase : {"Tr0ub4dor&3", "horse-battery-staple-abc123", "x7#Kq!2vLp9@Zr4&Tn8%"}) {
     save_chosen("texts/passphrase_" + passphrase.substr(0, 2), 4, as_bytes(passphrase));
   }
@@ -127,24 +130,45 @@ void make_texts() {
   }
 }
 
+// More records than count, with falling priorities; the last has port 0. Their names point into the question's.
+void make_srv_replies() {
+  using namespace std::string_literals;
+  constexpr char kRecords = kServiceHostsMax + 2;
+  std::string reply = "\0\1\x81\x80\0\1\0"s + kRecords + "\0\0\0\0\2_q\4_udp\4test\0\0\x21\0\1"s;
+  for (char i = kRecords - 1; i >= 0; --i) {
+    reply += "\xc0\x0c\0\x21\0\1\0\0\0\x09\0\x0a\0"s + i + "\0\0\0"s + i + "\1n\xc0\x14";
+  }
+  QUORUMOR_ASSERT(hosts_in_srv_reply(as_bytes(reply)).size() == kServiceHostsMax);
+  save_chosen("texts/srv_reply", 5, as_bytes(reply));
+  save_chosen("texts/srv_reply_cut", 5, as_bytes(reply).first(80));
+}
+
+// A request for each route of the admin API.
+constexpr std::pair<const char*, const char*> kPosts[] = {
+    {"join", R"({"endpoints":["h:1"]})"},
+    {"leave", ""},
+    {"keys/rotate", R"({"suite":"aes-256-gcm","beta":"0.1"})"},
+    {"keys/retire", R"({"through":"1"})"},
+    {"keys/adopt", R"({"chain":"0123456789abcdef"})"},
+    {"revoke", R"({"record":"ab","endorsements":["cd"]})"},
+    {"force-leave", R"({"record":"ab"})"},
+    {"renew", ""},
+    {"forget?name=n5", ""},
+    {"sync?name=n5", "{}"},
+    {"tags", R"({"set":{"role":"web"},"delete":["port"]})"},
+    {"query", R"({"name":"load","payload":"x","timeout_ms":5,"nodes":["n1"],"tags":{"role":["web"]},"acks":true})"},
+    {"event", R"({"name":"deploy","payload":"AAE=","payload_encoding":"base64","ttl_ms":5,"quorum":true})"}};
+constexpr const char* kGets[] = {"members", "status", "events?since=0", "log?since=0",   "history", "metrics",
+                                 "peers",   "syncs",  "why?name=n1",    "audit?name=n1", "keys"};
+
 void make_requests() {
-  static constexpr std::pair<const char*, const char*> kPosts[] = {
-      {"join", R"({"endpoints":["h:1"]})"},
-      {"leave", ""},
-      {"keys/rotate", R"({"suite":"aes-256-gcm","beta":"0.1"})"},
-      {"keys/retire", R"({"through":"1"})"},
-      {"keys/adopt", R"({"chain":"0123456789abcdef"})"},
-      {"revoke", R"({"record":"ab","endorsements":["cd"]})"},
-      {"renew", ""},
-      {"forget?name=n5", ""},
-      {"event", R"({"name":"deploy","payload":"AAE=","payload_encoding":"base64","ttl_ms":5,"quorum":true})"}};
   for (const auto& [path, body] : kPosts) {
     std::string name = std::string(path).substr(0, std::string(path).find('?'));
     std::replace(name.begin(), name.end(), '/', '_');
     save("admin/post_" + name, "POST /v1/" + std::string(path) + " HTTP/1.1\r\nContent-Length: " +
                                    std::to_string(std::string_view(body).size()) + "\r\n\r\n" + body);
   }
-  for (const char* path : {"members", "status", "events?since=0", "metrics", "peers", "why?name=n1", "keys"}) {
+  for (const char* path : kGets) {
     const std::string word = std::string(path).substr(0, std::string(path).find('?'));
     save("admin/get_" + word, "GET /v1/" + std::string(path) + " HTTP/1.1\r\nHost: x\r\n\r\n");
   }
@@ -188,10 +212,23 @@ void make_dictionaries() {
   std::sort(texts.begin(), texts.end());
   texts.erase(std::unique(texts.begin(), texts.end()), texts.end());
   save_dictionary("texts", texts);
-  save_dictionary("admin",
-                  {"GET ", "POST ", "/v1/", " HTTP/1.1\r\n", "\r\n\r\n", "Content-Length: ", "Connection: close",
-                   "Transfer-Encoding: chunked", "Expect: 100-continue", "0\r\n\r\n", "\":", "null", "1e999"});
-  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP4", "QMEMS1", "QMEMS+",
+  std::vector<std::string> admin{"GET ",
+                                 "POST ",
+                                 "/v1/",
+                                 " HTTP/1.1\r\n",
+                                 "\r\n\r\n",
+                                 "Content-Length: ",
+                                 "Connection: close",
+                                 "Transfer-Encoding: chunked",
+                                 "Expect: 100-continue",
+                                 "0\r\n\r\n",
+                                 "\":",
+                                 "null",
+                                 "1e999"};
+  for (const auto& post : kPosts) admin.push_back(std::string("/v1/") + post.first);
+  for (const char* path : kGets) admin.push_back(std::string("/v1/") + path);
+  save_dictionary("admin", admin);
+  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP3", "QMEMS1", "QMEMS+",
                                         "QVERD1", "QGENR1", "QCERT1", "QIDEN1", "QIDNS1", "QRNGS1", "QSEAL1", "qreq2-"};
   save_dictionary("files", magics);
   save_dictionary("decode", magics);
@@ -204,6 +241,7 @@ void make_file_seeds() {
   make_files_of_a_cluster();
   make_files_of_operators(rng);
   make_texts();
+  make_srv_replies();
   make_requests();
   make_dictionaries();
 }

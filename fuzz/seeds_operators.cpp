@@ -160,30 +160,25 @@ void make_ledgers(Rng& rng) {
   const Wrong wrong("files/ledger_of_two", 8, to_vector(as_bytes(text)),
                     [](Bytes bytes) { return Ledger::parse(ClusterId{}, as_text(bytes), "FILE").has_value(); });
   const std::size_t first = text.find('\n') + 1, second = text.find('\n', first) + 1;
-  const auto in_place_of = [&](std::string_view what, const std::string& name, std::string_view other) {
-    const std::size_t at = text.find(what);
-    QUORUMOR_ASSERT(at != std::string::npos);
-    wrong.instead(at, what.size(), name, as_bytes(other));
-  };
-  in_place_of("ledger-1", "format", "ledger-9");
-  in_place_of("\"cluster\":\"00", "cluster", "\"cluster\":\"11");
-  in_place_of("\"entries\":1", "no_count", "\"entries\":-1");
-  in_place_of("\"entries\":1", "count_of_text", "\"entries\":\"1\"");
-  in_place_of("\"entries\":1", "too_many", "\"entries\":99999999");
-  in_place_of("\"entries\":1", "count", "\"entries\":2");
-  in_place_of("\"revocations\":1", "more_revocations", "\"revocations\":2");
-  in_place_of("\"revocations\":1", "fewer_revocations", "\"revocations\":0");
-  in_place_of("\"name\"", "field", "\"mane\"");
-  in_place_of("\"n1\"", "name", "\"n2\"");
-  in_place_of("[\"keymaster\"]", "roles", "\"keymaster\"");
-  in_place_of("[\"keymaster\"]", "role", "[1]");
-  in_place_of("\"stolen\"", "reason", "\"broken\"");
-  in_place_of("\"draw_tip\"", "draw", "\"draw_pit\"");
-  in_place_of("\"serial\":\"", "serial", "\"serial\":\"x");
-  in_place_of("\"serial\":\"", "serial_and_more", "\"serial\":\"1x");
-  in_place_of("\"id\":\"", "id", "\"id\":\"x");
+  wrong.in_place_of("ledger-1", "format", "ledger-9");
+  wrong.in_place_of("\"cluster\":\"00", "cluster", "\"cluster\":\"11");
+  wrong.in_place_of("\"entries\":1", "no_count", "\"entries\":-1");
+  wrong.in_place_of("\"entries\":1", "count_of_text", "\"entries\":\"1\"");
+  wrong.in_place_of("\"entries\":1", "too_many", "\"entries\":99999999");
+  wrong.in_place_of("\"entries\":1", "count", "\"entries\":2");
+  wrong.in_place_of("\"revocations\":1", "more_revocations", "\"revocations\":2");
+  wrong.in_place_of("\"revocations\":1", "fewer_revocations", "\"revocations\":0");
+  wrong.in_place_of("\"name\"", "field", "\"mane\"");
+  wrong.in_place_of("\"n1\"", "name", "\"n2\"");
+  wrong.in_place_of("[\"keymaster\"]", "roles", "\"keymaster\"");
+  wrong.in_place_of("[\"keymaster\"]", "role", "[1]");
+  wrong.in_place_of("\"stolen\"", "reason", "\"broken\"");
+  wrong.in_place_of("\"draw_tip\"", "draw", "\"draw_pit\"");
+  wrong.in_place_of("\"serial\":\"", "serial", "\"serial\":\"x");
+  wrong.in_place_of("\"serial\":\"", "serial_and_more", "\"serial\":\"1x");
+  wrong.in_place_of("\"id\":\"", "id", "\"id\":\"x");
   for (const std::string field : {"id", "zone", "roles", "key", "not_before", "not_after", "revoked", "at", "reason"}) {
-    in_place_of("\"" + field + "\":", "no_" + field, "\"other\":");
+    wrong.in_place_of("\"" + field + "\":", "no_" + field, "\"other\":");
   }
   wrong.instead(first, second - first, "no_entry", as_bytes("[]\n"));
   wrong.instead(second, text.size() - second, "no_revocation", as_bytes("[]\n"));

@@ -44,6 +44,12 @@ class Wrong {
     out.insert(out.end(), rest.begin(), rest.end());
     save_refused(what, out);
   }
+  // The same for the first place at which a text has `old`.
+  void in_place_of(std::string_view old, const std::string& what, std::string_view text) const {
+    const std::size_t place = as_text(valid_).find(old);
+    QUORUMOR_ASSERT(place != std::string_view::npos);
+    instead(place, old.size(), what, as_bytes(text));
+  }
   // A list with one element more, and its count (a byte) likewise: what only the bound of the list refuses. The new
   // element is a copy of the last one, `raise` added to its first byte where elements must ascend.
   void one_more(std::size_t count_at, std::size_t last, std::size_t size, const std::string& what,
