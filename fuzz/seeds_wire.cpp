@@ -13,7 +13,9 @@ static_assert(std::size(kMessages) == kMessageKinds);
 
 void save_message(const std::string& name, const Message& message) {
   test::DatagramBuffer out;
-  save("message/" + name, encode_message(message, out.bytes()));
+  const Bytes plain = encode_message(message, out.bytes());
+  save("message/" + name, plain);
+  save("decode/message_" + name, plain);
 }
 
 void make_messages(Rng& rng) {
@@ -33,7 +35,9 @@ void make_messages(Rng& rng) {
     test::DatagramBuffer out;
     const Introduction introduction{reply, test::random_rumor(RumorKind::credential, rng, storage).record,
                                     test::random_rumor(RumorKind::core, rng, storage).record};
-    save(reply ? "introduction/reply" : "introduction/first", encode_introduction(introduction, out.bytes()));
+    const Bytes plain = encode_introduction(introduction, out.bytes());
+    save(reply ? "introduction/reply" : "introduction/first", plain);
+    if (reply) save("decode/introduction", plain);
   }
   test::DatagramBuffer out;
   const Bytes ping = encode_message(test::random_message(MessageKind::ping, rng, storage), out.bytes());
@@ -54,6 +58,7 @@ void make_streams(Rng& rng) {
     const auto message = test::random_stream_message(kind, rng, storage);
     append_stream_message(message, one);
     save("stream/message_" + std::to_string(i), one);
+    if (one.size() <= 4096) save("decode/stream_" + std::to_string(i), Bytes(one).subspan(1));  // the engine's max_len
     if (i < kStreamKinds) append_stream_message(message, all);
   }
   append_refusal(Refusal::revoked, all);
@@ -89,7 +94,9 @@ void make_envelopes(Rng& rng) {
       save("envelope/raw_short_sender" + std::to_string(s) + suffix, frame);
       ByteVector both = to_vector(introduction);
       both.insert(both.end(), frame.begin(), frame.end());
-      if (s == 0) save("envelope/raw_long_and_short" + suffix, both);
+      if (s != 0) continue;
+      save("envelope/raw_long_and_short" + suffix, both);
+      save("decode/datagram" + suffix, both);
     }
   }
   for (unsigned flags = 0; flags < 30; flags += 4) {  // sender, epoch and change
