@@ -28,11 +28,23 @@
 #include <string_view>
 #include <utility>
 
+// AddressSanitizer's function; null in a program without that sanitizer.
+extern "C" [[gnu::weak]] void __asan_poison_memory_region(void const volatile* address, std::size_t size);
+
 namespace quorumor::fuzz {
 
 inline constexpr std::string_view kNextEvent = "\n--next event--\n";
 inline constexpr std::size_t kPayloadMax = 512;  // bytes, as for Node::broadcast
 inline constexpr std::size_t kEventsMax = 64;    // of one input
+
+// Makes AddressSanitizer report each read behind the text's closing NUL, which std::string allows its users to read. A
+// short text would lie inside the string object, where the sanitizer sees nothing.
+inline void guard_end(std::string& text) {
+  text.reserve(sizeof text);
+  if (__asan_poison_memory_region != nullptr) {
+    __asan_poison_memory_region(text.data() + text.size() + 1, text.capacity() - text.size());
+  }
+}
 
 // Calls `handle` with the events of one input.
 template <class Handle>
@@ -45,12 +57,12 @@ void deliver(std::string_view input, std::initializer_list<const char*> names, H
       event.sent = std::chrono::system_clock::time_point(std::chrono::seconds(1'700'000'000 + n));
       event.name = name;
       event.payload = std::string(input.substr(0, std::min(end, kPayloadMax)));
-      event.payload.shrink_to_fit();  // a read past its end is a read past its memory
+      guard_end(event.payload);
       event.member = kMembers[n % 3];
       event.id = std::string(31, '0') + kMembers[n % 3][1];
       event.generation = 1;
       event.sequence = n / 3 + 1;
-      handle(event);
+      handle(std::as_const(event));
     }
     if (end == input.size()) return;
     input.remove_prefix(end + kNextEvent.size());
