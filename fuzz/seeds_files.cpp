@@ -228,7 +228,7 @@ void make_dictionaries() {
   for (const auto& post : kPosts) admin.push_back(std::string("/v1/") + post.first);
   for (const char* path : kGets) admin.push_back(std::string("/v1/") + path);
   save_dictionary("admin", admin);
-  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP3", "QMEMS1", "QMEMS+",
+  const std::vector<std::string> magics{"QBNDL1", "QBNDL2", "QRECD1", "QRECD2", "QRING6", "QSNAP4", "QMEMS1", "QMEMS+",
                                         "QVERD1", "QGENR1", "QCERT1", "QIDEN1", "QIDNS1", "QRNGS1", "QSEAL1", "qreq2-"};
   save_dictionary("files", magics);
   save_dictionary("decode", magics);
