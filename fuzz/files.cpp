@@ -92,7 +92,6 @@ void read_snapshot(Bytes bytes) {
   QUORUMOR_ASSERT(is_member_change(change) && !is_member_change(log));
   log.insert(log.end(), change.begin(), change.end());
   log.insert(log.end(), change.begin(), change.begin() + static_cast<std::ptrdiff_t>(change.size() / 2));
-  QUORUMOR_ASSERT(decode_members(cluster, bytes));  // the file's former layout
   const auto members = decode_members(cluster, log);
   QUORUMOR_ASSERT(members && members.value().lost == change.size() / 2);
   QUORUMOR_ASSERT(members.value().snapshot.members.size() == snapshot.value().members.size());

@@ -172,6 +172,7 @@ void make_member_lists() {
     return read && read.value().lost == 0;
   });
   wrong.at(0, "magic", byte('X'));
+  wrong.at(kPieceHead + 5, "layout", byte('3'));
   wrong.at(6, "length", little_endian<std::uint32_t>(0xffffffff));
   wrong.at(second, "change_magic", byte('X'));
   wrong.at(second + 6, "change_length", little_endian<std::uint32_t>(0xffffffff));

@@ -3,7 +3,7 @@
 #include "crypto/authority.h"
 #include "crypto/request.h"
 #include "membership/state/renewal_file.h"
-#include "membership/table/snapshot.h"
+#include "membership/table/member_log.h"
 #include "node/agent/config_text.h"
 #include "node/disk/generation_file.h"
 #include "node/disk/seed_file.h"
@@ -55,7 +55,8 @@ void make_files_of_a_cluster() {
   const sim::Disk& disk = world.disk(0);
   save_file("ring", 0, disk.file(Persist::What::ring));
   save_file("verdicts", 2, disk.file(Persist::What::verdicts));
-  save_file("snapshot", 1, encode_snapshot(world.cluster(), world.peek(0).snapshot()));
+  save_chosen("files/snapshot", 1, encode_snapshot(world.cluster(), world.peek(0).snapshot()));
+  save("decode/snapshot", encode_members(world.cluster(), world.peek(0).snapshot()));
 }
 
 void make_files_of_operators(Rng& rng) {

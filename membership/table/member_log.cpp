@@ -83,10 +83,9 @@ bool is_member_change(Bytes bytes) noexcept { return begins_with(bytes, kChange)
 Result<MemberLog, SnapshotError> decode_members(const ClusterId& cluster, Bytes file) {
   Bytes left = file;
   const auto first = take_piece(left, kWhole);
-  if (!first && begins_with(file, kWhole)) return SnapshotError::damaged;
-  if (!first) left = {};
+  if (!first) return SnapshotError::damaged;
   std::vector<Snapshot> pieces;
-  BOOST_OUTCOME_TRY(auto whole, decode_snapshot(cluster, first.value_or(file)));
+  BOOST_OUTCOME_TRY(auto whole, decode_snapshot(cluster, *first));
   pieces.push_back(std::move(whole));
   MemberLog out;
   while (!left.empty()) {

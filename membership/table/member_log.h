@@ -3,8 +3,7 @@
 // whole again only when the pieces outgrow it (node/core/member_writer.h).
 //
 // Layout: piece ...; piece: "QMEMS1" for a whole or "QMEMS+" for a change | length u32 | a snapshot of that length,
-// with its own checksum. The first piece is a whole, all others are changes. A file that is one snapshot and nothing
-// else is read too: earlier versions wrote that.
+// with its own checksum. The first piece is a whole, all others are changes.
 //
 // Reading: a later piece's word on a member replaces all earlier ones: its records and event window, or the floor of a
 // member that was forgotten. The first piece that is cut short or damaged ends the list, and everything before it

@@ -118,9 +118,9 @@ Fallible<void> Runtime::Impl::renew() {
   BOOST_OUTCOME_TRY(const auto bundle, directory.bundle());
   if (!bundle || bundle->cluster() != cluster) return not_our_bundle(directory.path());
   BOOST_OUTCOME_TRYV(command(kInForce, [&](Instant now) { return core->endorse(now, bundle->endorsements); }));
-  BOOST_OUTCOME_TRYV(command(kInForce, [&](Instant now) { return core->renew(now, bundle->credential); }));
   const Introducers told = bundle->told();
   call([&](Instant now) { return core->tell_members(now, told.members, wall_from_seconds(told.told_at)); });
+  BOOST_OUTCOME_TRYV(command(kInForce, [&](Instant now) { return core->renew(now, bundle->credential); }));
   return success();
 }
 

@@ -55,6 +55,9 @@ Fallible<bool> read_members(const Authorities& authorities, const ClusterId& clu
   const auto log = decode_members(cluster, bytes);
   if (!log) {
     if (log.error() == SnapshotError::wrong_cluster) return fail(file + " is of another cluster");
+    if (log.error() == SnapshotError::other_layout) {
+      return fail(file + " was written by another version of quorumor; run its node with this version first");
+    }
     return false;
   }
   for (const SnapshotRecord& member : log.value().snapshot.members) {

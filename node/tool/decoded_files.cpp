@@ -104,9 +104,7 @@ std::optional<json::object> decoded_ring(Bytes bytes) {
 }
 
 std::optional<json::object> decoded_snapshot(Bytes bytes) {
-  // A whole has its snapshot behind a head of its own; earlier versions wrote none.
-  const Bytes snapshot = begins_with(bytes, "QSNAP") ? bytes : bytes.subspan(std::min(bytes.size(), kPieceHead));
-  const ClusterId cluster = cluster_named_in(snapshot);
+  const ClusterId cluster = cluster_named_in(bytes.subspan(std::min(bytes.size(), kPieceHead)));
   const auto decoded = decode_members(cluster, bytes);
   if (!decoded) return std::nullopt;
   const Snapshot& held = decoded.value().snapshot;
@@ -209,9 +207,9 @@ bool is_secret_file(Bytes bytes) noexcept {
 std::optional<json::object> decoded_file(Bytes file) {
   using Decode = std::optional<json::object> (*)(Bytes);
   static constexpr std::pair<std::string_view, Decode> kFormats[] = {
-      {"QBNDL", decoded_bundle},   {"qreq2-", decoded_token},     {"QRECD", decoded_order},
-      {"QRING", decoded_ring},     {"QSNAP", decoded_snapshot},   {"QMEMS1", decoded_snapshot},
-      {"QVERD", decoded_verdicts}, {"QGENR", decoded_generation}, {"QCERT", decoded_certificate},
+      {"QBNDL", decoded_bundle},     {"qreq2-", decoded_token},      {"QRECD", decoded_order},
+      {"QRING", decoded_ring},       {"QMEMS1", decoded_snapshot},   {"QVERD", decoded_verdicts},
+      {"QGENR", decoded_generation}, {"QCERT", decoded_certificate},
   };
   for (const auto& [magic, decode] : kFormats) {
     if (begins_with(file, magic)) return decode(file);

@@ -106,7 +106,7 @@ def check_census_of_the_authority(program):
         time.sleep(1.1)  # the authority's word counts if it is newer than the epoch, in whole seconds
         place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", "--members", str(members),
                   "--out", bundle := place.path(f"{members}.bundle"))
-        place.run("node", "install", "--dir", place.path("n2"), bundle)
+        place.run("node", "renew", "--dir", place.path("n2"), bundle)
         census = place.ask("n2", "status")["census"]
         assert (int(census["members"]), census["knows_enough"], census["may_judge"]) == (members, knows_enough, knows_enough), census
     place.close()

@@ -116,11 +116,9 @@ TEST_CASE("a cut anywhere costs the piece that it tears, and damage all behind i
   }
 }
 
-TEST_CASE("a snapshot alone is read, as earlier versions wrote it; a change alone is damage") {
+TEST_CASE("a snapshot alone, or a change alone, is damage") {
   const Snapshot before = snapshot(2, {member(1, "a")});
-  const auto read = decode_members(kCluster, encode_snapshot(kCluster, before));
-  REQUIRE(read.has_value());
-  CHECK(words(read.value().snapshot) == "2: 1a");
+  CHECK_FALSE(decode_members(kCluster, encode_snapshot(kCluster, before)).has_value());
   CHECK_FALSE(decode_members(kCluster, encode_member_change(kCluster, before)).has_value());
   CHECK(decode_members({}, encode_members(kCluster, before)).error() == SnapshotError::wrong_cluster);
 }

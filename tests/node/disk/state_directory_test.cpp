@@ -216,15 +216,17 @@ TEST_CASE("snapshot: damage is set aside and noted, and costs only speed") {
   StateDirectoryNode n;
   Snapshot before;
   before.members.push_back({to_vector(as_bytes("c")), to_vector(as_bytes("d")), {}});
-  REQUIRE(n.directory.store_snapshot(encode_snapshot(n.cluster, before)).has_value());
+  REQUIRE(n.directory.store_snapshot(encode_members(n.cluster, before)).has_value());
   std::string note;
   CHECK(n.directory.snapshot(n.cluster, note).value().members.size() == 1);
   CHECK(note.empty());
+  const std::string whole = slurp(n.file("members"));
   with_damage(n.file("members"), [&] {
     note.clear();
     const std::string damaged = slurp(n.file("members"));
     const auto read = n.directory.snapshot(n.cluster, note);
     REQUIRE(read.has_value());
+    if (damaged.starts_with(whole)) return check_message(note, {"torn"});  // like a change that was cut short
     CHECK(read.value().members.empty());
     check_message(note, {n.file("members").string(), "set aside"});
     CHECK(!fs::exists(n.file("members")));
@@ -235,6 +237,13 @@ TEST_CASE("snapshot: damage is set aside and noted, and costs only speed") {
   note.clear();
   CHECK(n.directory.snapshot(make_cluster_id(n.key, "u"), note).value().members.empty());
   check_message(note, {"another cluster"});
+  ByteVector older = encode_members(n.cluster, before);
+  older[kPieceHead + 5] = std::byte{'3'};
+  const Digest checksum = hash("quorumor snapshot", {Bytes(older).subspan(kPieceHead, older.size() - kPieceHead - 32)});
+  std::copy(checksum.begin(), checksum.end(), older.end() - 32);
+  REQUIRE(n.directory.store_snapshot(older).has_value());
+  CHECK(n.directory.snapshot(n.cluster, note).value().members.empty());
+  check_message(note, {"another version"});
   note.clear();
   CHECK(n.directory.snapshot(n.cluster, note).value().members.empty());  // absent
   CHECK(note.empty());
@@ -291,7 +300,7 @@ TEST_CASE("snapshot: a huge file is damage too, a loose mode is refused") {
   std::string note;
   REQUIRE(n.directory.snapshot(n.cluster, note).has_value());
   CHECK(!note.empty());
-  REQUIRE(n.directory.store_snapshot(encode_snapshot(n.cluster, {})).has_value());
+  REQUIRE(n.directory.store_snapshot(encode_members(n.cluster, {})).has_value());
   REQUIRE(::chmod(n.file("members").c_str(), 0604) == 0);
   check_message(message_of(n.directory.snapshot(n.cluster, note)), {"chmod 600"});
 }

@@ -45,7 +45,7 @@ void store_snapshot(const std::filesystem::path& path, unsigned char member = 2)
   credential.id.fill(std::byte{member});
   const SignedCredential issued = issue_credential(test::test_authority(), bundle.cluster(), std::move(credential));
   snapshot.members.push_back({join_record(issued.content, issued.signature), {}, {}});
-  REQUIRE(directory.store_snapshot(encode_snapshot(bundle.cluster(), snapshot)).has_value());
+  REQUIRE(directory.store_snapshot(encode_members(bundle.cluster(), snapshot)).has_value());
 }
 
 }  // namespace
