@@ -102,8 +102,14 @@ void Probes::second_try(Flight& probe) {
   ask_relays(*target, probe, s_.config.indirect_probes);
 }
 
+// Where few members have both IP versions, most others cannot reach a target that has the other version alone.
 bool Probes::may_relay(const Member& relay, const Member& target) const noexcept {
-  return &relay != s_.self && &relay != &target && relay.state == MemberState::alive && s_.contacts[relay].proven;
+  if (&relay == s_.self || &relay == &target || relay.state != MemberState::alive || !s_.contacts[relay].proven)
+    return false;
+  if (!relay.body || !target.body) return true;
+  const auto &from = relay.body->endpoints, &to = target.body->endpoints;
+  const auto are_alike = [](const Endpoint& a, const Endpoint& b) { return a.family == b.family; };
+  return std::find_first_of(from.begin(), from.end(), to.begin(), to.end(), are_alike) != from.end();
 }
 
 // A last probe's request has an accusation beside it, so that the relay counts it among those that may save the target

@@ -376,3 +376,18 @@ TEST_CASE("probes: one of a kind at a member, and no more than there is room for
     CHECK(!i.probes.has_room());
   });
 }
+
+TEST_CASE("probes: relays have an IP version of the target") {
+  ProbesLab lab(16, without_streams());
+  const Endpoint six = *Endpoint::parse("[2001:db8::1]:7947");
+  for (const std::size_t i : {2U, 5U, 9U}) {
+    HeldBody body = *lab.member(i).body;
+    if (i == 2) body.endpoints.clear();
+    body.endpoints.push_back(six);
+    lab.member(i).body = std::move(body);
+  }
+  lab.answers.clear();
+  lab.probe(2, ProbeKind::cycle);
+  lab.pass(500ms);
+  CHECK(lab.relays() == std::set<std::size_t>{5, 9});
+}
