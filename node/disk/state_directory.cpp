@@ -99,6 +99,7 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
   const fs::path file = path_ / kCredential;
   BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kBundleMax + kSlack, Privacy::secret));
   const auto old = bytes ? decode_bundle(*bytes) : Result<Bundle, CredentialError>(CredentialError::malformed);
+  Bundle kept = bundle;  // a renewal that tells nothing of the cluster leaves what the node was told before
   if (old && old.value().cluster() != bundle.cluster()) {
     if (may_exist(path_ / kRing) || may_exist(path_ / kMembers)) {
       return fail(path_.string() + " belongs to the cluster '" + old.value().label + "' and this bundle to '" +
@@ -110,8 +111,10 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
                   path_.string() + " (serial " + std::to_string(old.value().credential.credential.serial.value) +
                   "); have the authority issue a new one");
     }
+    if (bundle.introducers.empty()) kept.introducers = old.value().introducers;
+    if (kept.told().empty()) kept.introducers.clear();  // signed by a standby that this bundle does not name
   }
-  return write_file_atomically(file, encode_bundle(bundle), Privacy::secret);
+  return write_file_atomically(file, encode_bundle(kept), Privacy::secret);
 }
 
 Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
@@ -123,7 +126,6 @@ Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
   const Signature signature = signature_of(renewal->credential);
   bundle->credential = {to_vector(content_of(renewal->credential)), signature, parsed.value()};
   bundle->endorsements = renewal->endorsements;
-  if (bundle->told().empty()) bundle->introducers.clear();  // signed by a standby that these do not name
   return install_bundle(*bundle);
 }
 

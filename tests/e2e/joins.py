@@ -99,16 +99,16 @@ def check_claimed_seed(program):
 
 
 def check_census_of_the_authority(program):
-    """A running node takes the number of members from a renewed bundle."""
+    """A running node takes the number of members from a renewed bundle, and keeps it if the next bundle has none."""
     place = Place(program)
     place.cluster(2)
-    for members, knows_enough in ((1000, False), (2, True)):
+    for told, members, knows_enough in ((["--members", "1000"], 1000, False), ([], 1000, False), (["--members", "2"], 2, True)):
         time.sleep(1.1)  # the authority's word counts if it is newer than the epoch, in whole seconds
-        place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", "--members", str(members),
-                  "--out", bundle := place.path(f"{members}.bundle"))
+        bundle = place.path(f"{len(told)}-{members}.bundle")
+        place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", *told, "--out", bundle)
         place.run("node", "renew", "--dir", place.path("n2"), bundle)
         census = place.ask("n2", "status")["census"]
-        assert (int(census["members"]), census["knows_enough"], census["may_judge"]) == (members, knows_enough, knows_enough), census
+        assert census == {"members": members, "knows_enough": knows_enough, "may_judge": knows_enough}, census
     place.close()
     print("ok    the authority tells a running node how many members live")
 
