@@ -11,9 +11,10 @@
 // declare them dead. Below kLeast members no liar is tolerated, so nothing is asked. See
 // docs/adr/0050-a-census-tells-newcomers-that-they-are-eclipsed.md.
 //
-// What remains: a keymaster that lies can state a census of 1, which protects newcomers as little as none. Or it states
-// kMost: then nodes that start declare nobody dead, until the authority tells them the true number, or honest
-// keymasters have lowered the census, to a quarter with each epoch. Not thread-safe.
+// What remains: an attacker on the path can let a node hear enough members once, and cut it off afterwards. A keymaster
+// that lies can state a census of 1, which protects newcomers as little as none. Or it states kMost: then nodes that
+// start declare nobody dead, until the authority tells them the true number, or honest keymasters have lowered the
+// census, to a quarter with each epoch. Not thread-safe.
 #pragma once
 
 #include <algorithm>

@@ -236,7 +236,7 @@ Sentence describe(const Event& event, const Subject& self) {
     case Event::Kind::eclipsed:
       return {LogLevel::warning, "possibly eclipsed: this node " + event.reason +
                                      "; join by more members (`quorumor join`), or run `quorumor keys rotate` if the "
-                                     "cluster has shrunk"};
+                                     "cluster shrank more than an hour ago"};
     case Event::Kind::member_forgotten: return {LogLevel::info, member + " is no longer listed" + why};
     case Event::Kind::member_cloned: return {LogLevel::warning, member + kCloned};
   }
