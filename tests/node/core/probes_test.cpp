@@ -391,3 +391,17 @@ TEST_CASE("probes: relays have an IP version of the target") {
   lab.pass(500ms);
   CHECK(lab.relays() == std::set<std::size_t>{5, 9});
 }
+
+TEST_CASE("probes: a member that has proven no address is tried by an IP version that this node has") {
+  ProbesLab lab(8);
+  const Endpoint six = *Endpoint::parse("[2001:db8::1]:7947"), four = lab.member(2).body->endpoints.front();
+  const auto chosen_of = [&](std::vector<Endpoint> claimed) {
+    HeldBody body = *lab.member(2).body;
+    body.endpoints = std::move(claimed);
+    lab.member(2).body = std::move(body);
+    lab.impl.state.contacts.own(lab.member(2)).proven.reset();
+    return endpoint_of(lab.impl.state, lab.member(2));
+  };
+  CHECK(chosen_of({six, four}) == four);
+  CHECK(chosen_of({six}) == six);  // relays may reach it
+}
