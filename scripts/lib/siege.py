@@ -121,14 +121,15 @@ class Siege:
     def run(self, name, entries, share, seed):
         """Nothing if it was run, if the attack was run for long enough, or if time is over."""
         before = self.of(name)
-        if (any((p["liars"], p["seed"]) == (share, seed) for p in before) or (self.until and time.monotonic() > self.until)
-                or sum(p["periods"] for p in before) >= self.given.periods):
+        done_before = {p["loss"] for p in before if (p["liars"], p["seed"]) == (share, seed)}
+        losses = [loss for loss in self.given.loss or LOSSES if loss not in done_before]
+        if not losses or (self.until and time.monotonic() > self.until) or sum(p["periods"] for p in before) >= self.given.periods:
             return
         given, base = self.given, os.path.join(self.folder.name, f"{name}-{share}-{seed}")
         with open(base + ".toml", "w", encoding="utf-8") as file:
             file.write(scenario(name, entries, given.members, given.protocol, share, given.seconds))
         began = time.monotonic()
-        done = subprocess.run([given.sim, "sweep", base + ".toml", "--over", "network.loss=" + ",".join(LOSSES), "--seed", str(seed),
+        done = subprocess.run([given.sim, "sweep", base + ".toml", "--over", "network.loss=" + ",".join(losses), "--seed", str(seed),
                                "--fast-crypto", "--jobs", "1", "--quiet", "--json", base + ".json"],
                               capture_output=True, text=True, check=False)
         if done.returncode not in (0, 1) or not os.path.exists(base + ".json"):
@@ -172,6 +173,8 @@ def main():
     parser.add_argument("attacks", nargs="*", metavar="ATTACK", help=f"these alone; {TOGETHER}: all liars' at once")
     parser.add_argument("--members", type=int, default=1000)
     parser.add_argument("--periods", type=int, default=1_000_000, help="of honest members, for each attack, with what was run before")
+    parser.add_argument("--loss", choices=LOSSES, action="append", metavar="LOSS", help="this loss alone: 0%%, 5%% or 20%%")
+    parser.add_argument("--liars", choices=SHARES, action="append", type=int, help="this share of liars alone, in per cent")
     parser.add_argument("--minutes", type=float, help="begin no further run after so many")
     parser.add_argument("--seconds", type=int, default=SECONDS, help="that a cluster runs for")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="runs at once; each takes up to 5 GB")
@@ -194,7 +197,7 @@ def main():
     rounds = -(-given.periods // (given.members * given.seconds)) + 1
     with concurrent.futures.ThreadPoolExecutor(given.jobs) as pool:
         runs = [pool.submit(siege.run, name, todo[name], share, seed)
-                for seed in range(1, rounds + 1) for share in SHARES for name in names]
+                for seed in range(1, rounds + 1) for share in given.liars or SHARES for name in names]
         for run in runs:
             run.result()
     found = [p for name in names for p in siege.of(name)]

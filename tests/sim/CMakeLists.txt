@@ -31,7 +31,7 @@ foreach(protocol quorumor swim+lifeguard)
     --members 30 --periods 2600 --seconds 20 --protocol ${protocol}
     --anew --results ${CMAKE_CURRENT_BINARY_DIR}/siege-${protocol}.json victim-accuser)
 endforeach()
-set_tests_properties(sim_siege_swim+lifeguard PROPERTIES WILL_FAIL TRUE)
+set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION "members, [1-9][0-9]* declared dead")
 quorumor_sim_test(sim_swarm 900 "slow;release" ${sim} swarm --seeds 200 --fast-crypto)
 set_tests_properties(sim_scenarios PROPERTIES COST 100)  # seconds: ctest begins with the longest
 set_tests_properties(sim_swarm PROPERTIES COST 45)
