@@ -27,7 +27,7 @@ add_library(fuzz_replaying OBJECT replay_main.cpp)
 add_library(fuzz_engine OBJECT EXCLUDE_FROM_ALL engine.cpp)
 target_link_libraries(fuzz_replaying PUBLIC quorumor_fuzz)
 target_link_libraries(fuzz_engine PUBLIC quorumor_fuzz)
-set_target_properties(fuzz_replaying PROPERTIES QUORUMOR_UNFUZZED ON)
+set_target_properties(fuzz_replaying fuzz_engine PROPERTIES QUORUMOR_UNFUZZED ON)
 # Without an engine the programs replay files: for coverage, where only what a target needs is built.
 set(fuzz_main fuzz_engine)
 if(NOT QUORUMOR_FUZZ_ENGINE)
@@ -58,6 +58,15 @@ foreach(target IN LISTS fuzz_targets)
     add_test(NAME fuzz_corpus_${name} COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endforeach()
+
+# libFuzzer notes the operands of each comparison, in order to write them into inputs. The nodes of `core` never see the
+# bytes of a script, so there the notes only take time.
+if(QUORUMOR_FUZZ AND QUORUMOR_FUZZ_ENGINE STREQUAL -fsanitize=fuzzer AND NOT CMAKE_CXX_COMPILER MATCHES afl)
+  foreach(hook cmp1 cmp2 cmp4 cmp8 const_cmp1 const_cmp2 const_cmp4 const_cmp8 switch)
+    set(hook __sanitizer_cov_trace_${hook})
+    target_link_options(fuzz_core PRIVATE -Wl,--wrap=${hook},--defsym=__wrap_${hook}=quorumor_ignore_comparison)
+  endforeach()
+endif()
 
 add_executable(replay)
 target_link_libraries(replay PRIVATE fuzz_replaying ${fuzz_objects})

@@ -14,6 +14,7 @@
 #include "target.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 
 using namespace quorumor;
@@ -23,8 +24,9 @@ using What = sim::Action::What;
 
 namespace {
 
-constexpr int kPeriodsMost = 60;  // of a run
-constexpr int kPeriodsAfter = 2;  // the last step
+constexpr int kPeriodsMost = 60;    // of a run
+constexpr int kPeriodsAfter = 2;    // the last step
+constexpr unsigned kPeriod = 3200;  // in the square of a step's `when`
 
 sim::Picks only(std::size_t node) {
   sim::Picks out;
@@ -41,7 +43,7 @@ static_assert(std::size(kFaults) == fuzz::kFaultKinds);
 
 // Fine steps at first; at most 20 periods, in which a member dies.
 Duration duration_of(std::uint8_t value, const sim::ClusterPart& cluster) {
-  return cluster.config.probe_interval * value * value / 3200;
+  return cluster.config.probe_interval * value * value / kPeriod;
 }
 
 sim::ClusterPart cluster_of(const CoreScript& script) {
@@ -183,13 +185,22 @@ void report(const sim::RunResult& result) {
 }
 
 // Longer scripts reach more, so a corpus comes to hold only the longest, each of which takes a tenth of a second. This
-// gives each length about the same share of the time: half of all scripts keep two steps, a quarter four, and so on.
-void shorten(CoreScript& script, fuzz::Draw& draw) {
-  std::size_t most = 2;
-  while (most < CoreScript::kStepsMost && draw.below(2) == 0) most *= 2;
-  while (script.steps.size() > most) {
-    script.steps.erase(script.steps.begin() + static_cast<std::ptrdiff_t>(draw.below(script.steps.size())));
+// gives each length about the same share of the time: half of all scripts keep two steps within two periods, a quarter
+// four steps within four periods, and so on.
+std::size_t shorten(MutableBytes input, std::uint64_t seed) {
+  fuzz::Draw draw(seed);
+  CoreScript script = CoreScript::read(input);
+  auto& steps = script.steps;
+  std::size_t most = 2, length = 0;
+  while (most < kPeriodsMost && draw.below(2) == 0) most *= 2;
+  while (steps.size() > most) steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(draw.below(steps.size())));
+  for (const CoreScript::Step& step : steps) length += step.when * std::size_t{step.when};
+  if (length > most * kPeriod) {
+    const double factor = std::sqrt(static_cast<double>(most * kPeriod) / static_cast<double>(length));
+    for (CoreScript::Step& step : steps) step.when = static_cast<std::uint8_t>(step.when * factor);
   }
+  const std::size_t size = fuzz::put_mutated(script.write(), input);
+  return size != 0 ? size : input.size();  // an input can be shorter than a script's head
 }
 
 // Adds, removes and moves whole steps, which changes of bytes do not: the count stands before them.
@@ -214,19 +225,20 @@ std::size_t mutate_script(MutableBytes buffer, std::size_t size, Bytes other, st
   } else {
     steps.erase(place);
   }
-  shorten(script, draw);
+  steps.resize(std::min(steps.size(), CoreScript::kStepsMost));
   return fuzz::put_mutated(script.write(), buffer);
 }
 
 }  // namespace
 
-FUZZ_TARGET(core, mutate_script) {
+FUZZ_TARGET(core, mutate_script, shorten) {
   sim::set_fast_crypto(true);
   const CoreScript script = CoreScript::read(input);
   const Plan plan = plan_of(script);
   QUORUMOR_ASSERT(sim::find_run_problems(plan.scenario).empty());
   std::optional<Path> path;
   sim::RunOptions options;
+  options.figures = false;
   options.chain_links = sim::kChainLinksShort;
   options.visit = [&](sim::World& world) {
     sim::unshare_records(world);

@@ -20,10 +20,13 @@ struct Target {
   // 0: nothing to rewrite here, then the engine mutates bytes. `other` is another input of the corpus to take parts
   // from; it may be empty.
   using Mutate = std::size_t (*)(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed);
+  // Makes a mutated input cheaper to run, whichever mutator made it. Returns its new size.
+  using Trim = std::size_t (*)(MutableBytes input, std::uint64_t seed);
 
   std::string_view name;
   void (*run)(Bytes input);
   Mutate mutate = nullptr;
+  Trim trim = nullptr;
 };
 
 // How a Mutate ends: copies what it has made into `buffer`, and returns its size; 0 if it does not fit.
@@ -56,7 +59,7 @@ struct Registered {
 
 }  // namespace quorumor::fuzz
 
-// The target `name`; further arguments: its Mutate.
+// The target `name`; further arguments: its Mutate, its Trim.
 #define FUZZ_TARGET(name, ...)                                                                                 \
   static void run_##name(::quorumor::Bytes input);                                                             \
   static const ::quorumor::fuzz::Registered registered_##name{{#name, run_##name __VA_OPT__(, ) __VA_ARGS__}}; \

@@ -11,10 +11,18 @@
 extern "C" {
 int __real_crypto_sign_verify_detached(const unsigned char*, const unsigned char*, unsigned long long,
                                        const unsigned char*);
+int __real_crypto_sign_detached(unsigned char*, unsigned long long*, const unsigned char*, unsigned long long,
+                                const unsigned char*);
+int __real_crypto_sign_seed_keypair(unsigned char*, unsigned char*, const unsigned char*);
+int __real_crypto_core_ed25519_is_valid_point(const unsigned char*);
 int __real_crypto_scalarmult_curve25519(unsigned char*, const unsigned char*, const unsigned char*);
 int __real_crypto_scalarmult_curve25519_base(unsigned char*, const unsigned char*);
 int __wrap_crypto_sign_verify_detached(const unsigned char* signature, const unsigned char* message,
                                        unsigned long long size, const unsigned char* key);
+int __wrap_crypto_sign_detached(unsigned char* out, unsigned long long* out_size, const unsigned char* message,
+                                unsigned long long size, const unsigned char* key);
+int __wrap_crypto_sign_seed_keypair(unsigned char* public_key, unsigned char* key, const unsigned char* seed);
+int __wrap_crypto_core_ed25519_is_valid_point(const unsigned char* point);
 int __wrap_crypto_scalarmult_curve25519(unsigned char* out, const unsigned char* scalar, const unsigned char* point);
 int __wrap_crypto_scalarmult_curve25519_base(unsigned char* out, const unsigned char* scalar);
 }
@@ -23,6 +31,8 @@ namespace quorumor::sim {
 namespace {
 
 using Key = ByteArray<32>;
+using Pair = ByteArray<64>;  // a signature, or a signing key: its seed and its public key
+static_assert(sizeof(Pair) == crypto_sign_BYTES && sizeof(Pair) == crypto_sign_SECRETKEYBYTES);
 
 // Keys are hashes, or points that the program made itself: nobody chooses them so that they collide.
 struct KeyHash {
@@ -61,6 +71,9 @@ struct Memos {
   Memo<int> verdicts{kVerdictsMax};
   Memo<Key> secrets{kSecretsMax};  // by the hash of both public keys
   Memo<Key> publics{kKeysMax};     // by the hash of the scalar
+  Memo<Pair> signers{kKeysMax};    // by the hash of the seed
+  Memo<Pair> signatures{kKeysMax};
+  Memo<int> points{kKeysMax};
   MemoCounts counts;
 };
 
@@ -84,6 +97,21 @@ Key key_at(const unsigned char* bytes) noexcept {
   Key out;
   std::memcpy(out.data(), bytes, out.size());
   return out;
+}
+
+// Writes to `out` what `memo` holds under `key`. If it holds nothing, `compute` writes `out` and returns 0.
+template <class Value, class Compute>
+int recall(Memo<Value>& memo, const Key& key, unsigned char* out, const Compute& compute) {
+  if (const Value* const known = memo.find(key)) {
+    ++memos().counts.made_known;
+    std::memcpy(out, known->data(), known->size());
+    return 0;
+  }
+  if (const int result = compute(); result != 0) return result;
+  Value value;
+  std::memcpy(value.data(), out, value.size());
+  memo.put(key, value);
+  return 0;
 }
 
 }  // namespace
@@ -110,10 +138,32 @@ int __wrap_crypto_sign_verify_detached(const unsigned char* signature, const uns
   return *m.verdicts.put(what, __real_crypto_sign_verify_detached(signature, message, size, key));
 }
 
+int __wrap_crypto_sign_detached(unsigned char* out, unsigned long long* out_size, const unsigned char* message,
+                                unsigned long long size, const unsigned char* key) {
+  const auto sign = [&] { return __real_crypto_sign_detached(out, out_size, message, size, key); };
+  if (!is_fast || out_size != nullptr) return sign();
+  const Key what = hash_of({{key, crypto_sign_SECRETKEYBYTES}, {message, static_cast<std::size_t>(size)}});
+  return recall(memos().signatures, what, out, sign);
+}
+
+int __wrap_crypto_sign_seed_keypair(unsigned char* public_key, unsigned char* key, const unsigned char* seed) {
+  const auto derive = [&] { return __real_crypto_sign_seed_keypair(public_key, key, seed); };
+  if (!is_fast) return derive();
+  const int result = recall(memos().signers, hash_of({{seed, crypto_sign_SEEDBYTES}}), key, derive);
+  return result != 0 ? result : crypto_sign_ed25519_sk_to_pk(public_key, key);
+}
+
+int __wrap_crypto_core_ed25519_is_valid_point(const unsigned char* point) {
+  if (!is_fast) return __real_crypto_core_ed25519_is_valid_point(point);
+  Memo<int>& points = memos().points;
+  const Key what = hash_of({{point, crypto_core_ed25519_BYTES}});
+  const int* const known = points.find(what);
+  return known != nullptr ? *known : *points.put(what, __real_crypto_core_ed25519_is_valid_point(point));
+}
+
 int __wrap_crypto_scalarmult_curve25519_base(unsigned char* out, const unsigned char* scalar) {
-  const int result = __real_crypto_scalarmult_curve25519_base(out, scalar);
-  if (is_fast && result == 0) memos().publics.put(hash_of({{scalar, sizeof(Key)}}), key_at(out));
-  return result;
+  const auto derive = [&] { return __real_crypto_scalarmult_curve25519_base(out, scalar); };
+  return is_fast ? recall(memos().publics, hash_of({{scalar, sizeof(Key)}}), out, derive) : derive();
 }
 
 int __wrap_crypto_scalarmult_curve25519(unsigned char* out, const unsigned char* scalar, const unsigned char* point) {

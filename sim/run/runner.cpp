@@ -34,7 +34,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
   world_.set_on_fall([this](Index i) { on_fallen(i); });
-  measures_ = measures(stage_);
+  if (options_.figures) measures_ = measures(stage_);
   if (scenario_.check.safety) checkers_ = safety_checkers(stage_);
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);

@@ -23,6 +23,7 @@ struct RunOptions {
   const std::atomic<bool>* stop = nullptr;     // becomes true: end now, report what was measured
   std::function<void(World&)> visit;           // called as the measured time begins: for what no scenario can say
   TraceWriter* trace = nullptr;                // records all that happens; outlives the run
+  bool figures = true;                         // false: only promises are checked
   bool time_lines = true;                      // keep seconds and heat maps of a run that passed
   std::uint32_t chain_links = kChainLinks;     // other chains draw other observers, and so give another run
 };

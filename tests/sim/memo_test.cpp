@@ -86,6 +86,8 @@ TEST_CASE("memo: checks depend on every byte, good and bad alike, however often 
     CHECK_FALSE(verify(key.public_key(), SignDomain::event, {}, content, bad));
     CHECK_FALSE(verify(other.public_key(), SignDomain::event, {}, content, good));
     CHECK_FALSE(verify(key.public_key(), SignDomain::core, {}, content, good));
+    CHECK(is_valid_public_key(key.public_key()));
+    CHECK_FALSE(is_valid_public_key(PublicKey{}));
   }
   CHECK(sim::memo_counts().checks_known >= 10);
 }
@@ -112,4 +114,27 @@ TEST_CASE("memo: secrets are those of the function, from both ends and of strang
     CHECK_FALSE(a.shared_with(SessionPublicKey{}).has_value());
   }
   CHECK(sim::memo_counts().secrets_known - known == 4);  // a-b three times, a-stranger once
+}
+
+TEST_CASE("memo: keys and signatures are those of the functions, however often asked") {
+  Drbg rng = rng_of("memo signatures");
+  ByteArray<32> one, other;
+  rng.fill(one);
+  rng.fill(other);
+  const auto make_all = [&] {
+    std::vector<ByteVector> out;
+    for (const ByteArray<32>& seed : {one, other}) {
+      const SigningKey key = SigningKey::from_seed(seed);
+      out.push_back(to_vector(key.public_key()));
+      out.push_back(to_vector(SessionKey::from_bytes(seed).public_key()));
+      for (const char* text : {"yes", "yet"}) out.push_back(to_vector(key.sign(SignDomain::event, {}, as_bytes(text))));
+    }
+    return out;
+  };
+  const auto real = make_all();
+  const Fast fast;
+  const std::uint64_t known = sim::memo_counts().made_known;
+  CHECK(make_all() == real);
+  CHECK(make_all() == real);
+  CHECK(sim::memo_counts().made_known - known == real.size());
 }
