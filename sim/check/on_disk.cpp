@@ -5,7 +5,8 @@
 //    retirement that it holds, and a generation no lower than its own.
 //  * What any honest member holds of an honest maker's announcements has been on that maker's disk.
 //  * At the end, of an epoch that is newer than a member's newest key, and whose maker is honest, somebody has the key:
-//    in memory, or on the disk of a process that may have ended.
+//    in memory, or on the disk of a process that may have ended. Or the maker's disk has the key of a later epoch: a
+//    member that was cut off for many rotations needs only that.
 //  * A boot's generation is above all that this machine has used.
 //
 // Excused: members that lie; and of those whose disk a scenario has wiped, what others have given back
@@ -44,9 +45,9 @@ class OnDisk final : public Checker {
  private:
   struct Known {  // of one machine
     std::uint64_t disk_version = 0;
-    std::set<std::uint64_t> own, ever;  // commitments of its own epochs on its disk: now; and at some time
-    std::set<std::uint64_t> keys;       // of all that its disk has the key of
-    Epoch retirement;
+    std::set<std::uint64_t> own, ever;          // commitments of its own epochs on its disk: now; and at some time
+    std::set<std::uint64_t> keys;               // of all that its disk has the key of
+    Epoch newest, retirement;                   // on its disk; the newest of which it has the key
     std::optional<std::uint64_t> ring_version;  // checked, of this boot
     std::uint64_t boot = 0;
     std::uint64_t generation = 0;  // the greatest that it has used
@@ -66,7 +67,7 @@ class OnDisk final : public Checker {
     known.ring_version.reset();
     known.own.clear();
     known.keys.clear();
-    known.retirement = Epoch{};
+    known.newest = known.retirement = Epoch{};
     const ByteVector& bytes = disk.file(Persist::What::ring);
     if (bytes.empty()) return known;
     const auto ring = Keyring::deserialize(stage.world.cluster(), bytes);
@@ -75,6 +76,7 @@ class OnDisk final : public Checker {
       const std::uint64_t commitment = commitment_prefix(entry.commitment());
       if (!entry.has_key()) return;
       known.keys.insert(commitment);
+      known.newest = std::max(known.newest, entry.epoch());
       if (entry.announcement.announcement.signer != stage.world.id(i)) return;
       known.own.insert(commitment);
       known.ever.insert(commitment);
@@ -151,7 +153,7 @@ class OnDisk final : public Checker {
       const auto maker = stage.world.find(entry.announcement.announcement.signer);
       if (entry.has_key() || !maker || !is_bound(stage, *maker)) continue;
       if (newest != nullptr && entry.epoch() <= newest->epoch()) continue;
-      if (has_somebody(stage, entry)) continue;
+      if (entry.epoch() < known_[*maker].newest || has_somebody(stage, entry)) continue;
       complain(stage, *maker,
                "began epoch " + std::to_string(entry.epoch().value) + ", which " + name_of(stage, reader) +
                    " knows of, and nobody has its key any more");
