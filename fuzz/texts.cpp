@@ -4,7 +4,7 @@
 #include "crypto/authority.h"
 #include "input.h"
 #include "node/agent/config_text.h"
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 #include "node/driver/srv_reply.h"
 #include "reasons.h"
 #include "sim/run/runner.h"

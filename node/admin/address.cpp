@@ -1,6 +1,6 @@
 #include "node/admin/address.h"
 
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "node/driver/address_problem.h"
 
+#include "node/disk/host_port.h"
 #include "node/driver/asio_endpoint.h"
-#include "node/driver/host_port.h"
 
 #include <algorithm>
 

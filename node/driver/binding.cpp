@@ -1,8 +1,8 @@
 #include "node/driver/binding.h"
 
+#include "node/disk/host_port.h"
 #include "node/driver/asio_endpoint.h"
 #include "node/driver/close_on_exec.h"
-#include "node/driver/host_port.h"
 #include "wire/limits.h"
 
 #include <boost/asio/io_context.hpp>

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "node/core/core.h"
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 #include "node/driver/runtime.h"
 
 #include <string_view>

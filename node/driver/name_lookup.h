@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 
 #include <boost/asio/io_context.hpp>
 #include <functional>

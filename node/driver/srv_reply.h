@@ -1,7 +1,7 @@
 // Reads a DNS server's reply to a query for SRV records (RFC 2782). Anybody on the path to the server can write it.
 #pragma once
 
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 
 #include <vector>
 

@@ -1,4 +1,4 @@
-#include "node/driver/host_port.h"
+#include "node/disk/host_port.h"
 
 #include "helpers.h"
 
