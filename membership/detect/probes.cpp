@@ -69,6 +69,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.kind = kind;
   probe.target = target.id();
   probe.at = target.core ? target.core->core.at : Coordinate{};
+  probe.address = *address;
   probe.sequence = sequence;
   probe.sent_at = s_.now;
   probe.second_at = s_.now + stretch(usual, target, kind);
@@ -79,7 +80,9 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
   probe.second_sent = kind == ProbeKind::last;
   probes_.push_back(std::move(probe));
-  if (kind == ProbeKind::last) ask_relays(target, probes_.back(), kLastProbeRelays);
+  if (kind != ProbeKind::last) return true;
+  ask_relays(target, probes_.back(), kLastProbeRelays);
+  try_elsewhere(probes_.back());
   return true;
 }
 
@@ -100,6 +103,20 @@ void Probes::second_try(Flight& probe) {
   options.introduce = may_introduce(*target);
   sender_.send(*target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ask_relays(*target, probe, s_.config.indirect_probes);
+  if (s_.contacts[*target].answers != AnswerPath::direct) try_elsewhere(probe);  // else relays would hide it for ever
+}
+
+// Bare pings, because the addresses are not proven: a liar may have named a stranger's.
+void Probes::try_elsewhere(Flight& probe) {
+  Member* const target = s_.table.find(probe.target);
+  if (target == nullptr || !probe.elsewhere.empty()) return;
+  for (const Endpoint& address : endpoints_of(s_, *target)) {
+    if (address == probe.address) continue;
+    Sender::Options options;
+    options.to = address;
+    probe.elsewhere.push_back(return_path_.next(probe.target, address));
+    sender_.send(*target, sender_.blank(MessageKind::ping, probe.elsewhere.back()), options);
+  }
 }
 
 // Where few members have both IP versions, most others cannot reach a target that has the other version alone.
@@ -217,7 +234,10 @@ void Probes::end(std::size_t at, bool answered) {
 bool Probes::is_over(Flight& probe) {
   if (probe.kind == ProbeKind::last) return is_last_probe_over(probe);
   if (!probe.second_sent && s_.now >= probe.second_at) second_try(probe);
-  if (!probe.stream_tried && s_.now >= probe.stream_at) try_stream(probe);
+  if (!probe.stream_tried && s_.now >= probe.stream_at) {
+    try_elsewhere(probe);
+    try_stream(probe);
+  }
   return s_.now >= probe.fails_at;
 }
 

@@ -12,6 +12,10 @@
 //           Why: neither a lossy path nor a liar that keeps relays from trying may reduce a last probe to a single
 //           ping, and a crash on good paths must still be found without delay.
 //
+// A member may claim several addresses. A probe pings each other address once: with the second ping if the last answer
+// did not come directly, else when the relays have had their time; a last probe at its start. An answer proves that
+// address, and this node uses it from then on.
+//
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
 //
@@ -30,6 +34,7 @@
 #include "membership/table/round_trips.h"
 #include "sync/sessions.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace quorumor {
@@ -99,8 +104,10 @@ class Probes {
     ProbeKind kind = ProbeKind::cycle;
     NodeId target{};
     Coordinate at;
+    Endpoint address;   // of its first ping
     Sequence sequence;  // of its pings
     Sequence carried;   // of those that relays carry; Sequence{} before the first
+    boost::container::static_vector<Sequence, limits::kEndpoints> elsewhere;  // of pings to its other addresses
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
     bool extended = false;  // a last probe that goes on to its deadline
@@ -108,9 +115,13 @@ class Probes {
     unsigned pings = 1;
     boost::container::static_vector<Asked, 16> asked;
 
-    bool asked_with(Sequence s) const noexcept { return s == sequence || (s == carried && s != Sequence{}); }
+    bool asked_with(Sequence s) const noexcept {
+      return s == sequence || (s == carried && s != Sequence{}) ||
+             std::count(elsewhere.begin(), elsewhere.end(), s) != 0;
+    }
   };
   void second_try(Flight& probe);
+  void try_elsewhere(Flight& probe);
   void ask_relays(Member& target, Flight& probe, unsigned more);
   bool may_relay(const Member& relay, const Member& target) const noexcept;
   void ask(Member& relay, Member& target, Flight& probe);

@@ -56,6 +56,12 @@ void Joiner::add_seeds(std::span<const Endpoint> endpoints, bool remembered) {
   }
 }
 
+// A member that is lost or only remembered may answer at any of its addresses. Requires: it has one.
+Endpoint Joiner::any_endpoint_of(const Member& member) {
+  const Endpoints all = endpoints_of(s_, member);
+  return all.size() < 2 ? *endpoint_of(s_, member) : all[static_cast<std::size_t>(s_.secret_rng.below(all.size()))];
+}
+
 template <class Fits>
 void Joiner::remember_some(const Fits& fits) {
   const auto held =
@@ -67,7 +73,7 @@ void Joiner::remember_some(const Fits& fits) {
     return &m != s_.self && !is_revoked(m) && endpoint && find_seed(*endpoint) == seeds_.end() && fits(m);
   });
   for (const Member* const member : members) {
-    const Endpoint endpoint = *endpoint_of(s_, *member);
+    const Endpoint endpoint = any_endpoint_of(*member);
     add_seeds(std::span(&endpoint, 1), true);
   }
   if (!members.empty()) redraw_at_ = s_.now + kRedraw;
@@ -220,7 +226,7 @@ void Joiner::seek_the_lost() {
     dials += s_.secret_rng.below(s_.live) < static_cast<std::uint64_t>(lost) ? 1 : 0;
   }
   for (const Member* m : s_.sampler.draw<kLostDialled>(open, dials, is_lost)) {
-    sessions_.begin(*endpoint_of(s_, *m), SyncCause::lost);
+    sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
   }
 }
 

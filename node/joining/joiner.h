@@ -83,6 +83,7 @@ class Joiner {
   std::vector<Seed>::iterator find_seed(const Endpoint& endpoint);
   bool may_be_seed(const Endpoint& endpoint) const;
   bool make_room(bool remembered);
+  Endpoint any_endpoint_of(const Member& member);
   bool was_given_seeds() const noexcept;
   template <class Fits>
   void remember_some(const Fits& fits);

@@ -3,6 +3,18 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+bool may_send_to(const Needs<ReadsAddresses>& own, const Endpoint& e) noexcept {
+  return !e.is_unusable() && (!e.is_loopback() || own.is_loopback_cluster());
+}
+
+bool has_version_of(const Needs<ReadsAddresses>& own, const Endpoint& e) noexcept {
+  const auto is_alike = [&e](const Endpoint& ours) { return ours.family == e.family; };
+  return std::any_of(own.advertise.begin(), own.advertise.end(), is_alike);
+}
+
+}  // namespace
 
 Links::Handle link_to(const Needs<UsesLinks, UsesContacts>& own, const Member& member) {
   const Links::Handle held = own.contacts[member].link;
@@ -48,12 +60,20 @@ std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& 
   if (!member.body) return std::nullopt;
   std::optional<Endpoint> of_other_family;
   for (const Endpoint& e : member.body->endpoints) {
-    if (e.is_unusable() || (e.is_loopback() && !own.is_loopback_cluster())) continue;
-    const auto is_alike = [&e](const Endpoint& ours) { return ours.family == e.family; };
-    if (std::any_of(own.advertise.begin(), own.advertise.end(), is_alike)) return e;
+    if (!may_send_to(own, e)) continue;
+    if (has_version_of(own, e)) return e;
     if (!of_other_family) of_other_family = e;
   }
   return of_other_family;
+}
+
+Endpoints endpoints_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
+  Endpoints out;
+  if (!member.body) return out;
+  for (const Endpoint& e : member.body->endpoints) {
+    if (may_send_to(own, e) && has_version_of(own, e)) out.push_back(e);
+  }
+  return out;
 }
 
 }  // namespace quorumor

@@ -200,5 +200,8 @@ std::size_t alive_members(const MemberTable& table) noexcept;  // Alive and coun
 // this node has if there is one. Loopback addresses are refused outside loopback clusters: a lying member must not
 // direct this node at its own local services.
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
+// Where to look for the member when that endpoint is silent: all its usable endpoints of this node's IP versions.
+using Endpoints = boost::container::static_vector<Endpoint, limits::kEndpoints>;
+Endpoints endpoints_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 
 }  // namespace quorumor
