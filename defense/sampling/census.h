@@ -11,10 +11,11 @@
 // declare them dead. Below kLeast members no liar is tolerated, so nothing is asked. See
 // docs/adr/0050-a-census-tells-newcomers-that-they-are-eclipsed.md.
 //
-// What remains: an attacker on the path can let a node hear enough members once, and cut it off afterwards. A keymaster
-// that lies can state a census of 1, which protects newcomers as little as none. Or it states kMost: then nodes that
-// start declare nobody dead, until the authority tells them the true number, or honest keymasters have lowered the
-// census, to a quarter with each epoch. Not thread-safe.
+// What remains: in a cluster that has just grown, the census is too small until the next rotation (is_outgrown). An
+// attacker on the path can let a node hear enough members once, and cut it off afterwards. A keymaster that lies can
+// state a census of 1, which protects newcomers as little as none. Or it states kMost: then nodes that start declare
+// nobody dead, until the authority tells them the true number, or honest keymasters have lowered the census, to a
+// quarter with each epoch. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -29,14 +30,20 @@ class Census {
   static constexpr std::size_t kShare = 4;       // a quarter is enough
   static constexpr std::uint32_t kMost = 16384;  // a cluster has no more members (wire/links.h)
 
+  // Whether a census of `stated` no longer protects the newcomers of a cluster of `live` members: the members that may
+  // lie there are as many as a newcomer must hear, or the cluster has grown kShare times.
+  static constexpr bool is_outgrown(std::size_t stated, std::size_t live, std::uint32_t beta_ppm) noexcept {
+    if (stated < kLeast) return live >= kLeast;
+    return liars_of(live, beta_ppm) + 1 >= needed_of(stated, beta_ppm) || live >= kShare * stated;
+  }
+
   // `heard_before`: most_heard() before this node's start; 0: unknown.
   explicit Census(std::size_t heard_before = 0) noexcept : most_heard_(std::max<std::size_t>(heard_before, 1)) {}
 
   // Of the newest epoch whose key this node holds. `beta_ppm`: the share of the members that may lie, in millionths.
   void set_stated(std::uint32_t members, std::uint32_t beta_ppm) noexcept {
     stated_ = std::min(members, kMost);
-    const auto liars = static_cast<std::size_t>(std::uint64_t{stated_} * beta_ppm / 1'000'000);
-    needed_ = std::max((stated_ + kShare - 1) / kShare, std::max<std::size_t>(liars, 1) + 2);
+    needed_ = needed_of(stated_, beta_ppm);
     judge();
   }
   // `heard`: live members that this process has heard itself; `live`: with those that it knows from others only. Both
@@ -61,6 +68,12 @@ class Census {
   std::size_t live() const noexcept { return believes_others() ? live_ : heard_; }
 
  private:
+  static constexpr std::size_t liars_of(std::size_t members, std::uint32_t beta_ppm) noexcept {
+    return static_cast<std::size_t>(std::uint64_t{members} * beta_ppm / 1'000'000);
+  }
+  static constexpr std::size_t needed_of(std::size_t stated, std::uint32_t beta_ppm) noexcept {
+    return std::max((stated + kShare - 1) / kShare, std::max<std::size_t>(liars_of(stated, beta_ppm), 1) + 2);
+  }
   bool believes_others() const noexcept { return is_patient_ || may_judge(); }
   void judge() noexcept { has_heard_enough_ = has_heard_enough_ || (stated_ >= kLeast && most_heard_ >= needed_); }
 

@@ -125,7 +125,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   if (options.min_interval_s) a.parameters.min_interval_s = *options.min_interval_s;
   a.revocations = revocations_to_announce(s_.verdicts, before);
   a.signed_at = signing_time(before);
-  a.census = census_to_state(live(), s_.census.stated());
+  a.census = census();
   if (!is_valid(a) || !may_follow(before.parameters, a.parameters)) return KeysError::bad_parameters;
   const auto link = s_.draws.link(s_.self->credential->whole().draws, a.signed_at);
   if (!link) return KeysError::no_link;
@@ -134,8 +134,11 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
 }
 
 // The last hour's peak: one that is restarting the cluster member by member must not state a part of it.
-std::uint32_t Keymaster::live() const noexcept {
-  return static_cast<std::uint32_t>(std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax));
+std::uint32_t Keymaster::census() const noexcept {
+  const auto live = static_cast<std::uint32_t>(std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax));
+  const bool may_lower = keyed_at_ && s_.now - *keyed_at_ >= kShrunkAfter;
+  return may_lower ? census_to_state(live, s_.census.stated())
+                   : std::max(live, static_cast<std::uint32_t>(s_.census.stated()));
 }
 
 void Keymaster::on_written(bool on_disk) {
@@ -209,13 +212,17 @@ void Keymaster::on_ring() {
   const Keyring::Entry* newest = s_.ring.newest_with_key();
   const std::uint64_t commitment = newest != nullptr ? commitment_prefix(newest->commitment()) : 0;
   if (commitment == newest_) return;
+  if (!keyed_at_) keyed_at_ = s_.now;
   newest_ = commitment;
   plan();
 }
 
 std::optional<Instant> Keymaster::rotates_at() const {
   if (!rotate_at_) return std::nullopt;
-  const bool has_outgrown = s_.live / kOutgrown >= std::max<std::size_t>(s_.census.stated(), 1);
+  // The epoch's own census: other nodes lack what the authority may have told this node.
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  const Announcement* const a = newest != nullptr ? &newest->announcement.announcement : nullptr;
+  const bool has_outgrown = a != nullptr && Census::is_outgrown(a->census, s_.live, a->parameters.beta_ppm);
   const Instant at = has_outgrown ? std::min(*rotate_at_, taken_at_ + kOutgrownAfter) : *rotate_at_;
   return at + step() * rank();
 }

@@ -12,7 +12,9 @@
 // (own_announcements.h).
 //
 // Each announcement states a census, by which newcomers notice that liars hide most of the cluster from them
-// (defense/sampling/census.h). A cluster that has outgrown its census by far rotates early, after kOutgrownAfter.
+// (defense/sampling/census.h). A cluster that has outgrown its census rotates early, after kOutgrownAfter. A process
+// states a lower census only when it has held a key for kShrunkAfter: a new keymaster cannot tell a small cluster from
+// an eclipse.
 #pragma once
 
 #include "epochs/keymaster/holder_poll.h"
@@ -28,7 +30,7 @@ class Keymaster {
   static constexpr Duration kStepMost = 10min;
   static constexpr Duration kRetireAfterMost = 1h;  // and at most half an interval
   static constexpr Duration kOutgrownAfter = 1h;
-  static constexpr std::uint32_t kOutgrown = 4;  // times the census
+  static constexpr Duration kShrunkAfter = 1h;
   static constexpr Duration kStrandedAfter = 30s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration,
@@ -55,7 +57,7 @@ class Keymaster {
  private:
   unsigned rank() const;
   WallTime signing_time(const Announcement& before) const;
-  std::uint32_t live() const noexcept;
+  std::uint32_t census() const noexcept;
   Duration step() const noexcept;
   void plan();
   void outlive_signed();
@@ -72,8 +74,9 @@ class Keymaster {
   std::optional<Instant> look_at_;
   Instant strands_at_;  // when to look for epochs that nobody else takes
   Instant newest_since_;
-  Instant taken_at_;          // when this process took the newest key, by its own clock
-  std::uint64_t newest_ = 0;  // the newest epoch's commitment
+  std::optional<Instant> keyed_at_;  // when this process first held a key
+  Instant taken_at_;                 // when this process took the newest key, by its own clock
+  std::uint64_t newest_ = 0;         // the newest epoch's commitment
 };
 
 // The number of alive members that hold this entry's key: they state this epoch or a newer one.

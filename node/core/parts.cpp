@@ -58,13 +58,14 @@ void NodeParts::adapt_policy() {
 }
 
 // The newer word counts. Why the authority's may be the greater: liars may show an early epoch, of when the cluster was
-// small. Why it may be the smaller: the cluster has shrunk and no keymaster is left, or a keymaster has lied.
+// small. Why it may be the smaller: the cluster has shrunk and no keymaster is left, or a keymaster has lied. The
+// first epoch is no word on that: its signer had met nobody yet.
 void NodeParts::adapt_census() {
   const Keyring::Entry* newest = ring.newest_with_key();
   if (newest == nullptr) return;
   const Announcement& a = newest->announcement.announcement;
-  census.set_stated(members_told != 0 && a.signed_at < members_told_at ? members_told : a.census,
-                    a.parameters.beta_ppm);
+  const bool is_told = members_told != 0 && (a.epoch == Epoch{1} || a.signed_at < members_told_at);
+  census.set_stated(is_told ? members_told : a.census, a.parameters.beta_ppm);
 }
 
 }  // namespace quorumor

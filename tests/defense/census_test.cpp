@@ -80,5 +80,18 @@ TEST_CASE("census: an eclipsed keymaster lowers it to a quarter at most") {
   CHECK(census_to_state(5, of_a_liar.stated()) == Census::kMost / 4);
 }
 
+TEST_CASE("census: it is outgrown when the members that may lie could satisfy a newcomer alone") {
+  constexpr std::uint32_t kFifth = 200'000;
+  CHECK_FALSE(Census::is_outgrown(1, 3, kTenth));
+  CHECK(Census::is_outgrown(1, 4, kTenth));
+  CHECK_FALSE(Census::is_outgrown(20, 39, kTenth));
+  CHECK(Census::is_outgrown(20, 40, kTenth));  // four liars and the newcomer are a quarter of 20
+  CHECK_FALSE(Census::is_outgrown(1000, 1240, kFifth));
+  CHECK(Census::is_outgrown(1000, 1245, kFifth));
+  CHECK(Census::is_outgrown(20, 80, 0));
+  for (std::size_t n = 1; n < 2000; ++n)
+    CHECK_FALSE(Census::is_outgrown(n, n, 333'333));  // or rotations would never end
+}
+
 }  // namespace
 }  // namespace quorumor

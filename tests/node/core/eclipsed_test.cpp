@@ -126,6 +126,40 @@ TEST_CASE("census: liars that show an early epoch hide nothing from a newcomer t
   CHECK(stats(0).may_judge);
 }
 
+TEST_CASE("census: what the authority told before the cluster began outlasts the first epoch, and delays no second") {
+  sim::World world(35);
+  for (std::size_t i = 0; i < 5; ++i) {
+    sim::NodeSpec spec = test::spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector{0UL});
+    if (i == 0) spec.roles = {std::string(kKeymasterRole)};
+    spec.config = Config{};
+    spec.members_told = i < 4 ? 100 : 0;  // at not_before, long ago
+    world.start(world.add(std::move(spec)), i == 0);
+  }
+  world.run_for(1min);
+  CHECK(world.peek(1).stats().census == 100);
+  CHECK_FALSE(world.peek(1).stats().may_judge);
+  CHECK(world.peek(4).stats().census == 1);
+  CHECK(world.run_until([&] { return world.peek(4).stats().census > 1; }, 2h));
+}
+
+TEST_CASE("census: a keymaster that starts into an eclipse does not lower the census") {
+  RotationLab lab(36, 16);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(lab.world.run_until([&] { return census_of(lab, 1) == 16; }, 10s));
+  sim::NodeSpec spec = test::spec("late", {1});
+  spec.roles = {std::string(kKeymasterRole)};
+  const std::size_t late = lab.world.add(std::move(spec));
+  lab.world.set_reachable([&](std::size_t a, std::size_t b) { return (a != late && b != late) || a == 1 || b == 1; });
+  lab.world.set_censor(1, [](const sim::World::Sent& sent) { return sent[std::size_t(MessageKind::relayed)] > 0; });
+  lab.world.start(late);
+  lab.world.run_for(2min);
+  REQUIRE_FALSE(lab.world.peek(late).stats().knows_enough);
+  REQUIRE_FALSE(lab.rotate(late));
+  lab.world.run_for(10s);
+  CHECK(lab.world.peek(late).ring().newest_with_key()->epoch() == Epoch{3});
+  CHECK(census_of(lab, late) >= 16);
+}
+
 TEST_CASE("census: a member that is cut off from most others reports it, and a keymaster does not publish it") {
   const Config config;  // hours pass
   RotationLab lab(33, 16, 1, config);
