@@ -15,6 +15,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} sees too few members to declare anybody dead"
+      - alert: QuorumorEclipsed
+        expr: quorumor_eclipsed == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows a small part of its cluster; quorumor status says what to do"
       - alert: QuorumorMembersDead
         expr: delta(quorumor_members{state="dead"}[10m]) > 0
         labels: {severity: warning}

@@ -6,6 +6,7 @@ tests:
       # A node that is well in its first twenty minutes, and then loses what each alert is about.
       - {series: 'quorumor_joined{instance="n1"}', values: '1x20 0x20'}
       - {series: 'quorumor_quorum{instance="n1"}', values: '1x20 0x20'}
+      - {series: 'quorumor_eclipsed{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="dead"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="suspect"}', values: '0x20 1x20'}
       - {series: 'quorumor_health{instance="n1"}', values: '0x20 7x20'}
@@ -29,4 +30,4 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 9}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 10}  # all, without the two about what has grown: it grows no more

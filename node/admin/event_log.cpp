@@ -58,6 +58,10 @@ std::string describe(Refusal refusal, const Subject& self) {
   const std::string renew = renewal_advice(self);
   switch (refusal) {
     case Refusal::could_not_open:
+      if (self.has_shared_secret) {
+        return "it could not open our hello: it has another passphrase or label, or is not a quorumor node; check the "
+               "address, and compare the secret file and --label of both";
+      }
       return "it could not open our hello: it is in another cluster, or not a quorumor node; check the address. A node "
              "of that cluster needs a directory of its own: quorumor node init, then its authority admits it";
     case Refusal::expired:

@@ -25,6 +25,7 @@ struct Sentence {
 struct Subject {
   std::string directory;  // NODEDIR
   std::string name;       // this node's name
+  bool has_shared_secret = false;
 };
 // For people: what happened, why, and what to do about it, if anything.
 Sentence describe(const Event& event, const Subject& self);

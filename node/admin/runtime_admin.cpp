@@ -32,7 +32,8 @@ Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   using Kind = Event::Kind;
   events_.add(at, event);
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
-  Sentence out = describe(event, {directory_, runtime_.credential().name});
+  const Credential own = runtime_.credential();
+  Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
   const bool is_about_seed =
       event.kind == Kind::join_refused || event.kind == Kind::seed_refused || event.kind == Kind::join_failed;
   if (is_about_seed && !seed_news_.is_news(event, at, out.text)) out.level = LogLevel::debug;
@@ -159,7 +160,11 @@ StatusView RuntimeAdmin::view() const {
   out.secret_memory = secret_memory();
   out.clock = clock_;
   if (program_.handlers) out.handlers = program_.handlers();
-  out.seeds = seed_news_.status(join_, runtime_.named_seeds(), living_members(core));
+  std::vector<std::string> seeds = join_;
+  for (const std::string& address : runtime_.introducers()) {
+    if (std::find(seeds.begin(), seeds.end(), address) == seeds.end()) seeds.push_back(address);
+  }
+  out.seeds = seed_news_.status(seeds, runtime_.named_seeds(), living_members(core));
   return out;
 }
 

@@ -6,12 +6,14 @@ namespace quorumor {
 
 std::map<Endpoint, std::string> living_members(const NodeCore& core) {
   std::map<Endpoint, std::string> out;
-  core.for_each_member([&out](const MemberView& m) {
-    if (m.state != MemberState::alive || m.endpoints == nullptr) return;
+  const bool is_joined = core.stats().joined;  // else whoever has answered is in no cluster either
+  core.for_each_member([&](const MemberView& m) {
+    if (m.state != MemberState::alive || m.endpoints == nullptr || !(is_joined || m.self)) return;
     for (const Endpoint& endpoint : *m.endpoints) {
       if (m.self || endpoint == m.proven) out.emplace(endpoint, m.name);
     }
   });
+  if (!is_joined) return out;
   core.for_each_reached_seed([&out](const Endpoint& at, std::string_view name) { out.emplace(at, name); });
   return out;
 }

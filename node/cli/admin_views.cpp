@@ -117,9 +117,11 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
   }
   const json::object& census = inner(s, "census");
   if (is_true(s, "joined") && !census.empty() && !is_true(census, "knows_enough")) {
-    out.emplace_back("warning", "possibly eclipsed: this node knows a small part of about " + text(census, "members") +
-                                    " members" + (is_true(census, "may_judge") ? "" : ", and declares nobody dead") +
-                                    "; join by more members");
+    out.emplace_back("warning",
+                     "possibly eclipsed: this node knows a small part of about " + text(census, "members") +
+                         " members" + (is_true(census, "may_judge") ? "" : ", and declares nobody dead") +
+                         "; join by more members, or correct the number: `quorumor authority admit --renew " +
+                         text(s, "name") + " --members N`");
   }
   if (s.contains("holds_all_members") && !is_true(s, "holds_all_members")) {
     out.emplace_back("warning", "no room for all members: this node declares nobody dead; raise members_max");
@@ -144,8 +146,9 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
 }  // namespace
 
 // While a member is there, its past is nobody's concern.
-std::string seed_line(const json::object& seed) {
+std::string seed_line(const json::object& seed, const std::string& own_name) {
   const std::string address = text(seed, "address");
+  if (text(seed, "member") == own_name) return address + ": this node itself";
   if (text(seed, "member") != "-") return address + ": member " + text(seed, "member");
   if (text(seed, "failure") == "-") return address + ": no answer yet";
   return address + ": failed at " + text(seed, "failed_at") + ": " + text(seed, "failure");
@@ -175,7 +178,7 @@ std::string status_text(const json::object& s) {
     lines.push_back({"key memory", format_bytes(unlocked) + " NOT locked: swap may get it; raise LimitMEMLOCK"});
   }
   for (const json::value& seed : inner_array(s, "seeds")) {
-    if (seed.is_object()) lines.push_back({"seed", seed_line(seed.get_object())});
+    if (seed.is_object()) lines.push_back({"seed", seed_line(seed.get_object(), text(s, "name"))});
   }
   const std::vector<std::pair<const char*, std::string>> warnings = warnings_of(s);
   lines.insert(lines.end(), warnings.begin(), warnings.end());

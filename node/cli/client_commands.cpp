@@ -199,8 +199,8 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
   c->add_flag("--watch", o->watch, "Show it again every two seconds, until Ctrl-C");
   c->footer(
       "BUDGET is the share of the member's fullest budget that is used up now. REFUSED grows if a member asks for\n"
-      "more than honest members need: it floods, or restarts without end. defense/quota/budgets.h explains the "
-      "channels.");
+      "more than honest members need: it floods, or restarts without end. A member that has passed on forged\n"
+      "records lately is named below the table.");
 
   add_question<ClientOptions>(app, chosen, "metrics", "Print counters and gauges for Prometheus", metrics);
   auto* m = app.get_subcommand("metrics");

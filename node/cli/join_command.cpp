@@ -73,17 +73,20 @@ Fallible<int> join(const JoinFlags& o) {
   BOOST_OUTCOME_TRY(const json::object before, ask_status(o.dir));
   BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/join", json::serialize(json::object{{"endpoints", endpoints}})));
   BOOST_OUTCOME_TRY(const Seeds seeds, wait_for(o, addresses, seeds_of(before, addresses)));
-  const auto reached = static_cast<std::size_t>(std::count_if(seeds.begin(), seeds.end(), is_reached));
+  const std::string own_name = text(before, "name");
+  const auto is_another = [&](const json::object& seed) {
+    return is_reached(seed) && text(seed, "member") != own_name;
+  };
   std::string shown;
-  for (const json::object& seed : seeds) shown += seed_line(seed) + "\n";
-  if (reached < seeds.size()) {
+  for (const json::object& seed : seeds) shown += seed_line(seed, own_name) + "\n";
+  if (!std::all_of(seeds.begin(), seeds.end(), is_reached)) {
     shown += "The agent goes on trying. `quorumor status --dir " + shell_word(o.dir) + "` shows how it goes.\n";
   }
   json::object out;
   out["accepted"] = true;
   out["seeds"] = json::array(seeds.begin(), seeds.end());
   const int printed = print_answer(o.json, shown, out);
-  return reached > 0 ? printed : 1;
+  return std::any_of(seeds.begin(), seeds.end(), is_another) ? printed : 1;
 }
 
 }  // namespace
@@ -97,7 +100,9 @@ void add_join_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--timeout", o->timeout, "For how long answers are awaited")
       ->capture_default_str()
       ->check(duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}));
-  c->footer("Exit code 1: no member was reached by any of them. The agent goes on trying all the same.");
+  c->footer(
+      "Exit code 1: no other member was reached by any of them. The agent goes on trying all the same.\n"
+      "A member that the agent holds for alive at an address counts at once.");
 }
 
 }  // namespace quorumor

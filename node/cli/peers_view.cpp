@@ -48,6 +48,14 @@ std::string refused_channels(const json::object& channels) {
   return out.empty() ? "-" : out;
 }
 
+// All that a member's reputation is (node/parts/sampler.h). Empty if it is good.
+std::string reputation_line(const json::object& peer) {
+  if (budget(inner(inner(peer, "channels"), "forgeries")) == "0%") return {};
+  return printable(text(peer, "name")) +
+         " has passed on forged records: for up to 50 s this node chooses it for gossip, relays and syncs only if no "
+         "other member fits.\n";
+}
+
 }  // namespace
 
 bool keep_peer(json::object& answer, const std::string& name) {
@@ -64,6 +72,7 @@ bool keep_peer(json::object& answer, const std::string& name) {
 
 std::string peers_text(const json::object& before, const json::object& now, double seconds) {
   std::vector<Row> rows;
+  std::string reputations;
   for (const json::value& value : inner_array(now, "peers")) {
     if (!value.is_object()) continue;
     const json::object& peer = value.get_object();
@@ -72,8 +81,9 @@ std::string peers_text(const json::object& before, const json::object& now, doub
     rows.push_back({text(peer, "name"), per_second(grown(former, peer, "used"), seconds), budget(peer),
                     per_second(grown(former, peer, "refused"), seconds), text(peer, "refused"),
                     refused_channels(inner(peer, "channels"))});
+    reputations += reputation_line(peer);
   }
-  return render_table({"NAME", "FRAMES/S", "BUDGET", "REFUSED/S", "REFUSED", "BY CHANNEL"}, rows);
+  return render_table({"NAME", "FRAMES/S", "BUDGET", "REFUSED/S", "REFUSED", "BY CHANNEL"}, rows) + reputations;
 }
 
 std::string peer_text(const json::object& before, const json::object& now, double seconds) {
@@ -90,7 +100,7 @@ std::string peer_text(const json::object& before, const json::object& now, doubl
     rows.push_back({std::string(entry.key()), per_second(grown(last, channel, "used"), seconds), budget(channel),
                     per_second(grown(last, channel, "refused"), seconds), text(channel, "refused")});
   }
-  return render_table({"CHANNEL", "PER SECOND", "BUDGET", "REFUSED/S", "REFUSED"}, rows);
+  return render_table({"CHANNEL", "PER SECOND", "BUDGET", "REFUSED/S", "REFUSED"}, rows) + reputation_line(peer);
 }
 
 }  // namespace quorumor

@@ -105,6 +105,17 @@ Fallible<HostPort> parse_host_port(const std::string& text, const std::string& w
   return out;
 }
 
+Fallible<HostPort> parse_seed(const std::string& text, const std::string& what) {
+  BOOST_OUTCOME_TRY(HostPort name, parse_host_port(text, what));
+  if (!is_numeric(name)) {
+    if (name.port == 0 && !name.is_service()) return misuse(what + " '" + text + "': port 0 is nobody's");
+    return name;
+  }
+  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  if (!found.front().is_unusable()) return name;
+  return misuse(what + " '" + text + "': no member can have this address; give the one that it advertises");
+}
+
 bool is_numeric(const HostPort& name) noexcept {
   in_addr v4{};
   in6_addr v6{};

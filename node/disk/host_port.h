@@ -26,6 +26,8 @@ struct HostPort {
 // are link-local IPv6 addresses: members tell one another their addresses, and these mean something else on each link.
 Fallible<HostPort> parse_host_port(const std::string& text, const std::string& what,
                                    std::optional<std::uint16_t> default_port = std::nullopt);
+// The same for an address to join by, which must also be one that a member can have.
+Fallible<HostPort> parse_seed(const std::string& text, const std::string& what);
 // Blocks as long as the system's resolver does, unless the host is numeric. Ensures: at least one endpoint, without
 // duplicates, in the system's order of preference.
 Fallible<std::vector<Endpoint>> resolve(const HostPort& name);

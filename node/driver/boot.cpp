@@ -104,6 +104,17 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
   return true;
 }
 
+// The node's operator cannot correct a signed address, so a wrong address must not keep the node from starting.
+void take_introducers(const Introducers& told, Boot& out) {
+  for (const std::string& address : told.addresses) {
+    if (const auto name = parse_seed(address, "the bundle's introducer")) {
+      out.introducers.push_back(name.value().to_string());
+    } else {
+      out.notes.push_back("not joining by " + name.error().message);
+    }
+  }
+}
+
 Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall, Boot& out) {
   BOOST_OUTCOME_TRY(out.core.identity, directory.identity());
   BOOST_OUTCOME_TRY(Bundle bundle, load_bundle(directory));
@@ -133,7 +144,8 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   if (!note.empty()) out.notes.push_back(std::move(note));
   // Also after the first join: if all that this node met then were liars, it remembers only them.
   if (!options.bootstrap && joins_by.size() + told.addresses.size() <= kSeedsMax) {
-    joins_by.insert(joins_by.end(), told.addresses.begin(), told.addresses.end());
+    take_introducers(told, out);
+    joins_by.insert(joins_by.end(), out.introducers.begin(), out.introducers.end());
   }
   BOOST_OUTCOME_TRYV(sort_seeds(joins_by, out.core.seeds, out.named_seeds));
   BOOST_OUTCOME_TRY(out.bootstrap, check_bootstrap(options, joins_by, out, had_members, wall, out.notes));
@@ -162,16 +174,12 @@ Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<End
     return misuse("too many --join; at most " + std::to_string(kSeedsMax) + " are used");
   }
   for (const std::string& text : texts) {
-    BOOST_OUTCOME_TRY(HostPort name, parse_host_port(text, "--join"));
+    BOOST_OUTCOME_TRY(HostPort name, parse_seed(text, "--join"));
     if (!is_numeric(name)) {
-      if (name.port == 0 && !name.is_service()) return misuse("--join '" + text + "': port 0 is nobody's");
       named.push_back(std::move(name));
       continue;
     }
     BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
-    if (found.front().is_unusable()) {
-      return misuse("--join '" + text + "': no member can have this address; give the one that it advertises");
-    }
     numeric.push_back(found.front());
   }
   return success();
@@ -184,7 +192,7 @@ Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
   BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
   BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
-  Boot out{directory, std::move(lock), config, {}, {}, {}, false, std::move(tags), {}};
+  Boot out{directory, std::move(lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
   BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
   out.core.metadata = out.tags.metadata();
   system_random(out.core.entropy);

@@ -20,9 +20,10 @@ struct Boot {
   FileLock lock;
   ValidatedConfig config;
   std::string label;
-  CoreOptions core;                   // without `advertise`; `seeds` holds the numeric ones
-  std::vector<HostPort> named_seeds;  // not resolved yet
-  bool bootstrap = false;             // start a new cluster; all checks have passed
+  CoreOptions core;                      // without `advertise`; `seeds` holds the numeric ones
+  std::vector<HostPort> named_seeds;     // not resolved yet
+  std::vector<std::string> introducers;  // the seeds that come from the bundle, as HOST:PORT
+  bool bootstrap = false;                // start a new cluster; all checks have passed
   OwnTags tags;
   std::vector<std::string> notes;  // for the operator, if the start succeeds
 };

@@ -95,6 +95,7 @@ class Runtime {
   Credential credential() const;  // the credential in force
   const ClusterId& cluster() const;
   const std::string& label() const;
+  const std::vector<std::string>& introducers() const;  // the addresses of its bundle that this node joins by
   // The endpoints that it listens on (port 0 resolved), and those that it advertises.
   std::vector<Endpoint> listening() const;
   std::vector<Endpoint> advertised() const;

@@ -232,6 +232,7 @@ WallTime Runtime::wall_now() const { return Clock::wall_now(); }
 Credential Runtime::credential() const { return impl_->core->credential(); }
 const ClusterId& Runtime::cluster() const { return impl_->cluster; }
 const std::string& Runtime::label() const { return impl_->label; }
+const std::vector<std::string>& Runtime::introducers() const { return impl_->introducers; }
 std::vector<Endpoint> Runtime::listening() const { return impl_->listening; }
 std::vector<Endpoint> Runtime::advertised() const { return impl_->advertised; }
 

@@ -31,6 +31,7 @@ struct Runtime::Impl {
         lock(std::move(booted.lock)),
         directory(booted.directory),
         label(std::move(booted.label)),
+        introducers(std::move(booted.introducers)),
         cluster(booted.core.cluster),
         config(booted.config),
         tags(std::move(booted.tags)),
@@ -80,6 +81,7 @@ struct Runtime::Impl {
   std::optional<FileLock> lock;
   StateDirectory directory;
   std::string label;
+  std::vector<std::string> introducers;
   ClusterId cluster;
   ValidatedConfig config;
   OwnTags tags;

@@ -1,4 +1,5 @@
 // `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
+#include "node/disk/host_port.h"
 #include "node/disk/state_directory.h"
 #include "node/disk/system_rng.h"
 #include "node/tool/answer.h"
@@ -55,13 +56,7 @@ Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
 // What the node will check as its own --join, as far as that is possible without looking a name up.
 Fallible<void> check_introducers(const std::vector<std::string>& addresses) {
   for (const std::string& address : addresses) {
-    const std::size_t colon = address.rfind(':');
-    const std::string port = colon == std::string::npos ? "" : address.substr(colon + 1);
-    const bool is_number =
-        !port.empty() && port.size() <= 5 && port.find_first_not_of("0123456789") == std::string::npos;
-    const bool is_sound = is_number && std::stoi(port) >= 1 && std::stoi(port) <= 65535 && colon > 0 &&
-                          address.find_first_of(" \t\n") == std::string::npos;
-    if (!is_sound) return misuse("--introduce '" + address + "' is not HOST:PORT, such as 10.0.0.1:7947");
+    BOOST_OUTCOME_TRYV(parse_seed(address, "--introduce"));
   }
   if (addresses.empty() || fits_introducers({addresses, 0, 0})) return success();
   return misuse("--introduce takes at most " + std::to_string(kIntroducersMax) +
@@ -265,6 +260,11 @@ int admit(const AdmitOptions& o) {
   std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +
                      std::to_string(c.serial.value) + ", valid until " + format_time(c.not_after) + "\n";
   for (const std::string& role : c.roles) text += "  role " + role + "\n";
+  for (const std::string& address : o.introducers) text += "  introducer " + address + "\n";
+  if (o.members != 0) text += "  about " + std::to_string(o.members) + " members live\n";
+  if (o.members != 0 && o.introducers.empty() && !o.renew.empty()) {
+    text += "  no introducers any more, if it had some: --introduce names them again\n";
+  }
   return print_answer(o.json, text + next_steps(o, admitted.value()), out);
 }
 

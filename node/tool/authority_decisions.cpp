@@ -125,7 +125,8 @@ Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const 
   for (const LedgerEntry& entry : known.entries()) names.push_back(entry.name);
   const auto near = suggest(word, names);
   return fail("this authority has admitted no node named '" + word + "'" +
-              (near ? "; did you mean '" + *near + "'?" : "; give a name of `quorumor authority list`, or an id"));
+              (near ? "; did you mean '" + *near + "'?"
+                    : "; give a name of `quorumor authority list`, or an id of `quorumor members --json`"));
 }
 
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,

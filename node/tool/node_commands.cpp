@@ -110,7 +110,7 @@ Fallible<int> install(const NodeDirOptions& o) {
   return print_answer(o.json,
                       "Installed in " + o.dir + ": '" + c.name + "' of " + bundle.label + ", valid until " +
                           format_time(c.not_after) + ". A running agent takes it at its next start.\n" + "Authority " +
-                          to_hex(bundle.authority) + "\n" + next_start(o.dir, c),
+                          to_hex(bundle.authority) + "\n" + next_start(o.dir, bundle),
                       out);
 }
 
@@ -184,10 +184,12 @@ Fallible<int> show(const NodeDirOptions& o) {
 
 }  // namespace
 
-std::string next_start(const std::string& dir, const Credential& c) {
+std::string next_start(const std::string& dir, const Bundle& bundle) {
   const std::string agent = "  quorumor agent --dir " + shell_word(dir) + " --bind THIS_HOST:7947 ";
-  const std::string join = agent + "--join MEMBER:7947\n";
-  return "Next:\n" + (c.has_role(kKeymasterRole) ? agent + "--bootstrap   # a new cluster; or\n" + join : join);
+  const bool is_introduced = !bundle.told().addresses.empty();
+  const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
+  const bool may_bootstrap = bundle.credential.credential.has_role(kKeymasterRole);
+  return "Next:\n" + (may_bootstrap ? agent + "--bootstrap   # a new cluster; or\n" + join : join);
 }
 
 Fallible<Bundle> read_bundle(const std::string& file) {

@@ -25,7 +25,7 @@ struct NodeDirOptions {
 // `quorumor node init --shared-secret-file`: makes an identity unless the directory has one, and admits it.
 Fallible<int> init_by_secret(const NodeDirOptions& o);
 // Commands that run once the words in capitals are filled in.
-std::string next_start(const std::string& dir, const Credential& c);
+std::string next_start(const std::string& dir, const Bundle& bundle);
 
 // The verified bundle that the authority issued for a node.
 Fallible<Bundle> read_bundle(const std::string& file);

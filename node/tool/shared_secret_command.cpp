@@ -65,7 +65,7 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
                           "' by the cluster's passphrase, until " + format_time(c.not_after) +
                           ".\nWhoever knows the passphrase can add members and revoke them: with an authority of your "
                           "own (`quorumor authority init`), only you can.\n" +
-                          next_start(o.dir, c),
+                          next_start(o.dir, bundle),
                       out);
 }
 

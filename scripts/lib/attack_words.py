@@ -19,6 +19,7 @@ LABELS = {
     "suspect_share": "honest members in doubt",
     "undetected": "crashes that somebody missed",
     "isolated": "members that see no honest one",
+    "isolated_warned": "of those, members that report it",
     "adversary_successes": "frames forged, replayed or opened",
     "convicted": "evicted by a proof",
     "conviction_s": "until everybody has evicted the liar",
@@ -89,6 +90,9 @@ This runs one attack with both:
 ```sh
 quorumor-sim sweep attacks/victim-accuser --over cluster.protocol=swim+lifeguard,quorumor --fast-crypto
 ```
+
+It prints the figures that the scenario has bounds for; `passed` means that a run went as expected, which for the control is that the
+attack succeeds. `quorumor-sim run` prints all figures, by the names of [the simulator](SIMULATOR.md#figures).
 
 Each cell says what happens to SWIM + Lifeguard → to quorumor, or one value for both. *Declared dead* counts in one run
 how often some member declared a living honest one dead: 17 if all others of a cluster of twenty with two liars do so

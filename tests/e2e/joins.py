@@ -6,7 +6,6 @@
 import json
 import os
 import sys
-import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from agents import Place, end_well_on_signals, free_port, wait  # noqa: E402
@@ -26,10 +25,18 @@ def check_introducers(program):
     with_authority.node("a1", roles=["keymaster"])
     with_authority.start("a1", bootstrap=True)
     with_authority.run("node", "init", "--dir", with_authority.path("a2"))
-    with_authority.run("authority", "admit", "--authority", with_authority.path("authority"), "--name", "a2",
-                       "--dir", with_authority.path("a2"), "--introduce", with_authority.address("a1"))
+    admit = ["authority", "admit", "--authority", with_authority.path("authority"), "--name", "a2", "--dir", with_authority.path("a2")]
+    for mistyped in ("127.0.0.1:1,127.0.0.1:2", "127.0.0.1.5:1", "0.0.0.0:1"):
+        refused = with_authority.call(*admit, "--introduce", mistyped)
+        assert refused.returncode == 2 and f"--introduce '{mistyped}'" in refused.stderr, refused
+    nobody = f"127.0.0.1:{free_port()}"
+    with_authority.run(*admit, "--introduce", nobody, "--introduce", with_authority.address("a1"))
     with_authority.start("a2")
     wait(lambda: alive(with_authority, "a2") == 2, PATIENCE)
+    seeds = {seed["address"]: seed["member"] for seed in with_authority.ask("a2", "status")["seeds"]}
+    assert seeds == {nobody: None, with_authority.address("a1"): "a1"}, seeds
+    own = with_authority.call("join", with_authority.address("a2"), "--dir", with_authority.path("a2"))
+    assert own.returncode == 1 and "this node itself" in own.stdout, own
     with_authority.close()
     print("ok    a node joins by the members that its bundle names")
 
@@ -52,6 +59,7 @@ def check_shared_secret(program):
     status = json.loads(place.run("status", "--json", "--dir", place.path("s2")))
     assert status["shared_secret"] is True, status
     assert alive(place, "x") <= 1, "a node with another passphrase is in the cluster"
+    wait(lambda: "another passphrase or label" in place.call("status", "--dir", place.path("x")).stdout, PATIENCE)
     place.close()
     print("ok    nodes admit themselves by a passphrase, and those with another stay out")
 
@@ -94,6 +102,13 @@ def check_claimed_seed(program):
     done = place.call("join", nobody, "--dir", place.path("n2"))
     assert done.returncode == 1 and "liar" not in done.stdout, done
     assert "n1" in place.run("join", place.address("n1"), "--dir", place.path("n2"))
+    for name in ("w1", "w2"):  # neither is in a cluster
+        place.node(name)
+        place.start(name, more=["--join", nobody])
+    wait(lambda: all("not joined" in place.call("status", "--dir", place.path(name)).stdout
+                     for name in ("w1", "w2")), PATIENCE)
+    done = place.call("join", place.address("w1"), "--dir", place.path("w2"))
+    assert done.returncode == 1 and "not joined a cluster" in done.stdout, done
     place.close()
     print("ok    join names the member that answered, not one that claims the address")
 
@@ -103,7 +118,6 @@ def check_census_of_the_authority(program):
     place = Place(program)
     place.cluster(2)
     for told, members, knows_enough in ((["--members", "1000"], 1000, False), ([], 1000, False), (["--members", "2"], 2, True)):
-        time.sleep(1.1)  # the authority's word counts if it is newer than the epoch, in whole seconds
         bundle = place.path(f"{len(told)}-{members}.bundle")
         place.run("authority", "admit", "--authority", place.path("authority"), "--renew", "n2", *told, "--out", bundle)
         place.run("node", "renew", "--dir", place.path("n2"), bundle)

@@ -61,6 +61,17 @@ TEST_CASE("peers: two answers become rates, and counters may wrap between them")
         "hints    6           25%     2          4\n");
 }
 
+TEST_CASE("peers: a member that has passed on forged records is named, until its budget is back") {
+  PeerView forger = peer("n2", 2);
+  for (const double share : {0.2, 0.0}) {
+    use(forger, Channel::forgeries) = {1, 0, share};
+    const json::object now = answer({forger});
+    for (const std::string& shown : {peers_text(now, now, 1), peer_text(now, now, 1)}) {
+      CHECK((shown.find("n2 has passed on forged records") != std::string::npos) == (share > 0));
+    }
+  }
+}
+
 TEST_CASE("peers: one member by its name or id") {
   const json::object both = answer({peer("n1", 1), peer("n2", 2)});
   for (const std::string name : {"n2", "02020202020202020202020202020202"}) {

@@ -293,3 +293,18 @@ TEST_CASE("bad settings and seeds name themselves") {
   }
   CHECK(boot(options, kNow).error().usage);
 }
+
+TEST_CASE("an introducer that is no address is named, and the node starts with the others") {
+  test::TemporaryFolder folder;
+  test::make_node(folder, "n1", 1);
+  const StateDirectory directory = StateDirectory::open(folder / "n1").value();
+  Bundle bundle = *directory.bundle().value();
+  bundle.introducers = sign_introducers(test::test_authority(), bundle.cluster(), bundle.credential.credential.id,
+                                        {{"a:1,b:1", "127.0.0.1:7"}, 0, 0});
+  REQUIRE(directory.install_bundle(bundle).has_value());
+  const auto booted = boot(options_for(folder / "n1"), kNow);
+  REQUIRE(booted.has_value());
+  CHECK(booted.value().core.seeds == std::vector{Endpoint::v4(127, 0, 0, 1, 7)});
+  REQUIRE(booted.value().notes.size() == 1);
+  check_message(booted.value().notes.front(), {"introducer 'a:1,b:1'"});
+}
