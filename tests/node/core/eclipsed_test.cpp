@@ -149,15 +149,16 @@ TEST_CASE("census: a keymaster that starts into an eclipse does not lower the ce
   sim::NodeSpec spec = test::spec("late", {1});
   spec.roles = {std::string(kKeymasterRole)};
   const std::size_t late = lab.world.add(std::move(spec));
-  lab.world.set_reachable([&](std::size_t a, std::size_t b) { return (a != late && b != late) || a == 1 || b == 1; });
-  lab.world.set_censor(1, [](const sim::World::Sent& sent) { return sent[std::size_t(MessageKind::relayed)] > 0; });
+  const auto is_apart = [&](std::size_t i) { return i == 1 || i == late; };
+  lab.world.set_reachable([&](std::size_t a, std::size_t b) { return is_apart(a) == is_apart(b); });
+  lab.world.run_for(2min);
   lab.world.start(late);
   lab.world.run_for(2min);
   REQUIRE_FALSE(lab.world.peek(late).stats().knows_enough);
   REQUIRE_FALSE(lab.rotate(late));
   lab.world.run_for(10s);
   CHECK(lab.world.peek(late).ring().newest_with_key()->epoch() == Epoch{3});
-  CHECK(census_of(lab, late) >= 16);
+  CHECK(census_of(lab, late) == 16);
 }
 
 TEST_CASE("census: a member that is cut off from most others reports it, and a keymaster does not publish it") {
