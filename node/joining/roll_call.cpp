@@ -2,6 +2,8 @@
 
 #include "node/parts/sampler.h"
 
+#include <algorithm>
+
 namespace quorumor {
 
 void RollCall::begin() {
@@ -21,6 +23,13 @@ void RollCall::strike_off(const Member& member) noexcept {
   --left_;
 }
 
+bool RollCall::dial(const Member& member) {
+  Endpoints all = endpoints_of(s_, member);
+  if (all.size() < 2) all = {*endpoint_of(s_, member)};
+  const auto is_dialled = [this](const Endpoint& at) { return sessions_.begin(at, SyncCause::lost).has_value(); };
+  return std::count_if(all.begin(), all.end(), is_dialled) == std::ssize(all);
+}
+
 void RollCall::on_erase(const Member& member) { strike_off(member); }
 
 std::optional<Instant> RollCall::next_deadline() const {
@@ -37,7 +46,7 @@ void RollCall::on_timer() {
   }
   const auto is_missing = [this](const Member& m) { return is_called(m) && !m.counts(); };
   for (const Member* const m : s_.sampler.draw_spread<kAtOnce>(s_.table.all(), kAtOnce, is_missing)) {
-    if (sessions_.begin(*endpoint_of(s_, *m), SyncCause::lost) && is_enough) strike_off(*m);
+    if (dial(*m) && is_enough) strike_off(*m);
   }
 }
 

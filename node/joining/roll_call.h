@@ -5,11 +5,11 @@
 //  * Members that had not gone before the restart are called. A member is struck off once this process has heard it, or
 //    it has left or is evicted.
 //  * Every kPause, the sampler draws kAtOnce of those that do not count: nobody has confirmed them, or they have failed
-//    a probe. They are dialled, and struck off.
+//    a probe. They are dialled at each of their addresses, and struck off.
 //  * While this node knows too few members, a dial strikes nobody off, and the pause is a rejoin_interval.
 //
-// Cost: one dial for each member that has crashed since this node last ran; a pass over the members every kPause until
-// all are struck off. Memory: a bit a member. Without the defense nobody is called.
+// Cost: one dial for each address of a member that has crashed since this node last ran; a pass over the members every
+// kPause until all are struck off. Memory: a bit a member. Without the defense nobody is called.
 #pragma once
 
 #include "sync/sessions.h"
@@ -35,6 +35,7 @@ class RollCall {
  private:
   bool is_called(const Member& m) const noexcept { return m.slot < called_.size() && called_[m.slot]; }
   void strike_off(const Member& member) noexcept;
+  bool dial(const Member& member);  // false if no stream was free for one of its addresses
 
   Needs s_;
   Sessions& sessions_;

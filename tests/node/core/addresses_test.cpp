@@ -3,6 +3,8 @@
 #include "node/core/impl.h"
 #include "node/core/support.h"
 
+#include <set>
+
 using namespace quorumor;
 using namespace quorumor::test;
 
@@ -34,6 +36,16 @@ struct TwoNetworks {
     REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
     world.run_for(30s);
   }
+  // Tells of each dial of `node` from now on.
+  void watch_dials(std::size_t node, std::function<void(const Endpoint&)> tell) {
+    world.add_meddler(node, [tell = std::move(tell)](NodeCore&, std::span<const Output> outputs) {
+      for (const Output& output : outputs) {
+        const auto* request = std::get_if<StreamRequest>(&output);
+        if (request != nullptr && request->action == StreamRequest::Action::dial) tell(request->to);
+      }
+      return outputs;
+    });
+  }
   void cut_first() {
     world.set_reachable([](std::size_t a, std::size_t b) { return a != kCut && b != kCut; });
   }
@@ -64,13 +76,7 @@ TEST_CASE("addresses: remembered members and lost members are dialled at their s
   TwoNetworks lab;
   std::array<std::size_t, kMembers> dials{};
   for (std::size_t i = 0; i < kMembers; ++i) {
-    lab.world.add_meddler(i, [&dials, i](NodeCore&, std::span<const Output> outputs) {
-      for (const Output& output : outputs) {
-        const auto* request = std::get_if<StreamRequest>(&output);
-        if (request != nullptr && request->to.address[0] == second_of(0).address[0]) ++dials[i];
-      }
-      return outputs;
-    });
+    lab.watch_dials(i, [&dials, i](const Endpoint& to) { dials[i] += to.address[0] == second_of(0).address[0]; });
   }
   lab.cut_first();
   lab.world.crash(kCut);
@@ -79,4 +85,21 @@ TEST_CASE("addresses: remembered members and lost members are dialled at their s
   lab.world.start(kCut);
   lab.world.run_for(1s);
   CHECK(dials[kCut] > 0);
+}
+
+TEST_CASE("addresses: the roll call dials every address of a member that a restarted node does not hear") {
+  TwoNetworks lab;
+  lab.world.run_for(30s);  // a list is on disk
+  lab.world.crash(1);
+  for (std::size_t i = 5; i < kMembers; ++i) lab.world.crash(i);
+  std::set<Endpoint> dialled;
+  lab.watch_dials(1, [&dialled](const Endpoint& to) { dialled.insert(to); });
+  lab.world.start(1);
+  lab.world.run_for(RollCall::kPause - 1ms);
+  dialled.clear();
+  lab.world.run_for(100ms);
+  for (std::size_t i = 5; i < kMembers; ++i) {
+    CAPTURE(i);
+    CHECK(dialled.contains(second_of(i)));
+  }
 }
