@@ -89,12 +89,14 @@ struct NameLookup::Query : std::enable_shared_from_this<NameLookup::Query> {
   ares_channel channel_ = nullptr;
   std::map<ares_socket_t, std::shared_ptr<Socket>> sockets_;  // a few: one a server, or a TCP connection
   asio::steady_timer::time_point deadline_;
+  Duration grace_{};
   std::optional<Answer> answer;
   std::function<void()> done;  // there is an answer
 };
 
 void NameLookup::Query::begin(const Options& options) {
   deadline_ = asio::steady_timer::clock_type::now() + options.patience;
+  grace_ = options.grace;
   if (const auto started = start_library(); !started) return conclude(started.error());
   ares_options with{};
   with.timeout = kTimeoutMs;
@@ -145,7 +147,11 @@ void NameLookup::Query::on_answer(void* target, int status, int, ares_addrinfo* 
     }
   }
   if (list != nullptr) ares_freeaddrinfo(list);
-  if (status == ARES_EDESTRUCTION || --query.left_ > 0) return;
+  if (status == ARES_EDESTRUCTION) return;
+  if (!query.found_.empty()) {
+    query.deadline_ = std::min(query.deadline_, asio::steady_timer::clock_type::now() + query.grace_);
+  }
+  if (--query.left_ > 0) return;
   if (!query.found_.empty()) return query.conclude(std::move(query.found_));
   query.fail_with(status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
 }

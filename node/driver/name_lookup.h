@@ -24,6 +24,7 @@ class NameLookup {
   struct Options {
     std::string servers;      // ADDRESS:PORT, comma-separated; empty: the system's servers
     Duration patience = 20s;  // after this time a query fails, even if requests are still pending
+    Duration grace = 3s;      // for a service's other hosts, once a host has an address: one lost request is repeated
   };
 
   explicit NameLookup(boost::asio::io_context& loop) : NameLookup(loop, Options{}) {}

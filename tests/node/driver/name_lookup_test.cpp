@@ -27,6 +27,7 @@ void add_service(std::vector<unsigned char>& out, unsigned char priority, unsign
 
 // good.test: one A and one AAAA. v6.test: an AAAA alone. none.test: no such name. silent*.test: no answer.
 // _many._udp.test: a service of both, and of a host that does not exist. _lost._udp.test: of that host alone.
+// _hanging._udp.test: of good.test and silent.test.
 struct Server {
   explicit Server(asio::io_context& loop) : socket(loop, udp::endpoint{asio::ip::address_v4::loopback(), 0}) { next(); }
   std::string address() const { return "127.0.0.1:" + std::to_string(socket.local_endpoint().port()); }
@@ -62,6 +63,10 @@ struct Server {
     } else if (type == 33 && name == "_lost._udp.test.") {
       out[7] = 1;
       add_service(out, 1, 8, "none");
+    } else if (type == 33 && name == "_hanging._udp.test.") {
+      out[7] = 2;
+      add_service(out, 1, 8, "silent");
+      add_service(out, 2, 8, "good");
     }
     const bool has = (name == "good.test." || name == "v6.test.") && (type == 28 || name == "good.test.");
     if (has) {
@@ -89,7 +94,7 @@ struct Lab {
   std::unique_ptr<NameLookup> lookup;
 
   explicit Lab(Duration patience = 20s) {
-    lookup = std::make_unique<NameLookup>(loop, NameLookup::Options{server.address(), patience});
+    lookup = std::make_unique<NameLookup>(loop, NameLookup::Options{server.address(), patience, 100ms});
   }
   void ask(const std::string& name, std::uint16_t port = 7) {
     lookup->ask({name, port}, [this, name](const NameLookup::Answer& a) { answers.emplace(name, a); });
@@ -130,6 +135,15 @@ TEST_CASE("a service's records say hosts and ports; a host that is missing takes
     REQUIRE_FALSE(lab.answers.at(lost).has_value());
     test::check_message(lab.answers.at(lost).error().message, {lost});
   }
+}
+
+TEST_CASE("a service's host whose lookup hangs does not hold back the others") {
+  Lab lab;
+  lab.ask("_hanging._udp.test", 0);
+  REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
+  REQUIRE(lab.answers.at("_hanging._udp.test").has_value());
+  CHECK(lab.answers.at("_hanging._udp.test").value().size() == 2);
+  CHECK(lab.server.asked["silent.test."] <= 4);  // A and AAAA; c-ares would go on to ask a third time
 }
 
 TEST_CASE("a name that does not exist fails at once, and the error names it and says why") {
