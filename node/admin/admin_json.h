@@ -46,6 +46,7 @@ struct SeedStatus {
   std::string member;   // the live member at this address; empty: none known
   std::string failure;  // the last failure; empty: none yet
   WallTime failed_at;
+  bool is_self = false;  // that member is this node; names do not tell, because members may share one
 };
 
 // The last time that a clock was found wrong, this machine's or another's.

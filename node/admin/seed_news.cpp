@@ -4,17 +4,18 @@
 
 namespace quorumor {
 
-std::map<Endpoint, std::string> living_members(const NodeCore& core) {
-  std::map<Endpoint, std::string> out;
+MembersAt living_members(const NodeCore& core) {
+  MembersAt out;
   const bool is_joined = core.stats().joined;  // else whoever has answered is in no cluster either
   core.for_each_member([&](const MemberView& m) {
     if (m.state != MemberState::alive || m.endpoints == nullptr || !(is_joined || m.self)) return;
     for (const Endpoint& endpoint : *m.endpoints) {
-      if (m.self || endpoint == m.proven) out.emplace(endpoint, m.name);
+      if (m.self || endpoint == m.proven) out.emplace(endpoint, MemberAt{std::string(m.name), m.self});
     }
   });
   if (!is_joined) return out;
-  core.for_each_reached_seed([&out](const Endpoint& at, std::string_view name) { out.emplace(at, name); });
+  core.for_each_reached_seed(
+      [&out](const Endpoint& at, std::string_view name) { out.emplace(at, MemberAt{std::string(name)}); });
   return out;
 }
 
@@ -30,8 +31,7 @@ bool SeedNews::is_news(const Event& event, WallTime at, const std::string& text)
 }
 
 std::vector<SeedStatus> SeedNews::status(const std::vector<std::string>& given,
-                                         const std::vector<SeedResolver::View>& names,
-                                         const std::map<Endpoint, std::string>& members) const {
+                                         const std::vector<SeedResolver::View>& names, const MembersAt& members) const {
   std::vector<SeedStatus> out;
   for (const std::string& address : given) {
     SeedStatus seed;
@@ -45,7 +45,11 @@ std::vector<SeedStatus> SeedNews::status(const std::vector<std::string>& given,
       seed.failed_at = named->failed_at;
     }
     for (const Endpoint& endpoint : endpoints) {
-      if (const auto member = members.find(endpoint); member != members.end()) seed.member = member->second;
+      const auto member = members.find(endpoint);
+      if (member != members.end() && (seed.member.empty() || seed.is_self)) {
+        seed.member = member->second.name;
+        seed.is_self = member->second.is_self;
+      }
       const auto last = last_.find(endpoint);
       if (last == last_.end() || (!seed.failure.empty() && last->second.at < seed.failed_at)) continue;
       seed.failure = last->second.text;

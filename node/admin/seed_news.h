@@ -11,9 +11,15 @@
 
 namespace quorumor {
 
-// The names of live members by the addresses that they have proven, or at which they answered this node as a seed. A
-// claim is not enough: a liar could claim an honest seed's address, and so hide that this seed does not answer.
-std::map<Endpoint, std::string> living_members(const NodeCore& core);
+struct MemberAt {
+  std::string name;
+  bool is_self = false;
+};
+using MembersAt = std::map<Endpoint, MemberAt>;
+
+// Live members by the addresses that they have proven, or at which they answered this node as a seed. A claim is not
+// enough: a liar could claim an honest seed's address, and so hide that this seed does not answer.
+MembersAt living_members(const NodeCore& core);
 
 class SeedNews {
  public:
@@ -23,9 +29,9 @@ class SeedNews {
   bool is_news(const Event& event, WallTime at, const std::string& text);
   // The status of each address in `given` (HOST:PORT). `names`: the given addresses that are names, with what they
   // resolve to. `members`: the addresses of live members; once a seed is a member, its earlier failures no longer
-  // matter.
+  // matter. A name stands for this node only if it resolves to no other member.
   std::vector<SeedStatus> status(const std::vector<std::string>& given, const std::vector<SeedResolver::View>& names,
-                                 const std::map<Endpoint, std::string>& members) const;
+                                 const MembersAt& members) const;
 
  private:
   struct Last {

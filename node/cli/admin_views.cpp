@@ -146,9 +146,9 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
 }  // namespace
 
 // While a member is there, its past is nobody's concern.
-std::string seed_line(const json::object& seed, const std::string& own_name) {
+std::string seed_line(const json::object& seed) {
   const std::string address = text(seed, "address");
-  if (text(seed, "member") == own_name) return address + ": this node itself";
+  if (is_true(seed, "self")) return address + ": this node itself";
   if (text(seed, "member") != "-") return address + ": member " + text(seed, "member");
   if (text(seed, "failure") == "-") return address + ": no answer yet";
   return address + ": failed at " + text(seed, "failed_at") + ": " + text(seed, "failure");
@@ -178,7 +178,7 @@ std::string status_text(const json::object& s) {
     lines.push_back({"key memory", format_bytes(unlocked) + " NOT locked: swap may get it; raise LimitMEMLOCK"});
   }
   for (const json::value& seed : inner_array(s, "seeds")) {
-    if (seed.is_object()) lines.push_back({"seed", seed_line(seed.get_object(), text(s, "name"))});
+    if (seed.is_object()) lines.push_back({"seed", seed_line(seed.get_object())});
   }
   const std::vector<std::pair<const char*, std::string>> warnings = warnings_of(s);
   lines.insert(lines.end(), warnings.begin(), warnings.end());

@@ -19,7 +19,7 @@ std::string error_of(std::string_view text);
 
 std::string status_text(const boost::json::object& status);
 // How one address to join by does, from the status's `seeds`.
-std::string seed_line(const boost::json::object& seed, const std::string& own_name);
+std::string seed_line(const boost::json::object& seed);
 
 struct EventView {
   std::string kind;   // "dead", ...; empty for the stream's own last line

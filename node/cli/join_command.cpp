@@ -31,7 +31,8 @@ using Seeds = std::vector<json::object>;  // one for each address, as in the age
 Seeds seeds_of(const json::object& status, const std::vector<std::string>& addresses) {
   Seeds out;
   for (const std::string& address : addresses) {
-    json::object found{{"address", address}, {"member", nullptr}, {"failure", nullptr}, {"failed_at", nullptr}};
+    json::object found{
+        {"address", address}, {"member", nullptr}, {"self", false}, {"failure", nullptr}, {"failed_at", nullptr}};
     for (const json::value& seed : inner_array(status, "seeds")) {
       if (seed.is_object() && text(seed.get_object(), "address") == address) found = seed.get_object();
     }
@@ -41,6 +42,7 @@ Seeds seeds_of(const json::object& status, const std::vector<std::string>& addre
 }
 
 bool is_reached(const json::object& seed) { return !is_null(seed, "member"); }
+bool is_another(const json::object& seed) { return is_reached(seed) && !is_true(seed, "self"); }
 
 // `before`: the same address before this command; what failed then says nothing.
 bool is_settled(const json::object& seed, const json::object& before) {
@@ -73,12 +75,8 @@ Fallible<int> join(const JoinFlags& o) {
   BOOST_OUTCOME_TRY(const json::object before, ask_status(o.dir));
   BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/join", json::serialize(json::object{{"endpoints", endpoints}})));
   BOOST_OUTCOME_TRY(const Seeds seeds, wait_for(o, addresses, seeds_of(before, addresses)));
-  const std::string own_name = text(before, "name");
-  const auto is_another = [&](const json::object& seed) {
-    return is_reached(seed) && text(seed, "member") != own_name;
-  };
   std::string shown;
-  for (const json::object& seed : seeds) shown += seed_line(seed, own_name) + "\n";
+  for (const json::object& seed : seeds) shown += seed_line(seed) + "\n";
   if (!std::all_of(seeds.begin(), seeds.end(), is_reached)) {
     shown += "The agent goes on trying. `quorumor status --dir " + shell_word(o.dir) + "` shows how it goes.\n";
   }

@@ -60,6 +60,10 @@ def check_shared_secret(program):
     assert status["shared_secret"] is True, status
     assert alive(place, "x") <= 1, "a node with another passphrase is in the cluster"
     wait(lambda: "another passphrase or label" in place.call("status", "--dir", place.path("x")).stdout, PATIENCE)
+    place.run("node", "init", "--dir", place.path("namesake"), "--shared-secret-file", place.path("secret"), "--name", "s3")
+    place.start("namesake", join=["s1"])
+    wait(lambda: alive(place, "namesake") == 4, PATIENCE)
+    assert "member s3" in place.run("join", place.address("s3"), "--dir", place.path("namesake"))
     place.close()
     print("ok    nodes admit themselves by a passphrase, and those with another stay out")
 

@@ -48,7 +48,7 @@ TEST_CASE("each seed as it was given: who is there now, or how it failed last") 
   news.is_news(at(2, Event::Kind::join_failed), wall_from_seconds(6), "silent too");
   const std::vector<SeedResolver::View> names = {{"a:2", {second}, {}, {}},
                                                  {"b:2", {second}, "cannot resolve 'b'", wall_from_seconds(9)}};
-  const auto out = news.status({"10.0.0.1:1", "a:2", "b:2", "c:3"}, names, {{first, "n1"}});
+  const auto out = news.status({"10.0.0.1:1", "a:2", "b:2", "c:3"}, names, {{first, {"n1"}}});
   REQUIRE(out.size() == 4);
   CHECK(out[0].member == "n1");
   CHECK(out[1].member.empty());
@@ -56,4 +56,17 @@ TEST_CASE("each seed as it was given: who is there now, or how it failed last") 
   CHECK(out[1].failed_at == wall_from_seconds(6));
   CHECK(out[2].failure == "cannot resolve 'b'");
   CHECK(out[3].failure.empty());
+}
+
+TEST_CASE("a name that resolves to this node and to another member stands for the other, in either order") {
+  const Endpoint own = Endpoint::v4(10, 0, 0, 1, 1), other = Endpoint::v4(10, 0, 0, 2, 1);
+  const std::vector<SeedResolver::View> names = {{"a:1", {own, other}, {}, {}},
+                                                 {"b:1", {other, own}, {}, {}},
+                                                 {"c:1", {own}, {}, {}}};
+  const auto out = SeedNews{}.status({"a:1", "b:1", "c:1"}, names, {{own, {"me", true}}, {other, {"n2"}}});
+  for (const SeedStatus& seed : out) {
+    CAPTURE(seed.address);
+    CHECK(seed.is_self == (seed.address == "c:1"));
+    CHECK(seed.member == (seed.is_self ? "me" : "n2"));
+  }
 }
