@@ -8,6 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scripts", "lib"))
 import fuzz_campaign
+import fuzz_runs
 from fuzz_campaign import Campaign, read_points, seconds_of, summary
 from fuzz_runs import Run
 from fuzz_session import Once, drive
@@ -83,6 +84,13 @@ class CampaignTest(unittest.TestCase):
             again.wait()
             self.assertEqual(again.findings(), ["crash-1"])
         self.assertEqual(run(Once("b", 100, Run)), 1)
+
+    def test_an_input_that_seemed_slow_counts_only_if_it_is_slow_again(self):
+        fuzz_runs.SLOW = 1
+        for name, code in (("slow-unit-1", 0), ("timeout-1", 70)):
+            for again, findings in (("exit 0", 0), (":", 1)):
+                install(a=f'case "$1" in -timeout=*) {again};; *) echo >build/fuzz/findings/a/{name}; exit {code};; esac')
+                self.assertEqual(run(Once("a", 100, Run)), findings, (name, again))
 
     def test_an_interruption_keeps_the_part_and_is_no_finding(self):
         install(a="kill -TERM $PPID")

@@ -3,6 +3,7 @@ import configparser
 import hashlib
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -16,6 +17,8 @@ PROGRESS = re.compile(r"#(\d+)\s+\S+\s+cov: (\d+) .*corp: (\d+)/(\S+) .*exec/s: 
 TOTAL = re.compile(r"stat::number_of_executed_units: (\d+)")  # in the last lines; the progress before them may be old
 SHOWN_EVERY = 15  # seconds between two lines about a build
 TIMEOUT = 20  # seconds for one input
+SLOW = 5  # CPU seconds for one input: a finding
+TIMED_OUT = 70  # libFuzzer's exit code
 INTERRUPTED = (72, -signal.SIGINT, -signal.SIGTERM)  # libFuzzer's exit code; the signals themselves while it starts
 
 
@@ -96,6 +99,7 @@ class Run:
         self.seeds = seeds or f"fuzz/corpus/{target}"
         self.program = program or self.program_of(target)
         self.runs = self.edges = self.corpus = self.bytes_read = 0
+        self.harmless_codes = {None, 0, *INTERRUPTED}
         self.line = ""  # the last line of progress
         self.grown, self.found = f"{folder}/grown/{target}", f"{folder}/findings/{target}"
         self.log = log or f"{folder}/{target}.log"
@@ -133,9 +137,25 @@ class Run:
         is_due = self.seconds() >= self.allowed  # before `poll`, which takes the process out of /proc
         has_ended = self.process.poll() is not None
         self.read()
+        if has_ended:
+            self.forget_delays()
         if is_due and self.line and not has_ended:
             self.process.send_signal(signal.SIGUSR1)  # unlike SIGINT, this never cuts the seeds or a report short
         return has_ended
+
+    def forget_delays(self):
+        """libFuzzer times an input by the clock, so it blames the input if the machine was busy or asleep. Such an input is
+        a finding only if it is slow again."""
+        for name in self.findings():
+            if name.startswith(("slow-unit-", "timeout-")) and self.is_quick(f"{self.found}/{name}"):
+                os.remove(f"{self.found}/{name}")
+                if name.startswith("timeout-"):
+                    self.harmless_codes.add(TIMED_OUT)
+
+    def is_quick(self, path):
+        return subprocess.run([self.program, f"-timeout={TIMEOUT}", f"-artifact_prefix={self.found}/", path],
+                              env=self.environment(), capture_output=True, check=False,
+                              preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_CPU, (SLOW, SLOW))).returncode == 0
 
     def wait(self):
         while not self.watch():
@@ -163,7 +183,7 @@ class Run:
 
     def finding_count(self):
         """A process that fails without leaving an input has found something too."""
-        return len(self.findings()) or int(self.process.returncode not in (None, 0, *INTERRUPTED))
+        return len(self.findings()) or int(self.process.returncode not in self.harmless_codes)
 
     def text(self):
         with open(self.log, encoding="utf-8", errors="replace") as log:
