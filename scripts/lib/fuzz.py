@@ -14,6 +14,7 @@ import sys
 import figures
 import fuzz_campaign
 import fuzz_runs
+import revision
 from fuzz_coverage import cover
 from fuzz_runs import ENGINES, TIMEOUT, Run, build, environment, fail, grown_folders
 from fuzz_session import Once, drive
@@ -94,7 +95,7 @@ def main():
     if options.coverage:
         return cover(names, options.seeds_only)
     engine_name = "libfuzzer" if options.minimise else options.engine  # libFuzzer merges the inputs of both engines
-    engine, version = ENGINES[engine_name], fuzz_campaign.version()
+    engine, version = ENGINES[engine_name], revision.version()
     if options.packaged_capnp:
         engine.preset = "asan"
     build(engine.preset, [f"fuzz_{name}" for name in names],

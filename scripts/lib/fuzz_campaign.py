@@ -6,7 +6,6 @@ are even wherever the campaign stops. Only the time after a target's last findin
 import json
 import os
 import shutil
-import subprocess
 import time
 
 from fuzz_runs import FOLDER, Run
@@ -14,13 +13,6 @@ from fuzz_runs import FOLDER, Run
 RESULTS = "docs/figures/fuzzing.json"
 ROUNDS, ROUND_HOURS = 2, 4  # the aim; a round is split evenly over all targets
 PART_SECONDS = 300  # each part first replays the target's corpus, so much shorter parts would waste time
-
-
-def version():
-    """Changes in docs/ do not make a version dirty: the campaign itself writes there."""
-    def git(*words):
-        return subprocess.run(["git", *words], capture_output=True, text=True, check=False).stdout.strip()
-    return (git("describe", "--always") or "unknown") + ("-dirty" if git("status", "--porcelain", ":!docs") else "")
 
 
 def aim_of(known):

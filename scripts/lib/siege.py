@@ -18,7 +18,8 @@ import threading
 import time
 import tomllib
 
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+from revision import ROOT, version
+
 SHARES = (20, 10)  # per cent of liars; the worse first
 LOSSES = ("0%", "5%", "20%")
 SECONDS = 40
@@ -96,11 +97,6 @@ def scenario(name, entries, members, protocol, share, seconds):
         text += table_of("action", action)
     text += ["[check]", "liveness = false"]
     return "\n".join(text) + "\n"
-
-
-def version():
-    said = subprocess.run(["git", "-C", ROOT, "describe", "--always", "--dirty=+"], capture_output=True, text=True, check=False)
-    return said.stdout.strip() or "unknown"
 
 
 class Siege:
