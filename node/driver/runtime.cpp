@@ -56,8 +56,8 @@ Fallible<void> Runtime::Impl::open(const RuntimeOptions& options, Boot& booted) 
   booted.core.system_of = options.system_of;
   core = std::make_unique<NodeCore>(std::move(booted.core), config, clock.now(), Clock::wall_now());
   for (Binding& binding : bindings) {
-    sockets.push_back(binding.udp);
-    binding.udp->start([this](const Endpoint& from, Bytes datagram) {
+    const bool is_advertised = std::find(advertised.begin(), advertised.end(), binding.at) != advertised.end();
+    sockets.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
       call([&](Instant now) { return core->on_datagram(now, from, datagram); });
     });
     streams->accept_from(std::move(binding.acceptor));
@@ -129,13 +129,7 @@ void Runtime::Impl::hold_back(const Output& output) {
 }
 
 void Runtime::Impl::carry_out_one(const Transmit& transmit) {
-  // The first socket of that IP version; replies leave from where others know this node.
-  for (std::size_t i = 0; i < sockets.size(); ++i) {
-    if (listening[i].family != transmit.to.family) continue;
-    if (!sockets[i]->send(transmit.to, transmit.datagram)) ++counters.datagrams_unsent;
-    return;
-  }
-  ++counters.datagrams_unsent;
+  if (!sockets.send(transmit.to, transmit.datagram)) ++counters.datagrams_unsent;
 }
 
 void Runtime::Impl::carry_out_one(const Event& event) {
@@ -224,7 +218,7 @@ void Runtime::Impl::on_timer() {
   if (!deadline || now < *deadline) return arm();
   // After a pause the answers to our probes wait in the sockets: they are heard before anybody is judged for silence.
   if (now - *deadline >= kLate) {
-    for (const auto& socket : sockets) {
+    for (const auto& socket : sockets.all()) {
       for (int i = 0; i < kLateBatches && socket->drain() == UdpSocket::Drained::more; ++i) {
       }
     }
@@ -239,7 +233,7 @@ void Runtime::Impl::close() {
   closed = true;
   queries.clear();
   timer.cancel();
-  for (const auto& socket : sockets) socket->close();
+  for (const auto& socket : sockets.all()) socket->close();
   if (streams) streams->close();
   if (resolver) resolver->close();
   if (persister) {

@@ -221,7 +221,7 @@ void Runtime::close() { impl_->close(); }
 const NodeCore& Runtime::core() const { return *impl_->core; }
 DriverCounters Runtime::counters() const {
   DriverCounters out = impl_->counters;
-  for (const auto& socket : impl_->sockets) out.datagrams_lost += socket->lost();
+  for (const auto& socket : impl_->sockets.all()) out.datagrams_lost += socket->lost();
   return out;
 }
 std::size_t Runtime::open_streams() const { return impl_->streams->open(); }

@@ -15,6 +15,7 @@
 #include "node/driver/runtime.h"
 #include "node/driver/seed_resolver.h"
 #include "node/driver/streams.h"
+#include "node/driver/udp_sockets.h"
 #include "node/driver/urgent_writes.h"
 
 #include <boost/asio/post.hpp>
@@ -92,7 +93,7 @@ struct Runtime::Impl {
   DriverCounters counters;
 
   HelperThread helper;
-  std::vector<std::shared_ptr<UdpSocket>> sockets;
+  UdpSockets sockets{loop};
   std::vector<Endpoint> listening;
   std::vector<Endpoint> advertised;
   std::shared_ptr<Streams> streams;
