@@ -54,6 +54,12 @@ class Census {
     live_ = live;
     judge();
   }
+  // The authority has raised the census: what was enough before is weighed again, as after a restart. A keymaster's
+  // census does not do that, because a liar could then stop all verdicts at once.
+  void judge_anew() noexcept {
+    has_heard_enough_ = false;
+    judge();
+  }
   // This node has had the time to hear the members that it was told of. Until it has heard enough, the others do not
   // count.
   void end_patience() noexcept { is_patient_ = false; }

@@ -54,7 +54,10 @@ std::span<const Output> NodeCore::tell_members(Instant now, std::uint32_t member
   impl_->begin(now);
   impl_->state.members_told = members;
   impl_->state.members_told_at = told_at;
+  Census& census = impl_->state.census;
+  const std::size_t before = census.stated();
   impl_->state.adapt_census();
+  if (census.stated() > before) census.judge_anew();
   return impl_->end();
 }
 

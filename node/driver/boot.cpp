@@ -104,17 +104,6 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
   return true;
 }
 
-// The node's operator cannot correct a signed address, so a wrong address must not keep the node from starting.
-void take_introducers(const Introducers& told, Boot& out) {
-  for (const std::string& address : told.addresses) {
-    if (const auto name = parse_seed(address, "the bundle's introducer")) {
-      out.introducers.push_back(name.value().to_string());
-    } else {
-      out.notes.push_back("not joining by " + name.error().message);
-    }
-  }
-}
-
 Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall, Boot& out) {
   BOOST_OUTCOME_TRY(out.core.identity, directory.identity());
   BOOST_OUTCOME_TRY(Bundle bundle, load_bundle(directory));
@@ -143,8 +132,8 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
       !note.empty() || !out.core.snapshot.floors.empty() || std::any_of(known.begin(), known.end(), is_another);
   if (!note.empty()) out.notes.push_back(std::move(note));
   // Also after the first join: if all that this node met then were liars, it remembers only them.
-  if (!options.bootstrap && joins_by.size() + told.addresses.size() <= kSeedsMax) {
-    take_introducers(told, out);
+  if (joins_by.size() + told.addresses.size() <= kSeedsMax) {
+    out.introducers = usable_introducers(told, out.notes);
     joins_by.insert(joins_by.end(), out.introducers.begin(), out.introducers.end());
   }
   BOOST_OUTCOME_TRYV(sort_seeds(joins_by, out.core.seeds, out.named_seeds));
@@ -166,6 +155,18 @@ std::string way_back_of_revoked(const std::string& name, std::string_view reason
   }
   return "only your authority can take that back: quorumor authority admit --renew " + name +
          " --pardon --out FILE, then quorumor node install";
+}
+
+std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes) {
+  std::vector<std::string> out;
+  for (const std::string& address : told.addresses) {
+    if (const auto name = parse_seed(address, "the bundle's introducer")) {
+      out.push_back(name.value().to_string());
+    } else {
+      notes.push_back("not joining by " + name.error().message);
+    }
+  }
+  return out;
 }
 
 Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,

@@ -38,4 +38,8 @@ std::string way_back_of_revoked(const std::string& name, std::string_view reason
 Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,
                           std::vector<HostPort>& named);
 
+// A bundle's introducers as HOST:PORT. A wrong address adds a line to `notes` and is left out: the node's operator
+// cannot correct a signed address, so it must not keep the node from starting.
+std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes);
+
 }  // namespace quorumor

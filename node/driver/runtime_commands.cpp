@@ -121,6 +121,11 @@ Fallible<void> Runtime::Impl::renew() {
   const Introducers told = bundle->told();
   call([&](Instant now) { return core->tell_members(now, told.members, wall_from_seconds(told.told_at)); });
   BOOST_OUTCOME_TRYV(command(kInForce, [&](Instant now) { return core->renew(now, bundle->credential); }));
+  std::vector<std::string> notes;
+  const auto former = std::exchange(introducers, usable_introducers(told, notes));
+  if (introducers == former) return success();
+  for (const std::string& line : notes) note(line);
+  join(introducers);
   return success();
 }
 

@@ -1,4 +1,5 @@
 // `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
+#include "defense/sampling/census.h"
 #include "node/disk/host_port.h"
 #include "node/disk/state_directory.h"
 #include "node/disk/system_rng.h"
@@ -289,7 +290,8 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       ->allow_extra_args(false);
   c->add_option("--members", o->members,
                 "About how many members the cluster has now: by this the node notices that liars hide most of them")
-      ->check(whole_number());
+      ->check(whole_number())
+      ->check(CLI::Range(1U, Census::kMost).description(""));
   c->add_flag("--no-roles", o->no_roles, "Take all roles away");
   o->days_given = c->add_option("--days", o->days, "Valid for this many days from now (365)");
   c->add_option("--not-after", o->not_after, "Valid until: 2026-12-31T23:59:59Z, or seconds since 1970");

@@ -142,6 +142,21 @@ TEST_CASE("census: what the authority told before the cluster began outlasts the
   CHECK(world.run_until([&] { return world.peek(4).stats().census > 1; }, 2h));
 }
 
+TEST_CASE("census: a greater number from the authority stops a running node's verdicts, and its rotations state it") {
+  RotationLab lab(37, 8);
+  REQUIRE_FALSE(lab.rotate(0));
+  const auto tell_and_rotate = [&lab](std::uint32_t members) {
+    lab.world.run_for(2min);
+    lab.world.act(0, [&](NodeCore& core) { return core.tell_members(lab.world.now(), members, lab.world.wall_of(0)); });
+    CHECK(lab.world.peek(0).stats().may_judge == (members == 8));
+    REQUIRE_FALSE(lab.rotate(0));
+    CHECK(lab.world.run_until([&] { return census_of(lab, 1) == members; }, 10s));
+    CHECK(lab.world.peek(1).stats().may_judge);
+  };
+  tell_and_rotate(1000);
+  tell_and_rotate(8);  // the way back from a mistake
+}
+
 TEST_CASE("census: a keymaster that starts into an eclipse does not lower the census") {
   RotationLab lab(36, 16);
   REQUIRE_FALSE(lab.rotate(0));
