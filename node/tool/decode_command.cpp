@@ -81,14 +81,20 @@ Fallible<int> decode(const DecodeOptions& o) {
   const ByteVector bytes = without_hex(std::move(read));
   BOOST_OUTCOME_TRY(const auto opened, open_keys(o));
   const std::string name = o.file == "-" ? "standard input" : o.file;
-  if (is_secret_file(bytes))
-    return fail(name + " holds a secret key, and is not shown; `quorumor node show` tells of it");
+  if (is_secret_file(bytes)) {
+    return fail(name +
+                " holds a secret key, and is not shown; `quorumor node show` and `quorumor authority show` tell of "
+                "their directories");
+  }
   const auto keys = opened ? std::optional<DatagramKeys>({opened->ring, opened->receiver}) : std::nullopt;
   const auto decoded = decoded_bytes(bytes, keys ? &*keys : nullptr);
+  if (const std::string_view format = file_format_name(bytes); !decoded && !format.empty()) {
+    return fail(name + " begins like " + std::string(format) + ", but is damaged or of another version");
+  }
   if (!decoded) {
     return fail(name +
-                " is none of this: a datagram, message, rumor, stream, bundle, request token, order, ring, "
-                "snapshot, verdicts, generation; or it is damaged");
+                " is none of this: a datagram, message, rumor, stream, credential, bundle, request token, order, "
+                "certificate, ring, snapshot, verdicts, generation");
   }
   return print_answer(o.json, decoded_text(*decoded), *decoded);
 }

@@ -31,6 +31,8 @@ std::optional<boost::json::object> decoded_datagram(Bytes datagram, const Datagr
 std::optional<boost::json::object> decoded_file(Bytes file);  // a bundle, token, order, ring, snapshot ...
 // Whichever it is. The first member, "format", names it. `keys` may be null.
 std::optional<boost::json::object> decoded_bytes(Bytes bytes, const DatagramKeys* keys);
+// What a file is by its first bytes, damaged or not: "a ring". Empty if `decoded_file` does not know them.
+std::string_view file_format_name(Bytes file) noexcept;
 // True if these are a file that holds a secret key and little else: it is not shown at all.
 bool is_secret_file(Bytes bytes) noexcept;
 

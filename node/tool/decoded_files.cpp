@@ -21,7 +21,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::string_view, 3> kSecretMagics = {"QIDEN1", "QAUTH1", kSealedIdentity.magic};
+constexpr std::array<std::string_view, 4> kSecretMagics = {"QIDEN1", "QAUTH1", kSealedIdentity.magic,
+                                                           kSealedRing.magic};
 
 bool begins_with(Bytes bytes, std::string_view magic) { return as_text(bytes).substr(0, magic.size()) == magic; }
 
@@ -197,6 +198,31 @@ std::optional<json::object> decoded_certificate(Bytes bytes) {
   return out;
 }
 
+struct FileFormat {
+  std::string_view magic, name;
+  std::optional<json::object> (*decode)(Bytes);
+};
+
+const FileFormat* format_of(Bytes file) noexcept {
+  static constexpr FileFormat kFormats[] = {
+      {"QBNDL", "a bundle", decoded_bundle},         {"qreq2-", "a request token", decoded_token},
+      {"QRECD", "an order", decoded_order},          {"QRING", "a ring", decoded_ring},
+      {"QMEMS1", "a snapshot", decoded_snapshot},    {"QVERD", "a file of verdicts", decoded_verdicts},
+      {"QGENR", "a generation", decoded_generation}, {"QCERT", "a certificate", decoded_certificate},
+  };
+  for (const FileFormat& format : kFormats) {
+    if (begins_with(file, format.magic)) return &format;
+  }
+  return nullptr;
+}
+
+// Without keys, a datagram is known only by its first byte, which may be a letter.
+bool is_plain_text(Bytes bytes) noexcept {
+  const std::string_view text = as_text(bytes);
+  return std::all_of(text.begin(), text.end(),
+                     [](char c) { return (c >= ' ' && c <= '~') || (c >= '\t' && c <= '\r'); });
+}
+
 }  // namespace
 
 bool is_secret_file(Bytes bytes) noexcept {
@@ -204,26 +230,23 @@ bool is_secret_file(Bytes bytes) noexcept {
                      [&](std::string_view magic) { return begins_with(bytes, magic); });
 }
 
+std::string_view file_format_name(Bytes file) noexcept {
+  const FileFormat* const format = format_of(file);
+  return format != nullptr ? format->name : std::string_view();
+}
+
 std::optional<json::object> decoded_file(Bytes file) {
-  using Decode = std::optional<json::object> (*)(Bytes);
-  static constexpr std::pair<std::string_view, Decode> kFormats[] = {
-      {"QBNDL", decoded_bundle},     {"qreq2-", decoded_token},      {"QRECD", decoded_order},
-      {"QRING", decoded_ring},       {"QMEMS1", decoded_snapshot},   {"QVERD", decoded_verdicts},
-      {"QGENR", decoded_generation}, {"QCERT", decoded_certificate},
-  };
-  for (const auto& [magic, decode] : kFormats) {
-    if (begins_with(file, magic)) return decode(file);
-  }
-  return std::nullopt;
+  const FileFormat* const format = format_of(file);
+  return format != nullptr ? format->decode(file) : std::nullopt;
 }
 
 std::optional<json::object> decoded_bytes(Bytes bytes, const DatagramKeys* keys) {
   if (is_secret_file(bytes)) return std::nullopt;
-  if (auto file = decoded_file(bytes)) return file;
+  if (format_of(bytes) != nullptr) return decoded_file(bytes);
   if (auto rumor = decoded_rumor(bytes)) return rumor;
   if (auto message = decoded_message(bytes)) return message;
   if (auto stream = decoded_stream(bytes)) return stream;
-  return decoded_datagram(bytes, keys);
+  return is_plain_text(bytes) ? std::nullopt : decoded_datagram(bytes, keys);
 }
 
 }  // namespace quorumor

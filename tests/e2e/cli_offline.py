@@ -513,6 +513,10 @@ class Decode(Offline):
         (self.at / "junk").write_text("junk")
         self.fails(1, "n1/identity holds a secret key", "decode", "n1/identity")
         self.fails(1, "junk is none of this", "decode", "junk")
+        for begin, said in ((b"QRING6\0", "begins like a ring, but is damaged"), (b"QRNGS1\0", "holds a secret key"),
+                            (b"Quorumor", "is none of this")):  # each has the first byte of a datagram
+            (self.at / "like").write_bytes(begin + 200 * b"x")
+            self.fails(1, said, "decode", "like")
         self.fails(1, "gone does not exist", "decode", "gone")
         self.fails(1, "has no credential yet", "decode", "junk", "--dir", "n1")
         self.fails(2, "--receiver", "decode", "junk", "--receiver", "00")
