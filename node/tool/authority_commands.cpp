@@ -38,6 +38,21 @@ Fallible<AuthorityDirectory> make_authority(const AuthorityOptions& o) {
   return AuthorityDirectory::create_from(o.out, o.label, from, passphrase, rng);
 }
 
+std::string next_steps(const AuthorityOptions& o) {
+  const std::string dir = shell_word(o.out);
+  if (!o.secret_file.empty()) {
+    return "Nodes admit themselves with the passphrase. Before you revoke one, read their names from a node:\n"
+           "  quorumor authority learn --authority " +
+           dir + " --from NODEDIR\n";
+  }
+  return "Next, for the first node, which starts the cluster:\n"
+         "  quorumor node init --dir NODEDIR\n"
+         "  quorumor authority admit --authority " +
+         dir +
+         " --name NAME --role keymaster --dir NODEDIR\n"
+         "and the same for each other node, without --role keymaster.\n";
+}
+
 int init(const AuthorityOptions& o) {
   const auto made = make_authority(o);
   if (!made) return report(made.error());
@@ -47,18 +62,12 @@ int init(const AuthorityOptions& o) {
   describe(out, made.value());
   out["dir"] = o.out;
   out["sealed"] = sealed.value();
-  const std::string dir = shell_word(o.out);
   return print_answer(o.json,
                       "Made the authority '" + o.label + "' in " + o.out +
                           (sealed.value() ? ", its key sealed with the passphrase.\n" : ", its key not sealed.\n") +
                           "Cluster id " + to_hex(made.value().cluster()) +
-                          "\nKeep this directory offline and backed up: anyone who has it controls the cluster.\n"
-                          "Next, for the first node, which starts the cluster:\n"
-                          "  quorumor node init --dir NODEDIR\n"
-                          "  quorumor authority admit --authority " +
-                          dir +
-                          " --name NAME --role keymaster --dir NODEDIR\n"
-                          "and the same for each other node, without --role keymaster.\n",
+                          "\nKeep this directory offline and backed up: anyone who has it controls the cluster.\n" +
+                          next_steps(o),
                       out);
 }
 

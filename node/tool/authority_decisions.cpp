@@ -62,12 +62,23 @@ ByteVector AuthorityDirectory::introducers_of(const Admission& admission, const 
   return sign_introducers(key, cluster(), id, admission.told);
 }
 
+Fallible<LedgerEntry> AuthorityDirectory::plan(const Ledger& ledger, const Admission& admission, WallTime now,
+                                               Rng& rng) const {
+  BOOST_OUTCOME_TRY(LedgerEntry entry, plan_admission(ledger, admission, now, rng));
+  if (!has_shared_secret_ || entry.has_role(kSharedSecretRole)) return entry;
+  if (entry.roles.size() == kRolesMax) {
+    return misuse("a node of a cluster with a shared secret has at most " + std::to_string(kRolesMax - 1) + " roles");
+  }
+  entry.roles.emplace_back(kSharedSecretRole);
+  return entry;
+}
+
 Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
                                            const Handover<Bundle>& hand_over) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  BOOST_OUTCOME_TRY(const auto entry, plan_admission(known, admission, now, rng));
+  BOOST_OUTCOME_TRY(const auto entry, plan(known, admission, now, rng));
   Ledger then = known;
   then.put(entry);
   const Bundle bundle{root(), label_, issue_credential(key, cluster(), credential_of(entry)),
@@ -101,7 +112,7 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
     if (!wanted.zone) wanted.zone = old->zone;
     if (!wanted.roles) wanted.roles = old->roles;
   }
-  BOOST_OUTCOME_TRY(const auto entry, plan_admission(then, wanted, now, rng));
+  BOOST_OUTCOME_TRY(const auto entry, plan(then, wanted, now, rng));
   if (is_new) revocation.reason = replaced_reason(entry.id);
   then.put(revocation);
   then.put(entry);

@@ -40,6 +40,13 @@ std::optional<Failure> check_label(const std::string& label) {
 
 }  // namespace
 
+AuthorityDirectory::AuthorityDirectory(fs::path path, AuthorityDescription description)
+    : path_(std::move(path)),
+      label_(std::move(description.label)),
+      public_key_(description.key),
+      authorities_(std::move(description.authorities)),
+      has_shared_secret_(description.has_shared_secret) {}
+
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
                                                         const Passphrase& passphrase, Rng& secret_rng,
                                                         std::optional<SigningKey> given) {
@@ -48,7 +55,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, co
   const SigningKey key = given ? std::move(*given) : SigningKey::generate(secret_rng);
   BOOST_OUTCOME_TRY(const auto stored, seal_key(key, passphrase, secret_rng));
   const PublicKey& root = key.public_key();
-  AuthorityDirectory out(path, label, root, Authorities(root, make_cluster_id(root, label)));
+  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), given.has_value()});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), Ledger(out.cluster())));
   return out;
 }
@@ -72,7 +79,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
   }
   BOOST_OUTCOME_TRYV(make_place(path));
   const PublicKey& root = from.public_key_;
-  AuthorityDirectory out(path, label, root, Authorities(root, make_cluster_id(root, label)));
+  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), from.has_shared_secret_});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), Ledger(out.cluster())));
   return out;
 }
@@ -94,7 +101,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   BOOST_OUTCOME_TRY(const auto stored, seal_key(fresh, passphrase, secret_rng));
   const auto signed_for = chain.endorse(sign_endorsement(key, cluster(), {fresh.public_key(), now}));
   QUORUMOR_ASSERT(signed_for == Authorities::Fit::news);
-  AuthorityDirectory out(path, label_, fresh.public_key(), std::move(chain));
+  AuthorityDirectory out(path, {label_, fresh.public_key(), std::move(chain), has_shared_secret_});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), known));
   return out;
 }
@@ -130,7 +137,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::open(const fs::path& path) {
   }
   auto description = decode_description(as_text(*bytes));
   if (!description) return needs_restore(file.string() + " is damaged");
-  return AuthorityDirectory(path, description->label, description->key, std::move(description->authorities));
+  return AuthorityDirectory(path, std::move(*description));
 }
 
 Fallible<FileLock> AuthorityDirectory::lock() const {
@@ -146,8 +153,8 @@ Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger) c
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
   if (written) written = write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
   if (written) {
-    const std::string description = encode_description({label_, public_key_, authorities_});
-    written = write_file_atomically(path_ / kAuthority, as_bytes(description), Privacy::secret);
+    const std::string text = encode_description(description());
+    written = write_file_atomically(path_ / kAuthority, as_bytes(text), Privacy::secret);
   }
   if (written) return success();
   std::error_code ignored;
@@ -197,12 +204,12 @@ Fallible<WipedBytes> AuthorityDirectory::backup() const {
   if (!is_passphrase_box(stored.view())) {
     BOOST_OUTCOME_TRYV(key(std::nullopt));  // no backup of a damaged key
   }
-  return encode_backup({{label_, public_key_, authorities_}, std::move(stored), std::move(known)});
+  return encode_backup({description(), std::move(stored), std::move(known)});
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file) {
   BOOST_OUTCOME_TRY(const auto read, decode_backup(backup, file));
-  AuthorityDirectory out(path, read.description.label, read.description.key, read.description.authorities);
+  AuthorityDirectory out(path, read.description);
   BOOST_OUTCOME_TRYV(make_place(path));
   BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger));
   return out;

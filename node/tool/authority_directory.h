@@ -15,6 +15,7 @@
 #include "crypto/authority.h"
 #include "node/disk/passphrase_source.h"
 #include "node/tool/admission.h"
+#include "node/tool/authority_formats.h"
 #include "node/tool/authority_record.h"
 #include "node/tool/handover.h"
 
@@ -32,7 +33,8 @@ class AuthorityDirectory {
  public:
   using Passphrase = quorumor::Passphrase;
 
-  // Creates an authority with this key (as of a shared secret) or a new one, sealed if there is a passphrase.
+  // Creates an authority with a new key, or with the `given` key of a shared secret; sealed if there is a passphrase.
+  // All credentials of a shared secret's authority have the role that tells nodes so.
   static Fallible<AuthorityDirectory> create(const std::filesystem::path& path, const std::string& label,
                                              const Passphrase& passphrase, Rng& secret_rng,
                                              std::optional<SigningKey> given = std::nullopt);
@@ -96,8 +98,9 @@ class AuthorityDirectory {
   Fallible<WipedBytes> backup() const;
 
  private:
-  AuthorityDirectory(std::filesystem::path path, std::string label, const PublicKey& key, Authorities authorities)
-      : path_(std::move(path)), label_(std::move(label)), public_key_(key), authorities_(std::move(authorities)) {}
+  AuthorityDirectory(std::filesystem::path path, AuthorityDescription description);
+  AuthorityDescription description() const { return {label_, public_key_, authorities_, has_shared_secret_}; }
+  Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
   ByteVector introducers_of(const Admission& admission, const NodeId& id, const SigningKey& key) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
@@ -111,6 +114,7 @@ class AuthorityDirectory {
   std::string label_;
   PublicKey public_key_{};
   Authorities authorities_;
+  bool has_shared_secret_;
 };
 
 // Maximum size of a backup: the ledger as a JSON string, and little else.

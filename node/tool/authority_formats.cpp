@@ -33,13 +33,14 @@ std::optional<Authorities> decode_chain(const json::object& object, const std::s
 }  // namespace
 
 std::string encode_description(const AuthorityDescription& description) {
-  const auto& [label, key, authorities] = description;
+  const auto& [label, key, authorities, has_shared_secret] = description;
   const bool is_standby = key != authorities.root();
   json::object out;
   out["format"] = is_standby ? kStandbyFormat : kFormat;
   out["label"] = label;
   out["key"] = to_hex(key);
   out["cluster"] = to_hex(authorities.cluster());
+  if (has_shared_secret) out["shared_secret"] = true;
   if (is_standby) {
     out["root"] = to_hex(authorities.root());
     json::array chain;
@@ -59,7 +60,7 @@ std::optional<AuthorityDescription> decode_description(std::string_view text) {
   auto authorities =
       is_standby ? decode_chain(*object, *label) : std::optional(Authorities(*key, make_cluster_id(*key, *label)));
   if (!authorities || !authorities->holds(*key)) return std::nullopt;
-  AuthorityDescription out{*label, *key, std::move(*authorities)};
+  AuthorityDescription out{*label, *key, std::move(*authorities), object->contains("shared_secret")};
   if (encode_description(out) != text) return std::nullopt;
   return out;
 }

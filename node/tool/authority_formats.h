@@ -13,7 +13,8 @@ namespace quorumor {
 struct AuthorityDescription {
   std::string label;
   PublicKey key{};
-  Authorities authorities;  // the root, and the standbys from the root to `key`
+  Authorities authorities;         // the root, and the standbys from the root to `key`
+  bool has_shared_secret = false;  // the root's key comes from a passphrase that the nodes know
 };
 
 std::string encode_description(const AuthorityDescription& description);

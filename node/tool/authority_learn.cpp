@@ -107,8 +107,9 @@ Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto learned, authority.learn(std::move(found.credentials), found.revocations, wall_now()));
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +
-         "' is left out: this ledger has given the name or the key to another id since; revoke the id that "
-         "`quorumor members --json` shows twice");
+         "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
+         "ids: "
+         "revoke the wrong one by its id, not by the name");
   }
   boost::json::object out;
   out["credentials"] = credentials;
