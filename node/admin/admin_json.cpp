@@ -256,6 +256,7 @@ json::array seeds_json(const std::vector<SeedStatus>& seeds) {
     one["address"] = text(seed.address);
     one["member"] = seed.member.empty() ? json::value(nullptr) : json::value(text(seed.member));
     one["self"] = seed.is_self;
+    one["pending"] = seed.pending;
     one["failure"] = failed ? json::value(text(seed.failure)) : json::value(nullptr);
     one["failed_at"] = failed ? json::value(text(rfc3339(seed.failed_at))) : json::value(nullptr);
     out.push_back(std::move(one));

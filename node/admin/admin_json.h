@@ -46,7 +46,8 @@ struct SeedStatus {
   std::string member;   // the live member at this address; empty: none known
   std::string failure;  // the last failure; empty: none yet
   WallTime failed_at;
-  bool is_self = false;  // that member is this node; names do not tell, because members may share one
+  bool is_self = false;     // that member is this node; names do not tell, because members may share one
+  std::size_t pending = 0;  // the addresses behind this one at which no member is known, and no dial has failed
 };
 
 // The last time that a clock was found wrong, this machine's or another's.

@@ -45,6 +45,7 @@ void RuntimeAdmin::join(std::vector<std::string> endpoints) {
   for (const std::string& one : endpoints) {
     const bool is_known = std::find(join_.begin(), join_.end(), one) != join_.end();
     if (join_.size() < kSeedsMax && !is_known) join_.push_back(one);
+    seed_news_.forget(one, runtime_.named_seeds());
   }
   runtime_.join(std::move(endpoints));
 }
@@ -65,6 +66,15 @@ std::string RuntimeAdmin::peers() {
 
 Fallible<Explanation> RuntimeAdmin::explain(std::string_view member) const {
   const NodeCore& core = runtime_.core();
+  std::vector<NodeId> namesakes;
+  core.for_each_member([&](const MemberView& m) {
+    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
+    if (is_live && m.name == member) namesakes.push_back(m.id);
+  });
+  if (namesakes.size() > 1) {
+    return fail(std::to_string(namesakes.size()) + " live members are called " + std::string(member) +
+                "; give an id, such as " + to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
+  }
   if (auto e = core.explain(runtime_.now(), member)) return std::move(*e);
   std::vector<std::string> names;
   core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });

@@ -27,9 +27,11 @@ class SeedNews {
   // True if this address had another result the last time. Requires: join_refused, seed_refused or join_failed; `text`
   // describes the event for people.
   bool is_news(const Event& event, WallTime at, const std::string& text);
+  // An operator has given this address (HOST:PORT) again: its failures so far say nothing of the dials that follow.
+  void forget(const std::string& address, const std::vector<SeedResolver::View>& names);
   // The status of each address in `given` (HOST:PORT). `names`: the given addresses that are names, with what they
   // resolve to. `members`: the addresses of live members; once a seed is a member, its earlier failures no longer
-  // matter. A name stands for this node only if it resolves to no other member.
+  // matter. A name stands for this node only if nothing came of its other addresses.
   std::vector<SeedStatus> status(const std::vector<std::string>& given, const std::vector<SeedResolver::View>& names,
                                  const MembersAt& members) const;
 

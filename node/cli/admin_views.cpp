@@ -121,7 +121,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
                      "possibly eclipsed: this node knows a small part of about " + text(census, "members") +
                          " members" + (is_true(census, "may_judge") ? "" : ", and declares nobody dead") +
                          "; join by more members, or correct the number: `quorumor authority admit --renew " +
-                         text(s, "name") + " --members N`");
+                         text(s, "name") + " --members N --authority DIR --out FILE`, then `quorumor node renew`");
   }
   if (s.contains("holds_all_members") && !is_true(s, "holds_all_members")) {
     out.emplace_back("warning", "no room for all members: this node declares nobody dead; raise members_max");

@@ -27,8 +27,8 @@ Fallible<boost::json::object> ask_status(const std::string& dir) {
 
 Fallible<int> exit_if_joined(const std::string& dir, const boost::json::object& status) {
   if (is_true(status, "joined")) return 0;
-  return fail("this node has not joined a cluster; `quorumor status --dir " + shell_word(dir) +
-              "` shows why each seed failed");
+  return fail("this node has not joined a cluster; the lines 'seed' of `quorumor status --dir " + shell_word(dir) +
+              "` say why");
 }
 
 }  // namespace quorumor

@@ -61,7 +61,11 @@ Fallible<int> peers(const ClientOptions& o) {
   const auto ask = [&o]() -> Fallible<json::object> {
     BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/peers"));
     BOOST_OUTCOME_TRY(json::object all, parse_status(body));
-    if (!o.is_named || keep_peer(all, o.name)) return all;
+    if (!o.is_named) return all;
+    const std::size_t kept = keep_peer(all, o.name);
+    if (kept == 1) return all;
+    if (kept > 1)
+      return fail("several members are called " + o.name + "; give an id: `quorumor peers --json` shows them");
     return fail("no member '" + o.name + "' has used this node; `quorumor members --dir " + shell_word(o.dir) +
                 "` lists all, this node itself too");
   };

@@ -4,6 +4,7 @@
 #include "node/cli/admin_views.h"
 #include "node/cli/asking.h"
 #include "node/cli/json_fields.h"
+#include "node/disk/host_port.h"
 #include "node/tool/answer.h"
 #include "node/tool/number_option.h"
 
@@ -31,8 +32,8 @@ using Seeds = std::vector<json::object>;  // one for each address, as in the age
 Seeds seeds_of(const json::object& status, const std::vector<std::string>& addresses) {
   Seeds out;
   for (const std::string& address : addresses) {
-    json::object found{
-        {"address", address}, {"member", nullptr}, {"self", false}, {"failure", nullptr}, {"failed_at", nullptr}};
+    json::object found{{"address", address}, {"member", nullptr},  {"self", false},
+                       {"pending", 1},       {"failure", nullptr}, {"failed_at", nullptr}};
     for (const json::value& seed : inner_array(status, "seeds")) {
       if (seed.is_object() && text(seed.get_object(), "address") == address) found = seed.get_object();
     }
@@ -45,8 +46,13 @@ bool is_reached(const json::object& seed) { return !is_null(seed, "member"); }
 bool is_another(const json::object& seed) { return is_reached(seed) && !is_true(seed, "self"); }
 
 // `before`: the same address before this command; what failed then says nothing.
+bool has_failed(const json::object& seed, const json::object& before) {
+  return !is_null(seed, "failure") && text(seed, "failed_at") != text(before, "failed_at");
+}
+
+// A name has failed only when all its addresses have.
 bool is_settled(const json::object& seed, const json::object& before) {
-  return is_reached(seed) || (!is_null(seed, "failure") && text(seed, "failed_at") != text(before, "failed_at"));
+  return is_reached(seed) || (has_failed(seed, before) && number(seed, "pending") == 0);
 }
 
 Fallible<Seeds> wait_for(const JoinFlags& o, const std::vector<std::string>& addresses, const Seeds& before) {
@@ -55,7 +61,7 @@ Fallible<Seeds> wait_for(const JoinFlags& o, const std::vector<std::string>& add
     BOOST_OUTCOME_TRY(const json::object status, ask_status(o.dir));
     Seeds now = seeds_of(status, addresses);
     for (std::size_t i = 0; i < now.size(); ++i) {
-      if (is_settled(now[i], before[i])) continue;
+      if (is_reached(now[i]) || has_failed(now[i], before[i])) continue;
       now[i]["failure"] = now[i]["failed_at"] = nullptr;
     }
     const bool is_over = std::equal(now.begin(), now.end(), before.begin(), is_settled);
@@ -69,6 +75,7 @@ Fallible<int> join(const JoinFlags& o) {
   json::array endpoints;
   for (const std::string& given : o.addresses) {
     BOOST_OUTCOME_TRY(const auto address, complete_address(given, "address"));
+    BOOST_OUTCOME_TRYV(parse_seed(address, "address"));
     endpoints.emplace_back(address);
     addresses.push_back(address);
   }

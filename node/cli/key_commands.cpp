@@ -163,7 +163,7 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
   if (!namesake.empty()) {
     return fail("the cluster has a member " + o.member + " with the id " + namesake +
                 ", and this authority knows it as " + to_hex(id) +
-                ": its ledger is older; run `quorumor authority learn`, or evict both by their ids");
+                "; give the id that you mean (if the ledger is older, `quorumor authority learn` updates it)");
   }
   return id;
 }

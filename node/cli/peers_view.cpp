@@ -58,16 +58,16 @@ std::string reputation_line(const json::object& peer) {
 
 }  // namespace
 
-bool keep_peer(json::object& answer, const std::string& name) {
+std::size_t keep_peer(json::object& answer, const std::string& name) {
   json::array kept;
   for (const json::value& value : inner_array(answer, "peers")) {
     if (!value.is_object()) continue;
     const json::object& peer = value.get_object();
-    if (kept.empty() && (text(peer, "name") == name || text(peer, "id") == name)) kept.push_back(value);
+    if (text(peer, "name") == name || text(peer, "id") == name) kept.push_back(value);
   }
-  const bool is_found = !kept.empty();
+  const std::size_t count = kept.size();
   answer["peers"] = std::move(kept);
-  return is_found;
+  return count;
 }
 
 std::string peers_text(const json::object& before, const json::object& now, double seconds) {

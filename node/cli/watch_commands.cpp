@@ -175,6 +175,12 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
 Fallible<int> rtt(const ReachOptions& o) {
   if (!o.other.empty()) return claimed_rtt(o);
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
+  const auto is_namesake = [&o](const boost::json::value& m) {
+    return text(m.get_object(), "name") == o.name && text(m.get_object(), "state") == "alive";
+  };
+  if (std::count_if(others.begin(), others.end(), is_namesake) > 1) {
+    return fail("several live members are called " + o.name + "; give an id: `quorumor members --json` shows them");
+  }
   for (const boost::json::value& value : others) {
     const boost::json::object& m = value.get_object();
     if (text(m, "name") != o.name && text(m, "id") != o.name) continue;

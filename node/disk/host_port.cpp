@@ -76,7 +76,9 @@ Fallible<HostPort> parse_host_port(const std::string& text, const std::string& w
     return misuse(what + " '" + text + "': " + why + "; write HOST:PORT or [IPV6]:PORT");
   };
   if (text.find(',') != std::string::npos) {
-    return refused("several addresses in one; repeat the flag for each, or write an array in the file");
+    return refused(
+        "several addresses in one; give each by itself: repeat the flag or the argument, or write an array in the "
+        "file");
   }
   if (text.find("://") != std::string::npos) return refused("a URL");
   HostPort out;

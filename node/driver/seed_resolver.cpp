@@ -67,6 +67,10 @@ void SeedResolver::on_answer(std::size_t index, const Answer& answer) {
   for (const Endpoint& e : answer.value()) {
     if (!e.is_unusable() && now.size() < kEndpointsMax) now.push_back(e);
   }
+  if (now.empty()) {
+    name.failure = "'" + name.name.host + "' resolves to no address that a member can have";
+    name.failed_at = Clock::wall_now();
+  }
   const bool is_all_news = std::exchange(name.is_all_news, false);
   const auto held = std::stable_partition(now.begin(), now.end(), [&](const Endpoint& e) {
     return is_all_news || std::find(name.last.begin(), name.last.end(), e) == name.last.end();

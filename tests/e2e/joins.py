@@ -37,6 +37,13 @@ def check_introducers(program):
     assert seeds == {nobody: None, with_authority.address("a1"): "a1"}, seeds
     own = with_authority.call("join", with_authority.address("a2"), "--dir", with_authority.path("a2"))
     assert own.returncode == 1 and "this node itself" in own.stdout, own
+    assert with_authority.call("join", "0.0.0.0:1", "--dir", with_authority.path("a2")).returncode == 2
+    with_authority.node("a3")
+    with_authority.start("a3", more=["--join", nobody])
+    wait(lambda: nobody in with_authority.call("status", "--dir", with_authority.path("a3")).stdout, PATIENCE)
+    with_authority.run(*admit[:4], "--renew", "a3", "--introduce", with_authority.address("a1"), "--out", with_authority.path("a3.bundle"))
+    with_authority.run("node", "renew", "--dir", with_authority.path("a3"), with_authority.path("a3.bundle"))
+    wait(lambda: alive(with_authority, "a3") == 3, PATIENCE)
     with_authority.close()
     print("ok    a node joins by the members that its bundle names")
 
@@ -60,10 +67,18 @@ def check_shared_secret(program):
     assert status["shared_secret"] is True, status
     assert alive(place, "x") <= 1, "a node with another passphrase is in the cluster"
     wait(lambda: "another passphrase or label" in place.call("status", "--dir", place.path("x")).stdout, PATIENCE)
-    place.run("node", "init", "--dir", place.path("namesake"), "--shared-secret-file", place.path("secret"), "--name", "s3")
+    place.run("authority", "init", "--shared-secret-file", place.path("secret"), "--label", "cluster", "--out", place.path("authority"))
+    place.run("node", "init", "--dir", place.path("namesake"))
+    place.run("authority", "admit", "--authority", place.path("authority"), "--name", "s3", "--dir", place.path("namesake"))
     place.start("namesake", join=["s1"])
     wait(lambda: alive(place, "namesake") == 4, PATIENCE)
+    assert place.ask("namesake", "status")["shared_secret"] is True
     assert "member s3" in place.run("join", place.address("s3"), "--dir", place.path("namesake"))
+    for command in ("why", "sync", "rtt"):
+        unclear = place.call(command, "s3", "--dir", place.path("s1"))
+        assert unclear.returncode == 1 and "live members are called s3" in unclear.stderr, unclear
+    wait(lambda: "several members are called s3" in place.call("peers", "s3", "--json", "--dir", place.path("s1")).stderr, PATIENCE)
+    assert "s3 is alive" in place.run("why", place.ask("namesake", "status")["id"], "--dir", place.path("s1"))
     place.close()
     print("ok    nodes admit themselves by a passphrase, and those with another stay out")
 

@@ -70,3 +70,20 @@ TEST_CASE("a name that resolves to this node and to another member stands for th
     CHECK(seed.member == (seed.is_self ? "me" : "n2"));
   }
 }
+
+TEST_CASE("a name is pending until each of its addresses has a result, and again when an operator gives it again") {
+  const Endpoint own = Endpoint::v4(10, 0, 0, 1, 3);
+  const std::vector<SeedResolver::View> names = {{"a:1", {at(1, {}).endpoint, at(2, {}).endpoint, own}, {}, {}}};
+  SeedNews news;
+  const auto status = [&] { return news.status({"a:1"}, names, {{own, {"me", true}}}).front(); };
+  for (std::uint16_t port = 1; port <= 2; ++port) {
+    CHECK(status().pending == 3U - port);
+    CHECK(status().member.empty());
+    news.is_news(at(port, Event::Kind::join_failed), wall_from_seconds(port), "silent");
+  }
+  CHECK(status().pending == 0);
+  CHECK(status().failure == "silent");
+  news.forget("a:1", names);
+  CHECK(status().pending == 2);
+  CHECK(status().failure.empty());
+}

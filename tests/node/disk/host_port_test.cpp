@@ -61,7 +61,7 @@ TEST_CASE("what no host is called is refused, with what is wrong about it") {
       {"300.1.1.1:7947", "four numbers from 0 to 255"},
       {"1.2.3", "four numbers from 0 to 255"},
       {"$POD_IP:7947", "a variable"},
-      {"127.0.0.1:7946,[::1]:7946", "several addresses in one; repeat the flag"},
+      {"127.0.0.1:7946,[::1]:7946", "several addresses in one; give each by itself"},
       {"a,b", "several addresses in one"},
       {"[localhost]:7947", "no IPv6 address is in the brackets"},
       {"a/b:7947", "letters, digits"},
