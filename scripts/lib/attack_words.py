@@ -92,12 +92,14 @@ quorumor-sim sweep attacks/victim-accuser --over cluster.protocol=swim+lifeguard
 ```
 
 It prints the figures that the scenario has bounds for; `passed` means that a run went as expected, which for the control is that the
-attack succeeds. `quorumor-sim run` prints all figures, by the names of [the simulator](SIMULATOR.md#figures).
+attack succeeds. `quorumor-sim run` prints all figures, by the names of [the simulator](SIMULATOR.md#figures): the
+three columns below are the means of `false_deaths`, `suspect_share` and `messages_sent`.
 
 Each cell says what happens to SWIM + Lifeguard → to quorumor, or one value for both. *Declared dead* counts in one run
 how often some member declared a living honest one dead: 17 if all others of a cluster of twenty with two liars do so
 once. *In doubt* is the share of the time in which honest members hold one another for less than alive: 6 % if all
-others suspect one of them without pause. *Datagrams* are those that a member sends in a second; an idle one sends 2.
+others suspect one of them without pause. It is 0 where nobody was ever suspected, although `suspect_share` then counts
+members that others have not heard of yet, such as an eclipsed newcomer. *Datagrams* are those that a member sends in a second; an idle one sends 2.
 **Bold**: the attack reaches an aim here, too ([What is not stopped](#what-is-not-stopped)).
 """
 
