@@ -1,7 +1,9 @@
-"""The logic of scripts/fuzz and of its campaign, with a shell script in place of libFuzzer."""
+"""The logic of scripts/fuzz and of its campaign, mostly with a shell script in place of the engine."""
 import contextlib
 import io
 import os
+import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -15,11 +17,22 @@ from fuzz_session import Once, drive
 
 LINE = "#7 NEW cov: 11 ft: 12 corp: 3/9b lim: 4 exec/s: 5 rss: 30Mb"
 FAKE = """#!/bin/sh
-trap 'echo stat::number_of_executed_units: 9; exit 0' USR1
+for word; do case $word in -stop_file=*) stop=${word#*=};; esac; done
 trap 'exit 72' INT
 echo '%s L: 1/1 MS: 1 ChangeBit-'
 %s
-while :; do :; done
+while [ ! -s "$stop" ]; do :; done
+echo stat::number_of_executed_units: 9
+"""
+# With LATE, the leak is not that of one input: only the check at the end of the process sees it.
+LEAKING = """#include <stdlib.h>
+void* volatile kept;
+__attribute__((constructor)) static void begin(void) { if (LATE) kept = malloc(16); }
+int LLVMFuzzerTestOneInput(const char* input, size_t size) {
+  if (!LATE && size > 0) kept = malloc(16);
+  kept = 0;
+  return 0;
+}
 """
 CRASH = "echo input >build/fuzz/findings/a/crash-1; exit 1"
 PART = fuzz_campaign.PART_SECONDS = 0.05
@@ -91,6 +104,17 @@ class CampaignTest(unittest.TestCase):
             for again, findings in (("exit 0", 0), (":", 1)):
                 install(a=f'case "$1" in -timeout=*) {again};; *) echo >build/fuzz/findings/a/{name}; exit {code};; esac')
                 self.assertEqual(run(Once("a", 100, Run)), findings, (name, again))
+
+    @unittest.skipUnless(shutil.which("clang-14"), "needs libFuzzer")
+    def test_a_leak_is_a_finding(self):
+        os.makedirs("fuzz/corpus/a")
+        for late in (0, 1):
+            subprocess.run(["clang-14", "-fsanitize=fuzzer,address", f"-DLATE={late}", "-xc", "-", "-o", Run.program_of("a")],
+                           input=LEAKING, text=True, check=True)
+            leaking = Run("a", 0.3)
+            leaking.wait()
+            self.assertEqual(leaking.finding_count(), 1, late)
+            self.assertIn("LeakSanitizer", leaking.said()[0])
 
     def test_an_interruption_keeps_the_part_and_is_no_finding(self):
         install(a="kill -TERM $PPID")

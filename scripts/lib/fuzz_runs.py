@@ -2,6 +2,7 @@
 import configparser
 import hashlib
 import os
+import pathlib
 import re
 import resource
 import shutil
@@ -103,8 +104,10 @@ class Run:
         self.line = ""  # the last line of progress
         self.grown, self.found = f"{folder}/grown/{target}", f"{folder}/findings/{target}"
         self.log = log or f"{folder}/{target}.log"
+        self.stop_file = f"{self.log}.stop"  # unlike a signal, it lets the process end with its check for leaks
         for path in (self.grown, self.found):
             os.makedirs(path, exist_ok=True)
+        pathlib.Path(self.stop_file).unlink(missing_ok=True)
         self.before = self.kept()
         with open(self.log, "wb") as out:
             self.process = subprocess.Popen(self.command(seconds), stdout=out, stderr=subprocess.STDOUT,
@@ -115,12 +118,12 @@ class Run:
         return [self.program, f"-max_total_time={round(20 * seconds) + 600}", f"-timeout={TIMEOUT}", "-rss_limit_mb=2048",
                 "-entropic=0",  # in libFuzzer 14 that schedule takes half of a large target's time
                 *(f"-{key}={value}" for key, value in options_of(self.target).items()), "-print_final_stats=1",
-                f"-artifact_prefix={self.found}/", self.grown, self.seeds]
+                f"-stop_file={self.stop_file}", f"-artifact_prefix={self.found}/", self.grown, self.seeds]
 
     def environment(self):
-        """No stack is recorded for each allocation: the command that shows a finding again has them. 16 MB of freed memory stay
-        poisoned, so that the heap stays in the processor's cache."""
-        return {"ASAN_OPTIONS": "malloc_context_size=0:quarantine_size_mb=16", **environment()}
+        """Each allocation records two frames of its stack: with fewer, LeakSanitizer reports nothing. The command that shows a
+        finding again has whole stacks. 16 MB of freed memory stay poisoned, so that the heap stays in the processor's cache."""
+        return {"ASAN_OPTIONS": "malloc_context_size=2:quarantine_size_mb=16", **environment()}
 
     def seconds(self):
         """Of the processor: on a busy machine they are fewer than the clock's."""
@@ -140,7 +143,7 @@ class Run:
         if has_ended:
             self.forget_delays()
         if is_due and self.line and not has_ended:
-            self.process.send_signal(signal.SIGUSR1)  # unlike SIGINT, this never cuts the seeds or a report short
+            pathlib.Path(self.stop_file).write_text("stop", encoding="ascii")  # libFuzzer ignores an empty file
         return has_ended
 
     def forget_delays(self):
