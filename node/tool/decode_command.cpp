@@ -149,7 +149,7 @@ void add_decode_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--receiver", o->receiver, "Id of the datagram's receiver, if that is another node than --dir's");
   add_passphrase(c, o->passphrase, "Open what is sealed in --dir");
   c->footer(
-      "Keys and other secrets are never shown. Examples:\n"
+      "Keys and other secrets are never shown. The signatures of rumors are not verified. Examples:\n"
       "  quorumor decode n2.bundle\n"
       "  quorumor decode /var/lib/quorumor/ring --json\n"
       "  echo 51a0... | quorumor decode - --dir /var/lib/quorumor");

@@ -24,9 +24,11 @@ struct DatagramKeys {
 
 // All return nothing if the bytes are not of that format.
 std::optional<boost::json::object> decoded_record(RumorKind kind, Bytes content);
-std::optional<boost::json::object> decoded_rumor(Bytes record);   // content || signature, or content alone
-std::optional<boost::json::object> decoded_message(Bytes plain);  // the plaintext of a frame
-std::optional<boost::json::object> decoded_stream(Bytes stream);  // whole messages, each after its length
+// Content || signature, or content alone. If the bytes fit several kinds, "readings" has an object for each kind.
+std::optional<boost::json::object> decoded_rumor(Bytes record);
+std::optional<boost::json::object> decoded_message(Bytes plain);       // the plaintext of a short frame
+std::optional<boost::json::object> decoded_introduction(Bytes plain);  // the plaintext of a long frame
+std::optional<boost::json::object> decoded_stream(Bytes stream);       // whole messages, each after its length
 std::optional<boost::json::object> decoded_datagram(Bytes datagram, const DatagramKeys* keys);
 std::optional<boost::json::object> decoded_file(Bytes file);  // a bundle, token, order, ring, snapshot ...
 // Whichever it is. The first member, "format", names it. `keys` may be null.

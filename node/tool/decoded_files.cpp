@@ -2,6 +2,7 @@
 #include "authority/verdict_file.h"
 #include "base/codec.h"
 #include "base/duration_text.h"
+#include "base/utf8.h"
 #include "crypto/authority.h"
 #include "crypto/request.h"
 #include "defense/certificate/certificate.h"
@@ -21,7 +22,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::string_view, 4> kSecretMagics = {"QIDEN1", "QAUTH1", kSealedIdentity.magic,
+constexpr std::array<std::string_view, 5> kSecretMagics = {"QIDEN1", "QAUTH1", "QSEAL1", kSealedIdentity.magic,
                                                            kSealedRing.magic};
 
 bool begins_with(Bytes bytes, std::string_view magic) { return as_text(bytes).substr(0, magic.size()) == magic; }
@@ -104,11 +105,7 @@ std::optional<json::object> decoded_ring(Bytes bytes) {
   return out;
 }
 
-std::optional<json::object> decoded_snapshot(Bytes bytes) {
-  const ClusterId cluster = cluster_named_in(bytes.subspan(std::min(bytes.size(), kPieceHead)));
-  const auto decoded = decode_members(cluster, bytes);
-  if (!decoded) return std::nullopt;
-  const Snapshot& held = decoded.value().snapshot;
+json::object snapshot_json(const ClusterId& cluster, const Snapshot& held) {
   json::object out;
   out["format"] = "snapshot";
   out["cluster"] = to_hex(cluster);
@@ -130,6 +127,20 @@ std::optional<json::object> decoded_snapshot(Bytes bytes) {
   out["members"] = std::move(members);
   out["forgotten"] = held.floors.size();
   return out;
+}
+
+std::optional<json::object> decoded_members(Bytes bytes) {
+  const ClusterId cluster = cluster_named_in(bytes.subspan(std::min(bytes.size(), kPieceHead)));
+  const auto log = decode_members(cluster, bytes);
+  if (!log) return std::nullopt;
+  return snapshot_json(cluster, log.value().snapshot);
+}
+
+// One piece of a file of members.
+std::optional<json::object> decoded_snapshot(Bytes bytes) {
+  const auto snapshot = decode_snapshot(cluster_named_in(bytes), bytes);
+  if (!snapshot) return std::nullopt;
+  return snapshot_json(cluster_named_in(bytes), snapshot.value());
 }
 
 std::optional<json::object> decoded_verdicts(Bytes bytes) {
@@ -205,10 +216,15 @@ struct FileFormat {
 
 const FileFormat* format_of(Bytes file) noexcept {
   static constexpr FileFormat kFormats[] = {
-      {"QBNDL", "a bundle", decoded_bundle},         {"qreq2-", "a request token", decoded_token},
-      {"QRECD", "an order", decoded_order},          {"QRING", "a ring", decoded_ring},
-      {"QMEMS1", "a snapshot", decoded_snapshot},    {"QVERD", "a file of verdicts", decoded_verdicts},
-      {"QGENR", "a generation", decoded_generation}, {"QCERT", "a certificate", decoded_certificate},
+      {"QBNDL", "a bundle", decoded_bundle},
+      {"qreq2-", "a request token", decoded_token},
+      {"QRECD", "an order", decoded_order},
+      {"QRING", "a ring", decoded_ring},
+      {"QMEMS1", "a snapshot", decoded_members},
+      {"QSNAP", "a snapshot", decoded_snapshot},
+      {"QVERD", "a file of verdicts", decoded_verdicts},
+      {"QGENR", "a generation", decoded_generation},
+      {"QCERT", "a certificate", decoded_certificate},
   };
   for (const FileFormat& format : kFormats) {
     if (begins_with(file, format.magic)) return &format;
@@ -217,10 +233,10 @@ const FileFormat* format_of(Bytes file) noexcept {
 }
 
 // Without keys, a datagram is known only by its first byte, which may be a letter.
-bool is_plain_text(Bytes bytes) noexcept {
-  const std::string_view text = as_text(bytes);
-  return std::all_of(text.begin(), text.end(),
-                     [](char c) { return (c >= ' ' && c <= '~') || (c >= '\t' && c <= '\r'); });
+bool is_plain_text(Bytes bytes) {
+  std::string text(as_text(bytes));
+  std::erase(text, '\r');
+  return is_printable_utf8(text);
 }
 
 }  // namespace
@@ -245,6 +261,7 @@ std::optional<json::object> decoded_bytes(Bytes bytes, const DatagramKeys* keys)
   if (format_of(bytes) != nullptr) return decoded_file(bytes);
   if (auto rumor = decoded_rumor(bytes)) return rumor;
   if (auto message = decoded_message(bytes)) return message;
+  if (auto introduction = decoded_introduction(bytes)) return introduction;
   if (auto stream = decoded_stream(bytes)) return stream;
   return is_plain_text(bytes) ? std::nullopt : decoded_datagram(bytes, keys);
 }

@@ -140,6 +140,12 @@ std::vector<std::uint64_t> aligned(Bytes bytes) {
   return out;
 }
 
+void add_fields(json::object& out, const Introduction& introduction) {
+  out["reply"] = introduction.reply;
+  out["credential"] = rumor_json({RumorKind::credential, introduction.credential, {}});
+  out["core"] = rumor_json({RumorKind::core, introduction.core, {}});
+}
+
 void add_introduction(json::object& out, Bytes frame, const Keyring::Entry& epoch, const NodeId& receiver) {
   std::array<std::uint64_t, limits::kDatagram / 8> space{};
   const auto plain = std::as_writable_bytes(std::span(space)).first(frame.size() - limits::kLongOverhead);
@@ -150,9 +156,7 @@ void add_introduction(json::object& out, Bytes frame, const Keyring::Entry& epoc
     out["content"] = "for another receiver, or forged";
     return;
   }
-  out["reply"] = introduction.reply;
-  out["credential"] = rumor_json({RumorKind::credential, introduction.credential, {}});
-  out["core"] = rumor_json({RumorKind::core, introduction.core, {}});
+  add_fields(out, introduction);
 }
 
 // One frame, taken off `rest`; without keys nobody can tell where an introduction ends.
@@ -197,6 +201,16 @@ std::optional<json::object> decoded_message(Bytes plain) {
   Message message;
   if (decode_message(bytes, message)) return message_json(message);
   return std::nullopt;
+}
+
+std::optional<json::object> decoded_introduction(Bytes plain) {
+  const auto words = aligned(plain);
+  Introduction introduction;
+  if (!decode_introduction(std::as_bytes(std::span(words)).first(plain.size()), introduction)) return std::nullopt;
+  json::object out;
+  out["format"] = "introduction";
+  add_fields(out, introduction);
+  return out;
 }
 
 std::optional<json::object> decoded_stream(Bytes stream) {

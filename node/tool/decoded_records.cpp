@@ -206,22 +206,28 @@ std::optional<json::object> decoded_record(RumorKind kind, Bytes content) {
   return std::nullopt;
 }
 
+// A record does not name its kind, and a signature looks like any other bytes, so several readings may fit.
 std::optional<json::object> decoded_rumor(Bytes record) {
-  for (const bool is_whole : {true, false}) {
+  json::array readings;
+  for (const bool has_signature : {true, false}) {
     for (unsigned k = 1; k <= kRumorKinds; ++k) {
       const auto kind = static_cast<RumorKind>(k);
-      const bool has_signature = is_whole && is_signed(kind);
-      if (has_signature && !is_signed_record(record)) continue;
+      if (has_signature && !(is_signed(kind) && is_signed_record(record))) continue;
       auto fields = decoded_record(kind, has_signature ? content_of(record) : record);
       if (!fields) continue;
-      json::object out;
-      out["format"] = rumor_name(kind);
-      out["signed"] = has_signature;
-      for (auto& field : *fields) out[field.key()] = std::move(field.value());
-      return out;
+      json::object reading;
+      reading["format"] = rumor_name(kind);
+      reading["signature"] = has_signature ? "present, not verified" : "none";
+      for (auto& field : *fields) reading[field.key()] = std::move(field.value());
+      readings.push_back(std::move(reading));
     }
   }
-  return std::nullopt;
+  if (readings.empty()) return std::nullopt;
+  if (readings.size() == 1) return std::move(readings.front().get_object());
+  json::object out;
+  out["format"] = "one of several rumors";
+  out["readings"] = std::move(readings);
+  return out;
 }
 
 }  // namespace quorumor

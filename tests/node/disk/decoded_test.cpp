@@ -5,6 +5,7 @@
 #include "crypto/request.h"
 #include "defense/certificate/certificate.h"
 #include "helpers.h"
+#include "membership/table/snapshot.h"
 #include "wire/messages/message_samples.h"
 
 #include <boost/json/serialize.hpp>
@@ -27,13 +28,23 @@ TEST_CASE("decode: every kind of rumor is recognized, with its signature and wit
     CAPTURE(k);
     const ByteVector content = test::random_content(kind, rng);
     CHECK(format_of(content) == rumor_name(kind));
-    CHECK(decoded_rumor(content)->at("signed") == false);
+    CHECK(decoded_rumor(content)->at("signature").as_string() == "none");
     if (!is_signed(kind)) continue;
     const auto whole = decoded_rumor(test::with_signature(content, rng));
     REQUIRE(whole.has_value());
     CHECK(whole->at("format").as_string() == rumor_name(kind));
-    CHECK(whole->at("signed") == true);
+    CHECK(whole->at("signature").as_string() == "present, not verified");
   }
+}
+
+TEST_CASE("decode: bytes that fit two kinds of rumor are shown as both") {
+  const Revocation revocation{NodeId{}, Serial{3}, wall_from_seconds(1'700'000'000), std::string(63, 'x')};
+  const auto decoded = decoded_rumor(encode_revocation(revocation));
+  REQUIRE(decoded.has_value());
+  const auto& readings = decoded->at("readings").as_array();
+  REQUIRE(readings.size() == 2);
+  CHECK(readings[0].at("format").as_string() == "force-leave");
+  CHECK(readings[1].at("format").as_string() == "revocation");
 }
 
 TEST_CASE("decode: every kind of message, and a stream, with the rumors in them") {
@@ -79,6 +90,7 @@ TEST_CASE("decode: the keys of a ring show who sent a frame, and open an introdu
   const Introduction introduction{false, test::random_rumor(RumorKind::credential, rng, storage).record,
                                   test::random_rumor(RumorKind::core, rng, storage).record};
   test::DatagramBuffer plain;
+  CHECK(format_of(encode_introduction(introduction, plain.bytes())) == "introduction");
   const auto& epoch = *ring.newest_with_key();
   ByteVector datagram(limits::kDatagram);
   const std::size_t first =
@@ -136,6 +148,9 @@ TEST_CASE("decode: other bytes are nothing, and files with secrets are named as 
   CHECK(format_of({}) == "nothing");
   CHECK(format_of(as_bytes("hello, world")) == "nothing");
   CHECK(format_of(as_bytes("QBNDL1 and no more")) == "nothing");
+  CHECK(format_of(as_bytes("Qui s\u00e8me le vent r\u00e9colte la temp\u00eate, dit le proverbe.\r\n")) == "nothing");
+  CHECK(format_of(encode_snapshot(ClusterId{}, Snapshot{})) == "snapshot");
+  CHECK(is_secret_file(as_bytes("QSEAL1...")));
   CHECK(is_secret_file(as_bytes("QIDEN1...")));
   CHECK(is_secret_file(as_bytes("QAUTH1...")));
   CHECK_FALSE(is_secret_file(as_bytes("QBNDL1...")));
