@@ -1,8 +1,7 @@
 #include "node/driver/own_tags.h"
 
 #include "node/disk/file.h"
-
-#include <algorithm>
+#include "node/driver/tags_file.h"
 
 namespace quorumor {
 namespace {
@@ -13,26 +12,6 @@ Fallible<void> check_size(const Tags& tags) {
   if (encode_tags(tags)) return success();
   return misuse("the tags are too long: all keys and values together have " + std::to_string(limits::kMetadata) +
                 " bytes at most, with 3 for each tag");
-}
-
-std::string changes_text(const TagChanges& changes) {
-  std::string out;
-  for (const auto& [key, value] : changes) out += value ? "set " + key + " " + *value + "\n" : "delete " + key + "\n";
-  return out;
-}
-
-// "set KEY VALUE" or "delete KEY"; false: neither.
-bool read_change(std::string_view line, TagChanges& out) {
-  const std::size_t first = line.find(' ');
-  if (first == std::string_view::npos) return false;
-  const std::string_view verb = line.substr(0, first), rest = line.substr(first + 1);
-  const std::size_t second = verb == "set" ? rest.find(' ') : rest.size();
-  if (second == std::string_view::npos) return false;
-  const std::string_view key = rest.substr(0, second);
-  const std::string_view value = rest.substr(std::min(rest.size(), second + 1));
-  if (!is_tag_key(key) || !is_tag_value(value) || (verb != "set" && verb != "delete")) return false;
-  out[std::string(key)] = verb == "set" ? std::optional(std::string(value)) : std::nullopt;
-  return true;
 }
 
 }  // namespace
@@ -68,14 +47,9 @@ Tags OwnTags::merged(const Tags& configured, const TagChanges& changes) {
 Fallible<OwnTags> OwnTags::load(const std::filesystem::path& directory, const Tags& configured) {
   OwnTags out(directory / "tags");
   BOOST_OUTCOME_TRY(const auto bytes, read_file(out.file_, kTagsFileMax, Privacy::secret));
-  std::string_view text = bytes ? as_text(*bytes) : std::string_view{};
-  while (!text.empty()) {
-    const std::size_t end = text.find('\n');
-    if (end == std::string_view::npos || !read_change(text.substr(0, end), out.changes_)) {
-      return fail(out.file_.string() + " is damaged; remove it to go on with the tags of the configuration");
-    }
-    text.remove_prefix(end + 1);
-  }
+  auto changes = decode_tag_changes(bytes ? as_text(*bytes) : std::string_view{});
+  if (!changes) return fail(out.file_.string() + " is damaged; remove it to go on with the tags of the configuration");
+  out.changes_ = std::move(*changes);
   BOOST_OUTCOME_TRYV(check_tags(configured));
   for (const auto& [key, value] : configured) {
     Tags more = out.configured_;
@@ -104,7 +78,7 @@ Fallible<void> OwnTags::change(const TagChanges& changes) {
     if (!value && configured_.count(key) == 0) all.erase(key);  // nothing to hide: the file stays small
   }
   BOOST_OUTCOME_TRYV(check_size(merged(configured_, all)));
-  BOOST_OUTCOME_TRYV(write_file_atomically(file_, as_bytes(changes_text(all)), Privacy::secret));
+  BOOST_OUTCOME_TRYV(write_file_atomically(file_, as_bytes(encode_tag_changes(all)), Privacy::secret));
   changes_ = std::move(all);
   return success();
 }
