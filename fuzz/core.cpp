@@ -12,10 +12,10 @@
 #include "sim/run/runner.h"
 #include "sim/world/formed.h"
 #include "target.h"
+#include "violations.h"
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 
 using namespace quorumor;
 using fuzz::CoreScript;
@@ -177,13 +177,6 @@ void count_delivered(const sim::World& world) {
   }
 }
 
-void report(const sim::RunResult& result) {
-  for (const sim::Violation& v : result.violations) {
-    std::fprintf(stderr, "broken promise %s: %s\n", v.promise.c_str(), v.what.c_str());
-    for (const std::string& line : v.trace) std::fprintf(stderr, "    %s\n", line.c_str());
-  }
-}
-
 // Longer scripts reach more, so a corpus comes to hold only the longest, each of which takes a tenth of a second. This
 // gives each length about the same share of the time: half of all scripts keep two steps within two periods, a quarter
 // four steps within four periods, and so on.
@@ -255,6 +248,5 @@ FUZZ_TARGET(core, mutate_script, shorten) {
   };
   const sim::RunResult result = sim::run_scenario(plan.scenario, 1, options);
   fuzz::note_outcome(result.trace_hash);
-  report(result);
-  QUORUMOR_ASSERT(result.violation_count == 0);
+  fuzz::assert_none(result.violations);
 }

@@ -4,11 +4,14 @@
 // into them is believed as far as a member's word goes. Then time passes, and the members act on what they heard.
 //
 // No message of a member may end a process, nor make one hold more than its limits, nor cost it more signature checks
-// than a session may, nor leave it with files from which it cannot start.
+// than a session may, nor leave it with files from which it cannot start, nor make an honest member declare another
+// honest member dead. All of the simulator's safety checkers watch too.
 #include "lying_stream.h"
 #include "message_mutator.h"
+#include "sim/cast/audience.h"
 #include "sim/check/memory_bound.h"
 #include "target.h"
+#include "violations.h"
 
 using namespace quorumor;
 using fuzz::Said;
@@ -105,6 +108,44 @@ class Liar {
   std::uint32_t streams_ = 0;
 };
 
+// The safety checkers promise no false death only where the cluster is large enough to tolerate a liar. Here the
+// network is perfect, so the promise holds for three members too.
+class NoDeath final : public sim::Watcher {
+  void on_event(const sim::Stage& stage, const sim::Recorded& r) override {
+    if (r.event.kind != Event::Kind::member_dead) return;
+    QUORUMOR_ASSERT(r.node == fuzz::kInsider || r.event.id == stage.world.id(fuzz::kInsider));
+  }
+};
+
+sim::Cast cast_of(const sim::World& world) {
+  sim::Cast out(world.size());
+  for (sim::World::Index i = 0; i < world.size(); ++i) out.note_started(i, world.now());
+  out.corrupt(fuzz::kInsider);
+  return out;
+}
+
+void hear_liar(sim::World& world, Bytes input) {
+  sim::Scenario scenario;
+  scenario.cluster.nodes = world.size();
+  scenario.cluster.config = Config::local();
+  const sim::Cast cast = cast_of(world);
+  const sim::Stage stage{scenario, world, cast, world.now()};
+  const auto checkers = sim::safety_checkers(stage);
+  NoDeath no_death;
+  sim::Audience audience(stage);
+  audience.add(no_death);
+  for (const auto& checker : checkers) audience.add(*checker);
+  audience.tell_phase(sim::Phase::measured);
+  Liar liar(world);
+  for (const Said& said : fuzz::read_said(input, kSaidMost)) {
+    liar.say(said);
+    audience.run_for(20ms);
+  }
+  audience.run_for(1s);
+  audience.tell_phase(sim::Phase::over);
+  for (const auto& checker : checkers) fuzz::assert_none(checker->violations());
+}
+
 ByteVector mutated(const Said& said, Bytes other, std::uint64_t seed) {
   ByteVector out = to_vector(said.plain);
   out.resize(said.is_of_stream() ? std::max(out.size(), said.size_max() / 2) : said.size_max());
@@ -155,12 +196,7 @@ FUZZ_TARGET(insider, mutate_said) {
   sim::set_fast_crypto(true);
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
   fuzz::form_insiders_cluster(world);
-  Liar liar(world);
-  for (const Said& said : fuzz::read_said(input, kSaidMost)) {
-    liar.say(said);
-    world.run_for(20ms);
-  }
-  world.run_for(1s);
+  hear_liar(world, input);
   fuzz::note_outcome(world.trace_hash());
   for (sim::World::Index i = 0; i < world.size(); ++i) {
     QUORUMOR_ASSERT(Keyring::deserialize(world.cluster(), world.peek(i).ring().serialize()));
