@@ -1,5 +1,6 @@
 """The logic of scripts/fuzz and of its campaign, mostly with a shell script in place of the engine."""
 import contextlib
+import glob
 import io
 import os
 import shutil
@@ -7,12 +8,13 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "scripts", "lib"))
 import fuzz_campaign
 import fuzz_runs
 from fuzz_campaign import Campaign, read_points, seconds_of, summary
-from fuzz_runs import Run
+from fuzz_runs import AflRun, Run
 from fuzz_session import Once, drive
 
 LINE = "#7 NEW cov: 11 ft: 12 corp: 3/9b lim: 4 exec/s: 5 rss: 30Mb"
@@ -39,11 +41,15 @@ PART = fuzz_campaign.PART_SECONDS = 0.05
 Run.watched_every = 0.01
 
 
+def write(path, text):
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+    os.chmod(path, 0o755)
+
+
 def install(**actions):
     for target, action in actions.items():
-        with open(Run.program_of(target), "w", encoding="utf-8") as file:
-            file.write(FAKE % (LINE, action))
-        os.chmod(Run.program_of(target), 0o755)
+        write(Run.program_of(target), FAKE % (LINE, action))
 
 
 def run(plan, jobs=1):
@@ -55,12 +61,17 @@ def order():
     return "".join(point["target"] for point in read_points())
 
 
-class CampaignTest(unittest.TestCase):
+class FolderTest(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
         os.chdir(folder.name)
+
+
+class CampaignTest(FolderTest):
+    def setUp(self):
+        super().setUp()
         for path in ("docs/figures", "build/fuzz/fuzz"):
             os.makedirs(path)
         install(a="", b="")
@@ -125,6 +136,47 @@ class CampaignTest(unittest.TestCase):
         campaign = Campaign("a", PART, None, "v")
         install(a=CRASH)
         self.assertEqual(run(campaign), 0)
+
+
+class AflTest(FolderTest):
+    """`afl-fuzz` is a shell script here, and the target crashes or hangs if an input says so."""
+
+    STATISTICS = "build/fuzz/grown/a.aflpp/default"
+
+    def setUp(self):
+        super().setUp()
+        for path in ("bin", "fuzz/corpus/a", "build/aflpp/fuzz", f"{self.STATISTICS}/hangs"):
+            os.makedirs(path)
+        write("fuzz/corpus/a/fine", "fine")
+        write(AflRun.program_of("a"), '#!/bin/sh\ngrep -q hang "$@" && exec sleep 9\n! grep -q crash "$@"\n')
+        self.enterContext(unittest.mock.patch.dict(os.environ, PATH=f"{os.getcwd()}/bin:{os.environ['PATH']}"))
+        self.enterContext(unittest.mock.patch.object(fuzz_runs, "TIMEOUT", 1))
+
+    def run_afl(self, action):
+        write("bin/afl-fuzz", f"#!/bin/sh\n{action}\n")
+        afl = AflRun("a", 100)
+        afl.wait()
+        return afl
+
+    def test_a_seed_that_crashes_is_a_finding(self):
+        self.assertEqual(self.run_afl(":").finding_count(), 0)
+        write("fuzz/corpus/a/found", "crash")
+        self.assertEqual([name[:5] for name in self.run_afl(":").findings()], ["seed-"])
+
+    def test_a_hang_is_explained(self):
+        afl = self.run_afl(f"echo hang >{self.STATISTICS}/hangs/id:0")
+        self.assertEqual((afl.finding_count(), afl.said()), (1, ["SUMMARY: the input runs for more than 1 seconds"]))
+
+    def test_a_run_counts_its_own_inputs_only(self):
+        for total, own in ((70, 70), (100, 30)):
+            statistics = f"execs_done : {total}\\ncorpus_count : 2\\nedges_found : 5\\n"
+            self.assertEqual(self.run_afl(f"printf '{statistics}' >{self.STATISTICS}/fuzzer_stats").runs, own)
+
+
+class CorpusTest(unittest.TestCase):
+    def test_the_committed_inputs_stay_small(self):
+        total = sum(os.path.getsize(path) for path in glob.glob(f"{fuzz_runs.ROOT}/fuzz/corpus/*/*"))
+        self.assertTrue(0 < total < 2_000_000, f"fuzz/corpus has {total:,} bytes; commit fewer or shorter inputs")
 
 
 if __name__ == "__main__":

@@ -67,7 +67,8 @@ def read_arguments():
                         help="do not fuzz: add what was found to the committed corpora")
     parser.add_argument("--seeds", action="store_true", help="do not fuzz: write the committed seeds again")
     parser.add_argument("--packaged-capnp", action="store_true",
-                        help="use the build of the sanitized tests, whose Cap'n Proto has no instruments: quicker, and sees less")
+                        help="use the build of the sanitized tests, which has instruments only in the rooms of the wire's "
+                             "decoders, and none in Cap'n Proto: quicker, and sees less")
     parser.add_argument("--list", action="store_true", help="show the targets")
     return parser.parse_args()
 
@@ -84,14 +85,18 @@ def main():
         fail("--minutes goes with --campaign, and takes a number above 0", 2)
     if options.campaign and (options.engine != "libfuzzer" or options.packaged_capnp or options.coverage or options.minimise):
         fail("--campaign goes with targets, --minutes and --jobs only", 2)
+    if options.packaged_capnp and options.engine != "libfuzzer":
+        fail("--packaged-capnp goes with libFuzzer only", 2)
     if options.seeds:
         build("fuzz", ["make_seeds"])
         return subprocess.run(["build/fuzz/fuzz/make_seeds"]).returncode
     names = known if options.all or ((options.coverage or options.campaign) and not options.target) else options.target
-    if options.list or not names:
+    if options.list or len(sys.argv) == 1:
         for target in known:
             print(f"{target:12} {describe(target)}")
         return 0
+    if not names:
+        fail("name a target, or give --all; --list shows the targets", 2)
     if options.coverage:
         return cover(names, options.seeds_only)
     engine_name = "libfuzzer" if options.minimise else options.engine  # libFuzzer merges the inputs of both engines

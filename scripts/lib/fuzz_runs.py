@@ -1,5 +1,6 @@
 """Builds fuzz targets, and runs one under libFuzzer or AFL++. For scripts/fuzz and scripts/fuzz-trial."""
 import configparser
+import glob
 import hashlib
 import os
 import pathlib
@@ -16,6 +17,7 @@ FOLDER = "build/fuzz"
 GROWN = f"{FOLDER}/grown"
 PROGRESS = re.compile(r"#(\d+)\s+\S+\s+cov: (\d+) .*corp: (\d+)/(\S+) .*exec/s: (\d+)(?: rss: \S+)?")
 TOTAL = re.compile(r"stat::number_of_executed_units: (\d+)")  # in the last lines; the progress before them may be old
+DELIVERED = re.compile(r"stat::delivered_datagrams: +(\d+)")  # fuzz/engine.cpp
 SHOWN_EVERY = 15  # seconds between two lines about a build
 TIMEOUT = 20  # seconds for one input
 SLOW = 5  # CPU seconds for one input: a finding
@@ -99,7 +101,7 @@ class Run:
         self.target, self.allowed, self.began, self.used = target, seconds, time.monotonic(), 0.0
         self.seeds = seeds or f"fuzz/corpus/{target}"
         self.program = program or self.program_of(target)
-        self.runs = self.edges = self.corpus = self.bytes_read = 0
+        self.runs = self.edges = self.corpus = self.delivered = self.bytes_read = 0
         self.harmless_codes = {None, 0, *INTERRUPTED}
         self.line = ""  # the last line of progress
         self.grown, self.found = f"{folder}/grown/{target}", f"{folder}/findings/{target}"
@@ -141,12 +143,12 @@ class Run:
         has_ended = self.process.poll() is not None
         self.read()
         if has_ended:
-            self.forget_delays()
+            self.sort_findings()
         if is_due and self.line and not has_ended:
             pathlib.Path(self.stop_file).write_text("stop", encoding="ascii")  # libFuzzer ignores an empty file
         return has_ended
 
-    def forget_delays(self):
+    def sort_findings(self):
         """libFuzzer times an input by the clock, so it blames the input if the machine was busy or asleep. Such an input is
         a finding only if it is slow again."""
         for name in self.findings():
@@ -175,6 +177,8 @@ class Run:
                 self.line = " ".join(found[0].split())
             elif found := TOTAL.match(line):
                 self.runs = int(found[1])
+            elif found := DELIVERED.match(line):
+                self.delivered = int(found[1])
 
     def kept(self):
         """With the times: a finding that recurs has the same name again."""
@@ -205,6 +209,7 @@ class AflRun(Run):
     """One afl-fuzz process over the same target in persistent mode, and what its statistics say."""
 
     preset = "aflpp"
+    runs_before = took = 0
     # Without a screen, and like a libFuzzer run: it goes on from the last one, and ends with the first finding.
     settings = {"AFL_NO_UI": "1", "AFL_NO_COLOR": "1", "AFL_SKIP_CPUFREQ": "1", "AFL_NO_AFFINITY": "1",
                 "AFL_I_DONT_CARE_ABOUT_MISSING_CRASHES": "1", "AFL_AUTORESUME": "1", "AFL_BENCH_UNTIL_CRASH": "1"}
@@ -216,6 +221,7 @@ class AflRun(Run):
 
     def command(self, seconds):
         os.makedirs(self.work, exist_ok=True)
+        self.runs_before = int(self.statistics().get("execs_done", 0))  # AFL++ goes on counting
         options = options_of(self.target)
         words = ["-x", options["dict"]] if "dict" in options else []
         return ["afl-fuzz", "-i", self.seeds, "-o", self.work, "-V", str(seconds), "-m", "none",
@@ -226,37 +232,50 @@ class AflRun(Run):
 
     def seconds(self):
         """The clock's: the target runs in a process of AFL++'s own."""
-        return time.monotonic() - self.began
+        return self.took or time.monotonic() - self.began
 
-    def read(self):
+    def statistics(self):
+        """Empty while the first run reads its seeds."""
         try:
             with open(f"{self.work}/default/fuzzer_stats", encoding="utf-8") as lines:
-                stats = dict(re.findall(r"^(\w+)\s+: (\S+)", lines.read(), re.MULTILINE))
+                return dict(re.findall(r"^(\w+)\s+: (\S+)", lines.read(), re.MULTILINE))
         except FileNotFoundError:
-            return  # it still reads its seeds
-        self.runs, self.edges, self.corpus = (int(stats[k]) for k in ("execs_done", "edges_found", "corpus_count"))
+            return {}
 
-    def findings(self):
-        """Once it has ended, moved to where libFuzzer's are: in AFL++'s own folder they would end the next run at once."""
-        if self.process.poll() is None:
-            return []
+    def read(self):
+        stats = self.statistics()
+        if "corpus_count" in stats and "edges_found" in stats:  # else AFL++ is writing the file
+            self.runs = int(stats["execs_done"]) - self.runs_before
+            self.edges, self.corpus = int(stats["edges_found"]), int(stats["corpus_count"])
+
+    def sort_findings(self):
+        """Moves the findings to where libFuzzer's are: in AFL++'s own folder they would end the next run at once. AFL++ passes
+        over a seed that fails, and reads no seeds when it goes on from an earlier run, so the seeds run here."""
+        self.took = self.seconds()
         for kind in ("crashes", "hangs"):
-            folder = f"{self.work}/default/{kind}"
-            for name in os.listdir(folder) if os.path.isdir(folder) else []:
-                if name.startswith("id:"):
-                    with open(f"{folder}/{name}", "rb") as found:
-                        digest = hashlib.sha1(found.read()).hexdigest()
-                    shutil.move(f"{folder}/{name}", f"{self.found}/{kind}-{digest}")
-        return super().findings()
+            for path in glob.glob(f"{self.work}/default/{kind}/id:*"):
+                self.keep(kind, path)
+                os.remove(path)
+        seeds = sorted(glob.glob(f"{self.seeds}/*"))
+        if self.complaint_about(seeds) and (failing := next((s for s in seeds if self.complaint_about([s])), None)):
+            self.keep("seed", failing)
+
+    def keep(self, kind, path):
+        shutil.copyfile(path, f"{self.found}/{kind}-{hashlib.sha1(pathlib.Path(path).read_bytes()).hexdigest()}")
+
+    def complaint_about(self, inputs):
+        """What the target says if it fails with these inputs; None if it does not fail."""
+        try:
+            done = subprocess.run([self.program, *inputs], env=environment(), stdin=subprocess.DEVNULL, capture_output=True,
+                                  timeout=TIMEOUT, check=False)
+        except subprocess.TimeoutExpired:
+            return f"SUMMARY: the input runs for more than {TIMEOUT} seconds"
+        return f"{done.stderr.decode(errors='replace')}\nexit code {done.returncode}" if done.returncode else None
 
     def report(self):
         """AFL++ keeps the input alone, so the target reads it once more."""
         found = self.findings()
-        if not found:
-            return self.text()
-        again = subprocess.run([self.program, f"{self.found}/{found[0]}"], env=environment(),
-                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=2 * TIMEOUT, check=False)
-        return again.stderr.decode(errors="replace")
+        return (found and self.complaint_about([f"{self.found}/{found[0]}"])) or self.text()
 
 
 ENGINES = {"libfuzzer": Run, "aflpp": AflRun}

@@ -3,6 +3,9 @@ import signal
 import sys
 import time
 
+# A sanitizer ends the process with an exit code, at which gdb does not stop.
+DEBUGGER = "gdb -ex 'break __sanitizer::Die' -ex run --args"
+
 
 class Once:
     """The plan of an ordinary call: each target runs once, for the same time."""
@@ -19,9 +22,10 @@ class Once:
 
 
 def line_of(run):
-    found = run.finding_count()
-    return (f"{run.target:12} {run.runs:>12,} runs {run.runs / max(run.seconds(), 0.1):>9,.0f}/s {run.edges:>7,} edges "
-            f"{run.corpus:>6,} inputs  {found or 'no'} finding{'s' if found != 1 else ''}")
+    found, seconds = run.finding_count(), max(run.seconds(), 0.1)
+    delivered = f"  ({run.delivered / seconds:,.0f} datagrams/s delivered)" if run.delivered else ""
+    return (f"{run.target:12} {run.runs:>12,} runs {run.runs / seconds:>9,.0f}/s {run.edges:>7,} edges "
+            f"{run.corpus:>6,} inputs  {found or 'no'} finding{'s' if found != 1 else ''}{delivered}")
 
 
 def explain(run):
@@ -34,7 +38,7 @@ def explain(run):
         for line in run.said()[:4]:
             print(f"  {line}")
         print(f"  again:          {run.program} {path}\n"
-              f"  in a debugger:  gdb --args {run.program} {path}\n"
+              f"  in a debugger:  {DEBUGGER} {run.program} {path}\n"
               f"  once fixed:     cp {path} fuzz/corpus/{run.target}/")
 
 
