@@ -28,9 +28,10 @@ std::string take_answers(boost::asio::io_context& loop, Socket& client) {
   return out;
 }
 
-std::string ask(Bytes request, std::size_t cut) {
+std::string ask(Bytes request, std::size_t cut, std::optional<Failure> refusal) {
   boost::asio::io_context loop;
   FakeHandler handler;
+  handler.refusal = std::move(refusal);
   LogRing log;
   log.add(WallTime{}, LogLevel::info, "start", "message", "n1");
   handler.log_ring = &log;
@@ -57,6 +58,7 @@ std::string ask(Bytes request, std::size_t cut) {
 }
 
 void check_answers(std::string_view answers) {
+  fuzz::note_outcome(std::hash<std::string_view>{}(answers));
   static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
   if (answers.substr(0, kContinue.size()) == kContinue) answers.remove_prefix(kContinue.size());
   if (answers.empty()) return;
@@ -70,6 +72,7 @@ std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint6
   static constexpr std::string_view kLength = "Content-Length: ";
   static constexpr const char* kValues[] = {"null", "true", "-1", "0", "1e999", "18446744073709551615",
                                             "\"\"", "[]",   "{}"};
+  static constexpr std::string_view kCharacters = "0129.+-es=*";  // of numbers, durations and base64
   fuzz::Draw draw(seed);
   const std::string_view request = as_text(buffer.first(size));
   const std::size_t length = request.find(kLength), head = request.find("\r\n\r\n", length);
@@ -78,6 +81,7 @@ std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint6
   const std::size_t what = draw.below(4), at = draw.below(body.size() + 1), colon = body.find(':', at);
   if (what == 0) fuzz::repeat_piece(body, buffer.size() - std::min(buffer.size(), head + 16), draw);
   if (what == 1) body.erase(at, 1 + draw.below(8));
+  if (what == 3 && at < body.size()) body[at] = kCharacters[draw.below(kCharacters.size())];
   if (what == 2 && colon != std::string::npos) {
     body.replace(colon + 1, body.find_first_of(",}", colon) - colon - 1, kValues[draw.below(std::size(kValues))]);
   }
@@ -89,8 +93,8 @@ std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint6
 }  // namespace
 
 FUZZ_TARGET(admin, mutate_body) {
-  check_answers(ask(input, 0));
-  check_answers(ask(input, input.size() / 2));
+  check_answers(ask(input, 0, std::nullopt));
+  check_answers(ask(input, input.size() / 2, fail("the node refuses")));
   HttpResponseReader reader;
   static_cast<void>(reader.feed(as_text(input.first(input.size() / 2))));
   static_cast<void>(reader.feed(as_text(input.subspan(input.size() / 2))));

@@ -73,6 +73,7 @@ void check_output(const std::optional<boost::json::object>& decoded, const Keyri
   const std::string text = decoded_text(*decoded);
   QUORUMOR_ASSERT(std::all_of(text.begin(), text.end(), [](char c) { return c == '\n' || (c >= ' ' && c != 0x7f); }));
   const std::string both = text + boost::json::serialize(*decoded);
+  fuzz::note_outcome(std::hash<std::string>{}(both));
   check_secrets(ring_of(input), both);
   check_secrets(given, both, input);
 }

@@ -83,7 +83,11 @@ void make_files_of_operators(Rng& rng) {
 std::string make_trace() {
   std::string out;
   sim::World world(7);
-  sim::TraceWriter writer([&](std::string_view text) { out += text; }, {7, "nodes = 3", {"seed=7"}});
+  sim::TraceWriter writer([&](std::string_view text) { out += text; },
+                          {7,
+                           "[[action]]\ndo = \"crash\"\n",
+                           {"seed=7", "cluster.nodes=3", "check.safety=true", "action.1.who=\"n1\"", "expect.a.b=1",
+                            "="}});
   world.set_listener([&](const sim::Recorded& r) { writer.event(r); });
   sim::start_formed(world, 3, Config::local());
   world.crash(2);
@@ -105,6 +109,15 @@ probe_interval = "6s"
 beta = 0.1
 epsilon = 1e-6
 suite = "aes-256-gcm"
+[tags]
+role = "web"
+[[handler]]
+on = ["member-failed", "user:deploy"]
+command = ["/bin/true", "now"]
+timeout = "5s"
+[[handler]]
+on = "*"
+shell = "exit"
 )";
 ByteVector read_from_repository(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
@@ -116,6 +129,11 @@ ByteVector read_from_repository(const std::string& path) {
 void make_texts() {
   save_chosen("texts/configuration", 0, as_bytes(kConfiguration));
   save_chosen("texts/configuration_cut", 0, as_bytes(kConfiguration).first(12));
+  save_chosen("texts/configuration_empty", 0, {});
+  save_chosen("texts/scenario_empty", 1, {});
+  std::string handlers;
+  for (std::size_t i = 0; i <= Handler::kMost; ++i) handlers += "[[handler]]\n";
+  save_chosen("texts/configuration_of_many_handlers", 0, as_bytes(handlers));
   for (const std::string name : {"rotation", "two-sites", "attacks/false-accuser"}) {
     save_chosen("texts/scenario_" + name.substr(name.find('/') + 1), 1,
                 read_from_repository("sim/scenarios/" + name + ".toml"));
@@ -126,8 +144,14 @@ void make_texts() {
     save_chosen("texts/passphrase_" + passphrase.substr(0, 2), 4, as_bytes(passphrase));
   }
   int n = 0;
-  for (const char* address : {"192.0.2.1:7947", "[2001:db8::1]:7947", "seed.example:1", "localhost", "[::1%eth0]:2"}) {
+  for (const char* address : {"192.0.2.1:7947", "[2001:db8::1]:7947", "seed.example:1", "localhost", "[::1%eth0]:2",
+                              "_q._udp.test", "_q._tcp.test:1"}) {
     save_chosen("texts/address_" + std::to_string(n++), 3, as_bytes(std::string_view(address)));
+  }
+  n = 0;
+  for (const char* tags : {"delete port\nset empty \nset role web 2\n", "set role web", "set\n", "set role\n",
+                           "set r/le web\n", "set role a\tb\n", "unset role\n"}) {
+    save_chosen("texts/tags_" + std::to_string(n++), 6, as_bytes(std::string_view(tags)));
   }
 }
 
@@ -148,7 +172,8 @@ void make_srv_replies() {
 constexpr std::pair<const char*, const char*> kPosts[] = {
     {"join", R"({"endpoints":["h:1"]})"},
     {"leave", ""},
-    {"keys/rotate", R"({"suite":"aes-256-gcm","beta":"0.1"})"},
+    {"keys/rotate", R"({"suite":"aes-256-gcm","beta":"0.1","epsilon":"1e-6","defense":true,"path_attacker":false,)"
+                    R"("epoch_interval_min":"30s"})"},
     {"keys/retire", R"({"through":"1"})"},
     {"keys/adopt", R"({"chain":"0123456789abcdef"})"},
     {"revoke", R"({"record":"ab","endorsements":["cd"]})"},

@@ -1,23 +1,29 @@
 // Texts that people write, and programs for them: '0' an agent's configuration, '1' a scenario, '2' a trace, '3' an
-// address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses. Nothing of them is
-// trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that means the same.
+// address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses, '6' a node's file of
+// tags. Nothing of them is trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that
+// means the same.
 #include "crypto/authority.h"
 #include "input.h"
 #include "node/agent/config_text.h"
+#include "node/agent/handler_settings.h"
 #include "node/disk/host_port.h"
 #include "node/driver/srv_reply.h"
+#include "node/driver/tags_file.h"
 #include "reasons.h"
+#include "sim/adversary/adversary.h"
 #include "sim/run/runner.h"
+#include "sim/scenario/keys.h"
 #include "sim/scenario/scenario_file.h"
 #include "target.h"
 #include "text_mutator.h"
+#include "toml_mutator.h"
 
 using namespace quorumor;
 
 namespace {
 
 fuzz::Outcomes configurations("parse_config"), scenarios("parse_scenario"), traces("TraceReader::open"),
-    addresses("parse_host_port"), srv_replies("hosts_in_srv_reply");
+    addresses("parse_host_port"), srv_replies("hosts_in_srv_reply"), tag_files("decode_tag_changes");
 
 void check_problems(const std::vector<std::string>& problems) {
   QUORUMOR_ASSERT(!problems.empty());
@@ -31,12 +37,19 @@ std::string settings_text(const AgentSettings& settings) {
     out += std::string(setting.table()) + "." + std::string(setting.key()) + "=" + setting.text(settings).value_or("") +
            "\n";
   }
-  return out;
+  for (const auto& [key, value] : settings.tags) out += "tags." + key + "=" + value + "\n";
+  return out + handlers_text(settings.handlers);
 }
 
 void read_configuration(std::string_view text) {
   const auto given = configurations.note(parse_config(text, "FILE"));
   if (!given) return check_problems(given.error());
+  std::vector<GivenSetting> flags;
+  for (const auto& [file, entry] : given.value()) {
+    if (find_setting(entry.table, entry.key) != nullptr)
+      flags.push_back(given_by_flag(entry.table, entry.key, entry.value));
+  }
+  if (const auto by_flags = resolve_settings({}, flags); !by_flags) check_problems(by_flags.error());
   const auto settings = resolve_settings(given.value(), {});
   if (!settings) return check_problems(settings.error());
   const auto printed = parse_config(effective_text(settings.value()), "PRINTED");
@@ -45,16 +58,27 @@ void read_configuration(std::string_view text) {
   QUORUMOR_ASSERT(again && settings_text(again.value().settings) == settings_text(settings.value().settings));
 }
 
-void read_scenario(std::string_view text) {
-  const auto scenario = scenarios.note(sim::parse_scenario(text, "FILE"));
+void check_scenario(std::string_view text, const std::vector<sim::Override>& overrides) {
+  const auto scenario = scenarios.note(sim::parse_scenario(text, "FILE", overrides));
   if (!scenario) return check_problems(scenario.error());
-  static_cast<void>(sim::find_problems(scenario.value()));
   static_cast<void>(sim::find_run_problems(scenario.value()));
+}
+
+void read_scenario(std::string_view text) { check_scenario(text, {}); }
+
+// As `quorumor-sim replay` does.
+void read_trace_header(const sim::TraceHeader& header) {
+  std::vector<sim::Override> overrides;
+  for (const std::string& word : header.overrides) {
+    if (auto parsed = sim::parse_override(word)) overrides.push_back(std::move(*parsed));
+  }
+  check_scenario(header.scenario, overrides);
 }
 
 void read_trace(std::string_view text) {
   auto reader = traces.note(sim::TraceReader::open(std::string(text), "FILE"));
   if (!reader) return QUORUMOR_ASSERT(!reader.error().empty());
+  read_trace_header(reader.value().header());
   for (std::size_t last = 0;;) {
     const auto line = reader.value().next();
     if (!line) return QUORUMOR_ASSERT(!line.error().empty());
@@ -65,6 +89,7 @@ void read_trace(std::string_view text) {
 }
 
 void read_address(std::string_view text) {
+  static_cast<void>(parse_seed(std::string(text), "--join"));
   const auto address = addresses.note(parse_host_port(std::string(text), "--join", std::nullopt));
   if (!address) return;
   const auto again = parse_host_port(address.value().to_string(), "--join", std::nullopt);
@@ -84,14 +109,60 @@ void read_srv_reply(std::string_view reply) {
   for (const HostPort& host : hosts) QUORUMOR_ASSERT(host.port != 0);
 }
 
-constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario,   read_trace,
-                                                read_address,       read_passphrase, read_srv_reply};
+void read_tags(std::string_view text) {
+  const auto changes = tag_files.note(decode_tag_changes(text));
+  if (!changes) return;
+  for (const auto& [key, value] : *changes) QUORUMOR_ASSERT(check_tag(key, value.value_or("")));
+  QUORUMOR_ASSERT(decode_tag_changes(encode_tag_changes(*changes)) == changes);
+}
 
-std::size_t mutate_text(MutableBytes buffer, std::size_t size, Bytes, std::uint64_t seed) {
+constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario,  read_trace, read_address,
+                                                read_passphrase,    read_srv_reply, read_tags};
+
+std::string head_of(std::string_view table, bool is_array) {
+  if (table.empty()) return {};
+  return is_array ? "[[" + std::string(table) + "]]" : "[" + std::string(table) + "]";
+}
+
+std::vector<fuzz::TomlKey> configuration_keys() {
+  std::vector<fuzz::TomlKey> out{{"[tags]", "role", ""}, {"[tags]", "\"a b\"", ""}};
+  for (const char* name : {"on", "command", "shell", "timeout"}) {
+    out.push_back({"[[handler]]", name, std::string(handlers_doc())});
+  }
+  for (const Setting& s : all_settings()) out.push_back({head_of(s.table(), false), std::string(s.key()), s.takes()});
+  return out;
+}
+
+std::vector<fuzz::TomlKey> keys_of_scenarios() {
+  std::vector<fuzz::TomlKey> out{{"[expect]", "false_deaths", ""},
+                                 {"[expect_undefended]", "false_deaths", ""},
+                                 {"[config]", "probe_interval", ""},
+                                 {"[config]", "members_max", ""},
+                                 {"[config]", "stream_probe", ""}};
+  std::string behaviours;
+  for (const sim::Behaviour& behaviour : sim::behaviours()) behaviours += std::string(behaviour.name) + " ";
+  for (const sim::ScenarioKey& key : sim::scenario_keys()) {
+    out.push_back({head_of(key.table, sim::is_array_table(key.table)), std::string(key.name),
+                   key.name == "behaviour" ? behaviours : std::string(key.takes)});
+  }
+  return out;
+}
+
+std::size_t mutate_text(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed) {
+  static const std::vector<fuzz::TomlKey> kKeys[] = {configuration_keys(), keys_of_scenarios()};  // as in kTexts
   fuzz::Draw draw(seed);
-  if (draw.below(32) != 0) return 0;  // long inputs are slow
   std::string text(as_text(buffer.first(size)));
-  fuzz::repeat_piece(text, buffer.size(), draw);
+  Bytes rest = buffer.first(size);
+  const std::size_t kind = fuzz::choose(rest, std::size(kTexts));
+  if (draw.below(32) == 0) {  // long inputs are slow
+    fuzz::repeat_piece(text, buffer.size(), draw);
+  } else if (kind < std::size(kKeys) && other.empty() && draw.below(4) != 0) {
+    fuzz::TomlLines lines(as_text(rest));
+    lines.change(kKeys[kind], draw);
+    text = std::to_string(kind) + lines.text();
+  } else {
+    return 0;
+  }
   return fuzz::put_mutated(as_bytes(text), buffer);
 }
 
