@@ -80,7 +80,8 @@ endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
 add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_authority.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp
-  seeds_files.cpp seeds_insider.cpp seeds_operators.cpp seeds_records.cpp seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
+  seeds_files.cpp seeds_insider.cpp seeds_mistakes.cpp seeds_operators.cpp seeds_records.cpp
+  seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
 target_compile_options(make_seeds PRIVATE -O0)
 target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.

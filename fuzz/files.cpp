@@ -307,6 +307,9 @@ void read_backup(Bytes bytes) {
 // The ledger's revocation appears, whether the file has it or not; the lines come in the order of their times.
 void read_log(Bytes bytes) {
   Ledger ledger(ClusterId{});
+  Credential admitted;
+  admitted.name = "n1";
+  ledger.put(admitted);
   ledger.put(Revocation{NodeId{}, Serial{3}, WallTime{}, "stolen"});
   const auto log = logs.note(parse_authority_log(as_text(bytes), ledger, "FILE"));
   if (!log) return;

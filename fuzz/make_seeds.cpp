@@ -33,6 +33,7 @@ int main() {
   quorumor::fuzz::make_refused_seeds();
   quorumor::fuzz::make_record_seeds();
   quorumor::fuzz::make_file_seeds();
+  quorumor::fuzz::make_mistaken_seeds();
   quorumor::fuzz::make_damaged_seeds();
   quorumor::fuzz::make_certificate_seeds();
   quorumor::fuzz::make_authority_seeds();

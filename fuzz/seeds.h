@@ -20,6 +20,7 @@ void make_record_seeds();             // records: the same of signed contents
 void make_damaged_seeds();            // files: whole, and wrong in one value
 void make_operators_seeds(Rng& rng);  // part of the former
 void make_file_seeds();               // files, texts, admin, decode
+void make_mistaken_seeds();           // texts: values that do not fit each other
 void make_authority_seeds();          // files: whole, and wrong in one value
 void make_certificate_seeds();        // files: whole, wrong in one value, and lying
 void make_core_seeds();               // core

@@ -55,7 +55,9 @@ void make_files_of_a_cluster() {
   const sim::Disk& disk = world.disk(0);
   save_file("ring", 0, disk.file(Persist::What::ring));
   save_file("verdicts", 2, disk.file(Persist::What::verdicts));
-  save_chosen("files/snapshot", 1, encode_snapshot(world.cluster(), world.peek(0).snapshot()));
+  const ByteVector snapshot = encode_snapshot(world.cluster(), world.peek(0).snapshot());
+  save_chosen("files/snapshot", 1, snapshot);
+  save("decode/bare_snapshot", snapshot);
   save("decode/snapshot", encode_members(world.cluster(), world.peek(0).snapshot()));
 }
 

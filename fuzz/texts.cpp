@@ -148,17 +148,37 @@ std::vector<fuzz::TomlKey> keys_of_scenarios() {
   return out;
 }
 
+std::vector<std::string> problems_of_configuration(std::string_view text) {
+  const auto given = parse_config(text, "FILE");
+  if (!given) return given.error();
+  const auto settings = resolve_settings(given.value(), {});
+  return settings ? std::vector<std::string>{} : settings.error();
+}
+
+std::vector<std::string> problems_of_scenario(std::string_view text) {
+  const auto scenario = sim::parse_scenario(text, "FILE");
+  return scenario ? std::vector<std::string>{} : scenario.error();
+}
+
+struct TomlKind {
+  std::vector<fuzz::TomlKey> keys;
+  std::vector<std::string> (*problems_of)(std::string_view);
+};
+
 std::size_t mutate_text(MutableBytes buffer, std::size_t size, Bytes other, std::uint64_t seed) {
-  static const std::vector<fuzz::TomlKey> kKeys[] = {configuration_keys(), keys_of_scenarios()};  // as in kTexts
+  static const TomlKind kKinds[] = {{configuration_keys(), problems_of_configuration},  // in the order of kTexts
+                                    {keys_of_scenarios(), problems_of_scenario}};
   fuzz::Draw draw(seed);
   std::string text(as_text(buffer.first(size)));
   Bytes rest = buffer.first(size);
   const std::size_t kind = fuzz::choose(rest, std::size(kTexts));
   if (draw.below(32) == 0) {  // long inputs are slow
     fuzz::repeat_piece(text, buffer.size(), draw);
-  } else if (kind < std::size(kKeys) && other.empty() && draw.below(4) != 0) {
+  } else if (kind < std::size(kKinds) && other.empty() && draw.below(4) != 0) {
     fuzz::TomlLines lines(as_text(rest));
-    lines.change(kKeys[kind], draw);
+    // One wrong line keeps a text from the checks that follow, and a corpus soon holds little else than such texts.
+    if (draw.below(4) == 0) lines.clear(kKinds[kind].problems_of(as_text(rest)));
+    lines.change(kKinds[kind].keys, draw);
     text = std::to_string(kind) + lines.text();
   } else {
     return 0;

@@ -5,6 +5,7 @@
 #include "message_mutator.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -107,6 +108,14 @@ class TomlLines {
     lines_.insert(at, start + value);
   }
 
+  // Empties the lines that the problems name as "FILE:LINE:".
+  void clear(const std::vector<std::string>& problems) {
+    for (const std::string& problem : problems) {
+      const std::size_t line = std::strtoul(problem.c_str() + problem.find(':') + 1, nullptr, 10);
+      if (line >= 1 && line <= lines_.size()) lines_[line - 1].clear();
+    }
+  }
+
   void change(std::span<const TomlKey> keys, Draw& draw) {
     TomlKey key = keys[draw.below(keys.size())];
     const std::size_t what = draw.below(16);
@@ -121,7 +130,7 @@ class TomlLines {
 
   std::string text() const {
     std::string out;
-    for (const std::string& line : lines_) out += line + "\n";
+    for (const std::string& line : lines_) out += line.empty() ? "" : line + "\n";
     return out;
   }
 

@@ -32,12 +32,14 @@ def describe(target):
 
 
 def minimise(names):
-    """Adds to the committed corpora what the grown ones reach beyond them, and nothing else."""
+    """Adds to the committed corpora the grown inputs that reach further edges. How often an edge is taken does not count,
+    and inputs are cut at 4 KiB: the corpora would otherwise be many times larger."""
     for name in names:
         before = len(os.listdir(f"fuzz/corpus/{name}"))
         if folders := grown_folders(name):
-            subprocess.run([Run.program_of(name), "-set_cover_merge=1", f"-timeout={TIMEOUT}", f"fuzz/corpus/{name}",
-                            *folders], check=True, capture_output=True, env=environment())
+            subprocess.run([Run.program_of(name), "-set_cover_merge=1", "-use_counters=0", "-max_len=4096",
+                            f"-timeout={TIMEOUT}", f"fuzz/corpus/{name}", *folders],
+                           check=True, capture_output=True, env=environment())
         print(f"{name:12} {len(os.listdir(f'fuzz/corpus/{name}')) - before} inputs added to fuzz/corpus/{name}")
 
 

@@ -62,21 +62,60 @@ def percent(part, whole):
     return f"{100 * part / max(whole, 1):.1f} %"
 
 
+def read_groups():
+    """Group -> a pair of patterns for each line of fuzz/measured.txt: the paths, and the functions that do not count."""
+    groups = {}
+    with open(MEASURED, encoding="utf-8") as text:
+        for line in map(str.strip, text):
+            if line.startswith("["):
+                group = groups[line[1:-1]] = []
+            elif line and not line.startswith("#"):
+                paths, *functions = line.split()
+                group.append((paths, "|".join(functions)))
+    return groups
+
+
+def lines_in(functions, path):
+    """The numbers of the lines of these functions. clang-format begins and ends a definition in the first column."""
+    out, is_inside = set(), False
+    with open(path, encoding="utf-8") as source:
+        for number, line in enumerate(source, 1):
+            if functions and re.match(rf"(?:\w[^(]* )?(?:{functions})\(", line):
+                is_inside = True
+            if is_inside:
+                out.add(number)
+                is_inside = not re.match(r"}|\w.*}$", line)
+    return out
+
+
+def print_counts(name, counts):
+    print(f"{name:48} lines {percent(*counts[:2]):>7}  branches {percent(*counts[2:]):>7}")
+
+
+def count_file(path, functions, lines, branches, missing):
+    """Lines reached, lines, branches taken, branches. Writes what no input has reached to `missing`."""
+    left_out = lines_in(functions, path)
+    reached = {line: n for line, n in lines.items() if line not in left_out}
+    taken = {(at, way): n for at, both in branches.items() if at[0] not in left_out for way, n in zip(("true", "false"), both)}
+    missing.writelines(f"{path}:{line}: never reached\n" for line, n in reached.items() if n == 0)
+    missing.writelines(f"{path}:{at[0]}:{at[1]}: never {way}\n" for (at, way), n in taken.items() if n == 0)
+    counts = [sum(n > 0 for n in reached.values()), len(reached), sum(n > 0 for n in taken.values()), len(taken)]
+    print_counts(f"  {path}", counts)
+    return counts
+
+
 def report_measured(lines, branches):
     """The totals of the files that fuzz/measured.txt lists, and where something is missing."""
-    with open(MEASURED, encoding="utf-8") as text:
-        wanted = re.compile("|".join(line.strip() for line in text if line.strip() and not line.startswith("#")))
-    totals = [0, 0, 0, 0]
+    everything = []
     with open(f"{FOLDER}/missing.txt", "w", encoding="utf-8") as missing:
-        for path in sorted(p for p in lines if wanted.fullmatch(p)):
-            taken = {(at, way): count for at, both in branches[path].items() for way, count in zip(("true", "false"), both)}
-            counts = [sum(n > 0 for n in lines[path].values()), len(lines[path]), sum(n > 0 for n in taken.values()), len(taken)]
-            totals = [a + b for a, b in zip(totals, counts)]
-            print(f"{path:40} lines {percent(*counts[:2]):>7}  branches {percent(*counts[2:]):>7}")
-            missing.writelines(f"{path}:{line}: never reached\n" for line, n in lines[path].items() if n == 0)
-            missing.writelines(f"{path}:{at[0]}:{at[1]}: never {way}\n" for (at, way), n in taken.items() if n == 0)
-    print(f"{'what reads strange bytes':40} lines {percent(*totals[:2]):>7}  branches {percent(*totals[2:]):>7}; "
-          f"the rest: {FOLDER}/missing.txt")
+        for group, patterns in read_groups().items():
+            files = [count_file(path, functions, lines[path], branches[path], missing)
+                     for paths, functions in patterns for path in sorted(lines) if re.fullmatch(paths, path)]
+            if files:
+                print_counts(group, [sum(column) for column in zip(*files)])
+            everything += files
+    print_counts("all that reads strange bytes", [sum(column) for column in zip([0] * 4, *everything)])
+    print(f"What no input has reached there: {FOLDER}/missing.txt")
 
 
 def report_core(lines):
@@ -86,7 +125,7 @@ def report_core(lines):
         if room := CORE_ROOMS.match(path):
             rooms.setdefault(room[1], []).extend(n > 0 for n in counts.values())
     for room, reached in [*sorted(rooms.items()), ("node/core and the rooms under it", sum(rooms.values(), []))]:
-        print(f"{room:40} lines {percent(sum(reached), len(reached)):>7}  of {len(reached):,}")
+        print(f"{room:48} lines {percent(sum(reached), len(reached)):>7}  of {len(reached):,}")
 
 
 def cover(names, seeds_only):
@@ -100,4 +139,4 @@ def cover(names, seeds_only):
         report_core(lines)
     report = subprocess.run(["llvm-cov-14", "report", *common], check=True, capture_output=True, text=True).stdout
     total = report.strip().splitlines()[-1].split()
-    print(f"{'all':40} lines {total[9]}, functions {total[6]}, branches {total[12]}; file by file: {FOLDER}/html/index.html")
+    print(f"{'all':48} lines {total[9]}, functions {total[6]}, branches {total[12]}; file by file: {FOLDER}/html/index.html")
