@@ -59,7 +59,7 @@ def branches_of(common):
 
 
 def percent(part, whole):
-    return f"{100 * part / max(whole, 1):.1f} %"
+    return f"{100 * part / whole:.1f} %" if whole else "none"
 
 
 def read_groups():
