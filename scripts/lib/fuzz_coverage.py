@@ -80,7 +80,7 @@ def lines_in(functions, path):
     out, is_inside = set(), False
     with open(path, encoding="utf-8") as source:
         for number, line in enumerate(source, 1):
-            if functions and re.match(rf"(?:\w[^(]* )?(?:{functions})\(", line):
+            if functions and re.match(rf"(?:\w[^(]* )?(?:{functions})\(.*[^;\n]$", line):
                 is_inside = True
             if is_inside:
                 out.add(number)
