@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -111,7 +112,8 @@ class TomlLines {
   // Empties the lines that the problems name as "FILE:LINE:".
   void clear(const std::vector<std::string>& problems) {
     for (const std::string& problem : problems) {
-      const std::size_t line = std::strtoul(problem.c_str() + problem.find(':') + 1, nullptr, 10);
+      if (!problem.starts_with("FILE:")) continue;
+      const std::size_t line = std::strtoul(&problem[std::strlen("FILE:")], nullptr, 10);
       if (line >= 1 && line <= lines_.size()) lines_[line - 1].clear();
     }
   }

@@ -94,8 +94,7 @@ def main():
         return subprocess.run(["build/fuzz/fuzz/make_seeds"]).returncode
     names = known if options.all or ((options.coverage or options.campaign) and not options.target) else options.target
     if options.list or len(sys.argv) == 1:
-        for target in known:
-            print(f"{target:12} {describe(target)}")
+        sys.stdout.write("".join(f"{target:12} {describe(target)}\n" for target in known))
         return 0
     if not names:
         fail("name a target, or give --all; --list shows the targets", 2)
