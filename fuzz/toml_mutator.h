@@ -20,59 +20,17 @@ struct TomlKey {
 
 // Of each type that some key takes: usual values, extreme values, and values that are nearly right.
 inline std::string some_toml_value(const TomlKey& key, Draw& draw) {
-  static constexpr const char* kValues[] = {"0",          "1",
-                                            "3",          "64",
-                                            "+7",         "-1",
-                                            "100000",     "18446744073709551615",
-                                            "0.1",        "0.3",
-                                            "1e-6",       "1e+6",
-                                            "0x10",       "nan",
-                                            "true",       "false",
-                                            "[]",         "[1]",
-                                            "{}",         "{a = 1}",
-                                            "1979-05-27", R"(["a", "b"])",
-                                            R"([""])"};
-  static constexpr const char* kTexts[] = {"",
-                                           "0s",
-                                           "1500us",
-                                           "50ms",
-                                           "5s",
-                                           "90s",
-                                           "2h",
-                                           "9999h",
-                                           "-5s",
-                                           "0%",
-                                           "20%",
-                                           "60%",
-                                           "101%",
-                                           "-1%",
-                                           "all",
-                                           "none",
-                                           "n1",
-                                           "n1..n3, n9",
-                                           "n3..n1",
-                                           "n99999",
-                                           "2 random",
-                                           "999 random",
-                                           "2 observers of n1",
-                                           "1..2",
-                                           "2..1",
-                                           "< 1",
-                                           "<= 1",
-                                           "> 0",
-                                           ">= 0",
-                                           "= 1",
-                                           "192.0.2.1:7947",
-                                           "0.0.0.0:0",
-                                           "[::]:1",
-                                           "[fe80::1]:1",
-                                           "host:1",
-                                           "_q._udp.test",
-                                           "10.1.0.0/16",
-                                           "/a/path",
-                                           "user:deploy",
-                                           "deploy.*",
-                                           "\\u0000"};
+  // clang-format off
+  static constexpr const char* kValues[] = {
+      "0", "1", "3", "64", "+7", "-1", "100000", "18446744073709551615", "0.1", "0.3", "1e-6", "1e+6", "0x10", "nan",
+      "true", "false", "[]", "[1]", "{}", "{a = 1}", "1979-05-27", R"(["a", "b"])", R"([""])"};
+  static constexpr const char* kTexts[] = {
+      "", "0s", "1500us", "50ms", "5s", "90s", "2h", "9999h", "-5s", "0%", "20%", "60%", "101%", "-1%",
+      "all", "none", "n1", "n1..n3, n9", "n3..n1", "n99999", "2 random", "999 random", "2 observers of n1",
+      "1..2", "2..1", "< 1", "<= 1", "> 0", ">= 0", "= 1",
+      "192.0.2.1:7947", "0.0.0.0:0", "[::]:1", "[fe80::1]:1", "host:1", "_q._udp.test", "10.1.0.0/16",
+      "/a/path", "user:deploy", "deploy.*", "\\u0000"};
+  // clang-format on
   const std::size_t what = draw.below(4);
   if (what == 0) return kValues[draw.below(std::size(kValues))];
   std::string text = kTexts[draw.below(std::size(kTexts))];
