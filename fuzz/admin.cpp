@@ -28,20 +28,29 @@ std::string take_answers(boost::asio::io_context& loop, Socket& client) {
   return out;
 }
 
-std::string ask(Bytes request, std::size_t cut, std::optional<Failure> refusal) {
+// What happens in the agent while the client speaks.
+enum class Agent {
+  calm,
+  troubled,  // the node refuses every order, events come faster than a follower gets them, and then the agent ends
+  full,      // this client is one too many
+};
+
+std::string ask(Bytes request, std::size_t cut, Agent agent) {
+  constexpr std::size_t kEventsHeld = 2;
   boost::asio::io_context loop;
   FakeHandler handler;
-  handler.refusal = std::move(refusal);
+  if (agent == Agent::troubled) handler.refusal = fail("the node refuses");
   LogRing log;
   log.add(WallTime{}, LogLevel::info, "start", "message", "n1");
   handler.log_ring = &log;
-  EventRing events;
+  EventRing events(kEventsHeld);
   events.add(WallTime{}, some_event("reason"));
-  const auto shared = std::make_shared<AdminShared>(AdminShared{handler, events, {}, {}, 0, {}});
+  const bool is_refused = agent == Agent::full;
+  const auto shared = std::make_shared<AdminShared>(AdminShared{handler, events, {}, {}, is_refused ? 1U : 0U, {}});
   Socket client(loop), server(loop);
   boost::asio::local::connect_pair(client, server);
   client.non_blocking(true);
-  const auto session = std::make_shared<AdminSession>(std::move(server), shared, false);
+  const auto session = std::make_shared<AdminSession>(std::move(server), shared, is_refused);
   shared->sessions.insert(session);
   session->begin();
   std::string answers;
@@ -50,10 +59,19 @@ std::string ask(Bytes request, std::size_t cut, std::optional<Failure> refusal) 
     boost::asio::write(client, boost::asio::buffer(piece.data(), piece.size()), gone);
     answers += take_answers(loop, client);
   }
+  if (agent == Agent::troubled) {
+    for (std::size_t n = 0; n < request.size() % (3 * kEventsHeld); ++n) {
+      events.add(WallTime{}, some_event());
+      session->on_ring_grown();
+    }
+    session->finish();
+    answers += take_answers(loop, client);
+  }
   client.shutdown(Socket::shutdown_send, gone);
   answers += take_answers(loop, client);
   session->close();
   take_answers(loop, client);
+  QUORUMOR_ASSERT(shared->sessions.empty() && shared->refused == 0);
   return answers;
 }
 
@@ -93,8 +111,9 @@ std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint6
 }  // namespace
 
 FUZZ_TARGET(admin, mutate_body) {
-  check_answers(ask(input, 0, std::nullopt));
-  check_answers(ask(input, input.size() / 2, fail("the node refuses")));
+  check_answers(ask(input, 0, Agent::calm));
+  check_answers(ask(input, input.size() / 2, Agent::troubled));
+  check_answers(ask(input, 0, Agent::full));
   HttpResponseReader reader;
   static_cast<void>(reader.feed(as_text(input.first(input.size() / 2))));
   static_cast<void>(reader.feed(as_text(input.subspan(input.size() / 2))));
