@@ -125,6 +125,23 @@ void save_orders(sim::World& world, const Message& ping) {
             {with_rumors(ping, {{RumorKind::endorsement, endorsement, {}}, {RumorKind::revocation, revocation, {}}})});
 }
 
+// The liar passes on what an honest member has signed. The target cannot sign for that member, so each mutation of
+// these records is a forgery.
+void save_hearsay(sim::World& world, const Message& ping) {
+  NodeParts& third = CoreAccess::impl(world.core(2)).state;
+  const Member& self = *third.self;
+  const auto save_rumor = [&](const std::string& name, const Rumor& rumor) {
+    save_said("hearsay_" + name, {with_rumors(ping, {rumor})});
+  };
+  const Bytes payload = as_bytes("payload");
+  const NodeId accused[] = {world.id(kInsider)};
+  save_rumor("credential", {RumorKind::credential, self.credential->record, {}});
+  save_rumor("core", {RumorKind::core, self.core->record, {}});
+  save_rumor("body", {RumorKind::body, self.body->record, {}});
+  save_rumor("accusation", {RumorKind::accusation, sim::sign_accusation(third, accused, third.generation), {}});
+  save_rumor("event", {RumorKind::event, sim::sign_event(third, payload, 60s), payload});
+}
+
 // Gossip of the liar's next epoch.
 void save_announcements(const NodeParts& s, Message gossip) {
   ByteVector record = unsigned_record(encode_announcement(next_epoch_of(s)));
@@ -200,6 +217,7 @@ void make_insider_seeds() {
   save_claims(s, ping);
   save_proofs(s, ping);
   save_orders(world, ping);
+  save_hearsay(world, ping);
 }
 
 }  // namespace quorumor::fuzz
