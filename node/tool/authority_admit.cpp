@@ -28,10 +28,8 @@ struct AdmitOptions {
   std::uint32_t members = 0;
   int days = kDaysDefault;
   bool json = false;
-  // What is given differs from what is empty.
-  const CLI::Option* zone_given = nullptr;
-  const CLI::Option* roles_given = nullptr;
-  const CLI::Option* days_given = nullptr;
+  bool has_zone = false, has_roles = false,
+       has_days = false;  // what is given differs from what is empty, or the default
   bool no_roles = false;
   bool pardon = false;
   bool force = false;
@@ -45,7 +43,7 @@ struct Issue {
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
   if (!o.not_after.empty()) {
-    if (o.days_given->count() > 0) return misuse("--days and --not-after exclude each other; give one of them");
+    if (o.has_days) return misuse("--days and --not-after exclude each other; give one of them");
     const auto time = parse_time(o.not_after);
     if (time) return *time;
     return misuse("--not-after '" + o.not_after + "' is not a time; write 2026-12-31T23:59:59Z or seconds since 1970");
@@ -109,8 +107,7 @@ Fallible<void> check_renew_usage(const AdmitOptions& o) {
 }
 
 Fallible<void> check_admit_usage(const AdmitOptions& o) {
-  if (o.no_roles && o.roles_given->count() > 0)
-    return misuse("--role and --no-roles exclude each other; give one of them");
+  if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
   if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
   if (!o.renew.empty()) return check_renew_usage(o);
   if (o.pardon) return misuse("--pardon goes with --renew NAME");
@@ -189,8 +186,8 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
   Admission admission;
   admission.name = o.renew.empty() ? o.name : o.renew;
   admission.pardon = o.pardon;
-  if (o.zone_given->count() > 0) admission.zone = o.zone;
-  if (o.roles_given->count() > 0 || o.no_roles) admission.roles = o.roles;
+  if (o.has_zone) admission.zone = o.zone;
+  if (o.has_roles || o.no_roles) admission.roles = o.roles;
   BOOST_OUTCOME_TRY(admission.not_after, expiry(o, now));
   BOOST_OUTCOME_TRYV(check_meant(o, admission, now));
   BOOST_OUTCOME_TRYV(check_introducers(o.introducers));
@@ -281,9 +278,11 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   add_path(c, "--replace", o->replace,
            "With --name: take the name from the machine that had it, and write the order that revokes that machine to "
            "this file");
-  o->zone_given = c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)");
-  o->roles_given = c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")
-                       ->allow_extra_args(false);
+  const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
+  c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
+  c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")
+      ->allow_extra_args(false)
+      ->each(sets(o->has_roles));
   c->add_option(
        "--introduce", o->introducers,
        "A member's HOST:PORT, by which the node joins without --join; may repeat: give three in different networks")
@@ -293,7 +292,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       ->check(whole_number())
       ->check(CLI::Range(1U, Census::kMost).description(""));
   c->add_flag("--no-roles", o->no_roles, "Take all roles away");
-  o->days_given = c->add_option("--days", o->days, "Valid for this many days from now (365)");
+  c->add_option("--days", o->days, "Valid for this many days from now (365)")->each(sets(o->has_days));
   c->add_option("--not-after", o->not_after, "Valid until: 2026-12-31T23:59:59Z, or seconds since 1970");
   c->add_flag("--force", o->force, "Issue the credential even if it has expired or a role looks mistyped");
   add_path(c, "--dir", o->dir, "The node's directory on this machine, to install the credential in");

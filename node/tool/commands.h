@@ -13,6 +13,7 @@ class App;
 
 namespace quorumor {
 
+// Runs after the parser is destroyed: it must not hold a CLI::App or a CLI::Option.
 using Chosen = std::function<int()>;
 
 void add_authority_commands(CLI::App& app, Chosen& chosen);  // authority init | admit | show | list | revoke | ...

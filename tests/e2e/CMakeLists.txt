@@ -1,12 +1,16 @@
-# Real agents need the program as users run it: optimised and without sanitizers.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+# Agents on loopback, at ports of their own: several tests may run at a time, and beside other work.
+function(quorumor_e2e name)
+  add_test(NAME e2e_${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
+  set_tests_properties(e2e_${name} PROPERTIES LABELS e2e TIMEOUT 1200)
+endfunction()
+
+# These two run most commands in little time, so they run under sanitizers too.
+quorumor_e2e(cli_offline $<TARGET_FILE:quorumor>)
+quorumor_e2e(from_serf $<TARGET_FILE:quorumor>)
+
+# The others need the program as users run it: optimised and without sanitizers.
 if(NOT QUORUMOR_SANITIZE)
-  # Agents on loopback, at ports of their own: several tests may run at a time, and beside other work.
-  function(quorumor_e2e name)
-    add_test(NAME e2e_${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
-    set_tests_properties(e2e_${name} PROPERTIES LABELS e2e TIMEOUT 1200)
-  endfunction()
-  quorumor_e2e(cli_offline $<TARGET_FILE:quorumor>)
   quorumor_e2e(keys_offline $<TARGET_FILE:quorumor>)
   quorumor_e2e(mistakes $<TARGET_FILE:quorumor>)
   quorumor_e2e(keys $<TARGET_FILE:quorumor>)
@@ -14,7 +18,6 @@ if(NOT QUORUMOR_SANITIZE)
   quorumor_e2e(runbook $<TARGET_FILE:quorumor>)
   quorumor_e2e(documents $<TARGET_FILE:quorumor>)
   quorumor_e2e(three_hosts $<TARGET_FILE:quorumor>)
-  quorumor_e2e(from_serf $<TARGET_FILE:quorumor>)
   quorumor_e2e(cluster $<TARGET_FILE:quorumor>)
   quorumor_e2e(supervised $<TARGET_FILE:quorumor>)
   quorumor_e2e(events $<TARGET_FILE:quorumor>)
