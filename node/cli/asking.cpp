@@ -1,5 +1,6 @@
 #include "node/cli/asking.h"
 
+#include "base/names.h"
 #include "node/cli/admin_client.h"
 #include "node/cli/admin_views.h"
 #include "node/cli/json_fields.h"
@@ -22,6 +23,14 @@ Fallible<int> print_all(const std::string& text) {
 
 Fallible<boost::json::object> ask_status(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/status"));
+  return parse_status(body);
+}
+
+Fallible<boost::json::object> ask_why(const std::string& dir, const std::string& member) {
+  if (!is_valid_name(member)) {
+    return misuse("'" + member + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
+  }
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/why?name=" + member));
   return parse_status(body);
 }
 

@@ -20,6 +20,9 @@ Fallible<int> print_all(const std::string& text);
 // wait for it.
 Fallible<boost::json::object> ask_status(const std::string& dir);
 Fallible<int> exit_if_joined(const std::string& dir, const boost::json::object& status);
+// What the agent knows of the member with this name or id, its `id` among that. The agent chooses between members of
+// one name, so that all commands mean the same member. A usage error if `member` is no valid name.
+Fallible<boost::json::object> ask_why(const std::string& dir, const std::string& member);
 
 // Adds a command whose options have a `dir` and a `json`; `run` gets them. Add more options by
 // app.get_subcommand(name).

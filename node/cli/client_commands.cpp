@@ -2,6 +2,7 @@
 #include "node/cli/admin_client.h"
 #include "node/cli/admin_views.h"
 #include "node/cli/asking.h"
+#include "node/cli/json_fields.h"
 #include "node/cli/peers_view.h"
 #include "node/cli/why_view.h"
 #include "node/disk/file.h"
@@ -43,31 +44,24 @@ Fallible<int> status(const ClientOptions& o) {
   return exit_if_joined(o.dir, object);
 }
 
-std::string no_name(const std::string& name) {
-  return "'" + name + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'";
-}
-
 Fallible<int> why(const ClientOptions& o) {
-  if (!is_valid_name(o.name)) return misuse(no_name(o.name));
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/why?name=" + o.name));
-  BOOST_OUTCOME_TRY(const auto object, parse_status(body));
+  BOOST_OUTCOME_TRY(const auto object, ask_why(o.dir, o.name));
   return print_all(o.json ? json::serialize(object) + "\n" : why_text(object));
 }
 
 // Counts become rates by two answers: a second apart, or while somebody watches, longer.
 Fallible<int> peers(const ClientOptions& o) {
   constexpr std::chrono::seconds kOnce{1}, kWatching{2};
-  if (o.is_named && !is_valid_name(o.name)) return misuse(no_name(o.name));
-  const auto ask = [&o]() -> Fallible<json::object> {
+  std::string id;
+  if (o.is_named) {
+    BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
+    id = text(member, "id");
+  }
+  const auto ask = [&]() -> Fallible<json::object> {
     BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/peers"));
     BOOST_OUTCOME_TRY(json::object all, parse_status(body));
-    if (!o.is_named) return all;
-    const std::size_t kept = keep_peer(all, o.name);
-    if (kept == 1) return all;
-    if (kept > 1)
-      return fail("several members are called " + o.name + "; give an id: `quorumor peers --json` shows them");
-    return fail("no member '" + o.name + "' has used this node; `quorumor members --dir " + shell_word(o.dir) +
-                "` lists all, this node itself too");
+    if (!o.is_named || keep_peer(all, id)) return all;
+    return fail(o.name + " has not used this node; `quorumor peers --dir " + shell_word(o.dir) + "` lists who has");
   };
   BOOST_OUTCOME_TRY(json::object before, ask());
   if (o.json) return print_all(json::serialize(before) + "\n");

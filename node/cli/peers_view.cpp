@@ -58,16 +58,12 @@ std::string reputation_line(const json::object& peer) {
 
 }  // namespace
 
-std::size_t keep_peer(json::object& answer, const std::string& name) {
+bool keep_peer(json::object& answer, const std::string& id) {
+  const json::object* const peer = find_peer(answer, id);
   json::array kept;
-  for (const json::value& value : inner_array(answer, "peers")) {
-    if (!value.is_object()) continue;
-    const json::object& peer = value.get_object();
-    if (text(peer, "name") == name || text(peer, "id") == name) kept.push_back(value);
-  }
-  const std::size_t count = kept.size();
-  answer["peers"] = std::move(kept);
-  return count;
+  if (peer != nullptr) kept.push_back(*peer);
+  answer["peers"] = kept;
+  return !kept.empty();
 }
 
 std::string peers_text(const json::object& before, const json::object& now, double seconds) {

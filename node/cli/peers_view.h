@@ -13,7 +13,7 @@ namespace quorumor {
 std::string peers_text(const boost::json::object& before, const boost::json::object& now, double seconds);
 // CHANNEL, PER SECOND, BUDGET, REFUSED/S, REFUSED of the first member of `now`.
 std::string peer_text(const boost::json::object& before, const boost::json::object& now, double seconds);
-// Leaves only the members of this name or id in an answer; returns how many they are.
-std::size_t keep_peer(boost::json::object& answer, const std::string& name);
+// Leaves only the member with this id in an answer. False if the answer does not have that member.
+bool keep_peer(boost::json::object& answer, const std::string& id);
 
 }  // namespace quorumor

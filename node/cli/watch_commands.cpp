@@ -174,26 +174,18 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
 
 Fallible<int> rtt(const ReachOptions& o) {
   if (!o.other.empty()) return claimed_rtt(o);
-  BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
-  const auto is_namesake = [&o](const boost::json::value& m) {
-    return text(m.get_object(), "name") == o.name && text(m.get_object(), "state") == "alive";
-  };
-  if (std::count_if(others.begin(), others.end(), is_namesake) > 1) {
-    return fail("several live members are called " + o.name + "; give an id: `quorumor members --json` shows them");
+  BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
+  if (is_true(member, "self")) {
+    return fail(o.name + " is this node; `quorumor members --dir " + shell_word(o.dir) + "` lists the others");
   }
-  for (const boost::json::value& value : others) {
-    const boost::json::object& m = value.get_object();
-    if (text(m, "name") != o.name && text(m, "id") != o.name) continue;
-    if (is_null(m, "round_trip_us")) {
-      return fail("too few round trips to " + o.name + " are measured yet; a node probes one member a period");
-    }
-    boost::json::object out;
-    out["member"] = text(m, "name");
-    out["round_trip_us"] = number(m, "round_trip_us");
-    return print_answer(o.json, rtt_text(m) + "\n", out);
+  if (is_null(member, "round_trip_us")) {
+    return fail("too few round trips to " + o.name + " are measured yet; a node probes one member a period");
   }
-  return fail("no member '" + o.name + "' besides this node; `quorumor members --dir " + shell_word(o.dir) +
-              "` lists them");
+  const std::int64_t us = number(member, "round_trip_us");
+  boost::json::object out;
+  out["member"] = text(member, "name");
+  out["round_trip_us"] = us;
+  return print_answer(o.json, rtt_text(us) + "\n", out);
 }
 
 Fallible<int> monitor(const MonitorOptions& o) {

@@ -74,11 +74,13 @@ def check_shared_secret(program):
     wait(lambda: alive(place, "namesake") == 4, PATIENCE)
     assert place.ask("namesake", "status")["shared_secret"] is True
     assert "member s3" in place.run("join", place.address("s3"), "--dir", place.path("namesake"))
-    for command in ("why", "sync", "rtt"):
+    for command in ("why", "sync", "rtt", "peers"):
         unclear = place.call(command, "s3", "--dir", place.path("s1"))
         assert unclear.returncode == 1 and "live members are called s3" in unclear.stderr, unclear
-    wait(lambda: "several members are called s3" in place.call("peers", "s3", "--json", "--dir", place.path("s1")).stderr, PATIENCE)
-    assert "s3 is alive" in place.run("why", place.ask("namesake", "status")["id"], "--dir", place.path("s1"))
+    namesake = place.ask("namesake", "status")["id"]
+    assert "s3 is alive" in place.run("why", namesake, "--dir", place.path("s1"))
+    place.run("leave", "--dir", place.path("s3"))
+    wait(lambda: namesake in place.call("peers", "s3", "--json", "--dir", place.path("s1")).stdout, PATIENCE)
     place.close()
     print("ok    nodes admit themselves by a passphrase, and those with another stay out")
 

@@ -72,16 +72,14 @@ TEST_CASE("peers: a member that has passed on forged records is named, until its
   }
 }
 
-TEST_CASE("peers: one member by its name or id") {
+TEST_CASE("peers: one member by its id") {
   const json::object both = answer({peer("n1", 1), peer("n2", 2)});
-  for (const std::string name : {"n2", "02020202020202020202020202020202"}) {
-    json::object one = both;
-    CHECK(keep_peer(one, name));
-    REQUIRE(one.at("peers").as_array().size() == 1);
-    CHECK(one.at("peers").as_array()[0].at("name") == "n2");
-  }
+  json::object one = both;
+  CHECK(keep_peer(one, "02020202020202020202020202020202"));
+  REQUIRE(one.at("peers").as_array().size() == 1);
+  CHECK(one.at("peers").as_array()[0].at("name") == "n2");
   json::object none = both;
-  CHECK_FALSE(keep_peer(none, "n3"));
+  CHECK_FALSE(keep_peer(none, "03030303030303030303030303030303"));
   CHECK(peer_text(none, none, 1).empty());
 }
 
