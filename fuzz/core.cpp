@@ -177,15 +177,17 @@ void count_delivered(const sim::World& world) {
   }
 }
 
-// Longer scripts reach more, so a corpus comes to hold only the longest, each of which takes a tenth of a second. This
-// gives each length about the same share of the time: half of all scripts keep two steps within two periods, a quarter
-// four steps within four periods, and so on.
+// Longer scripts and larger clusters reach more, so a corpus comes to hold only those that take a tenth of a second.
+// This gives each size about the same share of the time: half of all scripts keep three nodes and two steps within two
+// periods, a quarter four nodes and four steps within four periods, and so on.
 std::size_t shorten(MutableBytes input, std::uint64_t seed) {
   fuzz::Draw draw(seed);
   CoreScript script = CoreScript::read(input);
   auto& steps = script.steps;
   std::size_t most = 2, length = 0;
-  while (most < kPeriodsMost && draw.below(2) == 0) most *= 2;
+  std::uint8_t nodes = 3;
+  for (; most < kPeriodsMost && draw.below(2) == 0; most *= 2) ++nodes;
+  script.nodes = std::min(script.nodes, nodes);
   while (steps.size() > most) steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(draw.below(steps.size())));
   for (const CoreScript::Step& step : steps) length += step.when * std::size_t{step.when};
   if (length > most * kPeriod) {
