@@ -1,6 +1,7 @@
 // Nobody causes alone what needs a quorum: an honest member that delivers such an event has k signers of it, each
 // counted once, and at least one of them is honest as long as no more members lie than the quorum tolerates.
 #include "sim/check/parts.h"
+#include "sim/check/quorum_in_call.h"
 
 #include <algorithm>
 
@@ -12,11 +13,12 @@ class Agreed final : public Checker {
   explicit Agreed(SharedPtr shared) : shared_(std::move(shared)) {}
   std::string_view promise() const noexcept override { return "agreed-by-k"; }
 
+  void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !stage.cast.is_honest(r.node)) return;
+    if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
-    if (!state.policy->probes_itself()) return;
-    const QuorumView quorum = state.policy->quorum();
+    const QuorumView quorum = quorums_.weakest(state, r.node);
+    if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !state.policy->probes_itself()) return;
     const auto& signers = r.event.signers;
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();
     const bool has_honest = std::any_of(signers.begin(), signers.end(), [&](const std::string& name) {
@@ -38,6 +40,7 @@ class Agreed final : public Checker {
   }
 
   SharedPtr shared_;
+  QuorumInCall quorums_;
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 // their epoch: where the same call gave one up after the death, nothing is left to judge.
 // Holds for protocol quorumor only: without defense one accusation of anybody is enough, and nobody probes.
 #include "sim/check/parts.h"
+#include "sim/check/quorum_in_call.h"
 
 #include <algorithm>
 #include <map>
@@ -21,16 +22,18 @@ class Verdicts final : public Checker {
   explicit Verdicts(SharedPtr shared) : shared_(std::move(shared)) {}
   std::string_view promise() const noexcept override { return "k-witnesses"; }
 
+  void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
     shared_->trace.note(stage, r);
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
+    const std::size_t needed = quorums_.weakest(state, r.node).threshold;
     const bool has_given_up_an_epoch = note_lowest_epoch(state, r.node);
     if (r.event.kind != Event::Kind::member_dead || has_given_up_an_epoch || !state.policy->probes_itself()) return;
     const Member* member = state.table.find(r.event.id);
     // The same call has taken it back already.
     if (member == nullptr || member->state != MemberState::dead) return;
-    const std::string what = find_fault(stage, r.node, *member);
+    const std::string what = find_fault(stage, r.node, *member, needed);
     if (what.empty()) return;
     const auto subject = stage.world.find(r.event.id).value_or(World::kNobody);
     violated(stage, name_of(stage, r.node) + " declared " + name_of(stage, subject) + " dead " + what,
@@ -47,7 +50,7 @@ class Verdicts final : public Checker {
     return at->second.moved_at == state.now;
   }
 
-  static std::string find_fault(const Stage& stage, World::Index reader, const Member& subject) {
+  static std::string find_fault(const Stage& stage, World::Index reader, const Member& subject, std::size_t needed) {
     const NodeParts& state = look_into(stage.world, reader);
     if (!subject.core) return "without holding a core of it";
     const Doubt* const doubt = CoreAccess::impl(stage.world.peek(reader)).transitions.doubt(subject);
@@ -69,9 +72,8 @@ class Verdicts final : public Checker {
     }
     std::size_t most = 0;
     for (const auto& [epoch, count] : counting) most = std::max(most, count);
-    if (most >= quorum.threshold) return {};
-    return "on " + std::to_string(most) + " distinct accusers that count, " + std::to_string(quorum.threshold) +
-           " are needed";
+    if (most >= needed) return {};
+    return "on " + std::to_string(most) + " distinct accusers that count, " + std::to_string(needed) + " are needed";
   }
 
   static std::string hex_of(const Witness& w) { return "the accuser " + std::to_string(id_prefix(w.accuser)); }
@@ -99,6 +101,7 @@ class Verdicts final : public Checker {
   }
 
   SharedPtr shared_;
+  QuorumInCall quorums_;
   struct Lowest {
     Epoch epoch;
     std::optional<Instant> moved_at;
