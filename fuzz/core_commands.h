@@ -105,7 +105,7 @@ class Command {
   void retune() {
     RotateOptions options;
     if (bit(0)) options.suite = bit(1) ? Suite::aes256_gcm : Suite::chacha20_poly1305;
-    if (bit(2)) options.beta_ppm = 1'000U * step_.how;
+    if (bit(2)) options.beta_ppm = 22'000U * (step_.who / 16U);  // up to a third
     if (bit(3)) options.min_interval_s = step_.how / 16U;
     if (bit(4)) options.path_attacker = bit(5);
     world_.act(at_, [&](NodeCore& core) { return core.write_again(world_.now()); });

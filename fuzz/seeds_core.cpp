@@ -36,6 +36,7 @@ void save_stories() {
   save_script("clock_behind", 3, wan,
               {{Do::rotate, 0, kOne}, {Do::skew, 0xe0, kOne, kFive}, {Do::rotate, 0, kOne}, look_later});
   save_script("clock_ahead", 4, lan, {{Do::skew, 0xe0, kOne, kTwenty}, {Do::rotate, 0, kOne}, look});
+  save_script("agreed", 5, lan, {{Do::propose, 0, kOne, 0b00001}, {Do::propose, 0, kOne, 0b11110}});
   save_script("full_disk", 3, lan, {{Do::disk, 0, kOne, 100}, {Do::rotate, 0, kOne}, {Do::retune, 0, kFive}});
   Steps behind{{Do::cut, 0x33, 0, kTen}};
   behind.insert(behind.end(), 20, {Do::rotate, 0, 36});

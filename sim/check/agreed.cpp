@@ -14,10 +14,11 @@ class Agreed final : public Checker {
   std::string_view promise() const noexcept override { return "agreed-by-k"; }
 
   void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
+  void on_second(const Stage& stage) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
-    const QuorumView quorum = quorums_.weakest(state, r.node);
+    const Committee quorum = quorums_.weakest(state, r.node);
     if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !state.policy->probes_itself()) return;
     const auto& signers = r.event.signers;
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();

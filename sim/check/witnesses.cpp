@@ -23,6 +23,7 @@ class Verdicts final : public Checker {
   std::string_view promise() const noexcept override { return "k-witnesses"; }
 
   void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
+  void on_second(const Stage& stage) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
     shared_->trace.note(stage, r);
     if (!stage.cast.is_honest(r.node)) return;
