@@ -48,11 +48,17 @@ Fallible<json::array> parse_members(std::string_view from) {
   return value.get_array();
 }
 
+// Members choose the texts. With backtracking, a liar's tag could keep an ordinary expression busy for years.
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option) {
+  constexpr std::size_t kLongest = 1024;  // the parser of expressions recurses
+  if (text.size() > kLongest) {
+    return misuse(option + ": a regular expression has at most " + std::to_string(kLongest) + " characters");
+  }
   try {
-    return std::regex(text);
+    return std::regex(text, std::regex::ECMAScript | std::regex_constants::__polynomial);
   } catch (const std::regex_error&) {
-    return misuse(option + ": '" + text + "' is not a regular expression; for any text write .*");
+    return misuse(option + ": '" + text +
+                  "' is not a regular expression without back-references; for any text write .*");
   }
 }
 

@@ -15,7 +15,7 @@ namespace quorumor {
 
 Fallible<boost::json::array> parse_members(std::string_view text);
 
-// Regular expressions (ECMAScript) must match the whole text.
+// Regular expressions (ECMAScript, without back-references) must match the whole text.
 struct MemberFilter {
   std::optional<std::string> state, zone, role;
   std::optional<std::regex> name;

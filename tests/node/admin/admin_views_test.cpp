@@ -88,6 +88,13 @@ TEST_CASE("members are chosen by state, zone, role, and by regular expressions t
   CHECK(parse_regex("(", "--tag").error().message.find("--tag: '(' is not a regular expression") == 0);
 }
 
+TEST_CASE("no text of a member keeps a regular expression busy, and no expression overflows the stack") {
+  CHECK_FALSE(std::regex_match(std::string(200, 'a'), parse_regex("([a-z]+-?)+\\.prod", "--tag").value()));
+  CHECK_FALSE(parse_regex("(a)\\1", "--tag"));
+  CHECK_FALSE(parse_regex(std::string(20'000, '('), "--tag"));
+  CHECK(parse_regex(std::string(512, '(') + std::string(512, ')'), "--tag"));
+}
+
 TEST_CASE("what is missing or of another type does not crash a command") {
   const auto members = parse_members(R"([{}, 3, {"name": 5, "endpoints": "x", "since_ms": "y", "self": 1}])");
   REQUIRE(members);
