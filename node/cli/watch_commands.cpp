@@ -178,6 +178,9 @@ Fallible<int> rtt(const ReachOptions& o) {
   if (is_true(member, "self")) {
     return fail(o.name + " is this node; `quorumor members --dir " + shell_word(o.dir) + "` lists the others");
   }
+  if (const std::string state = text(member, "state"); state == "dead" || state == "left" || state == "evicted") {
+    return fail(o.name + " has gone (" + state + "); `quorumor why " + o.name + "` says more");
+  }
   if (is_null(member, "round_trip_us")) {
     return fail("too few round trips to " + o.name + " are measured yet; a node probes one member a period");
   }
