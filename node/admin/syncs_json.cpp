@@ -2,6 +2,7 @@
 
 #include "node/admin/json_values.h"
 #include "node/driver/event_name.h"
+#include "wire/refusal_name.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>

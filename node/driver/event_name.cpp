@@ -1,5 +1,7 @@
 #include "node/driver/event_name.h"
 
+#include "wire/refusal_name.h"
+
 #include "membership/table/precedence.h"
 
 namespace quorumor {
@@ -36,22 +38,6 @@ const char* event_name(Event::Kind kind) noexcept {
     case Event::Kind::member_forgotten: return "forgotten";
     case Event::Kind::member_cloned: return "cloned";
     case Event::Kind::undeliverable: return "undeliverable";
-  }
-  return "unknown";
-}
-
-const char* refusal_name(Refusal refusal) noexcept {
-  switch (refusal) {
-    case Refusal::could_not_open: return "could_not_open";
-    case Refusal::expired: return "expired";
-    case Refusal::revoked: return "revoked";
-    case Refusal::unknown_version: return "unknown_version";
-    case Refusal::busy: return "busy";
-    case Refusal::bad_proof: return "bad_proof";
-    case Refusal::not_yet_valid: return "not_yet_valid";
-    case Refusal::no_ring: return "no_ring";
-    case Refusal::unknown_authority: return "unknown_authority";
-    case Refusal::malformed: return "malformed";
   }
   return "unknown";
 }

@@ -2,6 +2,7 @@
 #include "membership/table/precedence.h"
 #include "node/tool/decoded.h"
 #include "wire/frame.h"
+#include "wire/refusal_name.h"
 #include "wire/stream.h"
 
 #include <boost/json/array.hpp>
@@ -218,6 +219,10 @@ std::optional<json::object> decoded_stream(Bytes stream) {
   json::array messages;
   while (!stream.empty()) {
     const StreamReader::Next next = reader.next(stream);
+    if (next.status == StreamReader::Status::refusal && stream.empty()) {
+      messages.push_back(json::object{{"message", "refusal"}, {"reason", refusal_name(next.refusal)}});
+      break;
+    }
     StreamMessage message;
     if (next.status != StreamReader::Status::frame || !decode_stream_message(next.frame, message)) return std::nullopt;
     messages.push_back(stream_message_json(message));

@@ -67,6 +67,10 @@ TEST_CASE("decode: every kind of message, and a stream, with the rumors in them"
   const auto decoded = decoded_bytes(stream, nullptr);
   REQUIRE(decoded.has_value());
   CHECK(decoded->at("messages").as_array().size() == 2);
+  append_refusal(Refusal::busy, stream);
+  const auto refused = decoded_bytes(stream, nullptr);
+  REQUIRE(refused.has_value());
+  CHECK(refused->at("messages").at(2).at("reason").as_string() == "busy");
 }
 
 TEST_CASE("decode: a ring is shown without its keys") {
