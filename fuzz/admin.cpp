@@ -111,9 +111,11 @@ std::size_t mutate_body(MutableBytes buffer, std::size_t size, Bytes, std::uint6
 }  // namespace
 
 FUZZ_TARGET(admin, mutate_body) {
-  check_answers(ask(input, 0, Agent::calm));
-  check_answers(ask(input, input.size() / 2, Agent::troubled));
-  check_answers(ask(input, 0, Agent::full));
+  check_answers(ask(input, input.size() / 2, Agent::calm));
+  check_answers(ask(input, 0, Agent::troubled));
+  const std::string refused = ask(input, 0, Agent::full);
+  check_answers(refused);
+  QUORUMOR_ASSERT(refused.empty() || refused.starts_with("HTTP/1.1 503") || refused.starts_with("HTTP/1.1 4"));
   HttpResponseReader reader;
   static_cast<void>(reader.feed(as_text(input.first(input.size() / 2))));
   static_cast<void>(reader.feed(as_text(input.subspan(input.size() / 2))));

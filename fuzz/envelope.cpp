@@ -5,12 +5,14 @@
 //   short    as plaintext that a member seals: no change of the frame opens, the frame itself opens exactly once,
 //            whatever came before it;
 //   long     as plaintext of an introduction: no change of it opens, and it opens for its receiver alone.
+// Besides, both back ends of AES-GCM must seal the input alike: a cluster may have processors with and without AES.
 // The first four bytes of an input choose sender, epoch and change; the rest is the content.
 #include <algorithm>
 #include <cstdint>
 
 #include "../tests/support/open_frame.h"
 
+#include "crypto/aead_software.h"
 #include "envelope_keys.h"
 #include "reasons.h"
 #include "sim/memo/memo.h"
@@ -152,6 +154,23 @@ void try_long(World& world, Bytes plain, const Choice& choice) {
   QUORUMOR_ASSERT(!opens_long(wrong, id_of("receiver"), other.secrets, plain));
 }
 
+// On a processor without AES instructions, both are the same back end.
+void compare_back_ends(Bytes content, const Choice& choice) {
+  const ByteArray<32> key = fixed(kSenders[choice.sender]);
+  const Nonce96 nonce{choice.difference};
+  const std::size_t cut = choice.position % (content.size() + 1);
+  const Bytes associated = content.first(cut), plain = content.subspan(cut);
+  ByteVector one(plain.size() + kAeadTag), other(one.size()), opened(plain.size());
+  aead_seal(Suite::aes256_gcm, one, plain, associated, nonce, key);
+  detail::software_gcm_seal(other, plain, associated, nonce, key);
+  QUORUMOR_ASSERT(one == other);
+  one[choice.position % one.size()] ^= choice.difference;
+  const bool is_whole = one == other;
+  QUORUMOR_ASSERT(aead_open(Suite::aes256_gcm, opened, one, associated, nonce, key) == is_whole);
+  QUORUMOR_ASSERT(detail::software_gcm_open(opened, one, associated, nonce, key) == is_whole);
+  QUORUMOR_ASSERT(!is_whole || equal(opened, plain));
+}
+
 }  // namespace
 
 FUZZ_TARGET(envelope) {
@@ -164,4 +183,5 @@ FUZZ_TARGET(envelope) {
   // The raw input may be a real frame of this sender's, which would make the sealed one a replay.
   World clean(choice.sender);
   try_short(clean, content, choice);
+  compare_back_ends(content, choice);
 }
