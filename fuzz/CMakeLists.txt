@@ -88,7 +88,7 @@ target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE MATCHES address)
   add_executable(fuzz_inventory ${PROJECT_SOURCE_DIR}/examples/fuzz/inventory.cpp)
   target_include_directories(fuzz_inventory PRIVATE ${PROJECT_SOURCE_DIR}/include)
-  target_compile_options(fuzz_inventory PRIVATE -fsanitize=fuzzer,address,undefined)
+  target_compile_options(fuzz_inventory PRIVATE -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all)
   target_link_options(fuzz_inventory PRIVATE -fsanitize=fuzzer,address,undefined)
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/grown)
   add_test(NAME fuzz_example COMMAND fuzz_inventory -max_total_time=60 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/

@@ -1,4 +1,4 @@
-// The files that a node and an authority read, by the first byte: see kReaders. Whoever can write to a node's directory
+// The files that a node and an authority read. kReaders has their first bytes. Whoever can write to a node's directory
 // acts as the node; but a disk damages files, and bundles, tokens and orders come from strangers. Each input is read as
 // it is, and again with the checksum or the signature that it lacks, so that mutations get past them. What is accepted
 // encodes to the same bytes.

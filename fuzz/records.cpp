@@ -1,4 +1,4 @@
-// The signed contents that rumors carry, by RumorKind: '0' credential, '1' core ... (wire/records.h). What is accepted
+// The signed contents that rumors carry, of every kind: '0' credential, '1' core ... (wire/records.h). What is accepted
 // has a size that its kind may have, and exactly one encoding: a second one would be a second signed form of the same
 // statement. What is signed verifies, and not under another signature. A proof's parts, if they convict anybody, make
 // the same proof again. Behind the kinds, ':' is a query's payload, which says who is asked (events/selection.h).

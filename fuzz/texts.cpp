@@ -1,4 +1,4 @@
-// Texts that people write, and programs for them: '0' an agent's configuration, '1' a scenario, '2' a trace, '3' an
+// Configurations, scenarios and other texts: '0' an agent's configuration, '1' a scenario, '2' a trace, '3' an
 // address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses, '6' a node's file of
 // tags. Nothing of them is trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that
 // means the same.

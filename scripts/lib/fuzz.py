@@ -52,6 +52,13 @@ def campaign(names, options, version):
     return code
 
 
+def prepare(options):
+    """Installs what this call needs."""
+    needs = ["--with-clang"] + ["--with-llvm"] * options.coverage + ["--with-afl"] * (options.engine == "aflpp")
+    if subprocess.run(["scripts/prepare", *needs]).returncode != 0:
+        sys.exit(1)
+
+
 def read_arguments():
     parser = argparse.ArgumentParser(prog="scripts/fuzz", description="Fuzzes this project's decoders, files and core.",
                                      epilog="docs/FUZZING.md is an introduction.")
@@ -65,14 +72,14 @@ def read_arguments():
     parser.add_argument("--engine", choices=ENGINES, default="libfuzzer", help="default: libfuzzer")
     parser.add_argument("--coverage", action="store_true", help="do not fuzz: write what the corpora reach, as HTML")
     parser.add_argument("--seeds-only", action="store_true", help="with --coverage: of the committed inputs alone")
-    parser.add_argument("--minimise", action="store_true",
+    parser.add_argument("--minimise", "--minimize", action="store_true",
                         help="do not fuzz: add what was found to the committed corpora")
     parser.add_argument("--seeds", action="store_true", help="do not fuzz: write the committed seeds again")
     parser.add_argument("--packaged-capnp", action="store_true",
                         help="use the build of the sanitized tests, which has instruments only in the rooms of the wire's "
                              "decoders, and none in Cap'n Proto: quicker, and sees less")
     parser.add_argument("--list", action="store_true", help="show the targets")
-    return parser.parse_args()
+    return parser.parse_intermixed_args()
 
 
 def main():
@@ -90,6 +97,7 @@ def main():
     if options.packaged_capnp and options.engine != "libfuzzer":
         fail("--packaged-capnp goes with libFuzzer only", 2)
     if options.seeds:
+        prepare(options)
         build("fuzz", ["make_seeds"])
         return subprocess.run(["build/fuzz/fuzz/make_seeds"]).returncode
     names = known if options.all or ((options.coverage or options.campaign) and not options.target) else options.target
@@ -98,6 +106,7 @@ def main():
         return 0
     if not names:
         fail("name a target, or give --all; --list shows the targets", 2)
+    prepare(options)
     if options.coverage:
         return cover(names, options.seeds_only)
     engine_name = "libfuzzer" if options.minimise else options.engine  # libFuzzer merges the inputs of both engines
