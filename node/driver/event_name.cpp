@@ -1,8 +1,7 @@
 #include "node/driver/event_name.h"
 
-#include "wire/refusal_name.h"
-
 #include "membership/table/precedence.h"
+#include "wire/refusal_name.h"
 
 namespace quorumor {
 

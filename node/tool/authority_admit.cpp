@@ -28,8 +28,8 @@ struct AdmitOptions {
   std::uint32_t members = 0;
   int days = kDaysDefault;
   bool json = false;
-  bool has_zone = false, has_roles = false,
-       has_days = false;  // what is given differs from what is empty, or the default
+  // What is given differs from what is empty, and from the default.
+  bool has_zone = false, has_roles = false, has_days = false;
   bool no_roles = false;
   bool pardon = false;
   bool force = false;
