@@ -8,8 +8,10 @@ cmake -S "$SRC/capnproto" -B "$WORK/capnproto" -G Ninja -DCMAKE_BUILD_TYPE=None 
 cmake --build "$WORK/capnproto" --target kj capnp
 
 names=${QUORUMOR_TARGETS:-$(sed -n 's/^  "\([A-Za-z0-9_]*\)|.*/\1/p' "$SRC/quorumor/fuzz/CMakeLists.txt")}
+# --as-needed: spdlog names the shared libfmt, which no target uses, and which the runners lack.
 cmake -S "$SRC/quorumor" -B "$WORK/quorumor" -G Ninja -DCMAKE_BUILD_TYPE=None -DQUORUMOR_TESTS=OFF \
-  -DQUORUMOR_WERROR=OFF -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc" -DQUORUMOR_FUZZ=ON "-DQUORUMOR_FUZZ_ENGINE=$LIB_FUZZING_ENGINE" \
+  -DQUORUMOR_WERROR=OFF -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc -Wl,--as-needed" \
+  -DQUORUMOR_FUZZ=ON "-DQUORUMOR_FUZZ_ENGINE=$LIB_FUZZING_ENGINE" \
   "-DCapnProto_capnp_IMPORTED_LOCATION=$(find "$WORK/capnproto" -name libcapnp.a)" \
   "-DCapnProto_kj_IMPORTED_LOCATION=$(find "$WORK/capnproto" -name libkj.a)"
 cmake --build "$WORK/quorumor" --target $(printf 'fuzz_%s ' $names)
