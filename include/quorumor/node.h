@@ -74,6 +74,8 @@ struct MemberInfo {
 // A change or a problem that this node reports. `kind` is the word that `quorumor events` prints and that the admin API
 // returns as "event":
 //   alive suspect unreachable dead left evicted     the state of `member` at this node (alive: by its claim, see State)
+//   failed             stop using `member`: it does not answer this node's probes, or it is dead. Needs no quorum
+//   recovered          `member` was failed and answers again
 //   forgotten          `member` was gone for long, or an operator said so: it is no longer listed
 //   cloned             two processes ran as `member`; the process started last continues
 //   updated            `member` has new endpoints or metadata, or a new process (`reason`: restarted)

@@ -242,6 +242,8 @@ Sentence describe(const Event& event, const Subject& self) {
                                      "; join by more members (`quorumor join`), or run `quorumor keys rotate` if the "
                                      "cluster shrank more than an hour ago"};
     case Event::Kind::member_forgotten: return {LogLevel::info, member + " is no longer listed" + why};
+    case Event::Kind::member_failed: return {LogLevel::warning, member + " has failed" + why};
+    case Event::Kind::member_recovered: return {LogLevel::info, member + " has recovered" + why};
     case Event::Kind::member_cloned: return {LogLevel::warning, member + kCloned};
   }
   return {LogLevel::warning, "unknown event" + why};

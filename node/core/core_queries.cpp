@@ -69,6 +69,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     v.self = m == impl_->state.self;
     v.lapsed = m->lapsed;
     v.met = m->met;
+    v.failed = m->state == MemberState::dead;
     v.stated_epoch = contact.stated.epoch;
     v.stated_commitment = contact.stated.commitment;
     if (const auto* newest = impl_->state.ring.newest_with_key(); newest != nullptr && v.self) {
@@ -168,6 +169,8 @@ const char* to_string(Event::Kind kind) noexcept {
     case Event::Kind::foreign_chain: return "foreign-chain";
     case Event::Kind::chain_adopted: return "chain-adopted";
     case Event::Kind::member_forgotten: return "forgotten";
+    case Event::Kind::member_failed: return "failed";
+    case Event::Kind::member_recovered: return "recovered";
     case Event::Kind::member_cloned: return "cloned";
     case Event::Kind::undeliverable: return "undeliverable";
   }

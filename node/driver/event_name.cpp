@@ -35,6 +35,8 @@ const char* event_name(Event::Kind kind) noexcept {
     case Event::Kind::foreign_chain: return "foreign_chain";
     case Event::Kind::chain_adopted: return "chain_adopted";
     case Event::Kind::member_forgotten: return "forgotten";
+    case Event::Kind::member_failed: return "failed";
+    case Event::Kind::member_recovered: return "recovered";
     case Event::Kind::member_cloned: return "cloned";
     case Event::Kind::undeliverable: return "undeliverable";
   }

@@ -99,6 +99,8 @@ struct Event {
     undeliverable,       // an event that this node's application signed, and too few others did (the reason)
     eclipsed,            // this node knows far fewer members than its cluster has; the reason says how many
     member_forgotten,    // the member was gone for long, or an operator said so: it is no longer listed
+    member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
+    member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (clone_watch.h)
     query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
   } kind = Kind::joined;

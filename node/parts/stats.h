@@ -146,6 +146,7 @@ struct MemberView {
   std::uint64_t stated_commitment = 0;  // prefix of that epoch's commitment
   bool lapsed = false;                  // it neither ranks nor counts
   bool met = false;                     // this process has heard from it; else Alive only repeats its claim
+  bool failed = false;                  // dead, or it stopped answering this node's own probes
   bool self = false;
 };
 
