@@ -198,30 +198,65 @@ struct Path {
   bool takes_query;
   AdminAnswer (*serve)(const Context&);
 };
+// scripts/reference turns these rows and their comments into docs/reference/http-api.md.
 constexpr Path kPaths[] = {
+    // Returns an array with one object per member, as this node sees it.
     {"/v1/members", "GET", false, members},
+    // Returns this node's state, tags, quorum, counters and problems.
     {"/v1/status", "GET", false, status},
+    // Streams membership changes and events, one JSON object per line. `?since=N` starts after sequence number N, and
+    // `?since=0` with the oldest entry kept. A reader that falls behind gets a last line with `error`.
     {"/v1/events", "GET", true, follow_events},
+    // Streams the agent's log at all levels, one JSON object per line. Takes `?since=N`. An embedded node answers 409.
     {"/v1/log", "GET", true, follow_log},
+    // Returns the entries that the event and log streams still hold, as the arrays `events` and `log`.
     {"/v1/history", "GET", false, history},
+    // Adds addresses to join through. Body: `{"endpoints": ["HOST:PORT"]}`. The results appear under `seeds` in the
+    // status.
     {"/v1/join", "POST", false, join},
+    // Leaves the cluster and stops the agent. No body.
     {"/v1/leave", "POST", false, leave},
+    // Returns the metrics in Prometheus's text format.
     {"/v1/metrics", "GET", false, metrics},
+    // Returns `peers`: for each member, the requests `used` and `refused` by channel, and the `share` of its rate limit
+    // in use (0 to 1).
     {"/v1/peers", "GET", false, peers},
+    // Returns `syncs`: the latest joins and syncs, newest first, each with its `member`, `cause`, `result` and cost.
     {"/v1/syncs", "GET", false, syncs},
+    // Starts a sync with the member `?name=NAME`. No body. The answer has the `stream` number of its entry in
+    // `/v1/syncs`.
     {"/v1/sync", "POST", true, sync},
+    // Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, "quorum":
+    // false}`. Only `name` is required. The encoding is `text` or `base64`.
     {"/v1/event", "POST", false, event},
+    // Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, "nodes":
+    // ["n2"], "tags": {"role": ["web"]}, "acks": true}`. Only `name` is required. Streams one line per answer
+    // (`member`, `status`, `payload`), then a summary (`asked`, `answered`, `no_answer`).
     {"/v1/query", "POST", false, query},
+    // Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member.
     {"/v1/why", "GET", true, tell_of<&AdminHandler::why>},
+    // Returns `why` as above, the `authority` key and a `certificate` (hex, or null) for the member `?name=NAME`.
     {"/v1/audit", "GET", true, tell_of<&AdminHandler::audit>},
+    // Removes the member `?name=NAME` from this node's list, unless it is alive. No body.
     {"/v1/forget", "POST", true, forget},
+    // Loads the renewed credential from the node's directory and describes it. No body.
     {"/v1/renew", "POST", false, renew},
+    // Changes this node's tags. Body: `{"set": {"role": "web"}, "delete": ["old"]}`. Both keys are optional.
     {"/v1/tags", "POST", false, change_tags},
+    // Publishes a revocation. Body: `{"record": "HEX"}`, plus `"endorsements": ["HEX"]` if a standby authority signed
+    // it.
     {"/v1/revoke", "POST", false, order<&AdminHandler::revoke>},
+    // Returns the epochs, how many members hold each key, and the members that lag. Never returns a key.
     {"/v1/keys", "GET", false, keys},
+    // Starts a rotation on a keymaster and returns the new `epoch`. Optional body, with any of these keys: `{"suite":
+    // "aes-256-gcm", "beta": "0.1", "epsilon": "1e-4", "defense": true, "path_attacker": false, "epoch_interval_min":
+    // "5m"}`.
     {"/v1/keys/rotate", "POST", false, rotate},
+    // Retires all epochs up to a number. Body: `{"through": "6"}`.
     {"/v1/keys/retire", "POST", false, retire},
+    // Replaces this node's keys with another chain. Body: `{"chain": "3fa9c04d2e11b7a8"}`.
     {"/v1/keys/adopt", "POST", false, adopt},
+    // Publishes a forced leave. Same body as `/v1/revoke`.
     {"/v1/force-leave", "POST", false, order<&AdminHandler::force_leave>},
 };
 

@@ -106,7 +106,7 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
 
 std::string_view handlers_doc() noexcept {
   return "Programs that the agent runs when something happens, a [[handler]] for each, 16 at most; scripts that were "
-         "written for Serf run unchanged. docs/OPERATIONS.md tells what a program gets, and when events are dropped. "
+         "written for Serf run unchanged. docs/EVENTS.md describes what a program gets, and when events are dropped. "
          "`on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * for all of "
          "these, "
          "quorum:NAME for events that no member can cause alone, or any word that `quorumor events` prints. `command`: "

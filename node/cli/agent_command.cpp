@@ -102,7 +102,7 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
                 "HOST[:PORT] to listen on, for UDP and TCP; may repeat; port 7947 unless given; required");
   c->add_option("--advertise", o.advertise, "HOST[:PORT] at which others reach this node; needed if --bind is 0.0.0.0")
       ->check(not_empty);
-  c->add_option("--join", o.join, "HOST[:PORT] of a member to join by; may repeat");
+  c->add_option("--join", o.join, "HOST[:PORT] of a member to join through; may repeat");
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
   c->add_option("--preset", o.preset, "Timing: lan, wan or local (lan)")->check(not_empty);
   c->add_option("--log", o.log, "Format of log lines: text, json or journal (text)")->check(not_empty);
@@ -117,8 +117,7 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--defense", o.defense, "With --bootstrap: on, or off for plain SWIM (on)")
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--path-attacker", o.path_attacker,
-                "With --bootstrap: on, for more observers, which withstand liars whom an attacker on the network's "
-                "paths helps (off)")
+                "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--passphrase-file", o.passphrase_file,
                 "File with the passphrase of a sealed identity and ring ('-': standard input)")
@@ -129,9 +128,9 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
 }
 
 void add_agent_command(CLI::App& app, Chosen& chosen) {
-  auto* c = app.add_subcommand("agent", "Run this node as a member of the cluster, until Ctrl-C or `leave`");
+  auto* c = app.add_subcommand("agent", "Run the agent until Ctrl-C or `quorumor leave`");
   auto o = std::make_shared<AgentFlags>();
-  add_path(c, "--config", o->config, "TOML file of settings; flags win over it. See `quorumor config example`");
+  add_path(c, "--config", o->config, "TOML configuration file; flags override it. See `quorumor config example`");
   add_agent_flags(c, *o);
   c->footer(
       "Examples:\n"
@@ -140,8 +139,8 @@ void add_agent_command(CLI::App& app, Chosen& chosen) {
       "  quorumor agent --config /etc/quorumor/agent.toml\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
       "used elsewhere.\n"
-      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reads the file again (log_level, additional addresses "
-      "of join).");
+      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers and new join "
+      "addresses.");
   c->callback([o, &chosen] { chosen = [o] { return run(*o); }; });
 }
 

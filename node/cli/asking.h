@@ -30,8 +30,8 @@ template <class Options, class Run>
 std::shared_ptr<Options> add_question(CLI::App& app, Chosen& chosen, const char* name, const char* help, Run run) {
   auto* command = app.add_subcommand(name, help);
   auto o = std::make_shared<Options>();
-  add_node_directory(command, o->dir, "Directory of the node whose agent is asked")->required();
-  command->add_flag("--json", o->json, "Answer in JSON");
+  add_node_directory(command, o->dir, "The running node's directory")->required();
+  command->add_flag("--json", o->json, "Print JSON");
   command->callback([o, &chosen, run] {
     chosen = [o, run] {
       const Fallible<int> done = run(*o);

@@ -73,12 +73,12 @@ Fallible<int> audit(const AuditOptions& o) {
 
 void add_audit_command(CLI::App& app, Chosen& chosen) {
   auto* const command =
-      app.add_subcommand("audit", "Tell a member's story at this node, with the evidence for its death or eviction");
+      app.add_subcommand("audit", "Show a member's history and the evidence for its death or eviction");
   const auto o = std::make_shared<AuditOptions>();
   command->add_option("NAME", o->name, "A member's name, or its id")->required();
-  add_node_directory(command, o->dir, "Directory of the node whose agent is asked")->required();
+  add_node_directory(command, o->dir, "The running node's directory")->required();
   add_path(command, "--out", o->out, "Also write the evidence to this file, for `quorumor verify`");
-  command->add_flag("--json", o->json, "Answer in JSON");
+  command->add_flag("--json", o->json, "Print JSON");
   command->callback([o, &chosen] {
     chosen = [o] {
       const Fallible<int> done = audit(*o);

@@ -61,7 +61,8 @@ Fallible<int> peers(const ClientOptions& o) {
     BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/peers"));
     BOOST_OUTCOME_TRY(json::object all, parse_status(body));
     if (!o.is_named || keep_peer(all, id)) return all;
-    return fail(o.name + " has not used this node; `quorumor peers --dir " + shell_word(o.dir) + "` lists who has");
+    return fail(o.name + " has sent nothing to this node; `quorumor peers --dir " + shell_word(o.dir) +
+                "` lists the members that have");
   };
   BOOST_OUTCOME_TRY(json::object before, ask());
   if (o.json) return print_all(json::serialize(before) + "\n");
@@ -184,47 +185,43 @@ CLI::Validator sequence_number() {
 void add_client_commands(CLI::App& app, Chosen& chosen) {
   add_question<ClientOptions>(app, chosen, "status", "Show this node's state, traffic and problems", status);
 
-  auto o = add_question<ClientOptions>(app, chosen, "why",
-                                       "Explain a member's state at this node, and what is missing for a death", why);
+  auto o = add_question<ClientOptions>(app, chosen, "why", "Explain why a member has its state on this node", why);
   app.get_subcommand("why")->add_option("NAME", o->name, "A member's name, or its id")->required();
 
-  o = add_question<ClientOptions>(app, chosen, "peers",
-                                  "Show how much each member uses of this node, and what it was refused", peers);
+  o = add_question<ClientOptions>(app, chosen, "peers", "Show each member's use of this node's rate limits", peers);
   auto* c = app.get_subcommand("peers");
   c->add_option_function<std::string>(
       "NAME", [o](const std::string& name) { o->name = name, o->is_named = true; },
       "Only this member, by channel; a name, or an id");
-  c->add_flag("--watch", o->watch, "Show it again every two seconds, until Ctrl-C");
+  c->add_flag("--watch", o->watch, "Refresh every two seconds until Ctrl-C");
   c->footer(
-      "BUDGET is the share of the member's fullest budget that is used up now. REFUSED grows if a member asks for\n"
-      "more than honest members need: it floods, or restarts without end. A member that has passed on forged\n"
-      "records lately is named below the table.");
+      "BUDGET is the used share of the member's busiest rate limit. REFUSED counts requests over a limit:\n"
+      "the member is flooding, or is in a restart loop. Members that recently forwarded forged records\n"
+      "are named below the table.");
 
   add_question<ClientOptions>(app, chosen, "metrics", "Print counters and gauges for Prometheus", metrics);
   auto* m = app.get_subcommand("metrics");
   m->remove_option(m->get_option("--json"));  // it has a format of its own
 
-  o = add_question<ClientOptions>(app, chosen, "events", "Print changes and events as they happen, until Ctrl-C",
-                                  events);
+  o = add_question<ClientOptions>(app, chosen, "events", "Follow membership changes and events until Ctrl-C", events);
   c = app.get_subcommand("events");
   c->add_option("--count", o->count, "Stop after this many")->check(whole_number());
   c->add_option("--since", o->since, "Start after this sequence number (0: all that the agent remembers)")
       ->check(sequence_number());
 
-  o = add_question<ClientOptions>(app, chosen, "event", "Send an event to every member's application", event);
+  o = add_question<ClientOptions>(app, chosen, "event", "Send an event to all members", event);
   c = app.get_subcommand("event");
   c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
   c->add_option("PAYLOAD", o->payload, "At most 512 bytes; '-' reads standard input; none if left out");
   c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
-  c->add_flag(
-      "--quorum", o->needs_quorum,
-      "Only sign it: members get it as soon as enough of them have signed the same name and payload (with fewer than "
-      "four members, one is enough)");
+  c->add_flag("--quorum", o->needs_quorum,
+              "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
+              "of fewer than four)");
   c->footer(
       "Members see it with `quorumor events`. Put '--' before a payload that begins with '-':\n"
       "  quorumor event --dir n1 -- deploy --force");
 
-  add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster, then end the agent", leave);
+  add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
 }
 
 }  // namespace quorumor

@@ -51,7 +51,7 @@ int report_all(const Problems& problems) {
 }
 
 void add_config_command(CLI::App& app, Chosen& chosen) {
-  auto* group = app.add_subcommand("config", "Check configuration files, show the settings in effect");
+  auto* group = app.add_subcommand("config", "Check a configuration file, or show the effective settings");
   group->require_subcommand(0, 1);
   group->footer(
       "Examples:\n"
@@ -60,7 +60,7 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
       "  quorumor config show --config agent.toml --preset wan");
   auto o = std::make_shared<ConfigOptions>();
 
-  auto* c = group->add_subcommand("check", "List the mistakes in a file; exit code 0 if an agent accepts it, else 2");
+  auto* c = group->add_subcommand("check", "Validate a configuration file; exit 2 if it has errors");
   auto flags = std::make_shared<AgentFlags>();
   add_path(c, "FILE", flags->config, "The configuration file")->required();
   add_agent_flags(c, *flags);
@@ -68,8 +68,8 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
   c->callback([flags, &chosen] { chosen = [flags] { return check(*flags); }; });
 
   c = group->add_subcommand("show", "Print every setting in effect, as TOML, with its origin");
-  add_path(c, "--config", o->file, "The configuration file; the defaults alone unless given");
-  c->add_option("--preset", o->preset, "lan, wan or local, over the file's");
+  add_path(c, "--config", o->file, "The configuration file; without it, show the defaults");
+  c->add_option("--preset", o->preset, "lan, wan or local; overrides the file");
   c->callback([o, &chosen] { chosen = [o] { return show(*o); }; });
 
   c = group->add_subcommand("example", "Print a commented file with every setting and its default");

@@ -111,7 +111,7 @@ Fallible<int> write_bundle(const BundleOptions& o) {
 }  // namespace
 
 void add_debug_command(CLI::App& app, Chosen& chosen) {
-  auto* group = app.add_subcommand("debug", "Collect what a helper needs to know");
+  auto* group = app.add_subcommand("debug", "Collect data for a bug report");
   group->require_subcommand(0, 1);
   const auto o =
       add_question<BundleOptions>(*group, chosen, "bundle",

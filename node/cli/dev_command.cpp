@@ -209,12 +209,12 @@ Fallible<int> dev(const DevOptions& o) {
 }  // namespace
 
 void add_dev_command(CLI::App& app, Chosen& chosen) {
-  auto* c = app.add_subcommand("dev", "Run a whole cluster on this machine for trials, until Ctrl-C");
+  auto* c = app.add_subcommand("dev", "Run a test cluster on this machine until Ctrl-C");
   auto o = std::make_shared<DevOptions>();
   c->add_option("--nodes", o->nodes, "Number of agents, 1 to 50")
       ->capture_default_str()
       ->check(CLI::Range(1, kDevNodesMax));
-  add_path(c, "--dir", o->dir, "Keep everything here (a temporary directory unless given)");
+  add_path(c, "--dir", o->dir, "Directory for the cluster's files (default: a temporary one)");
   c->add_option("--preset", o->preset, "Timing: lan, wan or local")
       ->capture_default_str()
       ->check(CLI::IsMember({"lan", "wan", "local"}));

@@ -152,12 +152,11 @@ Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {
 }  // namespace
 
 void add_doctor_command(CLI::App& app, Chosen& chosen) {
-  auto* c =
-      app.add_subcommand("doctor", "Look for what would keep this node from joining; exit code 1 if there is any");
+  auto* c = app.add_subcommand("doctor", "Check that this node can start and join; exit 1 if it cannot");
   auto o = std::make_shared<DoctorOptions>();
   add_path(c, "--config", o->flags.config, "The agent's configuration file");
   add_agent_flags(c, o->flags);
-  c->add_flag("--json", o->json, "Answer in JSON");
+  c->add_flag("--json", o->json, "Print JSON");
   c->footer("Give the flags that you will start the agent with. Nothing is changed.");
   c->callback([o, &chosen] {
     chosen = [o] {

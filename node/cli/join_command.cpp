@@ -98,16 +98,16 @@ Fallible<int> join(const JoinFlags& o) {
 
 void add_join_command(CLI::App& app, Chosen& chosen) {
   const auto o =
-      add_question<JoinFlags>(app, chosen, "join", "Also join by these members, and say what comes of it", join);
+      add_question<JoinFlags>(app, chosen, "join", "Join through these addresses and report each result", join);
   auto* c = app.get_subcommand("join");
   c->add_option("HOST:PORT", o->addresses, "Address of a member, or _quorumor._udp.DOMAIN for a service's SRV records")
       ->required();
-  c->add_option("--timeout", o->timeout, "For how long answers are awaited")
+  c->add_option("--timeout", o->timeout, "How long to wait for answers")
       ->capture_default_str()
       ->check(duration_between(std::chrono::milliseconds{1}, std::chrono::hours{1}));
   c->footer(
-      "Exit code 1: no other member was reached by any of them. The agent goes on trying all the same.\n"
-      "A member that the agent holds for alive at an address counts at once.");
+      "Exit 1 if no address leads to another member. The agent keeps trying in any case.\n"
+      "An address counts as reached if the agent already lists a live member there.");
 }
 
 }  // namespace quorumor

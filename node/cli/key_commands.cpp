@@ -198,8 +198,8 @@ Fallible<int> evict(const KeyOptions& o) {
   }
   if (!may_be_revoked(o.dir, id)) {
     return fail(o.member +
-                " is still a member, and has got no new key: its credential is newer than this machine's clock; "
-                "set the clock, then run the same command again");
+                " is still a member and has no new key: its credential is newer than this machine's clock; set the "
+                "clock, then run the same command again");
   }
   if (!o.json) std::printf("%s (%s) is revoked; rotating the key.\n", o.member.c_str(), to_hex(id).c_str());
 
@@ -213,7 +213,7 @@ Fallible<int> evict(const KeyOptions& o) {
 
 std::shared_ptr<KeyOptions> add(CLI::App* c, Chosen& chosen, Fallible<int> (*run)(const KeyOptions&)) {
   auto o = std::make_shared<KeyOptions>();
-  add_node_directory(c, o->dir, "Directory of the node whose agent is asked")->required();
+  add_node_directory(c, o->dir, "The running node's directory")->required();
   add_node_common(c, o, chosen, run);
   return o;
 }
@@ -226,8 +226,7 @@ void add_rotation(CLI::App* c, KeyOptions& o) {
   c->add_option("--defense", o.defense, "on, or off for plain SWIM (default: unchanged)")
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--path-attacker", o.path_attacker,
-                "on: enough observers to withstand liars whom an attacker on the network's paths helps; off (default: "
-                "unchanged)")
+                "on draws more observers, to resist liars aided by an on-path attacker (default: unchanged)")
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--epoch-interval-min", o.interval,
                 "The shortest time to the next rotation, such as 30s (default: unchanged)");
@@ -239,7 +238,7 @@ void add_rotation(CLI::App* c, KeyOptions& o) {
 }  // namespace
 
 void add_key_commands(CLI::App& app, Chosen& chosen) {
-  auto* group = app.add_subcommand("keys", "The cluster's keys: rotate, list, retire, adopt");
+  auto* group = app.add_subcommand("keys", "Rotate, list, retire or adopt the cluster's keys");
   group->require_subcommand(0, 1);
   group->footer(
       "Examples:\n"
@@ -253,10 +252,10 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->footer("Needs a node whose credential has the role keymaster. Ending this command does not end the rotation.");
   c = group->add_subcommand("list", "List epochs, and which members hold and use them; prints no key");
   add(c, chosen, list_keys);
-  c = group->add_subcommand("status", "The same list; --watch keeps it up to date");
+  c = group->add_subcommand("status", "Like `list`; --watch refreshes the list");
   c->add_flag("--watch", add(c, chosen, status)->watch, "Update the list until Ctrl-C");
   c = group->add_subcommand("retire", "Retire an epoch and all before it");
-  c->add_option("EPOCH", add(c, chosen, retire)->epoch, "The greatest epoch to retire")
+  c->add_option("EPOCH", add(c, chosen, retire)->epoch, "The highest epoch to retire")
       ->required()
       ->check(whole_number());
 
@@ -269,7 +268,8 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
       ->check(duration_between(1s, 24h));
   c->footer("Run this at each member of the half that gives up its keys. Take the name from a node that you trust.");
 
-  c = app.add_subcommand("evict", "Revoke a member and rotate, where the authority and a keymaster are on one machine");
+  c = app.add_subcommand("evict",
+                         "Revoke a member and rotate the key (needs the authority and a keymaster on one machine)");
   const auto o = add(c, chosen, evict);
   c->add_option("NAME", o->member, "The member's name, or its id")->required();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -30,7 +31,6 @@ void add_commands(CLI::App& app, quorumor::Chosen& chosen) {
   app.set_version_flag("--version", std::string("quorumor ") + quorumor::kVersionText);
   app.set_help_all_flag("--help-all", "Help for every subcommand");
   app.require_subcommand(0, 1);
-  app.footer(kExamples);
   quorumor::add_agent_command(app, chosen);
   quorumor::add_config_command(app, chosen);
   quorumor::add_member_commands(app, chosen);
@@ -57,7 +57,7 @@ void add_words(CLI::App& app, quorumor::Chosen& chosen) {
     chosen = [] { return std::printf("quorumor %s\n", quorumor::kVersionText) > 0 ? 0 : 1; };
   });
   auto words = std::make_shared<std::vector<std::string>>();
-  auto* help = app.add_subcommand("help", "Explain a command, as its --help does");
+  auto* help = app.add_subcommand("help", "Show the help for a command");
   help->add_option("COMMAND", *words, "Such as: keys rotate");
   help->callback([&app, &chosen, words] {
     const CLI::App* about = &app;
@@ -81,12 +81,29 @@ void add_words(CLI::App& app, quorumor::Chosen& chosen) {
   });
 }
 
+// Groups the commands in --help by task. CLI11 prints a group where its first command was added.
+void group_commands(CLI::App& app) {
+  const std::pair<const char*, std::vector<const char*>> groups[] = {
+      {"Run a node", {"agent", "config", "join", "wait", "leave", "dev"}},
+      {"Work with members", {"members", "tags", "forget"}},
+      {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
+      {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
+      {"Send events and queries", {"event", "query"}},
+      {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave"}},
+      {"Get help", {"version", "help"}}};
+  for (const auto& [task, commands] : groups) {
+    for (const char* const command : commands) app.get_subcommand(command)->group(task);
+  }
+}
+
 // Sets `chosen`, or returns the exit code. Apart from run(), so that the parser, half a megabyte, does not live as long
 // as an agent does.
 std::optional<int> parse(int argc, char** argv, quorumor::Chosen& chosen) {
   CLI::App app{"quorumor: secure, Byzantine-hardened gossip membership"};
   add_commands(app, chosen);
   add_words(app, chosen);
+  group_commands(app);
+  app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = quorumor::find_mistake(app, argc, argv)) return quorumor::report(*mistake);
   try {
     app.parse(argc, argv);

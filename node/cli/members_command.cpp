@@ -34,7 +34,7 @@ struct TagsOptions {
 Fallible<std::pair<std::string, std::string>> split_tag(const std::string& text, const std::string& option) {
   const std::size_t equals = text.find('=');
   if (equals == std::string::npos || equals == 0) {
-    return misuse(option + " '" + text + "' has no form KEY=VALUE, such as role=web");
+    return misuse(option + " '" + text + "' must have the form KEY=VALUE, such as role=web");
   }
   return std::pair{text.substr(0, equals), text.substr(equals + 1)};
 }
@@ -129,17 +129,16 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--role", m->role, "Only members with this role in their credential: keymaster");
   c->add_option("--zone", m->zone, "Only members of this zone");
   c->add_flag("--detailed", m->detailed, "Show ids and tags too");
-  c->add_flag("--watch", m->watch, "Show it again every two seconds, with what has changed, until Ctrl-C");
+  c->add_flag("--watch", m->watch, "Refresh every two seconds and show changes, until Ctrl-C");
 
   const auto f =
       add_question<ForgetOptions>(app, chosen, "forget",
                                   "Remove a dead, unreachable, evicted or left member from this node's list", forget);
   c = app.get_subcommand("forget");
   c->add_option("NAME", f->name, "The member's name, or its id")->required();
-  c->footer("Nodes do this by themselves after `reap_after`. Other members keep theirs until then.");
+  c->footer("This affects only this node's list. Every node does it automatically after `reap_after`.");
 
-  const auto t =
-      add_question<TagsOptions>(app, chosen, "tags", "Show or change what this node says about itself", tags);
+  const auto t = add_question<TagsOptions>(app, chosen, "tags", "Show or change this node's tags", tags);
   c = app.get_subcommand("tags");
   c->add_option("--set", t->set, "KEY=VALUE to add or replace; may repeat");
   c->add_option("--delete", t->gone, "A key to remove; may repeat");

@@ -143,7 +143,7 @@ Fallible<int> renew(const OrderOptions& o) {
 
 void add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
   auto o = std::make_shared<OrderOptions>();
-  add_node_directory(c, o->dir, "Directory of the node whose agent is told")->required();
+  add_node_directory(c, o->dir, "The running node's directory")->required();
   add_path(c, "FILE", o->file, file)->required();
   add_node_common(c, o, chosen, run);
 }
@@ -151,12 +151,12 @@ void add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*ru
 }  // namespace
 
 void add_order_commands(CLI::App& app, Chosen& chosen) {
-  add_order(app.add_subcommand("revoke", "Hand an authority's revocation to the cluster"), chosen,
-            "What `quorumor authority revoke --out` wrote", revoke);
-  add_order(app.add_subcommand("force-leave", "Hand an authority's forced leave to the cluster"), chosen,
-            "What `quorumor authority force-leave --out` wrote", force_leave);
+  add_order(app.add_subcommand("revoke", "Publish a revocation that the authority signed"), chosen,
+            "The order from `quorumor authority revoke --out`", revoke);
+  add_order(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"), chosen,
+            "The order from `quorumor authority force-leave --out`", force_leave);
   add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
-            chosen, "What `quorumor authority admit --renew NAME --out` wrote", renew);
+            chosen, "The bundle from `quorumor authority admit --renew NAME --out`", renew);
 }
 
 }  // namespace quorumor

@@ -50,7 +50,7 @@ Fallible<Question> question_of(const QueryFlags& o) {
   for (const std::string& tag : o.tags) {
     const std::size_t equals = tag.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return misuse("--tag '" + tag + "' has no form KEY=REGEX, such as role=web");
+      return misuse("--tag '" + tag + "' must have the form KEY=REGEX, such as role=web");
     }
     BOOST_OUTCOME_TRY(auto values, matching_values(members, tag.substr(0, equals), tag.substr(equals + 1)));
     out.of.tags[tag.substr(0, equals)] = std::move(values);
@@ -109,20 +109,20 @@ Fallible<int> query(const QueryFlags& o) {
 
 void add_query_command(CLI::App& app, Chosen& chosen) {
   const auto o =
-      add_question<QueryFlags>(app, chosen, "query", "Ask members, and print what their handlers answer", query);
+      add_question<QueryFlags>(app, chosen, "query", "Send a query to members and print their answers", query);
   auto* c = app.get_subcommand("query");
   c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
-  c->add_option("PAYLOAD", o->payload, "What handlers get on standard input; none if left out");
+  c->add_option("PAYLOAD", o->payload, "Passed to handlers on standard input; optional");
   c->add_option("--node", o->nodes, "Ask only this member, by its name; may repeat")->allow_extra_args(false);
   c->add_option("--tag", o->tags, "KEY=REGEX: ask only members whose tag matches as a whole; may repeat")
       ->allow_extra_args(false);
-  c->add_option("--timeout", o->timeout, "For how long answers are awaited")
+  c->add_option("--timeout", o->timeout, "How long to wait for answers")
       ->capture_default_str()
       ->check(duration_between(1ms, 1h));
-  c->add_flag("--no-ack", o->no_ack, "Members without a handler for it stay silent");
+  c->add_flag("--no-ack", o->no_ack, "Members without a handler do not acknowledge the query");
   c->footer(
-      "It ends as soon as every member that was asked has answered. Exit code 1: some have not.\n"
-      "A member answers with a handler for `query:NAME`; without one it only says that it has the query.");
+      "The command ends when all selected members have answered. Exit 1 if some do not.\n"
+      "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.");
 }
 
 }  // namespace quorumor

@@ -164,8 +164,7 @@ Fallible<json::object> ask_keys(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/keys"));
   BOOST_OUTCOME_TRY(auto value, parse_json(body));
   if (!value.is_object())
-    return fail("the agent of " + dir +
-                " gave an unexpected answer; use this program in the same version as the agent");
+    return fail("the agent of " + dir + " gave an unexpected answer; use the same version of quorumor as the agent");
   return std::move(value.get_object());
 }
 
@@ -173,7 +172,7 @@ Fallible<json::array> ask_members(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/members"));
   BOOST_OUTCOME_TRY(const auto members, parse_json(body));
   if (members.is_array()) return members.get_array();
-  return fail("the agent of " + dir + " gave an unexpected answer; use this program in the same version as the agent");
+  return fail("the agent of " + dir + " gave an unexpected answer; use the same version of quorumor as the agent");
 }
 
 Fallible<std::optional<json::object>> find_member_of(const std::string& dir, const NodeId& id) {

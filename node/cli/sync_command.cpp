@@ -92,10 +92,10 @@ void add_sync_command(CLI::App& app, Chosen& chosen) {
       add_question<SyncOptions>(app, chosen, "sync",
                                 "Show this node's last syncs, or compare member lists with a member now", sync);
   auto* c = app.get_subcommand("sync");
-  c->add_option("NAME", o->name, "Sync with this member now, and say how it went");
+  c->add_option("NAME", o->name, "Sync with this member now and report the result");
   c->footer(
-      "Nodes sync by themselves when their lists differ; nothing is sent that both sides hold.\n"
-      "LEARNED counts claims that were news here, TOLD the members that the other side was told of.");
+      "Nodes sync automatically when their lists differ, and send only the differences.\n"
+      "LEARNED counts the new records received, TOLD the members sent to the other side.");
 }
 
 }  // namespace quorumor

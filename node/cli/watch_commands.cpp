@@ -210,19 +210,18 @@ Fallible<int> monitor(const MonitorOptions& o) {
 }
 
 void add_check(CLI::App& app, Chosen& chosen) {
-  const auto o = add_question<CheckOptions>(app, chosen, "check",
-                                            "Say what is wrong with this node; exit code 1 if anything is", check);
+  const auto o =
+      add_question<CheckOptions>(app, chosen, "check", "Run health checks on this node; exit 1 if one fails", check);
   auto* c = app.get_subcommand("check");
-  c->add_option("--suspects", o->limits.suspects, "How many members may be in doubt")->capture_default_str();
-  c->add_option("--credential-days", o->limits.credential_days, "For how long its credential must still be valid")
+  c->add_option("--suspects", o->limits.suspects, "Maximum number of members in doubt")->capture_default_str();
+  c->add_option("--credential-days", o->limits.credential_days, "Minimum days until the credential expires")
       ->capture_default_str();
-  c->add_option("--epoch-age", o->epoch_age, "How old the cluster's key may be, such as 2160h; of any age unless given")
+  c->add_option("--epoch-age", o->epoch_age, "Maximum age of the cluster's key, such as 2160h (no limit)")
       ->check(duration_between(1s, 87'600h));
-  c->add_option("--health", o->limits.health, "The worst health that is well, 0 to 7")->capture_default_str();
-  c->add_option("--lost", o->limits.lost_percent, "How many percent of the datagrams the kernel may drop")
+  c->add_option("--health", o->limits.health, "Maximum local health score, 0 (best) to 7")->capture_default_str();
+  c->add_option("--lost", o->limits.lost_percent, "Maximum percentage of datagrams dropped by the kernel")
       ->capture_default_str();
-  c->add_option("--disk-free", o->limits.disk_free_mb, "Megabytes that its directory must have left")
-      ->capture_default_str();
+  c->add_option("--disk-free", o->limits.disk_free_mb, "Minimum free disk space, in megabytes")->capture_default_str();
 }
 
 }  // namespace
@@ -231,27 +230,27 @@ void add_watch_commands(CLI::App& app, Chosen& chosen) {
   const auto w = add_question<WaitOptions>(app, chosen, "wait",
                                            "Wait until this node has joined and sees enough members", wait_for);
   auto* c = app.get_subcommand("wait");
-  c->add_option("--members", w->members, "How many, this node included")->capture_default_str()->check(whole_number());
-  c->add_option("--state", w->state, "In which state")
+  c->add_option("--members", w->members, "Number of members to wait for, including this node")
+      ->capture_default_str()
+      ->check(whole_number());
+  c->add_option("--state", w->state, "The state that they must have")
       ->capture_default_str()
       ->check(CLI::IsMember({"alive", "unconfirmed", "suspect", "unreachable", "dead", "left", "evicted"}));
-  c->add_option("--timeout", w->timeout, "For how long; then the exit code is 1")
+  c->add_option("--timeout", w->timeout, "Exit 1 after this time")
       ->capture_default_str()
       ->check(duration_between(1ms, 24h));
 
   add_check(app, chosen);
   add_question<ReachOptions>(
       app, chosen, "reachability",
-      "Show which members answer this node, and how; exit code 1 unless all that are not dead do directly",
-      reachability);
-  const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round trip to a member", rtt);
+      "Show how this node reaches each member; exit 1 if a live member is not directly reachable", reachability);
+  const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round-trip time to a member", rtt);
   c = app.get_subcommand("rtt");
   c->add_option("NAME", r->name, "A member's name")->required();
-  c->add_option("OTHER", r->other, "Ask the member NAME for its round trip to this one; the answer is its word alone");
-  const auto m = add_question<MonitorOptions>(app, chosen, "monitor",
-                                              "Print what the agent says as it says it, until Ctrl-C", monitor);
+  c->add_option("OTHER", r->other, "Ask NAME for its round-trip time to this member; the answer cannot be verified");
+  const auto m = add_question<MonitorOptions>(app, chosen, "monitor", "Follow the agent's log until Ctrl-C", monitor);
   app.get_subcommand("monitor")
-      ->add_option("--level", m->level, "The least that is shown, whatever log_level says")
+      ->add_option("--level", m->level, "Lowest level to show, regardless of log_level")
       ->capture_default_str()
       ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
 }

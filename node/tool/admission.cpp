@@ -55,8 +55,8 @@ std::optional<Failure> check_binding(const LedgerEntry* by_name, const LedgerEnt
 std::optional<Failure> take_draws(const Admission& a, WallTime now, LedgerEntry& entry) {
   if (a.draw_tip && entry.draws && entry.draws->tip != *a.draw_tip) {
     return fail(
-        "the request names another chain of draws than this key was admitted with; take the request that "
-        "`quorumor node show --json` prints on the node");
+        "the request's chain of draws differs from the one in the ledger; use the request that `quorumor node show "
+        "--json` prints on the node");
   }
   const std::uint64_t hour = draw_number(now).value;
   if (a.draw_tip && !entry.draws)

@@ -276,8 +276,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   c->add_option("--renew", o->renew, "Renew this name's (or id's) credential: same id and key, a higher serial");
   c->add_flag("--pardon", o->pardon, "With --renew: renew the credential although the node was revoked");
   add_path(c, "--replace", o->replace,
-           "With --name: take the name from the machine that had it, and write the order that revokes that machine to "
-           "this file");
+           "With --name: move the name to a new machine, and write the old machine's revocation to this file");
   const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
   c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
   c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")
@@ -285,13 +284,12 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       ->each(sets(o->has_roles));
   c->add_option(
        "--introduce", o->introducers,
-       "A member's HOST:PORT, by which the node joins without --join; may repeat: give three in different networks")
+       "HOST:PORT of a member to join through, in place of --join; may repeat (three in different networks are best)")
       ->allow_extra_args(false);
-  c->add_option("--members", o->members,
-                "About how many members the cluster has now: by this the node notices that liars hide most of them")
+  c->add_option("--members", o->members, "Approximate current cluster size; lets the node detect an eclipse attack")
       ->check(whole_number())
       ->check(CLI::Range(1U, Census::kMost).description(""));
-  c->add_flag("--no-roles", o->no_roles, "Take all roles away");
+  c->add_flag("--no-roles", o->no_roles, "Remove all roles");
   c->add_option("--days", o->days, "Valid for this many days from now (365)")->each(sets(o->has_days));
   c->add_option("--not-after", o->not_after, "Valid until: 2026-12-31T23:59:59Z, or seconds since 1970");
   c->add_flag("--force", o->force, "Issue the credential even if it has expired or a role looks mistyped");

@@ -128,7 +128,7 @@ void add_init(CLI::App* group, Chosen& chosen) {
            "Seal the key with the passphrase in this file ('-': standard input)");
   add_path(c, "--from", o->from, "Use the key of this authority for a cluster with another label");
   add_path(c, "--shared-secret-file", o->secret_file,
-           "Use the key of the cluster whose nodes admit themselves by the passphrase in this file, to revoke members");
+           "Derive the key from the shared secret in this file, to revoke members of such a cluster");
   c->footer("Example:\n  quorumor authority init --label prod/dc1 --out ~/authority --passphrase-file pass.txt");
   add_authority_common(c, o, chosen, init);
 }
@@ -151,7 +151,8 @@ void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
 }  // namespace
 
 void add_authority_commands(CLI::App& app, Chosen& chosen) {
-  auto* group = app.add_subcommand("authority", "The operator's key: make it, admit nodes, back it up (offline)");
+  auto* group =
+      app.add_subcommand("authority", "Create an authority, admit and revoke nodes, make backups (needs no agent)");
   group->require_subcommand(0, 1);
   group->footer(
       "Examples:\n"

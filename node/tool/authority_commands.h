@@ -33,7 +33,7 @@ inline int finish(const Fallible<int>& done) { return done ? done.value() : repo
 
 template <class Options, class Run>
 void add_authority_common(CLI::App* command, const std::shared_ptr<Options>& o, Chosen& chosen, Run run) {
-  command->add_flag("--json", o->json, "Answer in JSON");
+  command->add_flag("--json", o->json, "Print JSON");
   command->callback([o, &chosen, run] { chosen = [o, run] { return run(*o); }; });
 }
 

@@ -95,7 +95,7 @@ Fallible<Found> read_decisions(const AuthorityDirectory& authority, const std::s
     if (are_verdicts) continue;
     BOOST_OUTCOME_TRY(const bool are_members, read_members(authorities, authority.cluster(), *bytes, file, out));
     if (are_members || read_own(authorities, *bytes, out)) continue;
-    return fail(file + " is damaged, or is no node's file of verdicts or members");
+    return fail(file + " is damaged, or is not a node's `verdicts` or `members` file");
   }
   return out;
 }
@@ -126,13 +126,14 @@ Fallible<int> learn(const LearnOptions& o) {
 }  // namespace
 
 void add_authority_learn(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("learn", "Take the admissions and revocations that a node knows into the ledger");
+  auto* c = group->add_subcommand("learn", "Import a node's admissions and revocations into the ledger");
   const auto o = std::make_shared<LearnOptions>();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   add_path(c, "--from", o->from, "A node's directory, or a copy of its file `members` or `verdicts`")->required();
   c->footer(
-      "After a restore from a backup: what was decided since is not in the backup.\n"
-      "Example:\n  quorumor authority learn --authority ~/authority --from /var/lib/quorumor");
+      "Run this after a restore, to recover decisions made since the backup.\n"
+      "Example:\n"
+      "  quorumor authority learn --authority ~/authority --from /var/lib/quorumor");
   add_authority_common(c, o, chosen, [](const LearnOptions& options) { return finish(learn(options)); });
 }
 

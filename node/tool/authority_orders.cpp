@@ -96,16 +96,17 @@ Fallible<void> check_order_place(const std::string& path) {
 }
 
 void add_authority_orders(CLI::App* group, Chosen& chosen) {
-  auto* c = group->add_subcommand("revoke", "Write the order that makes every node refuse a member for ever");
+  auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
   auto o = std::make_shared<VerdictOptions>();
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   c->add_flag("--anew", o->anew,
-              "Write a new order, not that of an earlier revocation: the member is in again, and this ledger is older");
+              "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
+              "ledger is out of date");
   c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
   add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(revoke(options)); });
 
-  c = group->add_subcommand("force-leave", "Write the order that makes a member's crashed process count as left");
+  c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");
   o = std::make_shared<VerdictOptions>();
   add_places(c, *o);
   c->add_option("--generation", o->generation, "Its generation, as `quorumor members --json` shows it")

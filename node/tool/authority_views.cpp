@@ -151,8 +151,7 @@ void describe(json::object& out, const AuthorityDirectory& authority) {
 void add_authority_views(CLI::App* group, Chosen& chosen) {
   add_view(group, chosen, "show", "Show label, cluster id, public key and admitted nodes", show_authority);
   add_view(group, chosen, "list", "List admitted and revoked nodes: name, id, serial, expiry", list_members);
-  add_view(group, chosen, "log", "Tell what this authority has done, oldest first: admissions, renewals, revocations",
-           show_log);
+  add_view(group, chosen, "log", "List admissions, renewals and revocations, oldest first", show_log);
 }
 
 }  // namespace quorumor

@@ -83,7 +83,7 @@ Fallible<int> decode(const DecodeOptions& o) {
   const std::string name = o.file == "-" ? "standard input" : o.file;
   if (is_secret_file(bytes)) {
     return fail(name +
-                " holds a secret key, and is not shown; `quorumor node show` and `quorumor authority show` tell of "
+                " holds a secret key, and is not shown; `quorumor node show` and `quorumor authority show` describe "
                 "their directories");
   }
   const auto keys = opened ? std::optional<DatagramKeys>({opened->ring, opened->receiver}) : std::nullopt;
@@ -93,8 +93,8 @@ Fallible<int> decode(const DecodeOptions& o) {
   }
   if (!decoded) {
     return fail(name +
-                " is none of this: a datagram, message, rumor, stream, credential, bundle, request token, order, "
-                "certificate, ring, snapshot, verdicts, generation");
+                " is not in a known format: expected a datagram, message, rumor, stream, credential, bundle, request "
+                "token, order, certificate, ring, snapshot, verdicts, generation");
   }
   return print_answer(o.json, decoded_text(*decoded), *decoded);
 }
@@ -142,11 +142,11 @@ std::string decoded_text(const json::object& decoded) {
 }
 
 void add_decode_command(CLI::App& app, Chosen& chosen) {
-  auto* c = app.add_subcommand("decode", "Show what a datagram, rumor, credential, bundle, ring or snapshot says");
+  auto* c = app.add_subcommand("decode", "Decode a datagram, rumor, credential, bundle, keyring or snapshot");
   const auto o = std::make_shared<DecodeOptions>();
   add_path(c, "FILE", o->file, "The bytes, or the same as hex ('-': standard input)")->required();
   add_path(c, "--dir", o->dir, "Read the frames of a datagram with the epoch keys of this node's directory");
-  c->add_option("--receiver", o->receiver, "Id of the datagram's receiver, if that is another node than --dir's");
+  c->add_option("--receiver", o->receiver, "Id of the datagram's receiver, if it is not the node in --dir");
   add_passphrase(c, o->passphrase, "Open what is sealed in --dir");
   c->footer(
       "Keys and other secrets are never shown. The signatures of rumors are not verified. Examples:\n"

@@ -79,7 +79,7 @@ std::optional<Failure> check_group_option(const std::vector<std::string>& words,
     if (with == nullptr || is_named) with = sub;
   }
   if (with == nullptr) return mistake;
-  return misuse(name + " belongs behind a subcommand, as in `" + path + " " + with->get_name() + " " + name + " ...`");
+  return misuse(name + " belongs after a subcommand, as in `" + path + " " + with->get_name() + " " + name + " ...`");
 }
 
 // True for an option whose value is the next word, whatever that is.
@@ -127,7 +127,10 @@ std::string plain_words(const CLI::ParseError& error) {
     return "unexpected argument '" + after(": ") + "'";
   }
   if (error.get_name() == "ConversionError" && starts_with(message, "Could not convert: ")) {
-    return "no such value: " + after("Could not convert: ");
+    const std::string given = after("Could not convert: ");  // "--days = 90d"
+    const std::size_t equals = given.find(" = ");
+    if (equals == std::string::npos) return "invalid value: " + given;
+    return "'" + given.substr(equals + 3) + "' is not a valid value for " + given.substr(0, equals);
   }
   const std::size_t choices = message.find(" not in {");  // "--state: failed not in {alive,dead}"
   if (choices != std::string::npos && message.back() == '}' && subject.size() + 2 < choices) {
@@ -135,16 +138,18 @@ std::string plain_words(const CLI::ParseError& error) {
     std::string words = after(" not in {");
     words.pop_back();
     for (std::size_t at = 0; (at = words.find(',', at)) != std::string::npos; at += 2) words.insert(at + 1, " ");
-    return subject + " takes " + words + ", and not '" + value + "'";
+    return "'" + value + "' is not a valid value for " + subject + " (choose from " + words + ")";
   }
   return message;
 }
 
-// What a required option is for: its description, begun in lower case if it begins with a plain word.
+// What a missing or invalid option is for: its description, begun in lower case if it begins with a plain word.
 std::string purpose(const CLI::App& command, const CLI::ParseError& error) {
   const std::string message = error.what();
-  if (error.get_name() != "RequiredError") return {};
-  const CLI::Option* const option = command.get_option_no_throw(message.substr(0, message.find(' ')));
+  const bool is_missing = error.get_name() == "RequiredError";
+  if (!is_missing && error.get_name() != "ConversionError") return {};
+  const std::string rest = is_missing ? message : message.substr(std::min(message.find("--"), message.size()));
+  const CLI::Option* const option = command.get_option_no_throw(rest.substr(0, rest.find(' ')));
   if (option == nullptr || option->get_description().empty()) return {};
   std::string out = option->get_description();
   const bool is_plain = out.size() > 1 && std::isupper(static_cast<unsigned char>(out[1])) == 0;

@@ -69,7 +69,7 @@ Fallible<int> init_node(const NodeDirOptions& o) {
     return fail(o.dir + " holds an authority, which belongs offline; give the node a directory of its own");
   }
   if (!o.secret_file.empty()) return init_by_secret(o);
-  if (!o.name.empty()) return misuse("--name goes with --shared-secret-file; else the authority names the node");
+  if (!o.name.empty()) return misuse("--name goes with --shared-secret-file; otherwise the authority names the node");
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto identity, first_identity(o, rng));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
@@ -205,7 +205,7 @@ Fallible<Bundle> read_bundle(const std::string& file) {
 }
 
 void add_node_commands(CLI::App& app, Chosen& chosen) {
-  auto* group = app.add_subcommand("node", "This machine's identity and credential (offline)");
+  auto* group = app.add_subcommand("node", "Manage this node's identity and credential");
   group->require_subcommand(0, 1);
   group->footer(
       "Examples:\n"
@@ -220,9 +220,8 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
   add_path(c, "--pem-passphrase-file", o->pem_passphrase_file,
            "File with the passphrase of an encrypted --identity-pem");
   add_passphrase(c, o->passphrase, "Seal the node's secrets");
-  add_path(
-      c, "--shared-secret-file", o->secret_file,
-      "Admit the node at once, to the cluster whose passphrase is in this file (mode 0600): no authority is needed");
+  add_path(c, "--shared-secret-file", o->secret_file,
+           "Admit the node with the shared secret in this file (mode 0600), without an authority");
   c->add_option("--name", o->name, "With --shared-secret-file: the node's name, unique in the cluster");
   c->add_option("--label", o->label, "With --shared-secret-file: the cluster's name, the same on all nodes (cluster)");
   c->add_option("--zone", o->zone, "With --shared-secret-file: the failure zone");
@@ -236,10 +235,10 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
   c = group->add_subcommand("install", "Check the authority's bundle and install it");
   o = std::make_shared<NodeDirOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
-  add_path(c, "FILE", o->file, "What `quorumor authority admit --out` wrote")->required();
+  add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out`")->required();
   add_node_common(c, o, chosen, install);
 
-  c = group->add_subcommand("show", "Show what a node's directory holds, without secrets");
+  c = group->add_subcommand("show", "Show the contents of a node's directory, without secrets");
   o = std::make_shared<NodeDirOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   add_passphrase(c, o->passphrase, "Open what is sealed");

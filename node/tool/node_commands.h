@@ -39,7 +39,7 @@ inline void add_passphrase(CLI::App* command, PassphraseSource& into, const std:
 
 template <class Options, class Run>
 void add_node_common(CLI::App* command, const std::shared_ptr<Options>& o, Chosen& chosen, Run run) {
-  command->add_flag("--json", o->json, "Answer in JSON");
+  command->add_flag("--json", o->json, "Print JSON");
   command->callback([o, &chosen, run] {
     chosen = [o, run] {
       const Fallible<int> done = run(*o);

@@ -15,8 +15,8 @@ Fallible<SigningKey> authority_from_file(const std::string& secret_file, const s
   if (key) return std::move(key).value();
   if (key.error() == SharedSecretError::out_of_memory) return fail("not enough memory: this takes 64 MB for a moment");
   return fail("the secret in " + secret_file +
-              " is too weak: whoever captures traffic could guess it; `head -c 32 /dev/urandom | base64` makes a good "
-              "one");
+              " is too weak: an attacker could guess it from captured traffic; `head -c 32 /dev/urandom | base64` "
+              "makes a good one");
 }
 
 Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& identity, const SelfAdmission& admission,

@@ -58,7 +58,7 @@ void add_verify_command(CLI::App& app, Chosen& chosen) {
   add_path(command, "FILE", o->file, "The certificate")->required();
   add_path(command, "--authority", o->authority, "The authority's public key, a file with it, or its directory")
       ->required();
-  command->add_flag("--json", o->json, "Answer in JSON");
+  command->add_flag("--json", o->json, "Print JSON");
   command->footer("Exits with 0 if the verdict follows from the file, with 1 if it does not.");
   command->callback([o, &chosen] {
     chosen = [o] {

@@ -10,7 +10,7 @@ void add_scenario_options(CLI::App* command, AskedScenario& asked) {
   command->add_option("SCENARIO", asked.file, "A TOML file, or the name of a built-in scenario")->required();
   command->add_option("--seed", asked.seed, "Seed of the first run")->check(CLI::Range(std::uint64_t{0}, kSeedMost));
   command->add_option("--runs", asked.runs, "Number of runs, each with the next seed")->check(CLI::Range(1, 100'000));
-  command->add_option("--set", asked.sets, "KEY=VALUE, wins over the file, like cluster.nodes=50; may repeat")
+  command->add_option("--set", asked.sets, "Override a key of the file, such as cluster.nodes=50; may repeat")
       ->type_name("KEY=VALUE")
       ->expected(1)
       ->take_all();

@@ -18,7 +18,7 @@ constexpr const char* kExamples =
     "  quorumor-sim list                                  the built-in scenarios\n"
     "  quorumor-sim run crash --html crash.html           run one, and look at it\n"
     "  quorumor-sim sweep crash --over cluster.nodes=10,100,1000\n"
-    "  quorumor-sim swarm --seeds 200                     faults and liars at random, each seed its own\n"
+    "  quorumor-sim swarm --seeds 200                     a random scenario for each seed\n"
     "Exit codes: 0 all passed, 1 something did not pass, 2 wrong command or scenario.";
 
 }  // namespace
@@ -26,12 +26,11 @@ constexpr const char* kExamples =
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   quorumor::crypto_init();
-  CLI::App app{"quorumor-sim: real nodes in virtual time, under networks and liars that a file describes"};
+  CLI::App app{"quorumor-sim: run real nodes in virtual time, with simulated networks, faults and attacks"};
   quorumor::Chosen chosen;
   app.name("quorumor-sim");
   app.set_version_flag("--version", std::string("quorumor-sim ") + quorumor::kVersionText);
   app.require_subcommand(0, 1);
-  app.footer(kExamples);
   quorumor::sim::add_run_command(app, chosen);
   quorumor::sim::add_sweep_command(app, chosen);
   quorumor::sim::add_swarm_command(app, chosen);
@@ -39,6 +38,7 @@ int main(int argc, char** argv) {
   quorumor::sim::add_rounds_command(app, chosen);
   quorumor::sim::add_sampling_command(app, chosen);
   quorumor::sim::add_list_commands(app, chosen);
+  app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = quorumor::find_mistake(app, argc, argv)) return quorumor::sim::sim_report(*mistake);
   try {
     app.parse(argc, argv);

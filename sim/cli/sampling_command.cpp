@@ -69,19 +69,19 @@ int sampling(const AskedSampling& asked) {
 void add_sampling_command(CLI::App& app, Chosen& chosen) {
   auto asked = std::make_shared<AskedSampling>();
   ViewsSetting& setting = asked->setting;
-  CLI::App* command = app.add_subcommand(
-      "sampling", "Measure what share of members' partial views attackers get who flood them with their own names");
+  CLI::App* command =
+      app.add_subcommand("sampling", "Measure the share of partial views that flooding attackers capture");
   command->add_option("--nodes", asked->nodes, "Cluster sizes, like 1000,10000")
       ->delimiter(',')
       ->type_name("N,N,...")
       ->check(CLI::Range(std::size_t{2}, ViewsSetting::kNodesMost));
-  command->add_option("--attackers", asked->liars, "Their shares, in percent")
+  command->add_option("--attackers", asked->liars, "Shares of attackers, in percent")
       ->delimiter(',')
       ->type_name("P,P,...")
       ->check(CLI::Range(0.1, 90.0));
   command->add_option("--steps", setting.steps, "Steps of each run")->check(CLI::Range(1, 10'000));
   command->add_option("--view", setting.view, "Slots of each member's view")->check(CLI::Range(1, 1000));
-  command->add_option("--force", setting.force, "Members that an attacker tells of attackers in each step")
+  command->add_option("--force", setting.force, "Number of members that each attacker floods per step")
       ->check(CLI::Range(0, 1000));
   command->add_option("--trusted", asked->trusted, "Share of trusted members, in percent: they help others, as in AUPE")
       ->check(CLI::Range(0.0, 10.0));

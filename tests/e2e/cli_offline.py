@@ -106,9 +106,9 @@ class Words(Offline):
             (["members"], ["--dir is required (directory of the node", "or set QUORUMOR_DIR"]),
             (["members", "-status", "alive"], ["'--status'", "did you mean '--state'?"]),
             (["members", "-json"], ["options have two dashes: --json"]),
-            (["members", "--dir", ".", "--state", "failed"], ["--state takes alive, ", " dead, ", "and not 'failed'"]),
-            (["--dir", ".", "members"], ["--dir belongs behind a subcommand, as in `quorumor members --dir ...`"]),
-            (["keys", "--dir", "."], ["--dir belongs behind a subcommand, as in `quorumor keys "]),
+            (["members", "--dir", ".", "--state", "failed"], ["'failed' is not a valid value for --state", " dead, "]),
+            (["--dir", ".", "members"], ["--dir belongs after a subcommand, as in `quorumor members --dir ...`"]),
+            (["keys", "--dir", "."], ["--dir belongs after a subcommand, as in `quorumor keys "]),
             (["info"], ["unknown subcommand 'info'", "did you mean 'status'?"]),
             (["node", "init", "--dir", ""], ["--dir", "empty"]),
             (["node", "init", "--dir", "x", "y"], ["unexpected argument 'y'"]),
@@ -129,7 +129,7 @@ class Words(Offline):
         for words in ([], ["authority"], ["node"]):
             answer = self.run_program(*words)
             self.assertEqual((answer.code, answer.out), (2, ""), answer)
-            self.assertIn("Subcommands:", answer.err)
+            self.assertIn("Subcommands:" if words else "Run a node:", answer.err)
             answer = self.ok(*words, "--help")
             self.assertRegex(answer.out, "(?i)example|steps")
         for words in (["authority", "init"], ["authority", "admit"], ["authority", "show"], ["authority", "backup"],
@@ -137,8 +137,14 @@ class Words(Offline):
             self.assertIn("--json", self.ok(*words, "--help").out)
         self.assertRegex(self.ok("--version").out, r"^quorumor \d+\.\d+\.\d+\n$")
 
+    def test_help_groups_every_command_by_task(self):
+        self.assertNotIn("Subcommands:", self.ok("--help").out)  # CLI11's heading for commands without a group
+
+    def test_a_value_of_the_wrong_type_names_the_option_and_its_purpose(self):
+        self.fails(2, ["'soon' is not a valid value for --suspects (maximum number"], "check", "--dir", ".", "--suspects", "soon")
+
     def test_every_command_that_asks_an_agent_knows_the_variable(self):
-        commands = re.findall(r"^  ([a-z-]+)  ", self.ok("--help").out.split("Subcommands:")[1], re.M)
+        commands = re.findall(r"^  ([a-z-]+)  ", self.ok("--help").out, re.M)
         asking = [c for c in commands if "--dir TEXT REQUIRED" in self.ok(c, "--help").out]
         self.assertGreater(len(asking), 15)
         self.assertEqual([c for c in asking if "QUORUMOR_DIR" not in self.ok(c, "--help").out], [])
@@ -512,9 +518,9 @@ class Decode(Offline):
         self.node("n1")
         (self.at / "junk").write_text("junk")
         self.fails(1, "n1/identity holds a secret key", "decode", "n1/identity")
-        self.fails(1, "junk is none of this", "decode", "junk")
+        self.fails(1, "junk is not in a known format", "decode", "junk")
         for begin, said in ((b"QRING6\0", "begins like a ring, but is damaged"), (b"QRNGS1\0", "holds a secret key"),
-                            (b"Quorumor", "is none of this")):  # each has the first byte of a datagram
+                            (b"Quorumor", "is not in a known format")):  # each has the first byte of a datagram
             (self.at / "like").write_bytes(begin + 200 * b"x")
             self.fails(1, said, "decode", "like")
         self.fails(1, "gone does not exist", "decode", "gone")

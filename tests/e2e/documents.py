@@ -184,8 +184,8 @@ class Help:
     def wrong(self, words):
         """What is wrong with a command, or None."""
         command, rest = [words[0]], list(words[1:])
-        while "\nSubcommands:\n" in self.text(*command) and rest and not rest[0].startswith("-"):
-            listed = re.findall(r"^  ([a-z-]+)  ", self.text(*command).split("\nSubcommands:\n")[1], re.M)
+        while "SUBCOMMAND" in self.text(*command) and rest and not rest[0].startswith("-"):
+            listed = re.findall(r"^  ([a-z][a-z-]*)  ", self.text(*command), re.M)
             if rest[0] not in listed:
                 return f"'{' '.join(command)}' has no '{rest[0]}'"
             command.append(rest.pop(0))

@@ -229,7 +229,7 @@ TEST_CASE("a key has one chain of draws: every renewal repeats its tip and its f
   admission.draw_tip = draw_tip_of(1);
   CHECK(a.admit(admission, kNow + 200'000).draws == first.draws);
   admission.draw_tip = draw_tip_of(2);
-  check_message(message_of(a.plan(admission)), {"another chain of draws", "node show --json"});
+  check_message(message_of(a.plan(admission)), {"chain of draws differs", "node show --json"});
 }
 
 TEST_CASE("a keymaster without a chain of draws is refused, with a way out") {

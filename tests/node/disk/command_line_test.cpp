@@ -106,9 +106,9 @@ TEST_CASE("mistyped words are named, known ones pass") {
       {{"members", "-json"}, "unexpected argument '-json'; options have two dashes: --json"},
       {{"members", "-status=alive"}, "unknown option '--status' of `quorumor members`; did you mean '--state'?"},
       {{"info"}, "unknown subcommand 'info'; did you mean 'status'?"},
-      {{"--json", "members"}, "--json belongs behind a subcommand, as in `quorumor members --json ...`"},
+      {{"--json", "members"}, "--json belongs after a subcommand, as in `quorumor members --json ...`"},
       {{"authority", "--label", "x"},
-       "--label belongs behind a subcommand, as in `quorumor authority init --label ...`"},
+       "--label belongs after a subcommand, as in `quorumor authority init --label ...`"},
       {{"members", "--jsn"}, "unknown option '--jsn' of `quorumor members`; did you mean '--json'?"},
   };
   for (const auto& k : cases) CHECK(c.mistake(k.words) == k.says);
@@ -123,7 +123,8 @@ TEST_CASE("what CLI11 finds wrong, in plain words") {
       {"authority init --label", "--label needs a value; `quorumor authority init --help` tells more"},
       {"authority init --label a --label b",
        "--label is given more than once; `quorumor authority init --help` tells more"},
-      {"members --state failed", "--state takes alive, dead, and not 'failed'; `quorumor members --help` tells more"},
+      {"members --state failed",
+       "'failed' is not a valid value for --state (choose from alive, dead); `quorumor members --help` tells more"},
       {"authority init --label a b", "unexpected argument 'b'; `quorumor authority init --help` tells more"},
   };
   for (const auto& k : cases) {
