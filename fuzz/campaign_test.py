@@ -99,7 +99,7 @@ class CampaignTest(FolderTest):
         install(a=CRASH)
         self.assertEqual(run(Campaign("ab", 100, 20 * PART, "v")), 1)
         self.assertEqual(order().count("a"), 2)
-        self.assertEqual(summary(read_points(), "ab")[1][0], ["`a`", 0, 0, 11, 1, "v", f"`{LINE}`"])
+        self.assertEqual(summary(read_points(), "ab")[1][0], ["`a`", 0, 0, 11, 1, "v"])
 
     def test_a_finding_that_recurs_and_a_bare_failure_count(self):
         install(a=CRASH, b="exit 3")

@@ -3,6 +3,7 @@
   attacks.py take RAW      takes what quorumor-sim wrote (RAW/NAME.json, RAW/behaviours.txt) into
                            docs/figures/attacks.json, then draws. Attacks that RAW does not have keep their figures
   attacks.py               draws only: the page and its plot from that file and the scenarios
+  attacks.py describe SIM  updates the descriptions of the behaviours from SIM, then draws. No runs
   attacks.py check SIM     says what is missing or stale in the page; SIM is quorumor-sim. No runs
 
 No sentence of the page is written twice: what an attack does is its scenario's description, and what stands against a
@@ -102,6 +103,14 @@ def take(raw):
             for one in data["attacks"][name].values():
                 del one["time"]
     data["attacks"] = {name: arms for name, arms in sorted(data["attacks"].items()) if name in known}
+    save(data)
+
+
+def behaviours_of(program):
+    return told(subprocess.run([program, "list", "--behaviours"], capture_output=True, text=True, check=True).stdout)
+
+
+def save(data):
     with open(FIGURES, "w", encoding="utf-8") as file:
         lines = [f"{json.dumps(part)}: {{\n  " + ",\n  ".join(
             f"{json.dumps(name)}: {json.dumps(value)}" for name, value in data[part].items()) + "}"
@@ -173,7 +182,7 @@ def families(known):
 
 
 def overview(known, data):
-    lines = ["| attack | declared dead | in doubt | datagrams/s | what else it is after |", "|---|---|---|---|---|"]
+    lines = ["| attack | declared dead | in doubt | datagrams/s | other effect |", "|---|---|---|---|---|"]
     for title, _, names in families(known):
         lines.append(f"| **{title}** | | | | |")
         for name in names:
@@ -217,11 +226,11 @@ def against(name, scenario, data):
     """What is meant to stop it; a mixture names the attacks that it is made of."""
     used = list(dict.fromkeys(a["behaviour"] for a in scenario["adversary"]))
     if used == [name] and name in data["behaviours"]:
-        return f"Against it: {data['behaviours'][name]['against']}."
+        return f"Defense: {data['behaviours'][name]['against']}."
     alone = {b: f"[{b}](#{b})" if os.path.exists(os.path.join(SCENARIOS, b + ".toml")) else
-             "`{}` ({what}; against it: {against})".format(b, **data["behaviours"].get(b, {"what": "", "against": ""}))
+             "`{}` ({what}; defense: {against})".format(b, **data["behaviours"].get(b, {"what": "", "against": ""}))
              for b in used}
-    return f"Made of: {', '.join(alone.values())}."
+    return f"Combines: {', '.join(alone.values())}."
 
 
 def succeed(known, data):
@@ -290,14 +299,14 @@ def draw():
 def check(program):
     """Whether a new attack was forgotten, or a sentence has changed since the page was written."""
     known, data, problems = scenarios(), load(), []
-    now = told(subprocess.run([program, "list", "--behaviours"], capture_output=True, text=True, check=True).stdout)
+    now = behaviours_of(program)
     played = {a["behaviour"] for s in known.values() for a in s["adversary"]}
     problems += [f"no scenario in sim/scenarios/attacks shows {b}" for b in now if b not in played]
     problems += [f"attacks/{n} has no figures: scripts/figures attacks/{n}" for n in known if n not in data["attacks"]]
     with open(PAGE, encoding="utf-8") as file:
         text = file.read()
     if text != page(dict(data, behaviours=now)):
-        problems.append("docs/ATTACKS.md is stale: scripts/figures attacks (of one attack: scripts/figures attacks/NAME)")
+        problems.append("docs/ATTACKS.md is out of date; run scripts/reference")
     print("\n".join(problems) or f"{len(known)} attacks, {len(now)} behaviours: all in docs/ATTACKS.md")
     return 1 if problems or len(now) < 30 else 0
 
@@ -308,8 +317,10 @@ def main():
         sys.exit(check(words[1]))
     if len(words) == 2 and words[0] == "take":
         take(words[1])
+    elif len(words) == 2 and words[0] == "describe":
+        save(dict(load(), behaviours=behaviours_of(words[1])))
     elif words:
-        sys.exit("usage: attacks.py [take RAW | check SIM]")
+        sys.exit("usage: attacks.py [take RAW | describe SIM | check SIM]")
     draw()
 
 

@@ -65,6 +65,11 @@ def kill_one(names):
     victim = names[-1]
     survivors = names[:-1]
     say(f"kill -9 {victim}: how long until every survivor has noticed?")
+    # Members wait longer for a process in its first five seconds, and use the longest probe timeout until they have
+    # measured its round trips. Show the ordinary case instead.
+    print("(first waiting until the cluster has settled)", flush=True)
+    wait_for("the cluster to settle", lambda: (PLACE.ask(victim, "status") or {}).get("uptime_ms", 0) > 6000 and all(
+        PLACE.states(n)[victim]["round_trip_us"] is not None for n in survivors), 60)
     PLACE.agents[victim].send_signal(signal.SIGKILL)
     PLACE.agents[victim].wait()
     killed = time.monotonic()

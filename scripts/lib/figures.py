@@ -1,9 +1,8 @@
-"""docs/figures and the tables of docs/EVIDENCE.md.
+"""docs/figures and docs/reference/results.md.
 
   figures.py RAW NAME COMMAND   takes what quorumor-sim wrote (RAW/NAME*.json) into docs/figures/NAME.json, then draws
   figures.py                    draws only: plots and tables from the data in docs/figures
-
-Tables stand between <!-- table NAME --> and <!-- end -->, so that no number in them is written by hand.
+  figures.py check              exits with 1 if the page differs from that data
 """
 import glob
 import json
@@ -12,12 +11,15 @@ import os
 import re
 import sys
 
+sys.dont_write_bytecode = True  # a test runs this file
+
+import figure_captions
 import fuzz_campaign
 import fuzz_runs
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 DATA = os.path.join(ROOT, "docs", "figures")
-EVIDENCE = os.path.join(ROOT, "docs", "EVIDENCE.md")
+PAGE = os.path.join(ROOT, "docs", "reference", "results.md")
 COLOURS = ["#1b6ca8", "#c8553d", "#2e8b57", "#8a5fbf", "#b8860b", "#555555"]
 ARMS = ["swim", "swim+lifeguard", "quorumor"]
 
@@ -188,10 +190,10 @@ def draw():
     sizes = sorted({p["nodes"] for p in load + first}) or [10, 1000]
     usual = [p for p in beat if p["at"].get("cluster.t_fail") == "35s"]
     flat = [(n, 2.0) for n in sizes]
-    plot("load-messages", "Datagrams sent a member and period, nothing happening", "members", "datagrams",
+    plot("load-messages", "Datagrams sent per idle member and period", "members", "datagrams",
          [(a, curve(load, "messages_sent_period", protocol=a), "line") for a in ARMS]
          + [("heartbeat", curve(usual, "messages_sent_period"), "line"), ("SWIM, published", flat, "point")])
-    plot("load-bytes", "Bytes sent a member and second, nothing happening", "members", "bytes/s",
+    plot("load-bytes", "Bytes sent per idle member and second", "members", "bytes/s",
          [(a, curve(load, "bytes_sent", protocol=a), "line") for a in ARMS]
          + [("heartbeat", curve(usual, "bytes_sent"), "line")], log_y=True)
     plot("first-detection", "Period in which a crashed member is first probed (mean)", "members", "periods",
@@ -400,7 +402,7 @@ def table_siege():
             rows.append([n, name or "**all of these**", len({(p["liars"], p["loss"]) for p in some}),
                          sum(p["periods"] for p in some), sum(p["acts"] for p in some), sum(p["dead"] for p in some),
                          sum(p["isolated"] for p in some)])
-    return table(["members", "attack", "settings of six", "periods of honest members", "what the liars did, times", "declared dead",
+    return table(["members", "attack", "settings of six", "periods of honest members", "attacker actions", "declared dead",
                   "isolated"], rows)
 
 
@@ -475,30 +477,33 @@ TABLES = {
 }
 
 
+def page():
+    parts = [figure_captions.OPENING]
+    for title, plots, captions in figure_captions.SECTIONS:
+        parts += [f"## {title}\n"] + [f"![{name}](../figures/{name}.svg)\n" for name in plots]
+        for name, caption in captions.items():
+            given = data(name.split()[0])
+            if given["points"]:
+                parts.append(f"{caption}\n\n{TABLES[name]()}\n\nMeasured by `{given['command']}`.\n")
+    return "\n".join(parts)
+
+
 def write_tables():
-    with open(EVIDENCE, encoding="utf-8") as file:
-        text = file.read()
-
-    def fill(found):
-        given = data(found.group(1).split()[0])
-        if not given["points"]:
-            return found.group(0)
-        body = TABLES[found.group(1)]() + f"\n\nMade by `{given['command']}`."
-        return f"<!-- table {found.group(1)} -->\n{body}\n<!-- end -->"
-
-    text = re.sub(r"<!-- table ([a-z -]+) -->.*?<!-- end -->", fill, text, flags=re.S)
-    with open(EVIDENCE, "w", encoding="utf-8") as file:
+    text = page()
+    with open(PAGE, "w", encoding="utf-8") as file:
         file.write(text)
 
 
 def main():
+    if sys.argv[1:] == ["check"]:
+        with open(PAGE, encoding="utf-8") as file:
+            sys.exit(None if file.read() == page() else "docs/reference/results.md is out of date; run scripts/reference")
     if len(sys.argv) == 4:
         take(*sys.argv[1:])
     elif len(sys.argv) != 1:
-        sys.exit("usage: figures.py [RAW NAME COMMAND]")
+        sys.exit("usage: figures.py [RAW NAME COMMAND | check]")
     draw()
-    if os.path.exists(EVIDENCE):
-        write_tables()
+    write_tables()
 
 
 if __name__ == "__main__":

@@ -48,7 +48,7 @@ def campaign(names, options, version):
     budget = None if options.minutes is None else 60 * options.minutes
     code = drive(fuzz_campaign.Campaign(names, fuzz_campaign.aim_of(known), budget, version), options.jobs)
     figures.write_tables()
-    print(f"\n{fuzz_campaign.summary(fuzz_campaign.read_points(), known)[2]} The table is in docs/EVIDENCE.md.")
+    print(f"\n{fuzz_campaign.summary(fuzz_campaign.read_points(), known)[2]} The table is in docs/reference/results.md.")
     return code
 
 

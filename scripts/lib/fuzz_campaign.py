@@ -34,18 +34,18 @@ def seconds_of(points, target):
 
 
 def summary(points, known):
-    """The header and the rows of the table in docs/EVIDENCE.md, and the sentence below the table."""
+    """The header and the rows of the table in docs/reference/results.md, and the sentence below the table."""
     rows = []
     for target in known:
         parts = [point for point in points if point["target"] == target]
         last = next((point for point in reversed(parts) if point["line"]), {})  # a part may end before its first line
         rows.append([f"`{target}`", round(seconds_of(points, target) / 60, 1),
                      sum(point["runs"] for point in counted(points, target)), last.get("edges"),
-                     sum(point["findings"] for point in parts), last.get("version"), f"`{last['line']}`" if last else None])
+                     sum(point["findings"] for point in parts), last.get("version")])
     times, aim = [seconds_of(points, target) for target in known], aim_of(known)
     total = (f"{sum(times) / 3600:.1f} CPU-hours count. The aim is {ROUNDS} rounds of {ROUND_HOURS} CPU-hours, which is "
              f"{aim / 60:.1f} minutes for each target: {sum(t >= aim for t in times)} of {len(known)} targets have reached it.")
-    return ["target", "CPU-minutes", "runs", "edges", "findings", "last version", "last line of the log"], rows, total
+    return ["target", "CPU-minutes", "runs", "edges", "findings", "last version"], rows, total
 
 
 def read_points():

@@ -103,7 +103,7 @@ class Words(Offline):
             (["authority", "admit", "--name", "x"], ["--authority is required"]),
             (["node", "init"], ["--dir is required"]),
             (["node", "init", "--dir"], ["--dir needs a value"]),
-            (["members"], ["--dir is required (directory of the node", "or set QUORUMOR_DIR"]),
+            (["members"], ["--dir is required (the running node's directory", "or set QUORUMOR_DIR"]),
             (["members", "-status", "alive"], ["'--status'", "did you mean '--state'?"]),
             (["members", "-json"], ["options have two dashes: --json"]),
             (["members", "--dir", ".", "--state", "failed"], ["'failed' is not a valid value for --state", " dead, "]),
@@ -113,7 +113,7 @@ class Words(Offline):
             (["node", "init", "--dir", ""], ["--dir", "empty"]),
             (["node", "init", "--dir", "x", "y"], ["unexpected argument 'y'"]),
             (["node", "install", "--dir", "x"], ["FILE is required"]),
-            (["authority", "admit", "--authority", "a", "--name", "n", "--days", "many"], ["--days = many"]),
+            (["authority", "admit", "--authority", "a", "--name", "n", "--days", "many"], ["'many' is not a valid value for --days"]),
             (["keys", "rotate", "--dir", ".", "--timeout", "30"], ["'30' is not a time from 1s to 24h", "90s"]),
             (["keys", "rotate", "--dir", ".", "--timeout", "25h"], ["'25h' is not a time from 1s to 24h"]),
         ]

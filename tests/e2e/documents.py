@@ -3,17 +3,17 @@
 
     documents.py PATH_TO_QUORUMOR
 
-README.md, docs/OPERATIONS.md, FAQ.md, CONFIGURATION.md, MIGRATING_FROM_SERF.md and SIMULATOR.md are run, each as one shell script in an empty directory. The rules:
+Each user page is run as one shell script in an empty directory. The rules:
 
 * A ```sh block is run. The ```text block right behind it is all that it prints: `...` stands for what varies, alone on
   a line for any number of lines; columns may be wider or narrower.
 * `<!-- saved as FILE -->` before a block: it is saved as that file.
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
-* The runbook for keys in docs/OPERATIONS.md is run by runbook.py, section by section.
+* docs/RECOVERY.md is run by runbook.py, section by section.
 
 After a block that starts agents (`&`) the test waits until these see one another. Addresses are exchanged for free
-ports on loopback. Links between the pages are followed too.
+ports on loopback. Links, paths named in the sources, and the sizes of the pages are checked too.
 """
 import glob
 import itertools
@@ -31,7 +31,13 @@ from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
 PROGRAM = ""
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", ".."))
-RUNBOOK = "Runbook: keys"
+RUNBOOK = "docs/RECOVERY.md"
+ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md"]
+AT_FIVE = ["docs/ADMISSION.md", "docs/DEPLOYMENT.md", "docs/KEYS.md", "docs/EVENTS.md", "docs/MONITORING.md",
+           "docs/TROUBLESHOOTING.md", "docs/reference/http-api.md"]
+# These build fuzzers or run long simulations, which have tests of their own.
+NOT_RUN = ["docs/FUZZING.md", "docs/ATTACKS.md"]
+PAGE_MAX, MANUAL_MAX = 12_500, 150_000  # bytes of hand-written pages
 SECONDS = 300  # for one page; all together take about 25 s on an idle machine
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
@@ -96,7 +102,7 @@ def blocks(page):
 
 
 def runs(page):
-    return [b for b in blocks(page) if b.section != RUNBOOK and b.kind in ("run", "saved as")]
+    return [b for b in blocks(page) if b.kind in ("run", "saved as")]
 
 
 def pattern(shown):
@@ -132,7 +138,7 @@ class Ports:
 def run_page(test, page, directory):
     """One shell runs the page from top to bottom; what each block printed is compared afterwards."""
     ports, script, todo = Ports(), [PRELUDE], runs(page)
-    test.assertGreater(sum(b.kind == "run" for b in todo), 2, f"{page}: hardly anything is run")
+    test.assertTrue(any(b.kind == "run" for b in todo), f"{page}: nothing is run")
     out = tempfile.mkdtemp(prefix="printed-", dir=directory)
     for b in todo:
         if b.kind == "saved as":
@@ -210,13 +216,22 @@ def commands(page):
 
 
 def pages():
-    return ["README.md"] + sorted(os.path.relpath(p, ROOT) for p in glob.glob(os.path.join(ROOT, "docs", "*.md")))
+    found = glob.glob("*.md", root_dir=ROOT) + glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True)
+    return sorted(found + ["model/README.md"])
+
+
+def is_decision(page):
+    return re.match(r"docs/adr/\d", page) is not None
+
+
+def prose(page):
+    return re.sub(r"^```.*?^```", "", read(page), flags=re.M | re.S)
 
 
 def anchors(page):
     """Headings as GitHub names them."""
     return {re.sub(r"[^\w\- ]", "", re.sub(r"[`*]", "", h).lower()).replace(" ", "-")
-            for h in re.findall(r"^#+ (.+)$", read(page), re.M)}
+            for h in re.findall(r"^#+ (.+)$", prose(page), re.M)}
 
 
 class Documents(unittest.TestCase):
@@ -227,14 +242,10 @@ class Documents(unittest.TestCase):
         self.addCleanup(place.close)
         return place
 
-    def test_readme(self):
-        run_page(self, "README.md", self.directory().root)
-
-    def test_configuration(self):
-        run_page(self, "docs/CONFIGURATION.md", self.directory().root)
-
-    def test_simulator(self):
-        run_page(self, "docs/SIMULATOR.md", self.directory().root)
+    def test_pages_that_start_from_nothing(self):
+        for page in ALONE:
+            with self.subTest(page):
+                run_page(self, page, self.directory().root)
 
     def test_migrating_from_serf(self):
         """At a cluster of three, whose first node is the page's NODEDIR."""
@@ -244,11 +255,27 @@ class Documents(unittest.TestCase):
         wait(lambda: all(m["answers"] != "none" for n, m in place.states("n1").items() if n != "n1"), 20)
         run_page(self, "docs/MIGRATING_FROM_SERF.md", place.root)
 
-    def test_operations(self):
-        self.at_five("docs/OPERATIONS.md")
+    def test_pages_that_need_a_cluster(self):
+        for page in AT_FIVE:
+            with self.subTest(page):
+                self.at_five(page)
+                self.doCleanups()
 
-    def test_questions(self):
-        self.at_five("docs/FAQ.md")
+    def test_every_page_with_commands_is_run(self):
+        covered = ALONE + AT_FIVE + NOT_RUN + [RUNBOOK, "docs/MIGRATING_FROM_SERF.md", "model/README.md"]
+        self.assertEqual([p for p in pages() if p not in covered and not is_decision(p)
+                          and any(b.kind == "run" for b in blocks(p))], [])
+
+    def test_configuration_examples_are_valid(self):
+        root = self.directory().root
+        examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml" and b.about != "wrong.toml"
+                    and p != "docs/SIMULATOR.md" and not is_decision(p)]
+        self.assertGreater(len(examples), 5)
+        for page, block in examples:
+            with open(os.path.join(root, "example.toml"), "w", encoding="utf-8") as file:
+                file.write(block.text)
+            done = subprocess.run([PROGRAM, "config", "check", file.name], capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 0, f"{page}:{block.line}: {done.stderr}")
 
     def at_five(self, page):
         """At a cluster of five, whose first node is the page's NODEDIR, and whose last has crashed."""
@@ -262,19 +289,21 @@ class Documents(unittest.TestCase):
         run_page(self, page, place.root)
 
     def test_the_runbook_has_a_test_for_each_section(self):
-        text = re.search(rf"^## {RUNBOOK}\n(.*?)^## ", read("docs/OPERATIONS.md"), re.M | re.S).group(1)
+        text = read(RUNBOOK)
         with open(os.path.join(HERE, "runbook.py"), encoding="utf-8") as file:
             tests = file.read()
-        sections = [s.split("\n")[0] for s in re.split(r"^### ", text, flags=re.M)[1:] if "```sh" in s]
+        sections = [s.split("\n")[0] for s in re.split(r"^## ", text, flags=re.M)[1:] if "```sh" in s]
         self.assertGreater(len(sections), 5)
         # These need two clusters of one authority; keys.py runs their commands.
-        missing = [s for s in sections if f'"{s}"' not in tests and s != "Two halves that were started apart"]
+        missing = [s for s in sections if f'"{s}"' not in tests and s != "Two nodes were bootstrapped"]
         self.assertEqual(missing, [])
 
     def test_commands_exist(self):
         known, wrong, checked = Help(), [], 0
-        for page in pages():
+        for page in itertools.filterfalse(is_decision, pages()):
             for line, command in commands(page):
+                if command.startswith('"'):  # a string, such as a signature's domain
+                    continue
                 words = command.replace("'", " ").replace('"', " ").split()
                 if words and words[0] == "python3":
                     words = words[1:]
@@ -292,25 +321,28 @@ class Documents(unittest.TestCase):
         self.assertGreater(checked, 50)
         self.assertEqual(wrong, [], "\n" + "\n".join(wrong))
 
-    def test_files_exist(self):
-        """Sources, tests and scripts that the text names: by their paths from the root, or headers by their names."""
+    def files(self):
         listed = subprocess.run(["git", "-C", ROOT, "ls-files", "-co", "--exclude-standard"], capture_output=True, text=True)
         if listed.returncode != 0:
             self.skipTest("not a git checkout")
-        files = set(listed.stdout.split("\n"))
+        return {f for f in listed.stdout.split("\n") if os.path.isfile(os.path.join(ROOT, f))}
+
+    def test_files_exist(self):
+        """Sources, tests and scripts that the text names: by their paths from the root, or headers by their names."""
+        files = self.files()
         files |= {os.path.basename(f) for f in files}
         folders = {f.split("/")[0] for f in files if "/" in f}
-        named = [(page, path) for page in pages()
+        named = [(page, path) for page in itertools.filterfalse(is_decision, pages())
                  for path in re.findall(r"`((?:[\w.-]+/)*[\w.-]+\.(?:h|cpp|py|capnp)|(?:[\w.-]+/)+[\w.-]+\.(?:txt|toml|md))`",
                                         read(page))
                  if "/" not in path or path.split("/")[0] in folders]
-        self.assertGreater(len(named), 100)
+        self.assertGreater(len(named), 50)
         self.assertEqual([n for n in named if n[1] not in files], [])
 
     def test_links(self):
         broken, linked = [], set()
-        for page in pages() + ["CHANGELOG.md", "SECURITY.md"]:
-            for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"^```.*?^```", "", read(page), flags=re.M | re.S)):
+        for page in pages():
+            for target in re.findall(r"\]\(([^)\s]+)\)", prose(page)):
                 if re.match(r"[a-z]+:", target):
                     continue
                 path, _, anchor = target.partition("#")
@@ -319,7 +351,31 @@ class Documents(unittest.TestCase):
                 if not os.path.exists(os.path.join(ROOT, to)) or anchor and anchor not in anchors(to):
                     broken.append(f"{page}: {target}")
         self.assertEqual(broken, [])
-        self.assertEqual([p for p in pages()[1:] if ("README.md", p) not in linked], [], "README.md does not name these")
+        listed = {to for page, to in linked if page in ("README.md", "docs/PROTOCOL.md", "docs/adr/README.md")}
+        self.assertEqual([p for p in pages() if p.startswith("docs/") and p not in listed], [], "no index links to these")
+
+    def test_pages_that_the_sources_cite_exist(self):
+        """In comments, help texts and messages: paths under docs/, ADR numbers, and sections of the protocol."""
+        sections = set(re.findall(r"^\| (\d+) \|", read("docs/PROTOCOL.md"), re.M))
+        broken, cited = [], 0
+        for name in sorted(self.files()):
+            if name.startswith("fuzz/corpus/") or name.endswith(".patch"):
+                continue
+            with open(os.path.join(ROOT, name), encoding="utf-8", errors="replace") as file:
+                text = file.read()
+            paths = re.findall(r"(?<![\w/])docs/[\w/-]+\.(?:md|json|yml|svg)", text)
+            paths += [f"docs/adr/{int(n):04}-*" for n in re.findall(r"(?:docs/adr/|\bADR )(\d+)", text)]
+            cited += len(paths)
+            broken += [f"{name}: {p}" for p in paths if "NAME" not in p and not glob.glob(p, root_dir=ROOT)]
+            broken += [f"{name}: section {n}" for n in re.findall(r"PROTOCOL sections? (\d+)", text) if n not in sections]
+        self.assertGreater(cited, 100)
+        self.assertEqual(broken, [])
+
+    def test_sizes(self):
+        """Generated pages and ADRs have no limit. The protocol's pages do not count towards the total."""
+        sizes = {p: len(read(p).encode()) for p in pages() if not is_decision(p) and not read(p).startswith("<!-- Generated")}
+        self.assertEqual({p: size for p, size in sizes.items() if size > PAGE_MAX}, {})
+        self.assertLessEqual(sum(size for p, size in sizes.items() if not p.lower().startswith("docs/protocol")), MANUAL_MAX)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The runbook of docs/OPERATIONS.md, command by command, against real agents.
+"""docs/RECOVERY.md and the rotation of docs/KEYS.md, command by command, against real agents.
 
     runbook.py PATH_TO_QUORUMOR
 
@@ -18,18 +18,17 @@ import time
 import unittest
 
 from agents import Place, end_well_on_signals, wait
-from documents import same
+from documents import read, same
 
 PROGRAM = ""
-DOCUMENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "OPERATIONS.md")
+PAGES = ["docs/RECOVERY.md", "docs/KEYS.md"]
 
 
 def shown_blocks(section):
     """Each of the section's shell blocks: its lines, comments taken off, and what the document shows that they print."""
-    with open(DOCUMENT, encoding="utf-8") as document:
-        text = document.read()
-    found = re.search(rf"^### {re.escape(section)}\n(.*?)(?=^##)", text, re.M | re.S)
-    assert found, f"no section '{section}' in docs/OPERATIONS.md"
+    text = "".join(map(read, PAGES))
+    found = re.search(rf"^## {re.escape(section)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)
+    assert found, f"no section '{section}' in {PAGES}"
     return [([words for line in block.splitlines()
               if (words := shlex.split(line, comments=True)) and words[0] == "quorumor"], shown)
             for block, shown in re.findall(r"^```sh\n(.*?)^```\n(?:```text\n(.*?)^```)?", found.group(1), re.M | re.S)]
@@ -100,7 +99,7 @@ class Runbook(unittest.TestCase):
 
     def test_rotating(self):
         names = self.form(3)
-        self.assertEqual(self.run_all("Rotating", self.places()), 3)
+        self.assertEqual(self.run_all("Rotate the cluster key", self.places()), 3)
         wait(lambda: all(self.newest(n) == 3 for n in names), 5)
 
     def test_a_stolen_node_in_one_step(self):
@@ -120,7 +119,7 @@ class Runbook(unittest.TestCase):
 
     def test_a_leaked_epoch_key(self):
         names = self.form(3)
-        self.assertEqual(self.run_all("A leaked epoch key", self.places(), skip=["--watch"]), 1)
+        self.assertEqual(self.run_all("A leaked cluster key", self.places(), skip=["--watch"]), 1)
         wait(lambda: all(self.keys(n)["retired_floor"] == "1" for n in names), 10)
 
     def test_a_half_finished_rotation(self):
@@ -136,7 +135,7 @@ class Runbook(unittest.TestCase):
         wait(lambda: self.newest("n4") == 2, 10)
         wait(lambda: p.all_alive(names), 20)
         self.assertEqual(self.keys("n1")["retired_floor"], "0")
-        ran = self.run_all("A half-finished rotation", self.places(n9="n4", **{"6": "1"}))
+        ran = self.run_all("An unfinished rotation", self.places(n9="n4", **{"6": "1"}))
         self.assertEqual(ran, 3)
         wait(lambda: all(self.keys(n)["retired_floor"] == "1" for n in names), 10)
 
@@ -169,7 +168,7 @@ class Runbook(unittest.TestCase):
 
         wait(lambda: all(len(second(n)) == 2 for n in names), 20)
         wait(lambda: len({next((e["commitment"] for e in second(n) if e["state"] == "newest"), n) for n in names}) == 1, 20)
-        self.assertEqual(self.run_all("A cluster that was split during a rotation", self.places()), 2)
+        self.assertEqual(self.run_all("A partition during a rotation", self.places()), 2)
         wait(lambda: all(self.newest(n) == 3 for n in names), 10)
 
     # --- the authority's key -------------------------------------------------------------------------------------------
@@ -181,7 +180,7 @@ class Runbook(unittest.TestCase):
         p = self.place
         with open(p.path("pass.txt"), "w", encoding="ascii", opener=lambda f, flags: os.open(f, flags, 0o600)) as out:
             out.write("tundra-ANVIL-7731-mosaic-plinth-quorum")
-        names = ["authority-2026-11-21.backup", "authority-restored", "authority-2", "authority-3", "standby", "standby-2",
+        names = ["authority.backup", "authority-restored", "authority-2", "standby", "standby-2",
                  "pass.txt", "n2.bundle", "n3.revoked", "n4.bundle"]
         return self.places(**{name: p.path(name) for name in names}, **more)
 
@@ -263,14 +262,14 @@ class Runbook(unittest.TestCase):
     def test_a_lost_authority_key_with_neither(self):
         self.form(2)
         places = self.sealed_places(**{"NODEDIR-new": self.place.path("second")})
-        self.run_block(blocks(self.LOST)[3], places)
+        self.run_block(commands("A leaked authority key"), places)
         self.start_second("second")
         wait(lambda: self.place.all_alive(["n1", "n2"]), 20)
 
     def test_a_leaked_authority_key(self):
         self.form(2)
         p = self.place
-        self.run_block(commands("A leaked authority key"), self.sealed_places(**{"NODEDIR-clean": p.path("clean")}))
+        self.run_block(commands("A leaked authority key"), self.sealed_places(**{"NODEDIR-new": p.path("clean")}))
         self.start_second("clean")
         p.node("thief")  # of the old authority: whatever that signs counts for nothing here
         p.start("thief", join=["clean"], more=self.more)

@@ -17,7 +17,7 @@ from agents import Place, free_port, wait  # noqa: E402
 
 PROGRAM = ""
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
-REVOKED, CLONED = 3, 4  # exit codes that RestartPreventExitStatus= names in docs/OPERATIONS.md
+REVOKED, CLONED = 3, 4  # exit codes that RestartPreventExitStatus= names in docs/DEPLOYMENT.md
 
 
 class Supervised(unittest.TestCase):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""README.md's "Three hosts", word for word: on three hosts, each a network namespace with a directory and a shell of its own.
+"""The section "Three hosts" of docs/GETTING_STARTED.md, word for word: on three hosts, each a network namespace with a directory and a shell of its own.
 
     three_hosts.py PATH_TO_QUORUMOR
 
@@ -59,7 +59,7 @@ class Host:
 
 def run_section(hosts):
     first = hosts[0]
-    start, make, answer, join, look = (b for b in blocks("README.md") if b.section == SECTION and b.language == "sh")
+    start, make, answer, join, look = (b for b in blocks("docs/GETTING_STARTED.md") if b.section == SECTION and b.language == "sh")
     first.run(start.text)
     for number, host in enumerate(hosts[1:], 2):
         def here(text, number=number):
@@ -88,7 +88,7 @@ def main():
     try:
         for number in (1, 2, 3):
             hosts.append(Host(network, place, f"host-{number}"))
-        print(f"ok    {run_section(hosts)} hosts see one another by README's commands")
+        print(f"ok    {run_section(hosts)} hosts see one another by the page's commands")
     finally:
         for host in hosts:
             host.close()
