@@ -19,29 +19,30 @@ constexpr CounterRow<Counters> kCounters[] = {
     {"bytes_in", &Counters::bytes_in, "Bytes of datagrams received."},
     {"bytes_out", &Counters::bytes_out, "Bytes of datagrams sent."},
     {"gossip_bytes_out", &Counters::gossip_bytes_out, "Bytes of datagrams that carried gossip alone."},
-    {"messages_unsound", &Counters::messages_unsound, "Messages not sent, since no member could read them: a bug."},
+    {"messages_unsound", &Counters::messages_unsound,
+     "Malformed messages that were not sent. Any value above 0 is a bug."},
     {"introductions_in", &Counters::introductions_in, "Introductions received."},
     {"introductions_out", &Counters::introductions_out, "Introductions sent."},
     {"rumors_known", &Counters::rumors_known, "Rumors that changed nothing."},
-    {"rumors_accepted", &Counters::rumors_accepted, "Rumors that were news."},
+    {"rumors_accepted", &Counters::rumors_accepted, "New rumors accepted."},
     {"rumors_bad_signature", &Counters::rumors_bad_signature, "Rumors with a wrong signature."},
-    {"rumors_orphaned", &Counters::rumors_orphaned, "Rumors that depend on something missing."},
-    {"rumors_lapsed", &Counters::rumors_lapsed, "Rumors that waited in vain for what they depend on."},
-    {"rumors_refused", &Counters::rumors_refused, "Rumors not entitled, malformed or over a limit."},
-    {"members_refused", &Counters::members_refused, "Claims of new members that found members_max reached."},
-    {"members_forgotten", &Counters::members_forgotten, "Members removed from the list, since they were long gone."},
-    {"events_sent", &Counters::events_sent, "User events of this node's own application."},
-    {"events_delivered", &Counters::events_delivered, "User events told to the application, own ones included."},
+    {"rumors_orphaned", &Counters::rumors_orphaned, "Rumors that depend on an unknown record."},
+    {"rumors_lapsed", &Counters::rumors_lapsed, "Rumors dropped because the record that they depend on never arrived."},
+    {"rumors_refused", &Counters::rumors_refused, "Rumors that were unauthorized, malformed or over a limit."},
+    {"members_refused", &Counters::members_refused, "New members refused because members_max was reached."},
+    {"members_forgotten", &Counters::members_forgotten, "Departed members removed from the list."},
+    {"events_sent", &Counters::events_sent, "User events sent by this node."},
+    {"events_delivered", &Counters::events_delivered, "User events delivered to the application, including its own."},
     {"events_out_of_time", &Counters::events_out_of_time, "User events past their TTL, or ahead of this clock."},
     {"events_too_old", &Counters::events_too_old, "User events from before this node knew their origin."},
-    {"events_over_quota", &Counters::events_over_quota, "User events beyond what an origin may have."},
-    {"events_wanted", &Counters::events_wanted, "Questions for user events that were missed."},
+    {"events_over_quota", &Counters::events_over_quota, "User events dropped by their sender's rate limit."},
+    {"events_wanted", &Counters::events_wanted, "Requests for missed user events."},
     {"events_recovered", &Counters::events_recovered, "User events delivered after they had been asked for."},
     {"queries_sent", &Counters::queries_sent, "Queries that this node asked."},
     {"answers_taken", &Counters::answers_taken, "Answers to this node's queries."},
     {"answers_refused", &Counters::answers_refused, "Answers that were late, repeated, or not asked for."},
-    {"announcements_accepted", &Counters::announcements_accepted, "Announcements of epochs and retirements taken."},
-    {"chains_left", &Counters::chains_left, "Chains of keys that a joiner gave up: three others showed another."},
+    {"announcements_accepted", &Counters::announcements_accepted, "Epoch announcements and retirements accepted."},
+    {"chains_left", &Counters::chains_left, "Provisional key chains abandoned because three members showed another."},
     {"keys_requested", &Counters::keys_requested, "Epoch keys that this node asked for."},
     {"keys_taken", &Counters::keys_taken, "Epoch keys that this node was given."},
     {"keys_given", &Counters::keys_given, "Epoch keys that this node gave."},
@@ -50,22 +51,24 @@ constexpr CounterRow<Counters> kCounters[] = {
     {"retirements", &Counters::retirements, "Retirements that this node announced."},
     {"epochs_retired", &Counters::epochs_retired, "Retirements that this node obeyed."},
     {"epochs_wiped", &Counters::epochs_wiped, "Epoch keys wiped after their retirement."},
-    {"conflicts", &Counters::conflicts, "Two claims of one member at one coordinate."},
+    {"conflicts", &Counters::conflicts, "Conflicting claims of one member."},
     {"signature_checks", &Counters::signature_checks, "Signatures verified."},
     {"probes", &Counters::probes, "Members probed."},
     {"probes_failed", &Counters::probes_failed, "Probes that nobody answered."},
-    {"hints_in", &Counters::hints_in, "Hints that others gave this observer."},
-    {"hints_out", &Counters::hints_out, "Hints given to observers."},
-    {"verifications", &Counters::verifications, "Probes taken because of a hint or an accusation."},
+    {"hints_in", &Counters::hints_in, "Requests to probe a member, received as an observer."},
+    {"hints_out", &Counters::hints_out, "Requests to probe a member, sent to observers."},
+    {"verifications", &Counters::verifications, "Probes started because of a hint or an accusation."},
     {"accusations_signed", &Counters::accusations_signed, "Accusations signed; a batch counts once."},
     {"last_probes", &Counters::last_probes, "Last probes of accused members."},
-    {"wants_for_accusations", &Counters::wants_for_accusations, "Questions for accusations that did not arrive."},
+    {"wants_for_accusations", &Counters::wants_for_accusations, "Requests for missing accusations."},
     {"nacks_sent", &Counters::nacks_sent, "Relayed pings reported as not answered."},
     {"relays_declined", &Counters::relays_declined, "Relayed pings that this node did not try to pass on."},
-    {"last_probes_extended", &Counters::last_probes_extended, "Last probes that went on by TLS to their deadline."},
-    {"frames_of_evicted", &Counters::frames_of_evicted, "Frames of evicted members: refused."},
-    {"verdicts_over_limit", &Counters::verdicts_over_limit, "Revocations and force-leaves that found no room."},
-    {"gaps", &Counters::gaps, "Times that this process stood still for longer than a probe timeout."},
+    {"last_probes_extended", &Counters::last_probes_extended,
+     "Last probes that were inconclusive and continued over TLS."},
+    {"frames_of_evicted", &Counters::frames_of_evicted, "Frames refused because their sender is evicted."},
+    {"verdicts_over_limit", &Counters::verdicts_over_limit,
+     "Revocations and forced leaves dropped because the list is full."},
+    {"gaps", &Counters::gaps, "Times that this process stalled for longer than a probe timeout."},
     {"refutations", &Counters::refutations, "Suspicions of itself that this node refuted."},
     {"streams_in", &Counters::streams_in, "Streams that peers opened."},
     {"streams_out", &Counters::streams_out, "Streams that this node opened."},
@@ -77,26 +80,24 @@ constexpr CounterRow<Counters> kCounters[] = {
 
 constexpr CounterRow<DriverCounters> kDriverCounters[] = {
     {"driver_datagrams_lost", &DriverCounters::datagrams_lost,
-     "Datagrams that the system dropped: they came faster than they were read."},
-    {"driver_datagrams_unsent", &DriverCounters::datagrams_unsent, "Datagrams that the system did not take."},
+     "Datagrams dropped by the kernel because the receive buffer was full."},
+    {"driver_datagrams_unsent", &DriverCounters::datagrams_unsent, "Datagrams that the kernel refused to send."},
     {"driver_streams_accepted", &DriverCounters::streams_accepted, "TCP connections accepted."},
     {"driver_streams_refused", &DriverCounters::streams_refused, "TCP connections closed at once, over a cap."},
     {"driver_streams_displaced", &DriverCounters::streams_displaced,
      "TCP connections that had not authenticated and made room for another."},
-    {"driver_streams_over_rate", &DriverCounters::streams_over_rate,
-     "Streams closed before TLS: more handshakes asked for than this node does."},
+    {"driver_streams_over_rate", &DriverCounters::streams_over_rate, "Streams closed by the TLS handshake rate limit."},
     {"driver_streams_undialled", &DriverCounters::streams_undialled, "Streams not opened, over a cap."},
     {"driver_accept_failures", &DriverCounters::accept_failures, "TCP connections that could not be accepted."},
     {"driver_write_failures", &DriverCounters::write_failures, "Files that could not be written."},
-    {"driver_events_refused", &DriverCounters::events_refused,
-     "Events that the configuration keeps from this node's application."},
+    {"driver_events_refused", &DriverCounters::events_refused, "Events blocked by this node's [events] rules."},
 };
 
 constexpr CounterRow<HandlerCounters> kHandlerCounters[] = {
     {"handler_runs", &HandlerCounters::runs, "Programs that handlers have started."},
     {"handler_failures", &HandlerCounters::failures, "Programs that did not start, or ended with an error."},
     {"handler_timeouts", &HandlerCounters::timeouts, "Programs that were killed after their time limit."},
-    {"handler_events_dropped", &HandlerCounters::dropped, "Events that found a handler's queue full."},
+    {"handler_events_dropped", &HandlerCounters::dropped, "Events dropped because a handler's queue was full."},
 };
 
 // One family after another; a family's help and type once, before its series.
@@ -139,11 +140,11 @@ void add_arrays(Text& out, const Stats& stats) {
   for (std::size_t i = 0; i < kDropReasons; ++i) {
     out.labelled("reason", to_string(static_cast<DropReason>(i)), c.dropped[i]);
   }
-  out.counter("over_budget", "What members were refused above their budgets, by channel.");
+  out.counter("over_budget", "Requests of members refused by rate limits, by channel.");
   for (std::size_t i = 0; i < kChannels; ++i) {
     out.labelled("channel", to_string(static_cast<Channel>(i)), stats.over_budget[i]);
   }
-  out.counter("announcements_refused", "Announcements of epochs not taken, by reason.");
+  out.counter("announcements_refused", "Epoch announcements refused, by reason.");
   for (std::size_t i = 0; i < kAnnouncementRefusals; ++i) {
     out.labelled("reason", to_string(static_cast<AnnouncementRefusal>(i)), c.announcements_refused[i]);
   }
@@ -168,9 +169,9 @@ std::string metrics_text(const StatusView& view) {
     out.labelled("state", to_string(state), view.stats.by_state[i] - unheard);
   }
   out.labelled("state", kUnconfirmed, view.stats.unconfirmed);
-  out.single("members_lapsed", "Members that neither rank nor count: gone for long, or never heard.",
+  out.single("members_lapsed", "Members that no longer count for the quorum: long gone, or never heard.",
              view.stats.lapsed);
-  out.single("floors", "Forgotten members of which the newest claim is kept.", view.stats.floors);
+  out.single("floors", "Tombstones of forgotten members.", view.stats.floors);
   out.single("joined", "1 once this node is in a cluster.", view.stats.joined ? 1 : 0);
   out.single("health", "Local health: 0 healthy, up to 7.", static_cast<std::uint64_t>(view.stats.health));
   out.single("epoch", "The newest epoch whose key is held; 0: none.", view.stats.epoch.value);
@@ -178,20 +179,19 @@ std::string metrics_text(const StatusView& view) {
   out.single("disk_failing", "1 while the newest write of some file of the state directory has failed.",
              view.disk.failing ? 1 : 0);
   out.single("streams_open", "Streams open now.", view.open_streams);
-  out.single("observers", "How many members watch one subject.", view.stats.quorum.observers);
-  out.single("observers_needed", "How many of them must agree.", view.stats.quorum.threshold);
-  out.single("liars_tolerated", "How many liars among the members that survives.", view.stats.quorum.tolerated);
-  out.single("quorum", "0: too few observers are left to declare anybody dead.", view.stats.quorum.quorum ? 1 : 0);
+  out.single("observers", "Observers per member.", view.stats.quorum.observers);
+  out.single("observers_needed", "Observers that must agree on a death.", view.stats.quorum.threshold);
+  out.single("liars_tolerated", "Lying members that the quorum tolerates.", view.stats.quorum.tolerated);
+  out.single("quorum", "1 if enough observers are alive to declare a death.", view.stats.quorum.quorum ? 1 : 0);
   out.single("ring_epochs", "Live epochs in the ring.", view.stats.ring_live);
-  out.single("ring_keys", "Those whose key is held.", view.stats.ring_keys);
+  out.single("ring_keys", "Live epochs whose key this node holds.", view.stats.ring_keys);
   out.single("ring_retired", "Retired epochs, still readable until they are wiped.", view.stats.ring_retired);
-  out.single("retired_floor", "Everything up to this epoch is retired.", view.stats.retired_floor.value);
+  out.single("retired_floor", "The highest retired epoch.", view.stats.retired_floor.value);
   out.single("retirement_pending", "1 while a retirement is announced and its conditions are not met here.",
              view.retirement_pending ? 1 : 0);
-  out.single("foreign_chains", "Chains of keys of this authority that do not meet this node's own.",
-             view.stats.foreign_chains);
+  out.single("foreign_chains", "Separately bootstrapped key chains seen in this cluster.", view.stats.foreign_chains);
   out.single("census", "Live members that the newest epoch's keymaster knew; 0: not stated.", view.stats.census);
-  out.single("eclipsed", "1 if this node knows less than a quarter of them: it may be cut off from the others.",
+  out.single("eclipsed", "1 if this node knows less than 25 % of the census. It may be cut off.",
              view.stats.joined && !view.stats.knows_enough ? 1 : 0);
   out.single("lacks_members", "1 if members_max leaves no room for some member: this node declares nobody dead.",
              view.stats.joined && !view.stats.holds_all ? 1 : 0);
@@ -202,9 +202,9 @@ std::string metrics_text(const StatusView& view) {
              view.secret_memory.unlocked);
   out.single("revocations", "Revocations held.", view.stats.revocations);
   out.single("force_leaves", "Forced leaves held.", view.stats.force_leaves);
-  out.single("proofs", "Members evicted because their key has signed what no honest member signs.", view.stats.proofs);
+  out.single("proofs", "Members evicted for signing conflicting records.", view.stats.proofs);
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(view.uptime).count();
-  out.single("uptime_seconds", "Since the agent was started.", static_cast<std::uint64_t>(seconds));
+  out.single("uptime_seconds", "Seconds since the agent started.", static_cast<std::uint64_t>(seconds));
   const std::int64_t expiry = unix_seconds(view.not_after);
   out.single("credential_expiry_seconds", "When this node's credential expires, Unix time.",
              static_cast<std::uint64_t>(expiry < 0 ? 0 : expiry));
