@@ -274,7 +274,7 @@ def table_load():
         old = next((p for p in beat if p["nodes"] == n and p["at"]["cluster.t_fail"] == "35s"), None)
         rows.append([n] + [value(p, "messages_sent_period") for p in arms] + [value(old, "messages_sent_period")]
                     + [value(arms[2], "bytes_sent"), value(old, "bytes_sent")])
-    return table(["members"] + [f"{a}, datagrams a period" for a in ARMS]
+    return table(["members"] + [f"{a}, datagrams/period" for a in ARMS]
                  + ["heartbeat, datagrams", "quorumor, B/s", "heartbeat, B/s"], rows)
 
 
@@ -295,8 +295,8 @@ def table_cost():
         rows.append([n, loss, both(arms, "full_detection_s"), both(arms, "full_detection_s", "max"),
                      both(arms, "event_delivery_s"), both(arms, "bytes_sent"),
                      both(arms, "cpu_us_member_s", scale=1e-3), both(arms, "false_deaths")])
-    return table(["members", "loss", "a crash known by all, s", "the last of them, s", "an event is everywhere, s",
-                  "bytes/s of a member", "CPU of a member, ms/s", "false deaths a run"], rows)
+    return table(["members", "loss", "dead everywhere, s", "slowest crash, s", "event everywhere, s",
+                  "bytes/s per member", "CPU per member, ms/s", "false deaths/run"], rows)
 
 
 def table_first():
@@ -307,12 +307,12 @@ def table_first():
                      value(p, "failed_probe_periods"), value(p, "first_suspicion_s"), value(p, "first_detection_s"),
                      value(p, "full_detection_s"), value(p, "undetected"), value(p, "false_deaths")])
     return table(["members", "protocol", "crashes", "first probed, period", "first suspicion, s", "first death, s",
-                  "all know, s", "undetected a run", "false deaths a run"], rows)
+                  "dead everywhere, s", "undetected/run", "false deaths/run"], rows)
 
 
 def table_heartbeat():
     beat = data("heartbeat")["points"]
-    return table(["members", "least t_fail without a mistake", "all know, s", "datagrams a period", "B/s"],
+    return table(["members", "smallest safe t_fail", "dead everywhere, s", "datagrams/period", "B/s"],
                  [[n, p["at"]["cluster.t_fail"], value(p, "full_detection_s"), value(p, "messages_sent_period"),
                    value(p, "bytes_sent")] for n, p in least_safe(beat)])
 
@@ -376,7 +376,7 @@ VIEW, ROSTER_ENTRY = 100 * 64, 20
 
 
 def table_sampling_many():
-    return table(["members", "bytes sent, a member and step", "processor time, us", "a rumor reaches", "after rounds",
+    return table(["members", "bytes per member and step", "processor time, us", "a rumor reaches", "after rounds",
                   "sent by each", "memory: view and roster"],
                  [[p["nodes"], 22 * p["names_sent"], p["cpu_us"], f"{100 * p['gossip_reached']:.2f} %",
                    p["gossip_rounds"], p["gossip_sent"], f"{(VIEW + ROSTER_ENTRY * p['nodes']) / 1000:,.0f} kB"]
@@ -443,14 +443,14 @@ def table_rapid(scenario):
 
 
 def table_bootstrap():
-    return table(["protocol", "members", "everybody sees everybody, s", "a member's own join, mean, s", "sizes seen",
+    return table(["protocol", "members", "all see all, s", "a member's own join, mean, s", "sizes seen",
                   "datagrams/s"],
                  [[p["protocol"], p["nodes"], seconds(value(p, "join_all_s")), value(p, "join_s"),
                    value(p, "sizes_seen"), value(p, "messages_sent")] for p in data("bootstrap")["points"]])
 
 
 def table_half_lost():
-    return table(["protocol", "members", "crash known by all, s: mean", "worst", "undetected", "event everywhere, s",
+    return table(["protocol", "members", "dead everywhere, s: mean", "worst", "undetected", "event everywhere, s",
                   "events missed", "join known by all, s", "false deaths", "suspicions", "datagrams/s"],
                  [[p["protocol"], p["nodes"], value(p, "full_detection_s"), value(p, "full_detection_s", "max"),
                    value(p, "undetected"), value(p, "event_delivery_s"), value(p, "event_missed_share"),
@@ -459,7 +459,7 @@ def table_half_lost():
 
 
 def table_half_crash():
-    return table(["protocol", "members", "first death, s", "a crash known by all, mean, s", "the last", "undetected",
+    return table(["protocol", "members", "first death, s", "dead everywhere, mean, s", "slowest crash, s", "undetected",
                   "false deaths", "datagrams/s", "of the busiest"],
                  [[p["protocol"], p["nodes"], value(p, "first_detection_s", "min"), value(p, "full_detection_s"),
                    value(p, "full_detection_s", "max"), value(p, "undetected"), value(p, "false_deaths"),
