@@ -5,6 +5,22 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+// True if the credential's member is known under a higher serial, and this node has no such credential for the same
+// key. If it has one, the peer receives it on this stream (membership/state/own_renewal.h).
+bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& shown) {
+  const Member* const held = state.table.find(shown.id);
+  if (held != nullptr && held->credential->credential.serial > shown.serial) {
+    return held->credential->credential.identity != shown.identity;
+  }
+  if (!state.floors.supersedes(shown.id, shown.serial)) return false;
+  const Bytes kept = state.floors.credential_of(shown.id);
+  return kept.empty() || decode_credential(content_of(kept)).value().identity != shown.identity;
+}
+
+}  // namespace
+
 StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf>& state, bool server,
                          const ByteArray<32>& exporter, bool probe) {
   StreamMessage out;
@@ -17,7 +33,7 @@ StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdenti
 }
 
 Result<SignedCredential, Refusal> check_hello(
-    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsVerdicts>& state,
+    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
     const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
   if (hello.version_min > limits::kVersion || hello.version_max < limits::kVersion) return Refusal::unknown_version;
   if (!is_signed_record(hello.credential)) return Refusal::malformed;
@@ -26,14 +42,8 @@ Result<SignedCredential, Refusal> check_hello(
     return credential.error() == CredentialError::bad_signature ? Refusal::unknown_authority : Refusal::malformed;
   }
   const Credential& c = credential.value().credential;
-  const Member* held = state.table.find(c.id);
-  // Superseded by one of another key, or revoked. One of a higher serial than what was revoked is a pardon. Whoever
-  // still comes under an older serial of the same key has the newer one from this very stream (own_renewal.h).
-  if (held != nullptr && held->credential->credential.serial > c.serial &&
-      held->credential->credential.identity != c.identity) {
-    return Refusal::revoked;
-  }
-  if (state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
+  // A credential of a higher serial than what was revoked is a pardon.
+  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
   switch (check_validity(c, state.wall_now())) {
     case Validity::valid: break;
     case Validity::expired: return Refusal::expired;

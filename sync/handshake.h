@@ -17,7 +17,7 @@ StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdenti
 // in a first frame that opened under this cluster's id, and the caller has taken the endorsements in it.
 // Ensures on success: a credential of one of our authorities, valid now, whose owner holds this TLS session.
 Result<SignedCredential, Refusal> check_hello(
-    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsVerdicts>& state,
+    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
     const Hello& hello, bool from_server, const ByteArray<32>& exporter);
 
 // Appends this side's belief of the peer, which goes after this side's hello and before any record. Why: a peer that

@@ -100,6 +100,7 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   }
   if (fit == CredentialFit::known) return IntakeResult::known;
   if (held == nullptr && passes_over(id, rumor)) return IntakeResult::known;
+  if (held == nullptr && s_.floors.supersedes(id, offered.serial)) return take_kept_credential(id), IntakeResult::known;
   // Of those that find no room the first is verified: then this node knows that it lacks a member.
   const bool has_room = held != nullptr || !s_.table.full();
   if (!has_room) ++s_.counters.members_refused;

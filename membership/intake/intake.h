@@ -75,6 +75,7 @@ class Intake {
   bool is_held(const Rumor& credential);
   IntakeResult credential(const Rumor& rumor);
   bool passes_over(const NodeId& id, const Rumor& credential);
+  void take_kept_credential(const NodeId& id);
   bool end_floor(const Core& core);
   bool is_below_floor(const Core& offered, const Member* member) const;
   bool admit_returned(const Core& offered);

@@ -13,6 +13,13 @@ bool Intake::passes_over(const NodeId& id, const Rumor& credential) {
   return true;
 }
 
+// A forgotten member has returned with an older credential. The kept one enters the table instead, so the next sync
+// with the member sends it to its owner.
+void Intake::take_kept_credential(const NodeId& id) {
+  const ByteVector record = to_vector(s_.floors.credential_of(id));
+  if (!record.empty()) count(credential({RumorKind::credential, record, {}}));
+}
+
 // True if this is the very claim that was forgotten. Others that have forgotten the member take no claim but a newer
 // one. So this node holds it for dead: then it hears of that, and makes one (way_back.h).
 bool Intake::end_floor(const Core& core) {

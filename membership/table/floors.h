@@ -6,11 +6,14 @@
 //   passed on (membership/intake/intake.cpp). A newer one is that of a newcomer, and ends the floor.
 // * A member that was forgotten while it lived may speak again with the same claim. Once it has proven on a stream who
 //   it is, `readmit` opens its floor for that claim.
+// * The member's last credential is kept with its floor. A node that was restored from an older backup has a lower
+//   serial, so all its claims are below the floor. Once it has proven the same key on a stream, it is given the kept
+//   credential (membership/state/own_renewal.h). The lower serial is never accepted.
 //
-// Bound: kMost floors of 48 bytes. When full, the floor whose credential expires first makes room, then that with the
-// lesser id: so all that anybody can cause by being forgotten is that floors are lost which end soonest anyway. A floor
-// also ends with its credential, by which nobody can open a session any more. Cost: O(1) to ask and to add; into a full
-// list O(n), 0.1 ms. Not thread-safe.
+// Bound: kMost floors of 48 bytes and one credential each. When full, the floor whose credential expires first makes
+// room, then that with the lesser id: so all that anybody can cause by being forgotten is that floors are lost which
+// end soonest anyway. A floor also ends with its credential, by which nobody can open a session any more. Cost: O(1) to
+// ask and to add; into a full list O(n), 0.1 ms. Not thread-safe.
 #pragma once
 
 #include "membership/table/id_hash.h"
@@ -44,6 +47,16 @@ class Floors {
     const Floor* const floor = find(id);
     return floor != nullptr && generation < floor->at.generation;
   }
+  // True if the member had made a claim under a higher serial before it was forgotten.
+  bool supersedes(const NodeId& id, Serial serial) const noexcept {
+    const Floor* const floor = find(id);
+    return floor != nullptr && serial < floor->at.serial;
+  }
+  // Keeps the credential (content || signature) with its member's floor. Does nothing if the credential is malformed,
+  // if there is no floor, or if the floor supersedes it. Callers verify a kept credential before they use it.
+  void keep_credential(Bytes record);
+  // Empty if none is kept. Valid until the next change.
+  Bytes credential_of(const NodeId& id) const noexcept;
   // For syncs, which name members by the prefix of their ids.
   bool has_prefix(std::uint64_t prefix) const noexcept { return by_prefix_.contains(prefix); }
 
@@ -58,6 +71,7 @@ class Floors {
   void erase_at(std::size_t place);
 
   std::vector<Floor> floors_;
+  std::vector<ByteVector> credentials_;  // in the order of floors_
   // Where each floor is. The authority draws ids at random, so two ids do not share a prefix. Never iterated.
   boost::unordered_flat_map<std::uint64_t, std::uint32_t> by_prefix_;
   std::vector<NodeId> readmitted_;  // until their claims have come: kReadmittedMost at most, oldest first

@@ -1,3 +1,4 @@
+#include "membership/table/floor_record.h"
 #include "node/core/impl.h"
 #include "node/joining/own_clock.h"
 
@@ -54,10 +55,9 @@ void NodeCore::Impl::forget(Member& member) {
   const bool is_known = member.state != MemberState::unknown;
   if (is_known) state.event(Event::Kind::member_forgotten, member, to_string(member.state));
   const WallTime until = std::min(member.credential->credential.not_after, kRecordTimeMax);
-  if (member.core) {
-    state.floors.add({member.id(), member.core->core.at, until});
-    writer.floors.push_back({member.id(), member.core->core.at, until});
-  }
+  if (member.core) state.floors.add({member.id(), member.core->core.at, until});
+  state.floors.keep_credential(member.credential->record);
+  if (const Floor* const floor = state.floors.find(member.id())) writer.floors.push_back(*floor);
   erase(member);
 }
 
@@ -137,10 +137,14 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts, endorsements);
   for (const SnapshotRecord& record : snapshot.members) {
-    i.intake.restore(record);
+    if (!is_floor_record(record)) i.intake.restore(record);
   }
   for (const Floor& floor : snapshot.floors) {
-    if (i.state.table.find(floor.id) == nullptr) i.state.floors.add(floor);
+    const Member* const member = i.state.table.find(floor.id);
+    if (member == nullptr || !member->core) i.state.floors.add(floor);  // only a claim ends a floor
+  }
+  for (const SnapshotRecord& record : snapshot.members) {
+    if (is_floor_record(record)) i.state.floors.keep_credential(record.body);
   }
   for (const SnapshotWindow& window : snapshot.windows) i.events.restore(window);
   i.self.begin();

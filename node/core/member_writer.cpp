@@ -1,4 +1,5 @@
 // What is remembered of the members across a restart, and which part of it to write.
+#include "membership/table/floor_record.h"
 #include "node/core/impl.h"
 
 #include <algorithm>
@@ -21,6 +22,22 @@ struct Hash {
   // A signed record ends with its signature, which differs whenever the content does.
   void add_signed(Bytes record) noexcept { add(record.last(std::min<std::size_t>(record.size(), 8))); }
 };
+
+// Adds the credentials that are kept with the snapshot's floors, as far as the members leave room: those that expire
+// last. They go first, because a reader of too many records drops the first ones (member_log.cpp).
+void remember_kept_credentials(const Floors& floors, Snapshot& in) {
+  std::vector<Floor> chosen = in.floors;
+  std::erase_if(chosen, [&](const Floor& floor) { return floors.credential_of(floor.id).empty(); });
+  std::sort(chosen.begin(), chosen.end(),
+            [](const Floor& a, const Floor& b) { return a.until != b.until ? a.until < b.until : a.id < b.id; });
+  const std::size_t room = kSnapshotMembersMax - in.members.size();
+  std::vector<SnapshotRecord> records;
+  for (const Floor& floor : std::span(chosen).last(std::min(room, chosen.size()))) {
+    records.push_back(floor_record(floors.credential_of(floor.id)));
+  }
+  in.members.insert(in.members.begin(), std::make_move_iterator(records.begin()),
+                    std::make_move_iterator(records.end()));
+}
 
 }  // namespace
 
@@ -79,6 +96,7 @@ Snapshot NodeCore::Impl::snapshot() const {
   out.floors = state.floors.all();
   for (const auto& m : state.table.all()) remember(*m, out);
   for (const auto& m : state.table.all()) remember_renewal(*m, out);
+  remember_kept_credentials(state.floors, out);
   return out;
 }
 
@@ -94,11 +112,14 @@ ByteVector NodeCore::Impl::next_members() {
     if (std::exchange(written, now) == now || is_first) continue;
     remember(*m, change);
     remember_renewal(*m, change);
+    // A member without a claim may still have a floor, which its new record would replace on disk.
+    if (const Floor* const floor = state.floors.find(m->id())) change.floors.push_back(*floor);
   }
   const bool is_news = !change.members.empty() || !change.floors.empty() || is_new_head;
   if (!is_first && !is_news) return {};
   const bool is_small = change.members.size() <= kSnapshotMembersMax / 2 && change.floors.size() <= Floors::kMost;
   if (!is_first && is_small) {
+    remember_kept_credentials(state.floors, change);
     ByteVector piece = encode_member_change(state.cluster, change);
     writer.change_bytes += piece.size();
     if (writer.change_bytes <= std::max(writer.whole_bytes, kChangesLeast)) return piece;

@@ -6,6 +6,7 @@
 #include "crypto/authority.h"
 #include "crypto/request.h"
 #include "defense/certificate/certificate.h"
+#include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
 #include "membership/table/precedence.h"
 #include "node/disk/generation_file.h"
@@ -117,6 +118,7 @@ json::object snapshot_json(const ClusterId& cluster, const Snapshot& held) {
   out["event_windows"] = held.windows.size();
   json::array members;
   for (const SnapshotRecord& member : held.members) {
+    if (is_floor_record(member)) continue;
     json::object one;
     one["credential"] = record_value(RumorKind::credential, member.credential);
     one["core"] = record_value(RumorKind::core, member.core);

@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t kNode = 64;     // a map's or set's own node, and an allocation's overhead
 constexpr std::size_t kIndexed = 32;  // a member's places in the table's lists and its index
 constexpr std::size_t kSession = 2 * limits::kStreamMessage + 4096;  // what one stream may hold in its buffers
-constexpr std::size_t kFloor = sizeof(Floor) + 16;                   // with its place in the index
+// With its place in the index, and the longest credential.
+constexpr std::size_t kFloor = sizeof(Floor) + 16 + sizeof(ByteVector) + kCredentialContentMax + limits::kSignature;
 // A rumor in the queue is in two indexes beside its bytes; none is longer than a datagram and a payload.
 constexpr std::size_t kQueued = 3 * kNode + 128;
 

@@ -86,7 +86,7 @@ TEST_CASE("only what has changed is written, and nothing if nothing has") {
   CHECK(lab.is_current());
   lab.world.act(0, [&](NodeCore& core) { return core.forget(lab.world.now(), "n5").value(); });
   lab.world.run_for(12s);
-  CHECK(lab.on_disk().members.size() == 5);
+  CHECK(lab.on_disk().members.size() == 5 + 1);  // and the credential that is kept with the floor
   CHECK(lab.on_disk().floors.size() == 1);
   CHECK(lab.is_current());
   lab.world.start(5);
