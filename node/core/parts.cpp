@@ -20,7 +20,7 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       secret_rng(options.entropy, "secret"),
       ring(options.ring ? std::move(*options.ring) : Keyring(options.cluster)),
       links(options.cluster, options.credential.credential.id, SessionKey::generate(secret_rng)),
-      table(settings.members_max + 1),
+      table(std::min(settings.members_max + 1, kSnapshotMembersMax)),  // with this node itself; all must fit a snapshot
       persisted_basis(options.snapshot.live_peak),
       members_told(options.members_told),
       members_told_at(options.members_told_at),
