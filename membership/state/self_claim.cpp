@@ -4,6 +4,7 @@
 #include "membership/state/local_health.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
@@ -142,6 +143,8 @@ void SelfClaim::meet_own(const Core& other) {
     s_.event(Event::Kind::clone_alarm, *s_.self, "another process uses this identity");
     return;
   }
+  const auto counter = [](Generation generation) { return generation.value >> kGenerationRandomBits; };
+  is_outbidding_ = counter(other.at.generation) == counter(s_.generation) + 1;
   move_past(other.at.generation);
 }
 
@@ -166,6 +169,7 @@ void SelfClaim::on_written(bool on_disk) {
   if (!wanted_ || !on_disk) return;
   s_.generation = *wanted_;
   wanted_.reset();
+  if (std::exchange(is_outbidding_, false)) ++clones_outbid_;
   rebuild(Incarnation{1}, s_.leaving);
   announce();
 }

@@ -52,6 +52,9 @@ class SelfClaim {
   // second such core means that another process uses this identity. So does a core of the same generation and session
   // key; one of another session key makes this process take a later generation.
   void meet_own(const Core& other);
+  // How often this process has outbid an earlier process that still ran with its identity. The earlier process answers
+  // this one's generation with the next; this one takes the next again, and the earlier process falls silent.
+  std::uint64_t clones_outbid() const noexcept { return clones_outbid_; }
 
  private:
   static constexpr Duration kWriteAgain = 5s;
@@ -75,6 +78,8 @@ class SelfClaim {
   std::optional<Generation> wanted_;              // being written, or the write failed
   Instant write_again_at_;                        // if the write failed
   int met_higher_ = 0;
+  bool is_outbidding_ = false;  // `wanted_` answers a clone
+  std::uint64_t clones_outbid_ = 0;
 };
 
 // Call when the member is about to refute its accusers at its current coordinate: notes each accuser for muting.

@@ -33,6 +33,7 @@ Stats NodeCore::stats() const {
   out.joined = s.joined;
   out.generation = s.generation;
   out.incarnation = s.self->core->core.at.incarnation;
+  out.clones_outbid = impl_->self.clones_outbid();
   out.queued_rumors = s.queue.size();
   out.serial = s.self->credential->credential.serial;
   out.not_after = s.self->credential->credential.not_after;

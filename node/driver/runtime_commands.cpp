@@ -79,8 +79,10 @@ void Runtime::Impl::watch_for_floods() {
   floods.look(clock.now(), *core, [this](const std::string& line) { note(line); });
 }
 
+// The process that continues tells all members, by a signed event under a reserved name (event_name.h).
 void Runtime::Impl::watch_for_clones() {
-  if (!clones.look(core->stats().generation)) return;
+  const std::uint64_t outbid = core->stats().clones_outbid;
+  if (std::exchange(clones_told, outbid) == outbid) return;
   if (const auto told = broadcast(kClonedName, {}, kClonedToldFor); !told) {
     note("an earlier process used this identity too, and the others were not told: " + told.error().message);
   }

@@ -2,16 +2,15 @@
 #pragma once
 
 #include "base/assert.h"
+#include "node/core/resume_watch.h"
 #include "node/driver/binding.h"
 #include "node/driver/boot.h"
 #include "node/driver/clock.h"
-#include "node/driver/clone_watch.h"
 #include "node/driver/flood_watch.h"
 #include "node/driver/member_addresses.h"
 #include "node/driver/name_lookup.h"
 #include "node/driver/note_limiter.h"
 #include "node/driver/persister.h"
-#include "node/driver/resume_watch.h"
 #include "node/driver/runtime.h"
 #include "node/driver/seed_resolver.h"
 #include "node/driver/streams.h"
@@ -107,7 +106,7 @@ struct Runtime::Impl {
   boost::asio::steady_timer timer;
   std::optional<Instant> armed;
   Instant wall_due{};
-  CloneWatch clones;
+  std::uint64_t clones_told = 0;
   FloodWatch floods;
   ResumeWatch resumes;
   EventRules event_rules;

@@ -110,6 +110,7 @@ struct Stats {
   bool joined = false;
   Generation generation;
   Incarnation incarnation;
+  std::uint64_t clones_outbid = 0;  // earlier processes with this identity (membership/state/self_claim.h)
   std::size_t queued_rumors = 0;
   Serial serial;                                   // of this node's own credential
   WallTime not_after;                              // when it expires

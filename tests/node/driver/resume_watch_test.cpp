@@ -1,4 +1,4 @@
-#include "node/driver/resume_watch.h"
+#include "node/core/resume_watch.h"
 
 #include <doctest/doctest.h>
 
