@@ -88,8 +88,20 @@ void World::set_wall_offset(Index node, Duration offset) { nodes_[node]->wall_of
 
 void World::set_wall_offset_now(Index index, Duration offset) {
   Node& node = *nodes_[index];
+  look_at_clock(index);
   node.wall_offset = offset;
   if (node.core) node.core->set_wall_clock(now_, wall(node));
+  look_at_clock(index);
+}
+
+// The daemon's driver looks before each call into the core. Simulated clocks do not drift, so it is enough to look at
+// a start, around a step, and at the end of a pause.
+void World::look_at_clock(Index index) {
+  Node& node = *nodes_[index];
+  if (!node.core || node.paused || node.fallen || !node.resumes.look(now_, wall(node))) return;
+  ByteArray<32> entropy;
+  rng_.fill(entropy);
+  carry_out(index, node.core->resume(now_, wall(node), entropy));
 }
 
 }  // namespace quorumor::sim

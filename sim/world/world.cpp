@@ -89,6 +89,8 @@ void World::start(Index index, bool bootstrap) {
   node.core = std::make_unique<NodeCore>(std::move(options), config.value(), now_, wall(node));
   CoreAccess::impl(*node.core).writes_snapshots = keep_snapshots_;
   node.sent = {};
+  node.resumes = {};
+  look_at_clock(index);
   views_.on_start(index);
   for (const Member* m : CoreAccess::impl(*node.core).state.table.all()) {  // those that its snapshot says are gone
     if (m->state != MemberState::unknown && m->id() != node.core->id()) views_.set(index, m->id(), m->state);
@@ -158,6 +160,7 @@ void World::set_pause(Index index, bool paused) {
   if (node.paused == paused) return;
   node.paused = paused;
   if (paused) return;
+  look_at_clock(index);
   let_go(index);
   node.due.reset();
   if (node.core) note_deadline(index);

@@ -48,7 +48,7 @@ class World {
   Index add_clone_of(Index node);  // another machine with the same identity, credential and disk
   std::size_t size() const noexcept { return nodes_.size(); }
   void set_wall_offset(Index node, Duration offset);      // its wall clock, from its next start
-  void set_wall_offset_now(Index node, Duration offset);  // a running core hears it now; a driver takes up to 10 s
+  void set_wall_offset_now(Index node, Duration offset);  // a running node reacts as the daemon does (resume_watch.h)
   void set_parameters(const ClusterParameters& parameters) { parameters_ = parameters; }  // of later bootstraps
   void set_shared_secret(bool on) { shared_secret_ = on; }     // machines added later admit themselves by a passphrase
   void set_roles(Index node, std::vector<std::string> roles);  // a new credential; requires: it does not run
@@ -101,9 +101,7 @@ class World {
   void set_duplication(std::uint32_t ppm);
   // False: no datagram or stream gets from one node to the other; a stream in use falls silent for ever, a new one is
   // refused.
-  void set_reachable(std::function<bool(Index from, Index to)> reachable) {
-    network_.set_reachable(std::move(reachable));
-  }
+  void set_reachable(std::function<bool(Index from, Index to)> rule) { network_.set_reachable(std::move(rule)); }
   void set_pause(Index node, bool paused);
   // While a node is blocked, messages from it and to it wait; its timers keep running, and its core does not notice. At
   // the end of the block the messages leave and arrive, each in order. A crash ends the block. Requires, to block: the
@@ -197,6 +195,7 @@ class World {
   void transmit(Index node, const Transmit& t);
   void send(Index node, const Output& output);
   void let_go(Index node);
+  void look_at_clock(Index node);
   void read_disk(const Node& node, CoreOptions& options) const;
   std::optional<std::size_t> falls_after(Node& node, std::span<const Output> outputs);
   void fall(Index node);

@@ -1,6 +1,7 @@
 // The parts of a world: machines, and what is on its way to them. Private to this room.
 #pragma once
 
+#include "node/core/resume_watch.h"
 #include "sim/world/world.h"
 
 namespace quorumor::sim {
@@ -30,6 +31,7 @@ struct World::Node {
   bool touched = false;        // by a test: its deadline and views are to be read again
   std::optional<Instant> due;  // its core's next deadline, as it stands in the heap
   Duration wall_offset{};
+  ResumeWatch resumes;
   std::vector<Slot> held;       // arrived while it was stopped or blocked
   std::vector<Waiting> outbox;  // sent while it was blocked
   std::size_t held_datagrams = 0, outbox_datagrams = 0;

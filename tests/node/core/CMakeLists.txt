@@ -20,3 +20,4 @@ quorumor_test(node_on_disk SOURCES member_writer_test.cpp on_disk_test.cpp LINKS
 quorumor_test(node_addresses MEMO SOURCES addresses_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_sampler SOURCES sampler_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_views SOURCES ../../bench/fixture.cpp detector_lab.cpp full_table_test.cpp partial_view_test.cpp LINKS quorumor_sim_world)
+quorumor_test(node_long_life MEMO SOURCES long_life_test.cpp LINKS quorumor_sim_world)
