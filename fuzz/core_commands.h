@@ -144,7 +144,10 @@ class Command {
       QUORUMOR_ASSERT(member.state == MemberState::unknown || core.explain(now, member.name));
       const ByteVector file = core.certify(member.id);
       if (file.empty()) return;
-      const CertificateReport report = check_certificate(world_.authority().public_key(), file);
+      // The cluster may have shrunk far below its census: this stranger knows the size.
+      const auto death = decode_certificate(file).value().certificate.death;
+      const auto size = death ? std::optional(death->members) : std::nullopt;
+      const CertificateReport report = check_certificate(world_.authority().public_key(), file, size);
       if (!report.follows) std::fprintf(stderr, "broken promise certified: %s\n", report.findings.back().text.c_str());
       QUORUMOR_ASSERT(report.follows);
     });

@@ -22,10 +22,28 @@ std::string count_text(std::size_t n, const std::string& one) {
   return std::to_string(n) + " " + one + (n == 1 ? "" : "s");
 }
 
+Committee committee_under(const Announcement& epoch, std::size_t members) {
+  const ClusterParameters& p = epoch.parameters;
+  return committee_for(members, p.beta_ppm, p.epsilon_exponent,
+                       p.path_attacker ? DrawnBy::path_attacker : DrawnBy::chance);
+}
+
+// The smallest size that a file may claim for a death at this time (check.h).
+std::size_t least_size(const Announcement& epoch, WallTime at) noexcept {
+  constexpr std::size_t kShare = 4;  // below this share of the census, nodes report that they may be eclipsed
+  const std::size_t census = std::clamp<std::size_t>(epoch.census, 1, kLinksMax);
+  if (at < epoch.signed_at + kShrinkLeast) return census;
+  return std::max((census + kShare - 1) / kShare, std::min(census, kQuorumMembersMin));
+}
+
+std::string threshold_text(std::size_t members, std::size_t threshold) {
+  return "of " + count_text(members, "member") + ", " + count_text(threshold, "observer") + " must accuse";
+}
+
 class CertificateCheck {
  public:
-  CertificateCheck(const PublicKey& authority, const SignedCertificate& given)
-      : c_(given.certificate), given_(given), authorities_(authority, c_.cluster) {}
+  CertificateCheck(const PublicKey& authority, const SignedCertificate& given, std::optional<std::uint32_t> members)
+      : c_(given.certificate), given_(given), known_size_(members), authorities_(authority, c_.cluster) {}
 
   CertificateReport run() {
     out_.follows = maker() && subject() && verdict();
@@ -62,7 +80,8 @@ class CertificateCheck {
   bool death(const Certificate::Death& death);
   std::optional<Announcement> epoch(const Certificate::Death& death);
   bool roster(const Certificate::Death& death, const Announcement& epoch, const Committee& committee);
-  bool accusers(const Certificate::Death& death, const Announcement& epoch, const Committee& committee);
+  bool accusers(const Certificate::Death& death, const Announcement& epoch);
+  bool quorum(const Certificate::Death& death, const Announcement& epoch, const Committee& committee);
   bool revocation();
   bool proof();
   bool force_leave();
@@ -70,6 +89,7 @@ class CertificateCheck {
 
   const Certificate& c_;
   const SignedCertificate& given_;
+  std::optional<std::uint32_t> known_size_;
   Authorities authorities_;
   Credential subject_;
   std::optional<Core> core_;
@@ -122,10 +142,9 @@ bool CertificateCheck::death(const Certificate::Death& death) {
   const auto announced = epoch(death);
   if (!announced) return false;
   if (death.members == 0 || death.members > kLinksMax) return refuse("no node holds so many members");
-  const ClusterParameters& p = announced->parameters;
-  const Committee committee = committee_for(death.members, p.beta_ppm, p.epsilon_exponent,
-                                            p.path_attacker ? DrawnBy::path_attacker : DrawnBy::chance);
-  if (!roster(death, *announced, committee) || !accusers(death, *announced, committee)) return false;
+  const Committee committee = committee_under(*announced, death.members);
+  if (!roster(death, *announced, committee) || !accusers(death, *announced)) return false;
+  if (!quorum(death, *announced, committee)) return false;
   if (death.suspected > death.probed || death.probed > c_.at) {
     return refuse("its times contradict each other: suspected, probed, declared dead");
   }
@@ -152,7 +171,9 @@ std::optional<Announcement> CertificateCheck::epoch(const Certificate::Death& de
   }
   if (!a.parameters.defense) return refuse("that epoch has the defense off: any one accuser was enough"), std::nullopt;
   prove(keymaster->name + ", a keymaster, announced epoch " + std::to_string(a.epoch.value) + " at " +
-        to_text(a.signed_at) + ", for up to " + std::to_string(a.parameters.beta_ppm / 10'000) + " % liars");
+        to_text(a.signed_at) + ", for up to " + std::to_string(a.parameters.beta_ppm / 10'000) +
+        " % liars, with a census of " + count_text(a.census, "member"));
+  believe("that epoch was in force when " + subject_.name + " was declared dead");
   return a;
 }
 
@@ -180,8 +201,7 @@ bool CertificateCheck::roster(const Certificate::Death& death, const Announcemen
                  " of them out of reach: roster unproven");
 }
 
-bool CertificateCheck::accusers(const Certificate::Death& death, const Announcement& epoch,
-                                const Committee& committee) {
+bool CertificateCheck::accusers(const Certificate::Death& death, const Announcement& epoch) {
   std::vector<NodeId> counted;
   for (const Certificate::Accuser& accuser : death.accusers) {
     const auto by = credential(accuser.credential);
@@ -195,20 +215,35 @@ bool CertificateCheck::accusers(const Certificate::Death& death, const Announcem
         std::find(a.epochs.begin(), a.epochs.end(), epoch.epoch) == a.epochs.end()) {
       return refuse(by->name + " accused somebody else, an older claim, or under another epoch");
     }
-    std::size_t rank = 0;
-    const auto place = std::find_if(death.ranked.begin(), death.ranked.end(), [&](const Certificate::Ranked& r) {
-      rank += r.out_of_reach ? 0 : 1;
-      return r.id == by->id;
-    });
+    const auto place = std::find_if(death.ranked.begin(), death.ranked.end(),
+                                    [&](const Certificate::Ranked& r) { return r.id == by->id; });
     if (place == death.ranked.end() || place->out_of_reach) return refuse(by->name + " does not rank as an observer");
     if (std::find(counted.begin(), counted.end(), by->id) != counted.end()) return refuse(by->name + " counts twice");
     counted.push_back(by->id);
-    prove(by->name + ", of rank " + std::to_string(rank) + ", accused " + subject_.name + " at that claim");
+    prove(by->name + " accused " + subject_.name + " at that claim");
   }
-  const std::string enough =
-      "of " + count_text(death.members, "member") + ", " + count_text(committee.threshold, "observer") + " must accuse";
-  if (counted.size() < committee.threshold) return refuse(enough + "; only " + std::to_string(counted.size()) + " did");
-  return prove(enough + "; " + std::to_string(counted.size()) + " did");
+  return true;
+}
+
+// Requires: the accusers are verified and distinct.
+bool CertificateCheck::quorum(const Certificate::Death& death, const Announcement& epoch, const Committee& committee) {
+  const std::size_t accused = death.accusers.size();
+  const std::string did = std::to_string(accused) + " did";
+  const std::string enough = threshold_text(death.members, committee.threshold);
+  if (accused < committee.threshold) return refuse(enough + "; only " + did);
+  const std::size_t least = known_size_ ? *known_size_ : least_size(epoch, c_.at);
+  if (const std::size_t needed = committee_under(epoch, least).threshold; accused < needed) {
+    const std::string lacking = threshold_text(least, needed) + "; only " + did;
+    if (known_size_) return refuse(lacking);
+    return refuse("the file claims " + count_text(death.members, "member") + " against a census of " +
+                  std::to_string(epoch.census) + ": " + lacking +
+                  "; if you know that the cluster had shrunk, give its size to `quorumor verify --members`");
+  }
+  if (death.members < epoch.census) {
+    believe("the cluster had shrunk from " + count_text(epoch.census, "member") + " to " +
+            std::to_string(death.members));
+  }
+  return believe(enough + "; " + did);
 }
 
 // --- the other verdicts --------------------------------------------------------------------------------------------
@@ -255,14 +290,14 @@ bool CertificateCheck::leave() {
 
 }  // namespace
 
-CertificateReport check_certificate(const PublicKey& authority, Bytes file) {
+CertificateReport check_certificate(const PublicKey& authority, Bytes file, std::optional<std::uint32_t> members) {
   const auto decoded = decode_certificate(file);
   if (!decoded) {
     CertificateReport out;
     out.findings.push_back({Rests::nowhere, "this is no certificate, or it was damaged"});
     return out;
   }
-  return CertificateCheck(authority, *decoded).run();
+  return CertificateCheck(authority, *decoded, members).run();
 }
 
 const char* to_string(Rests rests) noexcept {

@@ -6,6 +6,7 @@
 #include "node/tool/cli11.h"
 #include "node/tool/commands.h"
 #include "node/tool/path_option.h"
+#include "wire/links.h"
 
 #include <memory>
 
@@ -14,6 +15,7 @@ namespace {
 
 struct VerifyOptions {
   std::string file, authority;
+  std::optional<int> members;
   bool json = false;
 };
 
@@ -42,10 +44,13 @@ Fallible<PublicKey> read_authority(const std::string& given) {
 }
 
 Fallible<int> verify_file(const VerifyOptions& o) {
+  if (o.members && (*o.members < 1 || *o.members > static_cast<int>(kLinksMax))) {
+    return misuse("--members takes 1 to " + std::to_string(kLinksMax));
+  }
   BOOST_OUTCOME_TRY(const auto authority, read_authority(o.authority));
   BOOST_OUTCOME_TRY(const auto file, read_file(o.file, kCertificateMax, Privacy::open));
   if (!file) return fail("there is no file " + o.file);
-  const CertificateReport report = check_certificate(authority, *file);
+  const CertificateReport report = check_certificate(authority, *file, o.members);
   const int printed = print_answer(o.json, certificate_text(report), certificate_json(report));
   return printed != 0 || report.follows ? printed : 1;
 }
@@ -58,6 +63,9 @@ void add_verify_command(CLI::App& app, Chosen& chosen) {
   add_path(command, "FILE", o->file, "The certificate")->required();
   add_path(command, "--authority", o->authority, "The authority's public key, a file with it, or its directory")
       ->required();
+  command->add_option_function<int>(
+      "--members", [o](const int& members) { o->members = members; },
+      "The cluster's size at the time of a death, if you know it; replaces the census in the file");
   command->add_flag("--json", o->json, "Print JSON");
   command->footer("Exits with 0 if the verdict follows from the file, with 1 if it does not.");
   command->callback([o, &chosen] {

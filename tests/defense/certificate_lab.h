@@ -26,6 +26,7 @@ struct CertificateLab {
   SigningKey authority = test_key("authority");
   ClusterId cluster = make_cluster_id(authority.public_key(), "prod");
   std::uint32_t members;
+  std::uint32_t census = members;
   std::map<NodeId, Person> people;
   NodeId subject = member(0), maker = member(1), keymaster = member(2);
 
@@ -80,6 +81,7 @@ struct CertificateLab {
     a.signer_serial = Serial{2};
     a.epoch = Epoch{3};
     a.parameters = parameters;
+    a.census = census;
     a.signed_at = at;
     a.link = link();
     const auto made = sign_announcement(person(by).identity, cluster, a);

@@ -104,7 +104,7 @@ TEST_CASE("certificate: a death among 1,000 members convinces, in less than a se
   CHECK(report.subject == "n0");
   CHECK(report.maker == "n1");
   CHECK(report.verdict == Verdict::death);
-  CHECK(rests(report, Finding::Rests::on_proof, "observers must accuse"));
+  CHECK(rests(report, Finding::Rests::on_word, "observers must accuse"));
   CHECK(rests(report, Finding::Rests::on_word, "roster unproven"));
   CHECK(rests(report, Finding::Rests::on_word, "last probe"));
 }
@@ -123,6 +123,50 @@ TEST_CASE("certificate: a maker that lies in one field convinces nobody") {
     CHECK(report.findings.back().rests == Finding::Rests::nowhere);
     CHECK(report.findings.back().text != "this is no certificate, or it was damaged");
   }
+}
+
+TEST_CASE("certificate: the size that a file claims is checked against the signed census") {
+  struct Row {
+    std::uint32_t census, members;
+    bool is_later;  // the death is dated long enough after the announcement for a shrink
+    bool follows;
+  };
+  constexpr Row kRows[] = {
+      {5, 5, false, true},     {5, 3, false, false},    {5, 3, true, false},      {4, 2, true, false},
+      {3, 2, false, true},     {5, 4, false, true},     {1, 3, false, true},      {0, 40, false, true},
+      {100, 30, false, false}, {100, 30, true, true},   {100, 8, true, false},    {17, 16, true, true},
+      {20, 4, true, true},     {1'000, 4, true, false}, {~0U, 100, false, false},
+  };
+  for (const Row& row : kRows) {
+    CAPTURE(row.census);
+    CAPTURE(row.members);
+    CAPTURE(row.is_later);
+    Lab lab(row.members);
+    lab.census = row.census;
+    Certificate c = lab.death();
+    c.at = c.death->probed = c.death->suspected = Lab::kAnnounced + kShrinkLeast - (row.is_later ? 0s : 1s);
+    const ByteVector file = lab.file(c);
+    const CertificateReport report = lab.check(file);
+    CHECK(report.follows == row.follows);
+    CHECK(rests(report, Finding::Rests::nowhere, "against a census") == !row.follows);
+    CHECK(rests(report, Finding::Rests::on_word, "had shrunk") == (row.follows && row.members < row.census));
+    // The verifier's own knowledge replaces the census, in both directions.
+    CHECK(check_certificate(lab.authority.public_key(), file, row.members).follows);
+    CHECK(!check_certificate(lab.authority.public_key(), file, 2'000).follows);
+  }
+}
+
+TEST_CASE("certificate: no line that depends on the maker's roster, size or clock is labelled proven") {
+  Lab lab(8);
+  const CertificateReport report = lab.check(lab.file(lab.death()));
+  REQUIRE(report.follows);
+  for (const char* claim : {"rank", "must accuse", "in force", "refuted", "probe"}) {
+    CAPTURE(claim);
+    CHECK(rests(report, Finding::Rests::on_word, claim));
+    CHECK(!rests(report, Finding::Rests::on_proof, claim));
+  }
+  CHECK(rests(report, Finding::Rests::on_proof, "a census of 8 members"));
+  CHECK(rests(report, Finding::Rests::on_proof, "accused n0 at that claim"));
 }
 
 TEST_CASE("certificate: whoever has not signed the file cannot alter a bit of it, nor cut it or add to it") {
