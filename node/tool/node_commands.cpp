@@ -69,6 +69,7 @@ Fallible<int> init_node(const NodeDirOptions& o) {
     return fail(o.dir + " holds an authority, which belongs offline; give the node a directory of its own");
   }
   if (!o.secret_file.empty()) return init_by_secret(o);
+  if (o.pardon) return misuse("--pardon needs --shared-secret-file; otherwise use `quorumor authority admit --pardon`");
   if (!o.name.empty()) return misuse("--name goes with --shared-secret-file; otherwise the authority names the node");
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto identity, first_identity(o, rng));
@@ -226,6 +227,7 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--label", o->label, "With --shared-secret-file: the cluster's name, the same on all nodes (cluster)");
   c->add_option("--zone", o->zone, "With --shared-secret-file: the failure zone");
   c->add_option("--days", o->days, "With --shared-secret-file: valid for this many days (3650)");
+  c->add_flag("--pardon", o->pardon, "With --shared-secret-file: renew a node that was evicted");
   c->footer(
       "Examples:\n"
       "  quorumor node init --dir /var/lib/quorumor\n"

@@ -19,6 +19,7 @@ struct NodeDirOptions {
   PassphraseSource passphrase;
   std::string secret_file, label = "cluster", name, zone;  // to admit itself (shared_secret.h)
   int days = 3650;
+  bool pardon = false;
   bool json = false;
 };
 

@@ -1,6 +1,7 @@
 #include "node/tool/shared_secret.h"
 
 #include "node/tool/admission.h"
+#include "node/tool/times.h"
 
 namespace quorumor {
 
@@ -29,6 +30,12 @@ Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& ident
                   "', which has another secret or label; a node in another cluster needs another directory");
     }
     ledger.put(before->credential.credential);
+    if (admission.revocation) ledger.put(*admission.revocation);
+    if (!admission.pardon && ledger.is_revoked(before->credential.credential)) {
+      const Revocation& r = *admission.revocation;
+      return fail("'" + before->credential.credential.name + "' was evicted at " + format_time(r.at) +
+                  (r.reason.empty() ? "" : " (" + r.reason + ")") + "; add --pardon to let it back in");
+    }
   }
   Admission wanted;
   wanted.key = identity.public_key();
@@ -37,7 +44,9 @@ Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& ident
   if (!before || !admission.zone.empty()) wanted.zone = admission.zone;
   wanted.roles = std::vector<std::string>{std::string(kKeymasterRole), std::string(kSharedSecretRole)};
   wanted.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * admission.days;
-  BOOST_OUTCOME_TRY(const LedgerEntry entry, plan_admission(ledger, wanted, now, rng));
+  wanted.pardon = admission.pardon;
+  BOOST_OUTCOME_TRY(LedgerEntry entry, plan_admission(ledger, wanted, now, rng));
+  if (before && !admission.pardon) entry.serial = *before->credential.credential.serial.next();  // the plan has checked
   return Bundle{authority.public_key(),
                 admission.label,
                 issue_credential(authority, cluster, credential_of(entry)),

@@ -5,10 +5,15 @@
 // What is lost: identities are free. Anybody who knows the passphrase can add as many members as they like, so quorums
 // of members protect nobody from them; and anybody who knows it can revoke members. The credential has the role
 // `shared-secret` so that `status` can say so.
+//
+// A node has no ledger, so it may not know that it was revoked. A revocation covers every serial up to the Unix time at
+// which it was made. Therefore a renewal raises the serial by one, not to the present time: the new credential is
+// revoked as well. Only `pardon` takes a serial above the revocation.
 #pragma once
 
 #include "crypto/authority.h"
 #include "node/disk/passphrase_source.h"
+#include "wire/records.h"
 
 namespace quorumor {
 
@@ -17,6 +22,8 @@ struct SelfAdmission {
   std::string name;
   std::string zone;
   int days = 0;
+  bool pardon = false;                     // renew although revoked
+  std::optional<Revocation> revocation{};  // this node's revocation with the greatest serial, if it knows one
 };
 
 // The authority's key of the cluster. Costs a third of a second and 64 MB, on purpose.

@@ -1,6 +1,7 @@
 // `quorumor node init --shared-secret-file`.
 #include "node/tool/shared_secret.h"
 
+#include "crypto/record.h"
 #include "node/disk/state_directory.h"
 #include "node/disk/system_rng.h"
 #include "node/tool/answer.h"
@@ -19,7 +20,19 @@ constexpr int kDaysMost = 36'500;
 struct Present {
   std::optional<SigningKey> identity;
   std::optional<Bundle> bundle;
+  std::optional<Revocation> revocation;  // of the bundle's id
 };
+
+// The agent has verified these records before it stored them.
+std::optional<Revocation> newest_revocation(const std::vector<VerdictRecord>& verdicts, const NodeId& id) {
+  std::optional<Revocation> out;
+  for (const VerdictRecord& held : verdicts) {
+    if (held.kind != RumorKind::revocation || !is_signed_record(held.record)) continue;
+    const auto decoded = decode_revocation(content_of(held.record));
+    if (decoded && decoded.value().id == id && (!out || out->serial < decoded.value().serial)) out = decoded.value();
+  }
+  return out;
+}
 
 Fallible<Present> look_into(const std::string& dir, const Passphrase& passphrase) {
   Present out;
@@ -28,6 +41,9 @@ Fallible<Present> look_into(const std::string& dir, const Passphrase& passphrase
   BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
   BOOST_OUTCOME_TRY(out.identity, directory.identity());
   BOOST_OUTCOME_TRY(out.bundle, directory.bundle());
+  if (!out.bundle) return out;
+  BOOST_OUTCOME_TRY(const auto verdicts, directory.verdicts(out.bundle->cluster()));
+  out.revocation = newest_revocation(verdicts, out.bundle->credential.credential.id);
   return out;
 }
 
@@ -43,8 +59,8 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, authority_from_file(o.secret_file, o.label));
   SystemRng rng;
   const SigningKey identity = before.identity ? std::move(*before.identity) : SigningKey::generate(rng);
-  BOOST_OUTCOME_TRY(const Bundle bundle,
-                    admit_self(authority, identity, {o.label, name, o.zone, o.days}, before.bundle, wall_now(), rng));
+  const SelfAdmission wanted{o.label, name, o.zone, o.days, o.pardon, before.revocation};
+  BOOST_OUTCOME_TRY(const Bundle bundle, admit_self(authority, identity, wanted, before.bundle, wall_now(), rng));
   // Nothing is made before it is known that the node can be admitted.
   if (!before.identity) {
     warn_if_weak(passphrase);

@@ -36,6 +36,26 @@ TEST_CASE("shared secret: nodes admit themselves to one cluster, and renew thems
   test::check_message(test::message_of(elsewhere), {"belongs to the cluster 'lan'", "another directory"});
 }
 
+TEST_CASE("shared secret: a renewal does not undo an eviction, whether or not the node knows of it") {
+  Drbg rng = test::make_rng();
+  const SigningKey authority = SigningKey::generate(rng), identity = SigningKey::generate(rng);
+  const Bundle first = admit_self(authority, identity, {"lan", "n1", "", 10}, std::nullopt, kNow, rng).value();
+  const WallTime evicted_at = kNow + 1h, later = kNow + 48h;
+  const Revocation revocation{first.credential.credential.id,
+                              Serial{static_cast<std::uint64_t>(unix_seconds(evicted_at))}, evicted_at, "stolen"};
+  const auto renew = [&](const Bundle& before, bool pardon, std::optional<Revocation> known) {
+    return admit_self(authority, identity, {"lan", "n1", "", 10, pardon, std::move(known)}, before, later, rng);
+  };
+  const auto serial_of = [](const Fallible<Bundle>& bundle) { return bundle.value().credential.credential.serial; };
+
+  test::check_message(test::message_of(renew(first, false, revocation)), {"'n1' was evicted", "stolen", "--pardon"});
+  CHECK(serial_of(renew(first, false, std::nullopt)) <= revocation.serial);
+  CHECK(serial_of(renew(first, true, std::nullopt)) > revocation.serial);
+  const auto pardoned = renew(first, true, revocation);
+  CHECK(serial_of(pardoned) > revocation.serial);
+  CHECK(serial_of(renew(pardoned.value(), false, revocation)) > serial_of(pardoned));
+}
+
 TEST_CASE("shared secret: a weak one is refused, and a good one gives the same key on every node") {
   const test::TemporaryFolder folder;
   const std::string file = folder / "secret";
