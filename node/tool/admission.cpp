@@ -84,8 +84,10 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
 
   const LedgerEntry* known = ledger.find_key(a.key);
   if (const auto problem = check_binding(ledger.find_name(a.name), known, a)) return *problem;
-  if (known == nullptr && ledger.entries().size() >= kLedgerEntriesMax) {
-    return fail("the ledger is full (" + std::to_string(kLedgerEntriesMax) + " nodes); use another cluster label");
+  if (known == nullptr && !ledger.has_room(now)) {
+    return fail("the ledger is full (" + std::to_string(kLedgerEntriesMax) +
+                " nodes) and no credential has expired; wait for the next expiry and admit with fewer --days from then "
+                "on, or use another cluster label");
   }
 
   const Revocation* revoked = known == nullptr ? nullptr : ledger.find_revocation(known->id);

@@ -36,6 +36,7 @@ struct Admission {
 };
 
 // The entry to put into the ledger, and to issue a credential from. Requires: a valid public key.
+// A new entry may need Ledger::make_room.
 Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng);
 // What the authority signs of an entry: only a keymaster's credential states its draws.
 Credential credential_of(const LedgerEntry& entry);

@@ -35,11 +35,15 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
 template <class T>
 Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& after, WallTime now,
                                           const Handover<T>& hand_over, const T& what) const {
+  if (after.revocations().size() > kLedgerEntriesMax) {
+    return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) +
+                " revocations, which is its limit; move the nodes to a new cluster label");
+  }
   Finish finish;
   if (hand_over) {
     BOOST_OUTCOME_TRY(finish, hand_over(what));
   }
-  const bool is_news = before.serialize() != after.serialize();
+  const bool is_news = before != after;
   if (is_news) {
     BOOST_OUTCOME_TRYV(write_ledger(after));
   }
@@ -80,6 +84,7 @@ Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const Sig
   BOOST_OUTCOME_TRY(const auto known, ledger());
   BOOST_OUTCOME_TRY(const auto entry, plan(known, admission, now, rng));
   Ledger then = known;
+  if (then.find_id(entry.id) == nullptr) then.make_room(now);
   then.put(entry);
   const Bundle bundle{root(), label_, issue_credential(key, cluster(), credential_of(entry)),
                       authorities_.endorsements(), introducers_of(admission, entry.id, key)};
@@ -189,11 +194,13 @@ Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(std::vector<Cred
       then.forget(NodeId(one->id));
       return false;
     };
+    const bool is_new = held == nullptr;
     if (is_in_the_way(then.find_name(credential.name)) || is_in_the_way(then.find_key(credential.identity)) ||
-        (held == nullptr && then.entries().size() >= kLedgerEntriesMax)) {
+        (is_new && !then.has_room(now))) {
       out.conflicts.push_back(credential.name);
       continue;
     }
+    if (is_new) then.make_room(now);
     then.put(std::move(credential));
     ++out.credentials;
   }

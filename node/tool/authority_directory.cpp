@@ -106,7 +106,7 @@ Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, c
   return out;
 }
 
-Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from) const {
+Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from, WallTime now) const {
   if (!is_standby() || from.cluster() != cluster() || from.public_key_ == public_key_) {
     return fail(path_.string() + " holds an authority that is not a standby of " + from.path_.string() +
                 "; give --out another directory");
@@ -115,7 +115,7 @@ Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from) const
   static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto newer, from.ledger());
   BOOST_OUTCOME_TRY(const auto older, ledger());
-  if (const auto beyond = newer.first_lacking(older)) {
+  if (const auto beyond = newer.first_lacking(older, now)) {
     return fail("the ledger of " + path_.string() + " has '" + *beyond + "', which is missing in " +
                 from.path_.string() + ": the standby was used since, so continue with the standby");
   }

@@ -49,7 +49,7 @@ class AuthorityDirectory {
                                        const Passphrase& passphrase, WallTime now, Rng& secret_rng) const;
   // Replaces this standby's ledger by a copy of `from`'s. Fails if this ledger has more entries: then the standby
   // itself was used.
-  Fallible<void> refresh(const AuthorityDirectory& from) const;
+  Fallible<void> refresh(const AuthorityDirectory& from, WallTime now) const;
   static Fallible<AuthorityDirectory> open(const std::filesystem::path& path);
   // Restores an authority from a backup's content. Checks everything before it writes anything; `file` is for messages.
   static Fallible<AuthorityDirectory> restore(const std::filesystem::path& path, Bytes backup, const std::string& file);

@@ -48,7 +48,7 @@ Fallible<int> refresh(const StandbyOptions& o, const AuthorityDirectory& authori
                   " exists and keeps its key and passphrase; leave --out-passphrase-file out to refresh its ledger");
   }
   BOOST_OUTCOME_TRY(const auto standby, AuthorityDirectory::open(o.out));
-  BOOST_OUTCOME_TRYV(standby.refresh(authority));
+  BOOST_OUTCOME_TRYV(standby.refresh(authority, wall_now()));
   BOOST_OUTCOME_TRY(const auto ledger, standby.ledger());
   BOOST_OUTCOME_TRY(const bool sealed, standby.is_sealed());
   return tell(o, standby, sealed, ledger.entries().size(), true);

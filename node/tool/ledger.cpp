@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
+#include <tuple>
 #include <unordered_set>
 
 namespace quorumor {
@@ -141,6 +143,31 @@ std::string header_of(const ClusterId& cluster, std::size_t entries, std::size_t
   return json::serialize(out) + "\n";
 }
 
+// No node accepts the credential any more, the clocks' tolerance included.
+bool has_expired(const LedgerEntry& entry, WallTime now) noexcept {
+  return check_validity(entry, now) == Validity::expired;
+}
+
+// An index for work on all entries, or all revocations, of a large ledger.
+template <class Item>
+class ById {
+ public:
+  explicit ById(const std::vector<Item>& items) {
+    for (const Item& item : items) items_.emplace(item.id, &item);
+  }
+  const Item* find(const NodeId& id) const noexcept {
+    const auto found = items_.find(id);
+    return found == items_.end() ? nullptr : found->second;
+  }
+
+ private:
+  std::map<NodeId, const Item*> items_;
+};
+
+bool covers(const Revocation* revocation, const LedgerEntry& entry) noexcept {
+  return revocation != nullptr && entry.serial <= revocation->serial;
+}
+
 Failure damaged(const std::string& file, std::size_t line, const std::string& what) {
   return fail(file + " line " + std::to_string(line) + ": " + what +
               "; restore the authority from its latest backup with `quorumor authority restore`");
@@ -171,10 +198,7 @@ const Revocation* Ledger::find_revocation(const NodeId& id) const noexcept {
   return found == revocations_.end() ? nullptr : &*found;
 }
 
-bool Ledger::is_revoked(const LedgerEntry& entry) const noexcept {
-  const Revocation* revocation = find_revocation(entry.id);
-  return revocation != nullptr && entry.serial <= revocation->serial;
-}
+bool Ledger::is_revoked(const LedgerEntry& entry) const noexcept { return covers(find_revocation(entry.id), entry); }
 
 bool Ledger::has_prefix_of(const NodeId& id) const noexcept {
   const auto is_alike = [&](const NodeId& other) { return id_prefix(other) == id_prefix(id); };
@@ -182,18 +206,39 @@ bool Ledger::has_prefix_of(const NodeId& id) const noexcept {
          std::any_of(revocations_.begin(), revocations_.end(), [&](const Revocation& r) { return is_alike(r.id); });
 }
 
-std::optional<std::string> Ledger::first_lacking(const Ledger& other) const {
+std::optional<std::string> Ledger::first_lacking(const Ledger& other, WallTime now) const {
+  const ById admitted(entries_);
+  const ById revoked(revocations_);
   for (const LedgerEntry& theirs : other.entries_) {
-    const LedgerEntry* ours = find_id(theirs.id);
-    if (ours == nullptr && is_revoked(theirs)) continue;  // its name has gone to another key
+    const LedgerEntry* ours = admitted.find(theirs.id);
+    // Its name has gone to another key, or it has made room.
+    if (ours == nullptr && (covers(revoked.find(theirs.id), theirs) || has_expired(theirs, now))) continue;
     if (ours == nullptr || ours->serial < theirs.serial || ours->identity != theirs.identity) return theirs.name;
   }
   for (const Revocation& theirs : other.revocations_) {
-    const Revocation* ours = find_revocation(theirs.id);
+    const Revocation* ours = revoked.find(theirs.id);
+    if (ours != nullptr && ours->serial >= theirs.serial) continue;
     const LedgerEntry* entry = other.find_id(theirs.id);
-    if (ours == nullptr || ours->serial < theirs.serial) return entry != nullptr ? entry->name : to_hex(theirs.id);
+    return entry != nullptr ? entry->name : to_hex(theirs.id);
   }
   return std::nullopt;
+}
+
+bool Ledger::has_room(WallTime now) const noexcept {
+  return entries_.size() < kLedgerEntriesMax ||
+         std::any_of(entries_.begin(), entries_.end(), [now](const LedgerEntry& e) { return has_expired(e, now); });
+}
+
+void Ledger::make_room(WallTime now) {
+  if (entries_.size() < kLedgerEntriesMax) return;
+  const ById revoked(revocations_);
+  const auto order = [&](const LedgerEntry& e) {
+    return std::tuple(!has_expired(e, now), covers(revoked.find(e.id), e), e.not_after);
+  };
+  const auto first = std::min_element(entries_.begin(), entries_.end(),
+                                      [&](const LedgerEntry& a, const LedgerEntry& b) { return order(a) < order(b); });
+  QUORUMOR_ASSERT(has_expired(*first, now));
+  entries_.erase(first);
 }
 
 void Ledger::put(LedgerEntry entry) {

@@ -11,6 +11,8 @@
 // follows the members:
 //   {"revoked":hex,"serial":"u64","at":..,"reason":..,"check":hex}
 // A revocation covers all serials up to its own; a member whose entry has a higher serial was pardoned.
+//
+// A full ledger drops one expired entry for each new node. The dropped name and key are free again. Revocations stay.
 #pragma once
 
 #include "crypto/credential.h"
@@ -47,8 +49,14 @@ class Ledger {
   // True if a revocation covers this entry's serial.
   bool is_revoked(const LedgerEntry& entry) const noexcept;
   // The first name (or id) for which `other` has newer data than this ledger: an additional entry, a greater serial, a
-  // later revocation. Empty: this ledger can replace `other`.
-  std::optional<std::string> first_lacking(const Ledger& other) const;
+  // later revocation. Empty: this ledger can replace `other`. An entry that has expired by `now` may have been dropped,
+  // so it is not lacking.
+  std::optional<std::string> first_lacking(const Ledger& other, WallTime now = {}) const;
+  // True if the ledger is not full, or if `make_room` can drop an entry.
+  bool has_room(WallTime now) const noexcept;
+  // If the ledger is full, drops the entry that expired first; a revoked entry only if no other has expired, because it
+  // keeps its key out. Requires: has_room(now).
+  void make_room(WallTime now);
   // Replaces the entry of this id, or adds it.
   void put(LedgerEntry entry);
   // Replaces the revocation of this id, or adds it. Requires: a time in whole seconds.
@@ -56,6 +64,8 @@ class Ledger {
   // Removes the entry, which frees the name and the key. Requires: the id is revoked, because only the revocation
   // remains.
   void forget(const NodeId& id);
+
+  friend bool operator==(const Ledger&, const Ledger&) = default;
 
   std::string serialize() const;
   // `file` is for messages, which also give the line.

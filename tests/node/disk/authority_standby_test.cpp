@@ -119,14 +119,14 @@ TEST_CASE("refresh: the ledger follows, the key stays, and nothing that the stan
   const std::string key = slurp(standby.path() / "key");
   const auto n1 = f.admit(root, "n1");
   REQUIRE(root.revoke(n1.value().credential.credential.id, "x", root.key(std::nullopt).value(), f.now).has_value());
-  const auto refreshed = standby.refresh(root);
+  const auto refreshed = standby.refresh(root, f.now);
   CHECK_MESSAGE(refreshed.has_value(), message_of(refreshed));
   CHECK(slurp(standby.path() / "ledger") == slurp(root.path() / "ledger"));
   CHECK(slurp(standby.path() / "key") == key);
 
   REQUIRE(f.admit(standby, "n2").has_value());
-  check_message(message_of(standby.refresh(root)), {"'n2'", "used since"});
-  check_message(message_of(root.refresh(standby)), {"not a standby of"});
-  check_message(message_of(standby.refresh(f.make("foreign"))), {"not a standby of"});
+  check_message(message_of(standby.refresh(root, f.now)), {"'n2'", "used since"});
+  check_message(message_of(root.refresh(standby, f.now)), {"not a standby of"});
+  check_message(message_of(standby.refresh(f.make("foreign"), f.now)), {"not a standby of"});
   CHECK(standby.ledger().value().find_name("n2") != nullptr);
 }
