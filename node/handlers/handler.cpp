@@ -46,9 +46,9 @@ std::string_view serf_word(const Event& event) noexcept {
 bool Trigger::matches(const Event& event) const {
   const std::string_view serf = serf_word(event);
   if (word == kAll) return !serf.empty();
-  if (word == kQuorum) return event.needs_quorum && (topic.empty() || topic == event.topic);
-  if (word != serf && word != event_name(event.kind)) return false;
-  return topic.empty() || topic == event.topic;
+  const bool is_of_kind =
+      word == kQuorum ? serf == kUser && event.needs_quorum : word == serf || word == event_name(event.kind);
+  return is_of_kind && (topic.empty() || topic == event.topic);
 }
 
 Fallible<Trigger> parse_trigger(std::string_view text) {

@@ -65,6 +65,18 @@ TEST_CASE("a handler can want events that no member causes alone") {
   CHECK_FALSE(any.matches(member_news(Event::Kind::member_dead, "n5")));
 }
 
+TEST_CASE("a quorum trigger matches no notice but the delivered event") {
+  for (int kind = 0; kind <= static_cast<int>(Kind::query); ++kind) {
+    Event event = user_news("deploy", "");
+    event.kind = static_cast<Kind>(kind);
+    event.needs_quorum = true;
+    CAPTURE(kind);
+    for (const char* word : {"quorum", "quorum:deploy"}) {
+      CHECK(parse_trigger(word).value().matches(event) == (event.kind == Kind::user_event));
+    }
+  }
+}
+
 TEST_CASE("a word that is no event is refused, with what was probably meant") {
   const auto says = [](const char* text) { return parse_trigger(text).error().message; };
   CHECK(says("member-fialed") == "is no event; did you mean \"member-failed\"?");
