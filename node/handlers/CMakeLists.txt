@@ -1,3 +1,3 @@
 quorumor_room(node/handlers COLD
-  SOURCES child_process.cpp handler.cpp handler_runner.cpp handlers.cpp member_news.cpp occasion.cpp
+  SOURCES child_process.cpp handler.cpp handler_runner.cpp handlers.cpp member_news.cpp member_roster.cpp occasion.cpp
   LINKS quorumor_node_driver)

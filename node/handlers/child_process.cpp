@@ -93,10 +93,17 @@ std::vector<std::string> joined_environment(const std::vector<std::string>& own)
   return out;
 }
 
+// An ignored SIGCHLD is inherited across exec. The kernel then reaps children itself, and their exit status is lost.
+void keep_exit_statuses() {
+  struct sigaction action {};
+  if (::sigaction(SIGCHLD, nullptr, &action) == 0 && action.sa_handler == SIG_IGN) ::signal(SIGCHLD, SIG_DFL);
+}
+
 }  // namespace
 
 Fallible<ChildProcess> ChildProcess::start(const std::vector<std::string>& command,
                                            const std::vector<std::string>& environment, std::string_view input) {
+  keep_exit_statuses();
   BOOST_OUTCOME_TRY(const int input_fd, input_file(input));
   const Descriptor in(input_fd);
   int ends[2] = {-1, -1};
@@ -145,6 +152,22 @@ std::optional<int> ChildProcess::reap() noexcept {
   if (::waitpid(pid_, &status, WNOHANG) != pid_) return std::nullopt;
   pid_ = -1;
   return status;
+}
+
+Fallible<void> ChildProcess::detach_output() {
+  const Descriptor pipe(std::exchange(output_, -1));
+  const Descriptor sink(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+  if (sink.get() < 0) return fail(std::string("cannot open /dev/null: ") + std::strerror(errno));
+  ::fcntl(pipe.get(), F_SETFL, 0);  // blocking again
+  const SpawnOptions options(pipe.get(), sink.get());
+  // The shell ends at once, so `cat` is not a child that this process must reap.
+  const std::vector<std::string> command{"/bin/sh", "-c", "exec 3<&0; cd /; command -p cat <&3 &"};
+  pid_t shell = -1;
+  const int error = ::posix_spawn(&shell, command.front().c_str(), &options.actions, &options.attributes,
+                                  pointers_to(command).data(), environ);
+  if (error != 0) return fail(std::string("cannot start /bin/sh: ") + std::strerror(error));
+  ::waitpid(shell, nullptr, 0);
+  return success();
 }
 
 void ChildProcess::kill_group() const noexcept {

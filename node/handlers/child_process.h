@@ -27,6 +27,9 @@ class ChildProcess {
   // The status as waitpid gives it; empty while the program runs.
   std::optional<int> reap() noexcept;
   void kill_group() const noexcept;
+  // Call after `reap` if a background job still holds the output pipe. Passes the pipe to a `cat` that discards the
+  // output and ends with the job, so the job gets no SIGPIPE, even after this process has ended.
+  Fallible<void> detach_output();
 
  private:
   ChildProcess() = default;

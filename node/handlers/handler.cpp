@@ -30,10 +30,12 @@ std::vector<std::string> all_words() {
 std::string_view serf_word(const Event& event) noexcept {
   switch (event.kind) {
     case Event::Kind::joined:  // Serf tells a node's handlers of the node itself too
+    case Event::Kind::member_recovered:
     case Event::Kind::member_alive: return kSerfWords[0];
     case Event::Kind::left:
     case Event::Kind::member_evicted:  // as a force-leave there: an operator's decision, no failure
     case Event::Kind::member_left: return kSerfWords[1];
+    case Event::Kind::member_failed:
     case Event::Kind::member_dead: return kSerfWords[2];
     case Event::Kind::member_updated: return kSerfWords[3];
     case Event::Kind::member_forgotten: return kSerfWords[4];
@@ -43,12 +45,12 @@ std::string_view serf_word(const Event& event) noexcept {
   }
 }
 
-bool Trigger::matches(const Event& event) const {
+bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
+  if (!topic.empty() && topic != event.topic) return false;
+  if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
+  if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
   const std::string_view serf = serf_word(event);
-  if (word == kAll) return !serf.empty();
-  const bool is_of_kind =
-      word == kQuorum ? serf == kUser && event.needs_quorum : word == serf || word == event_name(event.kind);
-  return is_of_kind && (topic.empty() || topic == event.topic);
+  return vocabulary != Vocabulary::own && !serf.empty() && (word == kAll || word == serf);
 }
 
 Fallible<Trigger> parse_trigger(std::string_view text) {
@@ -74,8 +76,8 @@ Fallible<Trigger> parse_trigger(std::string_view text) {
                           "events`")));
 }
 
-bool Handler::wants(const Event& event) const {
-  return std::any_of(on.begin(), on.end(), [&event](const Trigger& trigger) { return trigger.matches(event); });
+bool Handler::wants(const Event& event, Vocabulary vocabulary) const {
+  return std::any_of(on.begin(), on.end(), [&](const Trigger& trigger) { return trigger.matches(event, vocabulary); });
 }
 
 }  // namespace quorumor

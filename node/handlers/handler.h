@@ -16,6 +16,10 @@ namespace quorumor {
 // "query"; empty if Serf has no such event.
 std::string_view serf_word(const Event& event) noexcept;
 
+// The triggers that an event can match. A notice about a member matches only its word of `quorumor events`, and a
+// change of the roster (member_roster.h) only Serf's word. A notice that coincides with a change matches both.
+enum class Vocabulary : std::uint8_t { own, serf, both };
+
 // What starts a handler.
 struct Trigger {
   // "*" (whatever Serf has a word for), a word of Serf's, one that `quorumor events` prints, or "quorum": a user event
@@ -23,7 +27,7 @@ struct Trigger {
   std::string word;
   std::string topic;  // "user:TOPIC", "quorum:TOPIC", "query:TOPIC": only those of this name; empty: all
 
-  bool matches(const Event& event) const;
+  bool matches(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
   std::string text() const { return topic.empty() ? word : word + ":" + topic; }
   bool operator==(const Trigger&) const = default;
 };
@@ -38,7 +42,7 @@ struct Handler {
   std::vector<std::string> command;  // the program, searched in PATH, and its arguments; no shell reads them
   Duration timeout = 30s;            // then the program is killed with its process group
 
-  bool wants(const Event& event) const;
+  bool wants(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
   bool operator==(const Handler&) const = default;
 };
 

@@ -17,6 +17,7 @@
 #include <optional>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -48,10 +49,20 @@ std::string what_of(const Handler& handler, const Occasion& occasion) {
 }  // namespace
 
 struct HandlerRunner::Shared {
+  struct Query {
+    Event event;
+    QueryAnswer answer;
+  };
+  struct Job {
+    Occasion occasion;
+    std::shared_ptr<Query> query = {};  // shared by the jobs of one query; guarded by `mutex`
+  };
   struct Lane {
     Handler handler;
-    HandlerQueue queue;
+    std::deque<Job> queue;               // events that are not about members
+    std::optional<Occasion> member_run;  // its part of the current batch of member events
     bool is_running = false;
+    bool ran_member_last = false;  // member events and others take turns, so neither starves
   };
   struct Running {
     std::shared_ptr<Lane> lane;
@@ -62,7 +73,7 @@ struct HandlerRunner::Shared {
     bool timed_out = false;
     bool is_silent = false;   // the program has closed its output
     std::string output = {};  // its end
-    std::optional<Event> query = {};
+    std::shared_ptr<Query> query = {};
     std::string answer = {};  // its beginning, if there is a query
 
     void read_output() {
@@ -72,7 +83,7 @@ struct HandlerRunner::Shared {
         is_silent = got == 0;
         if (got <= 0) return;
         const std::string_view news(buffer.data(), static_cast<std::size_t>(got));
-        if (query) answer += news.substr(0, limits::kAnswer - answer.size());
+        if (query) answer += news.substr(0, limits::kAnswer + 1 - answer.size());
         output += news;
         if (output.size() > HandlerRunner::kOutputKept) output.erase(0, output.size() - HandlerRunner::kOutputKept);
       }
@@ -87,13 +98,17 @@ struct HandlerRunner::Shared {
   void start_thread();
   void loop();
   void start_what_waits();
-  void start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Occasion& occasion);
-  void drop(HandlerQueue& queue, const Handler& handler, const char* why);
+  Lane* member_turn();
+  void start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job);
+  void report(HandlerReport::End end, std::string text, Query* query, std::string output = {});
+  void release(Lane& lane);
+  void drop(Lane& lane, const char* why);
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake, 1)); }
   bool is_idle() const {
-    return std::all_of(lanes.begin(), lanes.end(), [](const auto& q) { return q->queue.empty() && !q->is_running; });
+    const auto has_work = [](const auto& lane) { return !lane->queue.empty() || lane->member_run || lane->is_running; };
+    return members.empty() && std::none_of(lanes.begin(), lanes.end(), has_work);
   }
 
   const Tell tell;
@@ -101,6 +116,8 @@ struct HandlerRunner::Shared {
   mutable std::mutex mutex;  // guards what follows; held for short steps alone, never while a program is started
   std::condition_variable idle;
   std::vector<std::shared_ptr<Lane>> lanes;
+  MemberQueue members;
+  bool is_member_running = false;
   HandlerCounters counters;
   std::thread thread;
   bool stopping = false;
@@ -129,65 +146,111 @@ void HandlerRunner::Shared::loop() {
     std::erase_if(running, [this](Running& run) { return look_after(run); });
   }
   for (const Running& run : running) {
-    tell({HandlerReport::End::failed, run.what + ": killed, because the agent ends", run.query});
+    const std::lock_guard lock{mutex};
+    report(HandlerReport::End::failed, run.what + ": killed, because the agent ends", run.query.get());
   }
   running.clear();  // which kills them
 }
 
-// Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
-void HandlerRunner::Shared::drop(HandlerQueue& queue, const Handler& handler, const char* why) {
-  std::string names;
-  std::size_t count = 0;
-  for (; !queue.empty(); ++count) {
-    const Occasion lost = queue.take();
-    const std::string name = lost.name() + (lost.event.topic.empty() ? "" : ":" + lost.event.topic);
-    if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
-    if (lost.event.kind != Event::Kind::query) continue;
-    tell({HandlerReport::End::failed, what_of(handler, lost) + ": not run, because " + why, lost.event});
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Query* query, std::string output) {
+  HandlerReport out{end, std::move(text)};
+  auto answer =
+      query != nullptr ? query->answer.on_end(end == HandlerReport::End::done, std::move(output)) : std::nullopt;
+  if (answer) {
+    out.query = query->event;
+    out.answer = std::move(*answer);
   }
-  if (count == 0) return;
-  counters.dropped += count;
-  tell({HandlerReport::End::failed,
-        name_of(handler) + ": " + std::to_string(count) + " waiting runs are dropped, because " + why + ": " + names});
+  tell(out);
+}
+
+// The lane's program has ended, or did not start. Requires: `mutex` is held.
+void HandlerRunner::Shared::release(Lane& lane) {
+  lane.is_running = false;
+  if (lane.ran_member_last) is_member_running = false;
+  notify();
+  idle.notify_all();
+}
+
+// Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
+// Requires: `mutex` is held, and the lane is not in `lanes`.
+void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
+  std::deque<Job> lost = std::exchange(lane.queue, {});
+  if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
+  for (const MemberQueue::Batch& batch : members.batches()) {
+    const auto takes_it = [&batch](const auto& other) {
+      return MemberQueue::run_for(other->handler, batch).has_value();
+    };
+    auto run = MemberQueue::run_for(lane.handler, batch);
+    if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
+  }
+  if (lost.empty()) return;
+  std::string names;
+  for (const auto& [occasion, query] : lost) {
+    const std::string name = occasion.name() + (occasion.event.topic.empty() ? "" : ":" + occasion.event.topic);
+    if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
+    if (query)
+      report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
+  }
+  counters.dropped += lost.size();
+  tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
+                                        " waiting runs are dropped, because " + why + ": " + names});
+}
+
+// The lane that runs the next member event, if one may start. Requires: `mutex` is held.
+HandlerRunner::Shared::Lane* HandlerRunner::Shared::member_turn() {
+  while (!is_member_running) {
+    for (const auto& lane : lanes) {
+      if (lane->member_run) return lane.get();
+    }
+    if (members.empty()) break;
+    const MemberQueue::Batch batch = members.take();
+    for (const auto& lane : lanes) lane->member_run = MemberQueue::run_for(lane->handler, batch);
+  }
+  return nullptr;
 }
 
 void HandlerRunner::Shared::start_what_waits() {
   struct Due {
     std::shared_ptr<Lane> lane;
     Handler handler;  // as it is now: `replace` may change the lane's
-    Occasion occasion;
+    Job job;
   };
   std::vector<Due> due;
   {
     const std::lock_guard lock{mutex};
+    const Lane* const turn = member_turn();
     for (const auto& lane : lanes) {
-      if (lane->is_running || lane->queue.empty()) continue;
+      const bool has_turn = lane.get() == turn && (lane->queue.empty() || !lane->ran_member_last);
+      if (lane->is_running || (!has_turn && lane->queue.empty())) continue;
       lane->is_running = true;
-      due.push_back({lane, lane->handler, lane->queue.take()});
+      lane->ran_member_last = has_turn;
+      if (has_turn) {
+        is_member_running = true;
+        due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
+      } else {
+        due.push_back({lane, lane->handler, std::move(lane->queue.front())});
+        lane->queue.pop_front();
+      }
     }
+    idle.notify_all();  // the last batches may have been for a handler that is gone
   }
-  for (const Due& one : due) start_one(one.lane, one.handler, one.occasion);
+  for (const Due& one : due) start_one(one.lane, one.handler, one.job);
 }
 
-void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler,
-                                      const Occasion& occasion) {
-  std::string what = what_of(handler, occasion);
-  auto process = ChildProcess::start(handler.command, occasion.environment, occasion.input);
+void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
+  std::string what = what_of(handler, job.occasion);
+  auto process = ChildProcess::start(handler.command, job.occasion.environment, job.occasion.input);
   const auto now = SteadyClock::now();
-  const bool is_query = occasion.event.kind == Event::Kind::query;
-  const std::optional<Event> query = is_query ? std::optional(occasion.event) : std::nullopt;
-  if (process) {
-    running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout});
-    running.back().query = query;
-  } else {
-    tell({HandlerReport::End::failed, what + ": " + process.error().message, query});
-  }
   const std::lock_guard lock{mutex};
-  ++(process ? counters.runs : counters.failures);
-  if (process) return;
-  lane->is_running = false;
-  if (!lane->queue.empty()) notify();
-  idle.notify_all();
+  if (!process) {
+    ++counters.failures;
+    report(HandlerReport::End::failed, what + ": " + process.error().message, job.query.get());
+    return release(*lane);
+  }
+  ++counters.runs;
+  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout});
+  running.back().query = job.query;
 }
 
 void HandlerRunner::Shared::wait_for_news() {
@@ -221,20 +284,20 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   run.read_output();  // what came between
   const bool is_well = !run.timed_out && WIFEXITED(*status) && WEXITSTATUS(*status) == 0;
   const std::string output = lines_joined(std::move(run.output));
-  tell({is_well         ? HandlerReport::End::done
-        : run.timed_out ? HandlerReport::End::timed_out
-                        : HandlerReport::End::failed,
-        run.what + ": " +
-            (run.timed_out ? "killed after its time limit of " + to_text(run.timeout)
-                           : how_it_ended(*status, SteadyClock::now() - run.began)) +
-            (output.empty() ? "" : ": " + output),
-        std::move(run.query), std::move(run.answer)});
+  std::string text = run.what + ": " +
+                     (run.timed_out ? "killed after its time limit of " + to_text(run.timeout)
+                                    : how_it_ended(*status, SteadyClock::now() - run.began)) +
+                     (output.empty() ? "" : ": " + output);
+  if (const auto detached = run.is_silent ? success() : run.process.detach_output(); !detached) {
+    text += "; its background job cannot write output: " + detached.error().message;
+  }
+  using End = HandlerReport::End;
+  const End end = is_well ? End::done : run.timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  run.lane->is_running = false;
-  if (!run.lane->queue.empty()) notify();
+  report(end, std::move(text), run.query.get(), std::move(run.answer));
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += run.timed_out ? 1 : 0;
-  idle.notify_all();
+  release(*run.lane);
   return true;
 }
 
@@ -266,7 +329,8 @@ void HandlerRunner::replace(std::vector<Handler> handlers) {
     next[i]->handler = std::move(handlers[i]);
   }
   shared_->lanes = std::move(next);
-  for (const auto& lane : gone) shared_->drop(lane->queue, lane->handler, "the handler is configured no more");
+  for (const auto& lane : gone) shared_->drop(*lane, "the handler is configured no more");
+  shared_->notify();  // the turn may have passed to another handler
 }
 
 bool HandlerRunner::is_wanted(const Event& event) const {
@@ -275,21 +339,34 @@ bool HandlerRunner::is_wanted(const Event& event) const {
                      [&event](const auto& lane) { return lane->handler.wants(event); });
 }
 
+bool HandlerRunner::is_backed_up() const {
+  const std::lock_guard lock{shared_->mutex};
+  return shared_->members.is_backed_up();
+}
+
 bool HandlerRunner::offer(const Occasion& occasion) {
   const std::lock_guard lock{shared_->mutex};
-  bool is_new = false, is_taken = false;
+  std::vector<Shared::Lane*> takers;
   for (const auto& lane : shared_->lanes) {
-    if (!lane->handler.wants(occasion.event)) continue;
-    const auto added = lane->queue.add(occasion);
-    is_new = is_new || added == HandlerQueue::Added::new_run;
-    is_taken = is_taken || added != HandlerQueue::Added::dropped;
-    shared_->counters.dropped += added == HandlerQueue::Added::dropped ? 1 : 0;
+    if (lane->handler.wants(occasion.event, occasion.vocabulary)) takers.push_back(lane.get());
   }
-  if (is_new) {
-    shared_->start_thread();
-    shared_->notify();
+  const std::size_t wanted = takers.size();
+  if (!occasion.is_about_member) {
+    std::erase_if(takers, [](const Shared::Lane* lane) { return lane->queue.size() >= kWaiting; });
+    std::shared_ptr<Shared::Query> query;
+    if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
+      query = std::make_shared<Shared::Query>(Shared::Query{occasion.event, QueryAnswer(wanted)});
+      for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
+    }
+    for (Shared::Lane* const lane : takers) lane->queue.push_back({occasion, query});
+  } else if (wanted > 0 && !shared_->members.add(occasion)) {
+    takers.clear();
   }
-  return is_taken;
+  shared_->counters.dropped += wanted - takers.size();
+  if (takers.empty()) return false;
+  shared_->start_thread();
+  shared_->notify();
+  return true;
 }
 
 HandlerCounters HandlerRunner::counters() const {
@@ -305,7 +382,9 @@ void HandlerRunner::finish(Duration patience) {
   lock.unlock();
   shared_->notify();
   if (thread.joinable()) thread.join();
-  for (const auto& lane : shared_->lanes) shared_->drop(lane->queue, lane->handler, "the agent ends");
+  lock.lock();
+  for (const auto& lane : std::exchange(shared_->lanes, {})) shared_->drop(*lane, "the agent ends");
+  shared_->members = {};
 }
 
 bool HandlerRunner::is_idle() const {

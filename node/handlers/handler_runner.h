@@ -1,11 +1,13 @@
 // Runs handlers' programs on a thread of its own, so that nothing that a program does (hang, print without end, load
-// slowly) delays the node. Each handler runs one program at a time, in the order of events.
+// slowly) delays the node. Each handler runs one program at a time. Member events run in one sequence across all
+// handlers, in the order of the configuration. Other events wait only for their own handler.
 //
-// Bounds: a queue for each handler (handler_queue.h), whose overflow is dropped and counted; of a program's output the
-// last kOutputKept bytes are reported.
+// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler; overflow is dropped and
+// counted. Of a program's output the last kOutputKept bytes are reported.
 #pragma once
 
-#include "node/handlers/handler_queue.h"
+#include "node/handlers/member_queue.h"
+#include "node/handlers/query_answer.h"
 
 #include <functional>
 #include <memory>
@@ -14,14 +16,17 @@ namespace quorumor {
 
 struct HandlerReport {
   enum class End { done, failed, timed_out } end = End::done;
-  std::string text;                 // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
-  std::optional<Event> query = {};  // that the program was started for
-  std::string answer = {};          // to the query: what the program printed, the first limits::kAnswer bytes
+  std::string text;  // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
+  // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kAnswer by one
+  // byte, which tells the core to mark the answer as truncated.
+  std::optional<Event> query = {};
+  QueryAnswer::Said answer{AnswerStatus::failed, {}};
 };
 
 class HandlerRunner {
  public:
   static constexpr std::size_t kOutputKept = 1024;
+  static constexpr std::size_t kWaiting = 64;
 
   // Called on the runner's thread, and by `replace` and `finish`; must not call this object.
   using Tell = std::function<void(const HandlerReport&)>;
@@ -37,6 +42,7 @@ class HandlerRunner {
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
   bool offer(const Occasion& occasion);
   bool is_wanted(const Event& event) const;
+  bool is_backed_up() const;  // see MemberQueue
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits
   // Waits until every program has ended and no event waits, for `patience` at most; then kills those that run. Reports

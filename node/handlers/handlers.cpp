@@ -2,13 +2,17 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <filesystem>
 
 namespace quorumor {
 namespace {
 
 // Long enough for events that come together to become one run; nobody waits for a handler that is so much later.
-constexpr std::chrono::milliseconds kGather{100};
+constexpr Duration kGather = 100ms;
+// Not every change of the table has a notice: a member is met, or an address arrives, without one. So the roster is
+// also updated at this interval, and every kGather while it expects a join.
+constexpr Duration kRosterInterval = 1s;
 
 std::string absolute(const std::string& directory) {
   std::error_code error;
@@ -16,11 +20,15 @@ std::string absolute(const std::string& directory) {
   return error ? directory : path.string();
 }
 
-// As Serf writes it: without port and brackets.
-std::string address_of(const Endpoint& endpoint) {
-  std::string out = endpoint.to_string();
-  out.resize(out.rfind(':'));
-  return out.front() == '[' ? out.substr(1, out.size() - 2) : out;
+bool wants_roster(const Handler& handler) {
+  using Kind = Event::Kind;
+  Event event;
+  for (const Kind kind :
+       {Kind::member_alive, Kind::member_updated, Kind::member_failed, Kind::member_left, Kind::member_forgotten}) {
+    event.kind = kind;
+    if (handler.wants(event, Vocabulary::serf)) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -37,7 +45,18 @@ Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::s
         reports_.push_back(report);
         if (reports_.size() == 1) boost::asio::post(loop_, [this] { tell_reports(); });
       }) {
+  set_handlers(std::move(handlers));
+}
+
+void Handlers::replace(std::vector<Handler> handlers) {
+  look(!runner_.is_backed_up());  // earlier changes belong to the old handlers
+  set_handlers(std::move(handlers));
+}
+
+void Handlers::set_handlers(std::vector<Handler> handlers) {
+  wants_roster_ = std::any_of(handlers.begin(), handlers.end(), wants_roster);
   runner_.replace(std::move(handlers));
+  if (wants_roster_) look_within(kGather);
 }
 
 void Handlers::tell_reports() {
@@ -48,9 +67,7 @@ void Handlers::tell_reports() {
   }
   for (const HandlerReport& report : reports) {
     tell_(report);
-    const bool is_well = report.end == HandlerReport::End::done;
-    if (!report.query) continue;
-    runtime_.answer(*report.query, is_well ? AnswerStatus::answered : AnswerStatus::failed, as_bytes(report.answer));
+    if (report.query) runtime_.answer(*report.query, report.answer.status, as_bytes(report.answer.text));
   }
 }
 
@@ -61,13 +78,13 @@ void Handlers::on_event(const Event& event) {
     const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
     return runtime_.answer(event, is_wanted ? begun : AnswerStatus::received);
   }
-  if (!is_wanted) return;
+  roster_.on_notice(event);
   if (event.id == NodeId{} || event.kind == Event::Kind::user_event) {
-    offer(occasion_of(event, std::nullopt));
+    if (is_wanted) offer(occasion_of(event, std::nullopt));
     return;
   }
-  news_.add(runtime_.now(), event);
-  arm();
+  if (is_wanted) news_.add(runtime_.now(), event);
+  if (is_wanted || wants_roster_) look_within(kGather);
 }
 
 bool Handlers::offer(Occasion occasion) {
@@ -77,31 +94,36 @@ bool Handlers::offer(Occasion occasion) {
   return runner_.offer(occasion);
 }
 
-void Handlers::arm() {
-  if (is_armed_ || news_.empty()) return;
+void Handlers::look_within(Duration pause) {
+  const auto at = boost::asio::steady_timer::clock_type::now() + pause;
+  if (has_ended_ || (is_armed_ && timer_.expiry() <= at)) return;
   is_armed_ = true;
-  timer_.expires_after(kGather);
+  timer_.expires_at(at);
   timer_.async_wait([this](boost::system::error_code error) {
-    if (error) return;
+    if (error || has_ended_) return;
     is_armed_ = false;
-    look();
-    arm();
+    look(wants_roster_ && !runner_.is_backed_up());
+    if (!news_.empty()) look_within(kGather);
+    if (wants_roster_) look_within(roster_.expects_join() ? kGather : kRosterInterval);
   });
 }
 
-// One pass over the members for all events that have come together.
-void Handlers::look() {
+void Handlers::look(bool updates_roster) {
+  const auto table = [this](const MemberRoster::Visit& visit) { runtime_.core().for_each_member(visit); };
   MemberNews::Known known;
-  runtime_.core().for_each_member([&](const MemberView& m) {
-    if (m.endpoints == nullptr || m.endpoints->empty() || !news_.is_about(m.id)) return;
-    known[m.id] = {std::string(m.name), address_of(m.endpoints->front()), decode_tags(m.metadata)};
-  });
-  for (Occasion& occasion : news_.take(runtime_.now(), known)) offer(std::move(occasion));
+  if (!news_.empty()) {
+    table([&](const MemberView& m) {
+      if (m.endpoints != nullptr && !m.endpoints->empty() && news_.is_about(m.id)) known[m.id] = handler_member(m);
+    });
+  }
+  const auto changes = updates_roster ? roster_.update(table) : std::vector<MemberRoster::Change>{};
+  for (Occasion& occasion : merge_news(news_.take(runtime_.now(), known), changes)) offer(std::move(occasion));
 }
 
 void Handlers::flush() {
+  has_ended_ = true;
   timer_.cancel();
-  if (!news_.empty()) look();
+  look(wants_roster_);
 }
 
 void Handlers::finish() {

@@ -22,7 +22,8 @@ class Handlers {
 
   // Answers queries too: with what a handler prints, or that none wants the query.
   void on_event(const Event& event);
-  void replace(std::vector<Handler> handlers) { runner_.replace(std::move(handlers)); }
+  // As in Serf, a new handler sees later changes only: it gets no member-join for the present members.
+  void replace(std::vector<Handler> handlers);
   HandlerCounters counters() const { return runner_.counters(); }
   // The node has ended: its last events go to their handlers, without waiting for others.
   void flush();
@@ -31,8 +32,9 @@ class Handlers {
   void finish();
 
  private:
-  void look();
-  void arm();
+  void set_handlers(std::vector<Handler> handlers);
+  void look(bool updates_roster);
+  void look_within(Duration pause);
   bool offer(Occasion occasion);  // as HandlerRunner::offer
   void tell_reports();
 
@@ -41,8 +43,11 @@ class Handlers {
   std::string directory_;
   Tell tell_;
   MemberNews news_;
+  MemberRoster roster_;
+  bool wants_roster_ = false;  // a handler has one of Serf's member events as its trigger
   boost::asio::steady_timer timer_;
   bool is_armed_ = false;
+  bool has_ended_ = false;
   std::mutex mutex_;
   std::vector<HandlerReport> reports_;  // from the runner's thread; guarded by mutex_
   HandlerRunner runner_;                // last: its thread uses what stands above

@@ -25,4 +25,27 @@ std::vector<Occasion> MemberNews::take(Instant now, const Known& known) {
   return out;
 }
 
+std::vector<Occasion> merge_news(std::vector<Occasion> notices, const std::vector<MemberRoster::Change>& changes) {
+  std::map<std::string, Occasion*> last;
+  for (Occasion& notice : notices) {
+    notice.vocabulary = Vocabulary::own;
+    last[notice.event.name] = &notice;
+  }
+  std::vector<Occasion> changed;
+  for (const MemberRoster::Change& change : changes) {
+    Event event;
+    event.kind = change.kind;
+    event.name = change.member.name;
+    event.reason = change.reason;
+    const auto notice = last.find(event.name);
+    const bool absorbs = notice != last.end() && serf_word(notice->second->event) == serf_word(event);
+    changed.push_back(occasion_of(absorbs ? notice->second->event : event, change.member));
+    changed.back().vocabulary = absorbs ? Vocabulary::both : Vocabulary::serf;
+    if (absorbs) notice->second->vocabulary = Vocabulary::both;
+  }
+  std::erase_if(notices, [](const Occasion& notice) { return notice.vocabulary == Vocabulary::both; });
+  notices.insert(notices.end(), std::make_move_iterator(changed.begin()), std::make_move_iterator(changed.end()));
+  return notices;
+}
+
 }  // namespace quorumor

@@ -3,6 +3,7 @@
 // the caller passes the time.
 #pragma once
 
+#include "node/handlers/member_roster.h"
 #include "node/handlers/occasion.h"
 
 #include <deque>
@@ -33,5 +34,10 @@ class MemberNews {
   std::deque<One> waiting_;
   std::map<NodeId, std::size_t> ids_;  // how many events wait for each
 };
+
+// Puts the notices and the roster changes of one moment into one sequence. A change absorbs the last notice about its
+// member if Serf's word for both is the same: a handler for both `dead` and `member-failed` then runs once, and
+// QUORUMOR_EVENT and QUORUMOR_REASON say what caused the change.
+std::vector<Occasion> merge_news(std::vector<Occasion> notices, const std::vector<MemberRoster::Change>& changes);
 
 }  // namespace quorumor

@@ -25,6 +25,16 @@ char shell_letter(char c) {
 
 }  // namespace
 
+std::string handler_address(const Endpoint& endpoint) {
+  std::string out = endpoint.to_string();
+  out.resize(out.rfind(':'));
+  return out.front() == '[' ? out.substr(1, out.size() - 2) : out;
+}
+
+HandlerMember handler_member(const MemberView& member) {
+  return {std::string(member.name), handler_address(member.endpoints->front()), decode_tags(member.metadata)};
+}
+
 std::vector<std::string> own_environment(const std::string& name, const Tags& tags) {
   std::vector<std::string> out{"SERF_SELF_NAME=" + name, "SERF_SELF_ROLE=" + role_of(tags)};
   for (const auto& [key, value] : tags) {

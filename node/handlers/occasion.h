@@ -15,6 +15,7 @@
 #pragma once
 
 #include "node/handlers/handler.h"
+#include "node/parts/stats.h"
 #include "wire/tags.h"
 
 #include <optional>
@@ -25,8 +26,8 @@ struct Occasion {
   Event event;                           // by which triggers match
   std::vector<std::string> environment;  // "NAME=VALUE"
   std::string input;
-  // Events of the same kind about members, that wait for one handler, become one run with a line for each.
-  bool is_about_member = false;
+  bool is_about_member = false;  // it goes through the member queue (member_queue.h)
+  Vocabulary vocabulary = Vocabulary::both;
 
   std::string name() const;  // the word in SERF_EVENT
 };
@@ -36,6 +37,9 @@ struct HandlerMember {
   std::string address;  // without the port, as Serf has it
   Tags tags = {};       // Serf's role is the tag `role`
 };
+
+std::string handler_address(const Endpoint& endpoint);   // as Serf writes it: without port and brackets
+HandlerMember handler_member(const MemberView& member);  // requires: the member has an endpoint
 
 // SERF_SELF_NAME, SERF_SELF_ROLE and SERF_TAG_...: with upper-case letters, and '_' for whatever a shell does not take.
 std::vector<std::string> own_environment(const std::string& name, const Tags& tags);

@@ -123,8 +123,8 @@ TEST_CASE("a thousand events into a program that hangs: the caller never waits, 
   for (int i = 0; i < 1000; ++i) lab.offer(user_news("deploy", "v1"));
   CHECK(std::chrono::steady_clock::now() - began < 1s);
   const std::uint64_t dropped = lab.runner.counters().dropped;
-  CHECK(dropped >= 1000 - HandlerQueue::kWaiting - 1);
-  CHECK(dropped <= 1000 - HandlerQueue::kWaiting);
+  CHECK(dropped >= 1000 - HandlerRunner::kWaiting - 1);
+  CHECK(dropped <= 1000 - HandlerRunner::kWaiting);
   bool has_room = true;  // for one more, if the program has started meanwhile
   for (int i = 0; i < 3; ++i) has_room = lab.offer(user_news("deploy", "v1"));
   CHECK_FALSE(has_room);
@@ -203,4 +203,77 @@ TEST_CASE("what is killed at the end or never run is reported, and who asked get
   CHECK(count("killed, because the agent ends", true) == 1);
   CHECK(count("not run, because the agent ends", true) == 1);
   CHECK(lab.runner.counters().dropped == 3);
+}
+
+TEST_CASE("member events run in one sequence across handlers, and other events do not wait for it") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string(), log = (directory / "log").string();
+  const std::string write = "echo $SERF_EVENT $(cut -f1) >> " + log;
+  Lab lab({shell("member-leave", write),
+           shell("member-join", "until [ -e " + go + " ]; do sleep 0.01; done; sleep 0.2; " + write),
+           shell("user", write + "; touch " + go)});
+  for (const auto kind : {Event::Kind::member_alive, Event::Kind::member_left, Event::Kind::member_alive}) {
+    lab.offer(member_news(kind, "a"), "a");
+  }
+  lab.offer(user_news("deploy", "1"));
+  lab.runner.finish(kPatience);
+  std::ifstream in(log);
+  const std::string all{std::istreambuf_iterator<char>(in), {}};
+  CHECK(all == "user 1\nmember-join a\nmember-leave a\nmember-join a\n");
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("a query that several handlers want has one answer") {
+  struct Row {
+    std::vector<const char*> programs;
+    QueryAnswer::Said answer;
+  };
+  const Row rows[] = {
+      {{"true", "sleep 0.2; printf load"}, {AnswerStatus::answered, "load"}},
+      {{"printf load", "sleep 0.2"}, {AnswerStatus::answered, "load"}},
+      {{"printf no; false", "sleep 0.2; printf load"}, {AnswerStatus::answered, "load"}},
+      {{"printf no; false", "sleep 0.2", "sleep 0.2; false"}, {AnswerStatus::failed, "no"}},
+      {{"true", "true"}, {AnswerStatus::answered, ""}},
+      {{"head -c 5000 /dev/zero"}, {AnswerStatus::answered, std::string(limits::kAnswer + 1, '\0')}},
+  };
+  for (const Row& row : rows) {
+    std::vector<Handler> handlers;
+    for (const char* program : row.programs) handlers.push_back(shell("query", program));
+    Lab lab(handlers);
+    Event query = user_news("load", "");
+    query.kind = Event::Kind::query;
+    lab.offer(query);
+    lab.runner.finish(kPatience);
+    std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
+    REQUIRE(lab.reports.size() == 1);
+    CHECK(lab.reports[0].answer == row.answer);
+  }
+}
+
+TEST_CASE("a background job may print after its handler and the runner have ended") {
+  const auto directory = fresh_directory();
+  const std::string in = directory.string() + "/";
+  {
+    Lab lab({shell("user", "cd " + in +
+                               "; (until [ -e go ]; do sleep 0.01; done; head -c 1000000 /dev/zero && touch lives) & "
+                               "echo $! > pid")});
+    lab.offer(user_news("start", ""));
+    CHECK(lab.output() == "");
+  }
+  std::ofstream(in + "go") << "now";
+  pid_t job = 0;
+  std::ifstream(in + "pid") >> job;
+  REQUIRE(ends_soon(job));
+  CHECK(std::filesystem::exists(in + "lives"));
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("programs run and report their exit code although SIGCHLD was ignored") {
+  ::signal(SIGCHLD, SIG_IGN);
+  Lab lab({shell("user", "exit 3")});
+  for (int i = 0; i < 2; ++i) lab.offer(user_news("deploy", ""));
+  lab.runner.finish(kPatience);
+  ::signal(SIGCHLD, SIG_DFL);
+  REQUIRE(lab.reports.size() == 2);
+  CHECK(lab.reports[1].text.find("exit code 3") != std::string::npos);
 }

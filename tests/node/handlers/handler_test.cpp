@@ -1,9 +1,13 @@
 // Which events a handler's words stand for, Serf's and our own.
 #include "node/handlers/handler.h"
 
+#include "node/driver/event_name.h"
 #include "samples.h"
 
 #include <doctest/doctest.h>
+
+#include <map>
+#include <set>
 
 using namespace quorumor;
 using Kind = Event::Kind;
@@ -65,14 +69,48 @@ TEST_CASE("a handler can want events that no member causes alone") {
   CHECK_FALSE(any.matches(member_news(Event::Kind::member_dead, "n5")));
 }
 
-TEST_CASE("a quorum trigger matches no notice but the delivered event") {
-  for (int kind = 0; kind <= static_cast<int>(Kind::query); ++kind) {
+TEST_CASE("every trigger against every kind of notice") {
+  using Kinds = std::set<Kind>;
+  std::map<std::string, Kinds> serf{
+      {"member-join", {Kind::member_alive, Kind::member_recovered, Kind::joined}},
+      {"member-update", {Kind::member_updated}},
+      {"member-failed", {Kind::member_failed, Kind::member_dead}},
+      {"member-leave", {Kind::member_left, Kind::member_evicted, Kind::left}},
+      {"member-reap", {Kind::member_forgotten}},
+      {"user", {Kind::user_event}},
+      {"query", {Kind::query}},
+  };
+  Kinds all;
+  for (const auto& [word, kinds] : serf) all.insert(kinds.begin(), kinds.end());
+  serf.insert({{"*", all}, {"user:deploy", {Kind::user_event}}, {"query:deploy", {Kind::query}}});
+  serf.insert({{"user:other", {}}, {"query:other", {}}, {"quorum:other", {}}});
+
+  const auto matched = [](const std::string& word, bool needs_quorum, Vocabulary vocabulary = Vocabulary::both) {
+    const Trigger trigger = parse_trigger(word).value();
     Event event = user_news("deploy", "");
-    event.kind = static_cast<Kind>(kind);
-    event.needs_quorum = true;
-    CAPTURE(kind);
+    event.needs_quorum = needs_quorum;
+    Kinds out;
+    for (int kind = 0; kind <= static_cast<int>(Kind::query); ++kind) {
+      event.kind = static_cast<Kind>(kind);
+      if (trigger.matches(event, vocabulary)) out.insert(event.kind);
+    }
+    return out;
+  };
+  for (const bool needs_quorum : {false, true}) {
+    for (const auto& entry : serf) {
+      CAPTURE(entry.first);
+      CHECK(matched(entry.first, needs_quorum) == entry.second);
+      if (!entry.first.starts_with("query")) CHECK(matched(entry.first, needs_quorum, Vocabulary::own).empty());
+    }
     for (const char* word : {"quorum", "quorum:deploy"}) {
-      CHECK(parse_trigger(word).value().matches(event) == (event.kind == Kind::user_event));
+      CHECK(matched(word, needs_quorum) == (needs_quorum ? Kinds{Kind::user_event} : Kinds{}));
+    }
+    for (int kind = 0; kind < static_cast<int>(Kind::query); ++kind) {
+      const std::string word = event_name(static_cast<Kind>(kind));
+      CAPTURE(word);
+      CHECK(matched(word, needs_quorum, Vocabulary::own) == Kinds{static_cast<Kind>(kind)});
+      CHECK(matched(word, needs_quorum) == Kinds{static_cast<Kind>(kind)});
+      CHECK(matched(word, needs_quorum, Vocabulary::serf).empty());
     }
   }
 }

@@ -49,3 +49,20 @@ TEST_CASE("no more than kWaiting events wait") {
     news.add(Instant{}, member_news(Event::Kind::member_alive, "a"));
   CHECK(news.take(Instant{}, {}).size() == 5);
 }
+
+TEST_CASE("a roster change absorbs the last notice about its member, if Serf's word is the same") {
+  using Kind = Event::Kind;
+  const auto notice = [](Kind kind, const char* name) {
+    return occasion_of(member_news(kind, name), HandlerMember{name, ""});
+  };
+  const auto merged = merge_news({notice(Kind::member_evicted, "a"), notice(Kind::member_alive, "b"),
+                                  notice(Kind::member_suspect, "b")},
+                                 {{Kind::member_left, {"a", "192.0.2.1"}}, {Kind::member_alive, {"b", "192.0.2.2"}}});
+  std::vector<std::pair<Kind, Vocabulary>> got;
+  for (const Occasion& one : merged) got.emplace_back(one.event.kind, one.vocabulary);
+  CHECK(got == decltype(got){{Kind::member_alive, Vocabulary::own},
+                             {Kind::member_suspect, Vocabulary::own},
+                             {Kind::member_evicted, Vocabulary::both},
+                             {Kind::member_alive, Vocabulary::serf}});
+  CHECK(merged.at(2).input == "a\t192.0.2.1\t\t\n");
+}
