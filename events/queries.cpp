@@ -1,11 +1,28 @@
 #include "events/queries.h"
 
+#include "base/utf8.h"
 #include "defense/quota/budgets.h"
 
 #include <algorithm>
 #include <map>
 
 namespace quorumor {
+namespace {
+
+// The part of an answer that is sent. Text is cut between characters, so that it stays text.
+Bytes truncate(Bytes answer) {
+  if (answer.size() <= limits::kAnswer) return answer;
+  constexpr std::size_t kCharacterMax = 4;
+  for (std::size_t size = limits::kAnswer; size > limits::kAnswer - kCharacterMax; --size) {
+    const bool is_within_character = (answer[size] & std::byte{0xc0}) == std::byte{0x80};
+    if (is_within_character) continue;
+    if (is_printable_utf8(as_text(answer.first(size)))) return answer.first(size);
+    break;
+  }
+  return answer.first(limits::kAnswer);
+}
+
+}  // namespace
 
 // --- asking --------------------------------------------------------------------------------------------------------
 
@@ -57,7 +74,7 @@ void Queries::tell_directly(Open& query) {
 }
 
 // False if the answer is not expected.
-bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, Bytes payload) {
+bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, Bytes payload, bool is_truncated) {
   const auto query = std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.sequence == sequence; });
   if (query == open_.end()) return false;
   Asked* const asked = query->find(from.id());
@@ -69,6 +86,7 @@ bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, B
   news.member = from.credential->credential.name;
   news.status = status;
   news.payload = to_vector(payload);
+  news.is_truncated = is_truncated && !payload.empty();
   s_.out.push(std::move(news));
   if (!asked->is_done() || --query->left > 0) return true;
   end(*query);
@@ -95,16 +113,17 @@ void Queries::end(const Open& query) {
 void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
   const bool has_handler = status != AnswerStatus::received && status != AnswerStatus::working;
   if (!has_handler && !query.wants_acks) return;
-  payload = payload.first(has_handler ? std::min(payload.size(), limits::kAnswer) : 0);
+  const bool is_truncated = has_handler && payload.size() > limits::kAnswer;
+  payload = has_handler ? truncate(payload) : Bytes{};
   if (query.id == s_.id()) {
-    take(*s_.self, query.sequence, status, payload);
+    take(*s_.self, query.sequence, status, payload, is_truncated);
     return;
   }
   std::erase_if(sending_, [&](const Sending& s) { return s.asker == query.id && s.query == query.sequence; });
   if (sending_.size() == kSendingMost) drop_one();
   const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
-  sending_.push_back(
-      {query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now, s_.now});
+  sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now,
+                      s_.now, is_truncated});
   if (!send(sending_.back())) sending_.pop_back();
 }
 
@@ -121,11 +140,13 @@ bool Queries::send(Sending& answer) {
   message.status = answer.status;
   message.is_receipt = false;
   message.answer = answer.payload;
+  message.is_truncated = answer.is_truncated;
   Sender::Options options;
   options.gossip = false;
   if (sender_.send(*asker, message, options) || answer.payload.empty()) return true;
   message.status = AnswerStatus::working;
   message.answer = {};
+  message.is_truncated = false;
   sender_.send(*asker, message, options);
   return true;
 }
@@ -151,12 +172,14 @@ void Queries::on_receipt(const Member& from, const Message& receipt) {
 
 void Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
   if (message.is_receipt) return on_receipt(from, message);
-  if (!take(from, message.sequence, message.status, message.answer)) ++s_.counters.answers_refused;
+  if (!take(from, message.sequence, message.status, message.answer, message.is_truncated))
+    ++s_.counters.answers_refused;
   // For whatever came: a member must not send again what nobody waits for.
   Message& receipt = sender_.blank(MessageKind::answer, message.sequence);
   receipt.status = message.status;
   receipt.is_receipt = true;
   receipt.answer = {};
+  receipt.is_truncated = false;
   Sender::Options options;
   options.to = at;
   options.gossip = false;

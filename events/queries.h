@@ -44,7 +44,7 @@ class Queries {
 
   // The error that prevents the query, and then nothing has changed.
   std::optional<BroadcastError> ask(const Question& question);
-  // This node's own answer to a query that it was told of.
+  // This node's own answer to a query that it was told of. A payload over limits::kAnswer is truncated, and marked so.
   void answer(const Event& query, AnswerStatus status, Bytes payload);
   // An answer to a query of this node, or a receipt for one of this node's answers.
   void on_message(Member& from, const Endpoint& at, const Message& message);
@@ -78,9 +78,10 @@ class Queries {
     AnswerStatus status = AnswerStatus::received;
     ByteVector payload;
     Instant until, due, since;
+    bool is_truncated = false;
     Duration pause = kAgain;
   };
-  bool take(const Member& from, Sequence query, AnswerStatus status, Bytes payload);
+  bool take(const Member& from, Sequence query, AnswerStatus status, Bytes payload, bool is_truncated);
   void tell_directly(Open& query);
   void end(const Open& query);
   void on_receipt(const Member& from, const Message& receipt);

@@ -102,8 +102,9 @@ struct Message {
   Bytes epoch_key;                                                  // 32 bytes
   // answer: `sequence` is that of the query's event
   AnswerStatus status = AnswerStatus::received;
-  bool is_receipt = false;  // the asker has got the answer of this status
-  Bytes answer;             // at most limits::kAnswer bytes; none in a receipt
+  bool is_receipt = false;    // the asker has got the answer of this status
+  Bytes answer;               // at most limits::kAnswer bytes; none in a receipt
+  bool is_truncated = false;  // `answer` is only the beginning
 
   // True if decode_message accepts these parts of an answer.
   bool has_sound_answer() const noexcept {

@@ -42,6 +42,7 @@ bool read_answer(schema::Answer::Reader from, Message& to) {
   to.status = static_cast<AnswerStatus>(from.getStatus());
   to.is_receipt = from.getReceipt();
   to.answer = from_data(from.getPayload());
+  to.is_truncated = from.getTruncated();
   return to.has_sound_answer();
 }
 

@@ -53,6 +53,7 @@ void write_kind(const Message& from, schema::Message::Builder to) {
       schema::Answer::Builder answer = to.initAnswer();
       answer.setStatus(static_cast<std::uint8_t>(from.status));
       answer.setReceipt(from.is_receipt);
+      answer.setTruncated(from.is_truncated);
       if (!from.answer.empty()) answer.setPayload(to_data(from.answer));
       return;
     }

@@ -68,6 +68,7 @@ struct Answer {
   status @0 :UInt8;    # AnswerStatus
   receipt @1 :Bool;    # from the asker: it has got the answer of this status
   payload @2 :Data;    # what a handler says
+  truncated @3 :Bool;  # the payload is only the beginning of the answer
 }
 
 # Inside a long frame.

@@ -142,6 +142,7 @@ struct Answer {
   std::string member;                    // its name
   std::optional<std::string> payload{};  // at most 900 bytes; empty: nothing there answers queries of this name
   bool failed = false;                   // what should answer has failed; `payload` is what it said
+  bool truncated = false;                // the answer was longer than 900 bytes; `payload` is its beginning
 };
 
 struct Answers {

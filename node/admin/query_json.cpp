@@ -111,6 +111,7 @@ void AnswerLines::add(const QueryNews& news) {
     out["member"] = json_text(news.member);
     out["status"] = status_word(news.status);
     put_payload(out, news.payload);
+    out["truncated"] = news.is_truncated;
   }
   put(json::serialize(out));
 }

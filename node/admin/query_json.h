@@ -3,7 +3,7 @@
 //              "nodes": ["NAME", ...], "tags": {"KEY": ["VALUE", ...], ...}, "acks": true or false}
 //             all but the name may be left out
 //   answers:  {"member": "n2", "status": "received", "working", "answered" or "failed", "payload": "...",
-//              "payload_encoding": ...}
+//              "payload_encoding": ..., "truncated": true or false}
 //   the end:  {"asked": N, "answered": N, "no_answer": ["n7", ...]}
 #pragma once
 

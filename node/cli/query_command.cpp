@@ -72,7 +72,11 @@ std::string answer_line(const boost::json::object& answer) {
   for (std::size_t end = 0; (end = said.find('\n', from)) != std::string::npos; from = end + 1) {
     out += printable(said.substr(from, end - from)) + "\n  ";
   }
-  return out + printable(said.substr(from)) + "\n";
+  out += printable(said.substr(from)) + "\n";
+  if (is_true(answer, "truncated")) {
+    out += "  [truncated: an answer carries at most " + std::to_string(limits::kAnswer) + " bytes]\n";
+  }
+  return out;
 }
 
 std::string summary(const boost::json::object& end, std::size_t without_handler) {

@@ -86,6 +86,7 @@ void add_news(const QueryNews& news, Answers& to) {
   answer.member = news.member;
   if (news.status != AnswerStatus::received) answer.payload = as_text(news.payload);
   answer.failed = news.status == AnswerStatus::failed;
+  answer.truncated = news.is_truncated;
   to.answers.push_back(std::move(answer));
 }
 

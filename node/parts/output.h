@@ -160,6 +160,7 @@ struct QueryNews {
   std::string member;
   AnswerStatus status = AnswerStatus::received;
   ByteVector payload;
+  bool is_truncated = false;  // the member's answer was longer than limits::kAnswer
   // The end.
   std::size_t asked = 0;             // members, this node included
   std::vector<std::string> missing;  // the names of those that have not answered in time, sorted

@@ -80,6 +80,7 @@ void add_own_fields(json::object& out, const Message& m) {
       out["status"] = static_cast<int>(m.status);
       out["receipt"] = m.is_receipt;
       out["answer"] = text_or_hex(m.answer);
+      out["truncated"] = m.is_truncated;
       break;
     default: break;
   }

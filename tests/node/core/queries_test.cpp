@@ -295,3 +295,25 @@ TEST_CASE("a query: an answer that nobody confirms is sent ever more seldom, and
   lab.world.run_for(5min);
   CHECK(answers() == until_death);
 }
+
+TEST_CASE("a query: a long answer is marked as truncated, and text is cut between characters") {
+  const std::string fits(limits::kAnswer, 'x'), text = fits.substr(1), binary(limits::kAnswer, '\x80');
+  const std::string said[] = {fits + "x", fits, fits + "x", text + "\u20ac", binary + "\x80"};
+  const std::string got[] = {fits, fits, fits, text, binary};
+  QueryLab lab(32, std::size(said));
+  lab.respond = [&](auto node, const Event& query) { lab.act(node, query, AnswerStatus::answered, said[node]); };
+  Question question;
+  question.name = "list";
+  REQUIRE_FALSE(lab.ask(0, question));
+  REQUIRE(lab.run_to_end(20s));
+  REQUIRE(lab.answers.size() == std::size(said));
+  for (std::size_t node = 0; node < std::size(said); ++node) {
+    CAPTURE(node);
+    const std::string name = lab.world.core(node).credential().name;
+    const auto answer =
+        std::find_if(lab.answers.begin(), lab.answers.end(), [&](const QueryNews& a) { return a.member == name; });
+    REQUIRE(answer != lab.answers.end());
+    CHECK(as_text(answer->payload) == got[node]);
+    CHECK(answer->is_truncated == (said[node] != got[node]));
+  }
+}

@@ -112,6 +112,7 @@ TEST_CASE("a program asks members, and answers them") {
   Callbacks callbacks = Embedded::into(e.log_a);
   callbacks.on_query = [](const UserEvent& query) -> std::optional<std::string> {
     if (query.name == "broken") throw std::out_of_range("no answer");
+    if (query.name == "long") return std::string(901, 'x');
     if (query.name != "echo") return std::nullopt;
     return query.member + " says " + query.payload;
   };
@@ -122,6 +123,8 @@ TEST_CASE("a program asks members, and answers them") {
   CHECK(echo.answers[0].member == "n1");
   CHECK(echo.answers[0].payload == "n1 says hello");
   CHECK_FALSE(echo.answers[0].failed);
+  CHECK_FALSE(echo.answers[0].truncated);
+  CHECK(a->query("long", "").answers.at(0).truncated);
   CHECK(echo.missing.empty());
   CHECK_FALSE(a->query("other", "").answers.at(0).payload.has_value());
   CHECK(a->query("broken", "").answers.at(0).failed);

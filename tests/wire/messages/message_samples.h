@@ -78,6 +78,7 @@ inline Message random_message(MessageKind kind, Rng& rng, Storage& storage) {
     m.is_receipt = rng.below(2) == 1;
     const bool may_speak = !m.is_receipt && m.status >= AnswerStatus::answered;
     if (may_speak) m.answer = storage.keep(random_bytes(rng, below(rng, limits::kAnswer + 1)));
+    m.is_truncated = m.answer.size() % 2 == 1;
   }
   if (kind == MessageKind::epoch_key) m.epoch_key = storage.keep(random_bytes(rng, 32));
   return m;
@@ -176,7 +177,7 @@ inline bool same(const Message& a, const Message& b) {
          equal(a.sealed, b.sealed) && a.generation == b.generation && a.incarnation == b.incarnation &&
          std::equal(a.wants.begin(), a.wants.end(), b.wants.begin(), b.wants.end(), same_want) && a.epoch == b.epoch &&
          equal(a.epoch_key, b.epoch_key) && a.status == b.status && a.is_receipt == b.is_receipt &&
-         equal(a.answer, b.answer);
+         equal(a.answer, b.answer) && a.is_truncated == b.is_truncated;
 }
 
 inline bool same(const Introduction& a, const Introduction& b) {
