@@ -125,6 +125,21 @@ def check_tags(place):
     print("ok    tags change live, and outlast a restart")
 
 
+def check_reload(place, out):
+    """A node without handlers gets some. They see later changes only, and a handler with both words runs once."""
+    seen, file = os.path.join(out, "seen"), os.path.join(out, "n3.toml")
+    with open(file, "a", encoding="utf-8") as to:
+        to.write(f"[[handler]]\non = ['*', 'updated']\nshell = 'echo $SERF_EVENT $(cut -f1) >> {seen}'\n")
+    place.agents["n3"].send_signal(signal.SIGHUP)
+    wait(lambda: "handler" in place.log("n3"), 10)
+    place.run("tags", "--set", "rack=1", "--dir", place.path("n2"))
+    wait(lambda: content(seen), 10)
+    place.run("tags", "--set", "rack=2", "--dir", place.path("n3"))
+    wait(lambda: "n3" in content(seen), 10)
+    assert content(seen) == "member-update n2\nmember-update n3\n", content(seen)
+    print("ok    handlers that a reload adds see later changes only")
+
+
 def check_worst_handlers(place):
     """One handler hangs, one prints ten megabytes, and more events come than both can take."""
     watchdog = Watchdog("local")
@@ -151,6 +166,7 @@ def main():
         start(place, out)
         check_serf_script(place, out)
         check_tags(place)
+        check_reload(place, out)
         check_worst_handlers(place)
     finally:
         place.close()

@@ -77,3 +77,21 @@ TEST_CASE("where half of all TCP segments are lost, newcomers join within second
   CHECK(world.run_until([&] { return joined() >= kNewcomers * 95 / 100; }, 9s));
   CHECK(world.run_until([&] { return joined() == kNewcomers; }, 15s));
 }
+
+// Handlers run member-join only for a member that this node has met (node/handlers/member_roster.h).
+TEST_CASE("a newcomer and 200 members meet each other within seconds, under loss and with partial views") {
+  for (const std::size_t view : {std::size_t{0}, std::size_t{32}}) {
+    CAPTURE(view);
+    Config config = Config::lan();
+    config.view_max = view;
+    sim::World world(43);
+    start_formed(world, 200, config);
+    world.set_loss(50'000);
+    auto late = spec("late", {0});
+    late.config = config;
+    world.start(world.add(std::move(late)));
+    world.run_for(10s);
+    const Pairs pairs = count_pairs(world);
+    CHECK(pairs.met == pairs.all);
+  }
+}

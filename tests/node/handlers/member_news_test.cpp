@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 using namespace quorumor;
+using Kind = Event::Kind;
 
 namespace {
 
@@ -51,7 +52,6 @@ TEST_CASE("no more than kWaiting events wait") {
 }
 
 TEST_CASE("a roster change absorbs the last notice about its member, if Serf's word is the same") {
-  using Kind = Event::Kind;
   const auto notice = [](Kind kind, const char* name) {
     return occasion_of(member_news(kind, name), HandlerMember{name, ""});
   };

@@ -27,7 +27,7 @@ struct Row {
   bool is_up() const { return met && !failed && state != State::left && state != State::evicted; }
 };
 
-struct Lab {
+struct RosterLab {
   std::map<std::uint8_t, Row> rows;  // by id
   MemberRoster roster;
 
@@ -68,7 +68,7 @@ struct Lab {
 }  // namespace
 
 TEST_CASE("roster: suspicions, restarts and a later death change nothing") {
-  Lab lab;
+  RosterLab lab;
   Row& a = lab.add(1, "a", 1);
   CHECK(lab.changes() == "join a 192.0.2.1");
   for (const State state : {State::suspect, State::alive, State::unreachable, State::alive}) {
@@ -94,7 +94,7 @@ TEST_CASE("roster: suspicions, restarts and a later death change nothing") {
 }
 
 TEST_CASE("roster: a member joins when it is met and has an address, and one that never joined has no events") {
-  Lab lab;
+  RosterLab lab;
   Row& a = lab.add(1, "a", 1);
   Row& b = lab.add(2, "b", 2);
   a.met = b.met = false;
@@ -112,7 +112,7 @@ TEST_CASE("roster: a member joins when it is met and has an address, and one tha
 }
 
 TEST_CASE("roster: a name is up while any of its ids is, and a new address is a leave and a join") {
-  Lab lab;
+  RosterLab lab;
   lab.add(1, "a", 1);
   CHECK(lab.changes() == "join a 192.0.2.1");
   lab.add(2, "a", 1);
@@ -129,7 +129,7 @@ TEST_CASE("roster: a name is up while any of its ids is, and a new address is a 
 }
 
 TEST_CASE("roster: a departure precedes the join of the member that takes its address") {
-  Lab lab;
+  RosterLab lab;
   lab.add(1, "old", 1);
   lab.changes();
   lab.rows[1].state = State::left;
@@ -138,7 +138,7 @@ TEST_CASE("roster: a departure precedes the join of the member that takes its ad
 }
 
 TEST_CASE("roster: a member that is forgotten between two updates still gets its departure") {
-  Lab lab;
+  RosterLab lab;
   lab.add(1, "a", 1);
   lab.add(2, "b", 2);
   lab.changes();
@@ -148,7 +148,7 @@ TEST_CASE("roster: a member that is forgotten between two updates still gets its
 }
 
 TEST_CASE("roster: this node is up from its join until its leave is complete") {
-  Lab lab;
+  RosterLab lab;
   lab.add(1, "me", 1).self = true;
   CHECK(lab.changes() == "");
   lab.roster.on_notice(member_news(Kind::joined, "me"));
@@ -168,7 +168,7 @@ TEST_CASE("roster: after any history, each name's events are in sequence and a l
   std::set<std::pair<Kind, Kind>> seen;
   std::mt19937 random(1);
   const auto below = [&random](unsigned n) { return static_cast<std::uint8_t>(random() % n); };
-  Lab lab;
+  RosterLab lab;
   std::map<std::string, Kind> last;
   std::map<std::string, std::string> backends;
   for (int step = 0; step < 20'000; ++step) {
