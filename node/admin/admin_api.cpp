@@ -231,7 +231,7 @@ constexpr Path kPaths[] = {
     {"/v1/event", "POST", false, event},
     // Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, "nodes":
     // ["n2"], "tags": {"role": ["web"]}, "acks": true}`. Only `name` is required. Streams one line per answer
-    // (`member`, `status`, `payload`), then a summary (`asked`, `answered`, `no_answer`).
+    // (`member`, `status`, `payload`, `truncated`), then a summary (`asked`, `answered`, `no_answer`).
     {"/v1/query", "POST", false, query},
     // Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member.
     {"/v1/why", "GET", true, tell_of<&AdminHandler::why>},
