@@ -21,9 +21,28 @@ struct Context {
   const EventRing& events;
   std::string_view query;
   std::string_view body;
+  const std::function<void(const AdminAnswer&)>& later;
 };
 
 AdminAnswer refused(const Failure& why) { return admin_error(why.usage ? 400 : 409, why.message); }
+
+// For an operation that waits for the disk. Its answer is deferred, unless it ends before `begin` returns.
+AdminAnswer when_done(const Context& c, const std::function<void(AdminHandler::Done)>& begin) {
+  const auto returned = std::make_shared<std::optional<AdminAnswer>>();
+  begin([returned, later = c.later](const Fallible<void>& result) {
+    AdminAnswer answer = result ? AdminAnswer{202, std::string(kAccepted), {}, {}} : refused(result.error());
+    if (!*returned) {
+      *returned = std::move(answer);
+    } else if (later) {
+      later(answer);
+    }
+  });
+  if (!*returned) {
+    *returned = AdminAnswer{};
+    (*returned)->is_deferred = true;
+  }
+  return **returned;
+}
 
 AdminAnswer members(const Context& c) { return {200, c.handler.members(), {}, {}}; }
 AdminAnswer status(const Context& c) { return {200, c.handler.status(), {}, {}}; }
@@ -148,7 +167,7 @@ AdminAnswer order(const Context& c) {
   if (!endorsed) return refused(endorsed.error());
   const auto obeyed = (c.handler.*obey)(order.value().record);
   if (!obeyed) return refused(obeyed.error());
-  return {202, std::string(kAccepted), {}, {}};
+  return when_done(c, [&](AdminHandler::Done done) { c.handler.when_verdicts_stored(std::move(done)); });
 }
 
 AdminAnswer renew(const Context& c) {
@@ -161,9 +180,7 @@ AdminAnswer renew(const Context& c) {
 AdminAnswer change_tags(const Context& c) {
   const auto changes = parse_tag_changes(c.body);
   if (!changes) return admin_error(400, changes.error().message);
-  const auto changed = c.handler.change_tags(changes.value());
-  if (!changed) return refused(changed.error());
-  return {202, std::string(kAccepted), {}, {}};
+  return when_done(c, [&](AdminHandler::Done done) { c.handler.change_tags(changes.value(), std::move(done)); });
 }
 
 AdminAnswer keys(const Context& c) { return {200, c.handler.keys(), {}, {}}; }
@@ -282,7 +299,7 @@ AdminAnswer answer_admin(AdminHandler& handler, const EventRing& events, const A
     }
     if (has_query && !p.takes_query) return admin_error(400, "this path takes no query");
     const std::string_view query = has_query ? request.target.substr(mark + 1) : std::string_view{};
-    return p.serve({handler, events, query, request.body});
+    return p.serve({handler, events, query, request.body, request.later});
   }
   return admin_error(404,
                      "no such path; there are /v1/members, /v1/status, /v1/peers, /v1/syncs, /v1/sync, /v1/metrics, "

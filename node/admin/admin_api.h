@@ -29,6 +29,7 @@
 #include "node/driver/own_tags.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -64,14 +65,20 @@ class AdminHandler {
   virtual Fallible<void> force_leave(Bytes record) = 0;
   // Endorsements of standby authorities; at most kEndorsedMax, possibly none.
   virtual Fallible<void> endorse(const std::vector<ByteVector>& records) = 0;
-  virtual Fallible<void> change_tags(const TagChanges& changes) = 0;
+  // These two wait for the disk. They call `done` once, perhaps before they return.
+  using Done = std::function<void(const Fallible<void>& result)>;
+  virtual void when_verdicts_stored(Done done) = 0;
+  virtual void change_tags(const TagChanges& changes, Done done) = 0;
   virtual Fallible<std::string> renew() = 0;  // JSON: the credential now in force
 };
+
+struct AdminAnswer;
 
 struct AdminRequest {
   std::string_view method;
   std::string_view target;  // path and query
   std::string_view body;
+  std::function<void(const AdminAnswer&)> later = {};  // gets the answer that follows one with `is_deferred`
 };
 
 struct AdminAnswer {
@@ -82,6 +89,7 @@ struct AdminAnswer {
   std::string_view content_type = "application/json";
   const LineRing* lines = nullptr;            // with follow: of which ring
   std::shared_ptr<const LineRing> kept = {};  // the same, if nobody else owns it
+  bool is_deferred = false;                   // the request waits for the disk: send nothing yet
 };
 
 AdminAnswer answer_admin(AdminHandler& handler, const EventRing& events, const AdminRequest& request);

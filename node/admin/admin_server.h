@@ -23,6 +23,7 @@ struct AdminLimits {
   std::size_t connections = 16;
   std::size_t refused = 4;                 // so many above that get a 503; any further are closed at once
   std::chrono::milliseconds idle{10'000};  // to receive a request, to send an answer, to wait for the next
+  std::chrono::milliseconds disk{60'000};  // for a request that waits for the disk; then it gets a 503
   std::size_t batch = 16 * 1024;           // bytes of events handed to the socket at once
 };
 

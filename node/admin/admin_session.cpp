@@ -111,13 +111,33 @@ void AdminSession::on_request(Error error) {
   const auto& request = parser_->get();
   writing_ = true;  // so to speak: an end that the request itself brings about must not cut its answer
   const auto view = [](auto text) { return std::string_view(text.data(), text.size()); };
-  const AdminAnswer answer = answer_admin(shared_->handler, shared_->events,
-                                          {view(request.method_string()), view(request.target()), request.body()});
+  const auto later = [weak = weak_from_this()](const AdminAnswer& deferred) {
+    if (const auto self = weak.lock()) self->respond_deferred(deferred);
+  };
+  const AdminAnswer answer =
+      answer_admin(shared_->handler, shared_->events,
+                   {view(request.method_string()), view(request.target()), request.body(), later});
   if (closed_) return;
+  if (answer.is_deferred) return defer();
   if (!answer.follow) return respond(answer, request.keep_alive() && !finishing_);
   if (request.version() < 11) return respond(admin_error(400, "events are streamed in HTTP/1.1 only"), false);
   kept_ = answer.kept;
   follow(*answer.lines, *answer.follow);
+}
+
+void AdminSession::defer() {
+  deferred_ = true;
+  deadline_.expires_after(shared_->limits.disk);
+  deadline_.async_wait([self = shared_from_this()](Error error) {
+    if (error || self->closed_ || self->deadline_.expiry() > asio::steady_timer::clock_type::now()) return;
+    self->deferred_ = false;
+    const char* const text = "the disk has not finished the write, which goes on in the background; check the disk";
+    self->respond(admin_error(503, text), false);
+  });
+}
+
+void AdminSession::respond_deferred(const AdminAnswer& answer) {
+  if (!closed_ && std::exchange(deferred_, false)) respond(answer, parser_->get().keep_alive() && !finishing_);
 }
 
 void AdminSession::refuse(Error error) {

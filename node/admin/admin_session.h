@@ -49,6 +49,8 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   void on_header(Error error);
   void read_body();
   void on_request(Error error);
+  void defer();
+  void respond_deferred(const AdminAnswer& answer);
   void refuse(Error error);
   void respond(const AdminAnswer& answer, bool keep_alive);
   void on_responded(bool keep_alive);
@@ -67,6 +69,7 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   bool refused_;
   bool closed_ = false;
   bool finishing_ = false;
+  bool deferred_ = false;  // the request waits for the disk
 
   boost::beast::flat_buffer buffer_;  // bounded by the header limit
   std::optional<Request> parser_;

@@ -67,7 +67,8 @@ class RuntimeAdmin final : private AdminHandler {
   Fallible<void> revoke(Bytes record) override { return runtime_.revoke(record); }
   Fallible<void> force_leave(Bytes record) override { return runtime_.force_leave(record); }
   Fallible<void> endorse(const std::vector<ByteVector>& records) override { return runtime_.endorse(records); }
-  Fallible<void> change_tags(const TagChanges& changes) override { return runtime_.change_tags(changes); }
+  void when_verdicts_stored(Done done) override { runtime_.when_verdicts_stored(std::move(done)); }
+  void change_tags(const TagChanges& changes, Done done) override { runtime_.change_tags(changes, std::move(done)); }
   Fallible<std::string> renew() override;
 
   Fallible<Explanation> explain(std::string_view member) const;

@@ -17,6 +17,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::chrono::seconds kPatience{5};
+constexpr std::chrono::seconds kDiskPatience{65};  // longer than AdminLimits::disk
 
 Failure connect_failure(const std::string& directory, int error) {
   std::error_code ignored;
@@ -177,6 +178,14 @@ Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std
                                 const std::string& target, std::string_view body) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
   return client.request(method, target, body);
+}
+
+Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
+                              std::string_view body) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
+  client.set_patience(kDiskPatience);
+  BOOST_OUTCOME_TRYV(client.request("POST", target, body));
+  return success();
 }
 
 }  // namespace quorumor

@@ -26,13 +26,13 @@ class AdminClient {
   // Waits for the next line (without limit, or for `patience` at most if it is not zero). Empty: the agent ended the
   // stream.
   Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
+  void set_patience(std::chrono::seconds patience) const noexcept;
 
  private:
   AdminClient(int fd, std::string directory) : fd_(fd), directory_(std::move(directory)) {}
   Fallible<void> send_request(std::string_view method, const std::string& target, std::string_view body);
   Fallible<void> receive();
   Fallible<void> receive_all();
-  void set_patience(std::chrono::seconds patience) const noexcept;
   Failure broken() const;
   Failure refusal();  // of usage if the agent says so
 
@@ -45,5 +45,9 @@ class AdminClient {
 // One request on its own connection.
 Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std::string_view method,
                                 const std::string& target, std::string_view body = {});
+// A POST that the agent answers when its disk has written the change. It waits for over a minute, so ask for the status
+// first: that finds a stopped agent sooner.
+Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
+                              std::string_view body);
 
 }  // namespace quorumor

@@ -104,7 +104,8 @@ Fallible<int> tags(const TagsOptions& o) {
     if (!changes.emplace(key, std::nullopt).second) return misuse("tag " + key + " is both set and deleted");
   }
   if (!changes.empty()) {
-    BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/tags", tag_changes_json(changes)));
+    BOOST_OUTCOME_TRYV(ask_status(o.dir));
+    BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/tags", tag_changes_json(changes)));
   }
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   const boost::json::object& in_force = inner(status, "tags");

@@ -45,8 +45,7 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
 }
 
 Fallible<void> hand_in(const OrderOptions& o, const AuthorityRecord& record, const char* path) {
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", path, order_json({record.rumor(), record.endorsements})));
-  return success();
+  return store_at_agent(o.dir, path, order_json({record.rumor(), record.endorsements}));
 }
 
 // Says who it was by name, or by id if the agent knows no such member or has ended.

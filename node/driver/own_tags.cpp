@@ -78,9 +78,12 @@ Fallible<void> OwnTags::change(const TagChanges& changes) {
     if (!value && configured_.count(key) == 0) all.erase(key);  // nothing to hide: the file stays small
   }
   BOOST_OUTCOME_TRYV(check_size(merged(configured_, all)));
-  BOOST_OUTCOME_TRYV(write_file_atomically(file_, as_bytes(encode_tag_changes(all)), Privacy::secret));
   changes_ = std::move(all);
   return success();
+}
+
+Fallible<void> OwnTags::store() const {
+  return write_file_atomically(file_, as_bytes(encode_tag_changes(changes_)), Privacy::secret);
 }
 
 Fallible<void> OwnTags::configure(Tags configured) {

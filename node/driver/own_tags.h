@@ -25,9 +25,10 @@ class OwnTags {
   std::string problem() const;  // for the operator; empty: none
 
   Tags in_force() const { return merged(configured_, changes_); }
-  // On error nothing has changed.
+  // These two change this object only. On error nothing has changed.
   Fallible<void> change(const TagChanges& changes);
   Fallible<void> configure(Tags configured);
+  Fallible<void> store() const;  // writes the changes; blocks (see tag_writer.h)
   ByteVector metadata() const { return encode_tags(in_force()).value_or(ByteVector{}); }
 
  private:

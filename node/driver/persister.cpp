@@ -32,12 +32,12 @@ Fallible<void> write(const StateDirectory& directory, Persist::What what, Bytes 
 
 // What both threads use.
 struct Persister::Disk {
-  std::mutex mutex;
+  std::array<std::mutex, kKinds> mutexes;  // one for each file: the loop never waits for a write of another kind
   StateDirectory directory;
   std::array<std::uint64_t, kKinds> written{};
 
   Fallible<void> write_in_order(std::size_t kind, std::uint64_t order, Bytes bytes) {
-    const std::lock_guard lock{mutex};
+    const std::lock_guard lock{mutexes[kind]};
     if (order <= written[kind]) return success();
     Fallible<void> result = write(directory, static_cast<Persist::What>(kind), bytes);
     if (result) written[kind] = order;
@@ -66,6 +66,7 @@ Fallible<void> Persister::write_now(Persist::What what, Bytes bytes) {
   if (!result) return result;  // what is queued of this kind stays queued
   wipe(slots_[kind].bytes);
   slots_[kind].order = 0;
+  tell_waiters(kind, order_, result);
   return result;
 }
 
@@ -91,6 +92,26 @@ void Persister::queue(Persist::What what, Bytes bytes) {
   if (!slot.busy) begin(kind);
 }
 
+void Persister::when_written(Persist::What what, Done done) {
+  const auto kind = static_cast<std::size_t>(what);
+  Slot& slot = slots_[kind];
+  if (closed_) return done(fail("this node has ended"));
+  if (slot.order == 0) return done(success());
+  if (slot.waiters.size() >= kWaitersMost) return done(fail("earlier writes still wait for the disk"));
+  slot.waiters.push_back({slot.order, std::move(done)});
+  if (!slot.busy) begin(kind);  // after a failure: try again now
+}
+
+void Persister::tell_waiters(std::size_t kind, std::uint64_t order, const Fallible<void>& result) {
+  for (Waiter& waiter : std::exchange(slots_[kind].waiters, {})) {
+    if (waiter.order <= order) {
+      waiter.done(result);
+    } else {
+      slots_[kind].waiters.push_back(std::move(waiter));
+    }
+  }
+}
+
 void Persister::begin(std::size_t kind) {
   Slot& slot = slots_[kind];
   slot.busy = true;
@@ -111,6 +132,7 @@ void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible
   Slot& slot = slots_[kind];
   slot.busy = false;
   if (!result || slot.order <= order) note(kind, result);  // else a newer one has been written meanwhile, or will be
+  tell_waiters(kind, order, result);
   if (!result) return retry_later();
   if (slot.order == order) {
     wipe(slot.bytes);
@@ -143,7 +165,9 @@ void Persister::close() {
   for (std::size_t kind = 0; kind < kKinds; ++kind) {
     Slot& slot = slots_[kind];
     if (slot.order == 0) continue;
-    note(kind, disk_->write_in_order(kind, slot.order, slot.bytes));
+    const Fallible<void> result = disk_->write_in_order(kind, slot.order, slot.bytes);
+    note(kind, result);
+    tell_waiters(kind, slot.order, result);
   }
 }
 

@@ -32,21 +32,32 @@ class Persister : public std::enable_shared_from_this<Persister> {
 
   Fallible<void> write_now(Persist::What what, Bytes bytes);
   void queue(Persist::What what, Bytes bytes);
+  // Calls `done` once, with the result of the next write that includes all that is queued of this kind; at once if
+  // nothing is queued, or if kWaitersMost calls already wait.
+  using Done = std::function<void(const Fallible<void>& result)>;
+  void when_written(Persist::What what, Done done);
   // Writes what is still queued and stops the helper thread; nothing is written afterwards.
   void close();
   const DiskTrouble& trouble() const noexcept { return trouble_; }
 
  private:
   static constexpr std::size_t kKinds = kPersistKinds;
+  static constexpr std::size_t kWaitersMost = 4;
   struct Disk;
+  struct Waiter {
+    std::uint64_t order;
+    Done done;
+  };
   struct Slot {
     ByteVector bytes;         // the newest content not yet on disk; wiped when replaced, because a ring is secret
     std::uint64_t order = 0;  // order number of `bytes`; 0: none
     bool busy = false;        // the helper thread is writing this kind
+    std::vector<Waiter> waiters;
   };
   void begin(std::size_t kind);
   void on_written(std::size_t kind, std::uint64_t order, const Fallible<void>& result);
   void note(std::size_t kind, const Fallible<void>& result);
+  void tell_waiters(std::size_t kind, std::uint64_t order, const Fallible<void>& result);
   void retry_later();
 
   boost::asio::io_context& loop_;

@@ -44,6 +44,7 @@ Fallible<void> Runtime::Impl::open(const RuntimeOptions& options, Boot& booted) 
     post([this] { call([this](Instant now) { return core->on_written(now, Persist::What::members, false); }); });
   };
   persister = std::make_shared<Persister>(loop, helper, booted.directory, counters, fail);
+  tag_writer = std::make_shared<TagWriter>(loop, helper, tags, [this] { tell_tags(); });
   resolver = std::make_shared<SeedResolver>(
       loop,
       [this](const auto& news, const auto& all) {
@@ -164,7 +165,9 @@ void Runtime::Impl::carry_out_one(const QueryNews& news) {
 }
 
 void Runtime::Impl::carry_out_one(const Persist& persist) {
-  if (!persist.before_sending) return persister->queue(persist.what, persist.bytes);
+  // A verdict is true whatever the disk says, so no datagram depends on its write: only the operator waits.
+  const bool may_wait = !persist.before_sending || persist.what == Persist::What::verdicts;
+  if (may_wait) return persister->queue(persist.what, persist.bytes);
   urgent.note(persist.what, persister->write_now(persist.what, persist.bytes));
 }
 
@@ -236,6 +239,7 @@ void Runtime::Impl::close() {
   for (const auto& socket : sockets.all()) socket->close();
   if (streams) streams->close();
   if (resolver) resolver->close();
+  if (tag_writer) tag_writer->close();
   if (persister) {
     persister->close();
     if (core && started) {

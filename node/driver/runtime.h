@@ -1,7 +1,8 @@
 // The event loop around a core: UDP sockets drained until EAGAIN, TLS streams, one timer, the state directory. It makes
 // no protocol decisions. Everything runs on the thread that runs the io_context, except blocking work (fsync of
-// snapshots and rings), which runs on one helper thread. A Persist with before_sending is written synchronously; if the
-// write fails, the node continues, but sends nothing more of that call.
+// snapshots, rings, verdicts and tags), which runs on one helper thread. A Persist with before_sending is written
+// synchronously; if the write fails, the node continues, but sends nothing more of that call. Verdicts are the
+// exception: only the answer to the command waits for them (`when_verdicts_stored`).
 #pragma once
 
 #include "node/core/core.h"
@@ -65,12 +66,15 @@ class Runtime {
   // What this node answers to a query that the event sink was told of; see NodeCore. Whoever has a sink must answer.
   void answer(const Event& query, AnswerStatus status, Bytes payload = {});
   // Records signed by the authority (content || signature), and the credential that is now in the directory: see
-  // NodeCore. The failure is one line; nothing has changed then, unless the line says so: a verdict is in force even if
-  // it could not be written to disk. Do not call from a sink.
+  // NodeCore. The failure is one line; nothing has changed then, unless the line says so. Do not call from a sink.
   Fallible<void> revoke(Bytes record);
   Fallible<void> force_leave(Bytes record);
   Fallible<void> endorse(const std::vector<ByteVector>& records);  // may be empty
   Fallible<void> renew();
+  // `done` is called once, on the loop's thread, perhaps before the function returns.
+  using Completion = std::function<void(const Fallible<void>& result)>;
+  // Waits until the verdicts and endorsements in force are on disk. They stay in force if the write fails.
+  void when_verdicts_stored(Completion done);
   // See NodeCore. The failure (also of a write) is one line; nothing has changed then. Do not call from a sink.
   Fallible<Epoch> rotate(const RotateOptions& options);
   Fallible<void> retire(Epoch through);
@@ -79,7 +83,7 @@ class Runtime {
   Fallible<StreamId> sync(const NodeId& member);  // NodeCore::syncs reports it under this id once it is over
   // Every member gets the tags with this node's next claim. On error (one line) nothing has changed. Do not call from a
   // sink.
-  Fallible<void> change_tags(const TagChanges& changes);
+  void change_tags(const TagChanges& changes, Completion done);  // takes effect when the change is on disk
   Fallible<void> configure_tags(Tags configured);
   Tags tags() const;
   // Stops sockets, streams and timers, writes the last snapshot, releases the lock. Idempotent. Queries still work.

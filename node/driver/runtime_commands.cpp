@@ -131,18 +131,13 @@ Fallible<void> Runtime::Impl::renew() {
   return success();
 }
 
-Fallible<void> Runtime::Impl::tell_tags(const Fallible<void>& changed) {
-  BOOST_OUTCOME_TRYV(changed);
-  if (in_core) {
-    post([this] { static_cast<void>(tell_tags(success())); });
-    return success();
-  }
+void Runtime::Impl::tell_tags() {
+  if (in_core) return post([this] { tell_tags(); });
   const ByteVector metadata = tags.metadata();
   call([&](Instant now) -> std::span<const Output> {
     QUORUMOR_ASSERT(core->set_metadata(now, metadata));  // OwnTags has checked its size
     return {};
   });
-  return success();
 }
 
 // --- the face ---
@@ -218,10 +213,16 @@ Fallible<StreamId> Runtime::sync(const NodeId& member) {
   return stream;
 }
 
-Fallible<void> Runtime::change_tags(const TagChanges& changes) { return impl_->tell_tags(impl_->tags.change(changes)); }
-Fallible<void> Runtime::configure_tags(Tags configured) {
-  return impl_->tell_tags(impl_->tags.configure(std::move(configured)));
+void Runtime::when_verdicts_stored(Completion done) {
+  impl_->persister->when_written(Persist::What::verdicts, [done = std::move(done)](const Fallible<void>& written) {
+    done(written ? written : fail(std::string(kInForce) + ": " + written.error().message));
+  });
 }
+
+void Runtime::change_tags(const TagChanges& changes, Completion done) {
+  impl_->tag_writer->change(changes, std::move(done));
+}
+Fallible<void> Runtime::configure_tags(Tags configured) { return impl_->tag_writer->configure(configured); }
 Tags Runtime::tags() const { return impl_->tags.in_force(); }
 
 void Runtime::close() { impl_->close(); }

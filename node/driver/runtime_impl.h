@@ -14,6 +14,7 @@
 #include "node/driver/runtime.h"
 #include "node/driver/seed_resolver.h"
 #include "node/driver/streams.h"
+#include "node/driver/tag_writer.h"
 #include "node/driver/udp_sockets.h"
 #include "node/driver/urgent_writes.h"
 
@@ -70,7 +71,7 @@ struct Runtime::Impl {
   Fallible<void> ask(Question question, QuerySink tell);
   void answer(const Event& query, AnswerStatus status, Bytes payload);
   Fallible<void> renew();
-  Fallible<void> tell_tags(const Fallible<void>& changed);
+  void tell_tags();
   template <class Command>
   Fallible<void> command(const char* without_disk, Command&& make);
   Fallible<void> write_again(const char* without_disk);  // what the disk refused before: it may take it now
@@ -98,6 +99,7 @@ struct Runtime::Impl {
   std::shared_ptr<Streams> streams;
   MemberAddresses addresses;
   std::shared_ptr<Persister> persister;
+  std::shared_ptr<TagWriter> tag_writer;
   UrgentWrites urgent;
   NameLookup lookup{loop};
   std::shared_ptr<SeedResolver> resolver;

@@ -203,3 +203,33 @@ TEST_CASE("who does not take its answer is closed") {
   CHECK(world.turn_until([&] { return world.server->connections() == 1; }));
   CHECK(world.turn_until([&] { return world.server->connections() == 0; }));
 }
+
+TEST_CASE("a request that waits for the disk is answered with the write's result, and others are served meanwhile") {
+  World world;
+  world.handler.is_disk_slow = true;
+  Client tags(world), order(world), other(world);
+  tags.send(post("/v1/tags", R"({"set":{"a":"b"}})"));
+  REQUIRE(world.turn_until([&] { return world.handler.waiting.size() == 1; }));
+  order.send(post("/v1/revoke", R"({"record":"ab"})"));
+  REQUIRE(world.turn_until([&] { return world.handler.waiting.size() == 2; }));
+  CHECK(other.ask(get("/v1/status")).status() == 200);
+  tags.receive();
+  CHECK(tags.received.empty());
+  world.handler.waiting[0](success());
+  world.handler.waiting[1](fail("no space"));
+  CHECK(tags.answer().status() == 202);
+  CHECK(order.answer().status() == 409);
+  CHECK(tags.ask(get("/v1/status")).status() == 200);
+}
+
+TEST_CASE("a request whose disk does not answer gets one error, and its late result is dropped") {
+  AdminLimits limits;
+  limits.disk = std::chrono::milliseconds{10};
+  World world(limits);
+  world.handler.is_disk_slow = true;
+  Client client(world);
+  CHECK(client.ask(post("/v1/tags", R"({"set":{"a":"b"}})")).status() == 503);
+  world.handler.waiting.at(0)(success());
+  REQUIRE(client.wait_closed());
+  CHECK(client.received.find("202") == std::string::npos);
+}

@@ -78,10 +78,14 @@ struct FakeHandler final : AdminHandler {
     asked = member;
     return success();
   }
-  Fallible<void> change_tags(const TagChanges& changes) override {
-    if (refusal) return *refusal;
+  void when_verdicts_stored(Done done) override {
+    if (is_disk_slow) return waiting.push_back(std::move(done));
+    done(success());
+  }
+  void change_tags(const TagChanges& changes, Done done) override {
+    if (refusal) return done(*refusal);
     tag_changes = changes;
-    return success();
+    when_verdicts_stored(std::move(done));
   }
   Fallible<std::string> renew() override {
     if (refusal) return *refusal;
@@ -95,6 +99,8 @@ struct FakeHandler final : AdminHandler {
 
   std::string members_json = "[]";
   TagChanges tag_changes;
+  bool is_disk_slow = false;
+  std::vector<Done> waiting;  // for the slow disk
   const LogRing* log_ring = nullptr;
   ByteVector revoked, forced;
   std::vector<ByteVector> endorsed;

@@ -165,3 +165,24 @@ TEST_CASE("close writes what is queued") {
   p.loop.poll();
   CHECK(p.ring() == "two");
 }
+
+TEST_CASE("when_written waits for the write that includes the newest content, and reports its failure") {
+  Persisting p;
+  const auto persister = p.make();
+  std::vector<std::string> told;
+  const auto done = [&](const Fallible<void>& result) { told.push_back(result ? p.content("verdicts") : "failed"); };
+  Held held{p.helper};
+  persister->queue(What::verdicts, as_bytes("one"));
+  persister->queue(What::verdicts, as_bytes("two"));
+  persister->when_written(What::verdicts, done);
+  CHECK(told.empty());
+  held.go.set_value();
+  REQUIRE(run_until(p.loop, [&] { return told.size() == 1; }));
+  persister->when_written(What::verdicts, done);
+  std::filesystem::remove_all(p.path);
+  persister->queue(What::verdicts, as_bytes("three"));
+  persister->when_written(What::verdicts, done);
+  REQUIRE(run_until(p.loop, [&] { return told.size() == 3; }));
+  CHECK(told == std::vector<std::string>{"two", "two", "failed"});
+  persister->close();
+}
