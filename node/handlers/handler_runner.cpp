@@ -57,9 +57,21 @@ struct HandlerRunner::Shared {
     Occasion occasion;
     std::shared_ptr<Query> query = {};  // shared by the jobs of one query; guarded by `mutex`
   };
+  // A job in a handler's queue. Its variables and input are made when it starts, which keeps a long queue small.
+  struct Waiting {
+    Event event;
+    SharedEnvironment own_environment;
+    std::shared_ptr<Query> query;
+
+    Job to_job() const {
+      Job out{occasion_of(event, std::nullopt), query};
+      out.occasion.own_environment = own_environment;
+      return out;
+    }
+  };
   struct Lane {
     Handler handler;
-    std::deque<Job> queue;               // events that are not about members
+    std::deque<Waiting> queue;           // events that are not about members
     std::optional<Occasion> member_run;  // its part of the current batch of member events
     bool is_running = false;
     bool ran_member_last = false;  // member events and others take turns, so neither starves
@@ -175,7 +187,8 @@ void HandlerRunner::Shared::release(Lane& lane) {
 // Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
 // Requires: `mutex` is held, and the lane is not in `lanes`.
 void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
-  std::deque<Job> lost = std::exchange(lane.queue, {});
+  std::deque<Job> lost;
+  for (const Waiting& waiting : std::exchange(lane.queue, {})) lost.push_back(waiting.to_job());
   if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
   for (const MemberQueue::Batch& batch : members.batches()) {
     const auto takes_it = [&batch](const auto& other) {
@@ -229,7 +242,7 @@ void HandlerRunner::Shared::start_what_waits() {
         is_member_running = true;
         due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
       } else {
-        due.push_back({lane, lane->handler, std::move(lane->queue.front())});
+        due.push_back({lane, lane->handler, lane->queue.front().to_job()});
         lane->queue.pop_front();
       }
     }
@@ -240,7 +253,9 @@ void HandlerRunner::Shared::start_what_waits() {
 
 void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
   std::string what = what_of(handler, job.occasion);
-  auto process = ChildProcess::start(handler.command, job.occasion.environment, job.occasion.input);
+  std::vector<std::string> environment = job.occasion.environment;
+  if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
+  auto process = ChildProcess::start(handler.command, environment, job.occasion.input);
   const auto now = SteadyClock::now();
   const std::lock_guard lock{mutex};
   if (!process) {
@@ -352,13 +367,15 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   }
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
-    std::erase_if(takers, [](const Shared::Lane* lane) { return lane->queue.size() >= kWaiting; });
+    const bool is_query = occasion.event.kind == Event::Kind::query;
+    const std::size_t most = is_query ? kWaitingBeforeQuery : kWaiting;
+    std::erase_if(takers, [most](const Shared::Lane* lane) { return lane->queue.size() >= most; });
     std::shared_ptr<Shared::Query> query;
-    if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
+    if (is_query && !takers.empty()) {
       query = std::make_shared<Shared::Query>(Shared::Query{occasion.event, QueryAnswer(wanted)});
       for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
     }
-    for (Shared::Lane* const lane : takers) lane->queue.push_back({occasion, query});
+    for (Shared::Lane* const lane : takers) lane->queue.push_back({occasion.event, occasion.own_environment, query});
   } else if (wanted > 0 && !shared_->members.add(occasion)) {
     takers.clear();
   }

@@ -2,8 +2,8 @@
 // slowly) delays the node. Each handler runs one program at a time. Member events run in one sequence across all
 // handlers, in the order of the configuration. Other events wait only for their own handler.
 //
-// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler; overflow is dropped and
-// counted. Of a program's output the last kOutputKept bytes are reported.
+// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each. Overflow is
+// dropped and counted. Of a program's output the last kOutputKept bytes are reported.
 #pragma once
 
 #include "node/handlers/member_queue.h"
@@ -26,7 +26,8 @@ struct HandlerReport {
 class HandlerRunner {
  public:
   static constexpr std::size_t kOutputKept = 1024;
-  static constexpr std::size_t kWaiting = 64;
+  static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
+  static constexpr std::size_t kWaitingBeforeQuery = 64;  // behind more, a query fails at once: its asker is waiting
 
   // Called on the runner's thread, and by `replace` and `finish`; must not call this object.
   using Tell = std::function<void(const HandlerReport&)>;

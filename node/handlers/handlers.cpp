@@ -21,10 +21,9 @@ std::string absolute(const std::string& directory) {
 }
 
 bool wants_roster(const Handler& handler) {
-  using Kind = Event::Kind;
+  using enum Event::Kind;
   Event event;
-  for (const Kind kind :
-       {Kind::member_alive, Kind::member_updated, Kind::member_failed, Kind::member_left, Kind::member_forgotten}) {
+  for (const Event::Kind kind : {member_alive, member_updated, member_failed, member_left, member_forgotten}) {
     event.kind = kind;
     if (handler.wants(event, Vocabulary::serf)) return true;
   }
@@ -88,9 +87,12 @@ void Handlers::on_event(const Event& event) {
 }
 
 bool Handlers::offer(Occasion occasion) {
-  const std::vector<std::string> own = own_environment(runtime_.credential().name, runtime_.tags());
-  occasion.environment.insert(occasion.environment.end(), own.begin(), own.end());
-  occasion.environment.push_back("QUORUMOR_DIR=" + directory_);
+  std::vector<std::string> own = own_environment(runtime_.credential().name, runtime_.tags());
+  own.push_back("QUORUMOR_DIR=" + directory_);
+  if (!own_environment_ || *own_environment_ != own) {
+    own_environment_ = std::make_shared<const std::vector<std::string>>(std::move(own));
+  }
+  occasion.own_environment = own_environment_;
   return runner_.offer(occasion);
 }
 

@@ -42,6 +42,7 @@ class Handlers {
   Runtime& runtime_;
   std::string directory_;
   Tell tell_;
+  SharedEnvironment own_environment_;
   MemberNews news_;
   MemberRoster roster_;
   bool wants_roster_ = false;  // a handler has one of Serf's member events as its trigger

@@ -18,13 +18,17 @@
 #include "node/parts/stats.h"
 #include "wire/tags.h"
 
+#include <memory>
 #include <optional>
 
 namespace quorumor {
 
+using SharedEnvironment = std::shared_ptr<const std::vector<std::string>>;
+
 struct Occasion {
   Event event;                           // by which triggers match
   std::vector<std::string> environment;  // "NAME=VALUE"
+  SharedEnvironment own_environment;     // further variables, about this node; may be null
   std::string input;
   bool is_about_member = false;  // it goes through the member queue (member_queue.h)
   Vocabulary vocabulary = Vocabulary::both;

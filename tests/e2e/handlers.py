@@ -47,7 +47,7 @@ on = ["member-join", "member-leave", "member-failed", "user:deploy"]
 command = "{out}/serf.sh"
 
 [[handler]]
-on = "user:flood"
+on = ["user:flood", "query:flood"]
 shell = "sleep 1000"
 
 [[handler]]
@@ -141,12 +141,13 @@ def check_reload(place, out):
 
 
 def check_worst_handlers(place):
-    """One handler hangs, one prints ten megabytes, and more events come than both can take."""
+    """One handler hangs, one prints ten megabytes, and events come faster than both can take them."""
     watchdog = Watchdog("local")
     before = place.ask("n1", "status")["counters"]
     for name in ("n1", "n2", "n3"):
         broadcast(place, name, "flood", 40)
-    wait(lambda: int(place.ask("n1", "status")["handlers"]["events_dropped"]) > 0, 20)
+    wait(lambda: "has failed" in place.call("query", "flood", "--timeout", "1s", "--dir", place.path("n1")).stdout, 20)
+    assert int(place.ask("n1", "status")["handlers"]["events_dropped"]) == 1  # that query; the events wait
     after = place.ask("n1", "status")
     wait(lambda: int(place.ask("n1", "status")["counters"]["probes"]) > int(after["counters"]["probes"]) + 10, 20)
     now = place.ask("n1", "status")["counters"]

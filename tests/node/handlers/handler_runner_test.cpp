@@ -117,17 +117,18 @@ TEST_CASE("of ten megabytes of output the end is kept") {
   CHECK(output.substr(output.size() - 7) == "x | end");
 }
 
-TEST_CASE("a thousand events into a program that hangs: the caller never waits, and what is dropped is counted") {
-  Lab lab({shell("user", "sleep 1000")});
+TEST_CASE("a flood of events into a program that hangs: the caller never waits, and what is dropped is counted") {
+  Lab lab({shell("*", "sleep 1000")});
   const auto began = std::chrono::steady_clock::now();
-  for (int i = 0; i < 1000; ++i) lab.offer(user_news("deploy", "v1"));
-  CHECK(std::chrono::steady_clock::now() - began < 1s);
-  const std::uint64_t dropped = lab.runner.counters().dropped;
-  CHECK(dropped >= 1000 - HandlerRunner::kWaiting - 1);
-  CHECK(dropped <= 1000 - HandlerRunner::kWaiting);
-  bool has_room = true;  // for one more, if the program has started meanwhile
-  for (int i = 0; i < 3; ++i) has_room = lab.offer(user_news("deploy", "v1"));
-  CHECK_FALSE(has_room);
+  lab.offer(user_news("deploy", "v1"));
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();
+  for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) lab.offer(user_news("deploy", "v1"));
+  Event query = user_news("load", "");
+  query.kind = Event::Kind::query;
+  CHECK_FALSE(lab.offer(query));
+  for (std::size_t i = 0; i < HandlerRunner::kWaiting; ++i) lab.offer(user_news("deploy", "v1"));
+  CHECK(lab.runner.counters().dropped == 1 + HandlerRunner::kWaitingBeforeQuery);
+  CHECK(lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5"));
   lab.runner.finish(Duration{});  // kills it
   CHECK(std::chrono::steady_clock::now() - began < 20s);
 }
