@@ -34,6 +34,8 @@ if(NOT QUORUMOR_SANITIZE)
   quorumor_e2e(strangers $<TARGET_FILE:quorumor>)
   quorumor_e2e(views $<TARGET_FILE:quorumor>)
   quorumor_e2e(full_disk $<TARGET_FILE:quorumor>)
+  quorumor_e2e(slow_disk $<TARGET_FILE:quorumor>)
+  set_tests_properties(e2e_slow_disk PROPERTIES SKIP_RETURN_CODE 77)
   quorumor_e2e(reflection $<TARGET_FILE:quorumor>)
   quorumor_e2e(install_test ${CMAKE_BINARY_DIR})
   set_tests_properties(e2e_keys PROPERTIES COST 65)  # seconds: ctest begins with the longest
