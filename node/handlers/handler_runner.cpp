@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -29,12 +28,6 @@ std::string how_it_ended(int status, SteadyClock::duration took) {
   const std::string after = " after " + std::to_string(ms.count()) + "ms";
   if (WIFSIGNALED(status)) return "ended by signal " + std::to_string(WTERMSIG(status)) + after;
   return (WEXITSTATUS(status) == 0 ? "done" : "exit code " + std::to_string(WEXITSTATUS(status))) + after;
-}
-
-std::string lines_joined(std::string text) {
-  while (!text.empty() && text.back() == '\n') text.pop_back();
-  for (std::size_t at = 0; (at = text.find('\n', at)) != std::string::npos;) text.replace(at, 1, " | ");
-  return text;
 }
 
 std::string name_of(const Handler& handler) {
@@ -83,23 +76,8 @@ struct HandlerRunner::Shared {
     ChildProcess process;
     SteadyClock::time_point began, until;
     bool timed_out = false;
-    bool is_silent = false;   // the program has closed its output
-    std::string output = {};  // its end
+    ProgramOutput output = {};
     std::shared_ptr<Query> query = {};
-    std::string answer = {};  // its beginning, if there is a query
-
-    void read_output() {
-      std::array<char, 64 * 1024> buffer;
-      for (int rounds = 0; rounds < 16; ++rounds) {  // then the others' turn
-        const ssize_t got = ::read(process.output(), buffer.data(), buffer.size());
-        is_silent = got == 0;
-        if (got <= 0) return;
-        const std::string_view news(buffer.data(), static_cast<std::size_t>(got));
-        if (query) answer += news.substr(0, limits::kAnswer + 1 - answer.size());
-        output += news;
-        if (output.size() > HandlerRunner::kOutputKept) output.erase(0, output.size() - HandlerRunner::kOutputKept);
-      }
-    }
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -273,7 +251,7 @@ void HandlerRunner::Shared::wait_for_news() {
   std::optional<SteadyClock::time_point> until;
   for (const Running& run : running) {
     watched.push_back({run.process.has_ended(), POLLIN, 0});
-    if (!run.is_silent) watched.push_back({run.process.output(), POLLIN, 0});
+    if (!run.output.is_closed()) watched.push_back({run.process.output(), POLLIN, 0});
     if (!run.timed_out) until = until ? std::min(*until, run.until) : run.until;
   }
   int timeout = -1;
@@ -287,7 +265,7 @@ void HandlerRunner::Shared::wait_for_news() {
 }
 
 bool HandlerRunner::Shared::look_after(Running& run) {
-  run.read_output();
+  run.output.read_from(run.process.output());
   const std::optional<int> status = run.process.reap();
   if (!status) {
     if (!run.timed_out && SteadyClock::now() >= run.until) {
@@ -296,20 +274,20 @@ bool HandlerRunner::Shared::look_after(Running& run) {
     }
     return false;
   }
-  run.read_output();  // what came between
+  run.output.read_from(run.process.output());  // what came between
   const bool is_well = !run.timed_out && WIFEXITED(*status) && WEXITSTATUS(*status) == 0;
-  const std::string output = lines_joined(std::move(run.output));
+  const std::string output = run.output.tail();
   std::string text = run.what + ": " +
                      (run.timed_out ? "killed after its time limit of " + to_text(run.timeout)
                                     : how_it_ended(*status, SteadyClock::now() - run.began)) +
                      (output.empty() ? "" : ": " + output);
-  if (const auto detached = run.is_silent ? success() : run.process.detach_output(); !detached) {
+  if (const auto detached = run.output.is_closed() ? success() : run.process.detach_output(); !detached) {
     text += "; its background job cannot write output: " + detached.error().message;
   }
   using End = HandlerReport::End;
   const End end = is_well ? End::done : run.timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  report(end, std::move(text), run.query.get(), std::move(run.answer));
+  report(end, std::move(text), run.query.get(), run.output.head());
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += run.timed_out ? 1 : 0;
   release(*run.lane);

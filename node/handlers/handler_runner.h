@@ -7,6 +7,7 @@
 #pragma once
 
 #include "node/handlers/member_queue.h"
+#include "node/handlers/program_output.h"
 #include "node/handlers/query_answer.h"
 
 #include <functional>
@@ -25,7 +26,7 @@ struct HandlerReport {
 
 class HandlerRunner {
  public:
-  static constexpr std::size_t kOutputKept = 1024;
+  static constexpr std::size_t kOutputKept = ProgramOutput::kTailKept;
   static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
   static constexpr std::size_t kWaitingBeforeQuery = 64;  // behind more, a query fails at once: its asker is waiting
 
