@@ -68,6 +68,8 @@ struct HandlerRunner::Shared {
     std::optional<Occasion> member_run;  // its part of the current batch of member events
     bool is_running = false;
     bool ran_member_last = false;  // member events and others take turns, so neither starves
+
+    bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
   };
   struct Running {
     std::shared_ptr<Lane> lane;
@@ -169,9 +171,7 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   for (const Waiting& waiting : std::exchange(lane.queue, {})) lost.push_back(waiting.to_job());
   if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
   for (const MemberQueue::Batch& batch : members.batches()) {
-    const auto takes_it = [&batch](const auto& other) {
-      return MemberQueue::run_for(other->handler, batch).has_value();
-    };
+    const auto takes_it = [&batch](const auto& other) { return MemberQueue::is_for(other->handler, batch); };
     auto run = MemberQueue::run_for(lane.handler, batch);
     if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
   }
@@ -192,9 +192,14 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
 HandlerRunner::Shared::Lane* HandlerRunner::Shared::member_turn() {
   while (!is_member_running) {
     for (const auto& lane : lanes) {
-      if (lane->member_run) return lane.get();
+      if (lane->member_run) return lane->is_free_for_members() ? lane.get() : nullptr;
     }
     if (members.empty()) break;
+    // The batch stays in the queue, where it can grow, until its first handler is free.
+    const auto first = std::find_if(lanes.begin(), lanes.end(), [this](const auto& lane) {
+      return MemberQueue::is_for(lane->handler, members.batches().front());
+    });
+    if (first != lanes.end() && !(*first)->is_free_for_members()) break;
     const MemberQueue::Batch batch = members.take();
     for (const auto& lane : lanes) lane->member_run = MemberQueue::run_for(lane->handler, batch);
   }
@@ -212,7 +217,7 @@ void HandlerRunner::Shared::start_what_waits() {
     const std::lock_guard lock{mutex};
     const Lane* const turn = member_turn();
     for (const auto& lane : lanes) {
-      const bool has_turn = lane.get() == turn && (lane->queue.empty() || !lane->ran_member_last);
+      const bool has_turn = lane.get() == turn;
       if (lane->is_running || (!has_turn && lane->queue.empty())) continue;
       lane->is_running = true;
       lane->ran_member_last = has_turn;

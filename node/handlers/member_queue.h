@@ -43,6 +43,10 @@ class MemberQueue {
     return out;
   }
 
+  static bool is_for(const Handler& handler, const Batch& batch) {
+    const auto is_wanted = [&handler](const Occasion& line) { return handler.wants(line.event, line.vocabulary); };
+    return std::any_of(batch.begin(), batch.end(), is_wanted);
+  }
   // One run with all lines of the batch that the handler wants; empty if it wants none.
   static std::optional<Occasion> run_for(const Handler& handler, const Batch& batch) {
     std::optional<Occasion> out;
