@@ -16,8 +16,11 @@ inline void form_insiders_cluster(sim::World& world) {
   world.set_recording(false);
   sim::start_formed(world, 3, Config::local(), 0, 2);  // the liar is a keymaster, like the listener
   sim::unshare_records(world);
-  // The first epoch is an hour old: the liar may begin another.
-  for (sim::World::Index i = 0; i < world.size(); ++i) world.set_wall_offset_now(i, 1h);
+  // The first epoch is an hour old: the liar may begin another. A clock step would change generations and session keys.
+  for (sim::World::Index i = 0; i < world.size(); ++i) {
+    world.set_wall_offset(i, 1h);
+    world.core(i).set_wall_clock(world.now(), world.wall_of(i));
+  }
 }
 
 // One thing that the liar says, and how. In an input: way u8 | again u8 | size u16 | plaintext.
