@@ -63,8 +63,13 @@ void EventGaps::notice(Member& origin, Sequence begin, Sequence end, bool is_sta
   while (gaps_.size() > kMost) drop_one();
 }
 
+bool EventGaps::is_missing(const Member& origin, Sequence sequence) const {
+  const EventKey key{origin.id(), {origin.core->core.at.generation, sequence}};
+  return store_.find(key) == nullptr && !deliveries_.has(key.origin, key.at);
+}
+
 void EventGaps::add(const Member& origin, Sequence sequence, bool is_stated) {
-  if (origin.judge_event(sequence) != EventWindow::Novelty::news) return;
+  if (!is_missing(origin, sequence)) return;
   const Gap gap{origin.id(), sequence, origin.core->core.at.generation, is_stated, 0, s_.now + grace()};
   due_ = gaps_.empty() ? gap.due : std::min(due_, gap.due);
   const auto place = std::lower_bound(gaps_.begin(), gaps_.end(), Before::key(gap), Before{});
@@ -117,7 +122,7 @@ bool EventGaps::is_open(const Gap& gap) {
   Member* const origin = s_.table.find(gap.origin);
   if (origin == nullptr || !origin->core || origin->state == MemberState::evicted) return false;
   if (origin->core->core.at.generation != gap.generation) return false;
-  if (origin->judge_event(gap.sequence) != EventWindow::Novelty::news) return false;
+  if (!is_missing(*origin, gap.sequence)) return false;
   if (gap.tries < (s_.quotas.floods(s_.now, *origin) ? kFloodTries : kTries) || s_.now < gap.due) return true;
   doubt(*origin);
   return false;

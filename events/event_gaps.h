@@ -1,13 +1,13 @@
-// Finds events that this node missed, and asks for them. Why: no digest covers events, and gossip of an event ends, so
-// a member that lost a few datagrams would never get it. Sequences show what is missing: a taken event proves that all
+// Finds events that this node missed, and asks for them. This is the fast way to recover from a few lost
+// datagrams; event_repair.h finds the rest. Sequences show what is missing: a taken event proves that all
 // lower numbers were assigned, and every message states its sender's next event (Message::next_event), so that every
 // member that hears the origin also notices if the last event of a burst is missing.
 //
 // Rules:
 // * Missing events are noticed once, when a later sequence is taken or stated. There are two marks for this:
-//   EventsTaken::noticed, and EventsTaken::shown for what signed events show. Both begin where the window begins,
-//   because earlier events are history. Before this node has joined, nothing counts as missing, because a sync
-//   follows.
+//   EventsTaken::noticed, and EventsTaken::shown for what signed events show. Both begin at the sequence that the
+//   origin's first core named; a sync brings earlier events. Before this node has joined, nothing counts as missing,
+//   because a sync follows.
 // * Gossip comes first: a gap is asked for by a Want only after kGrace gossip intervals. The first Want goes to the
 //   origin if it was heard since the gap was noticed or just before, else to a random member; further ones alternate
 //   between the two, kTries in all, at growing intervals. After that nobody has the event any more, or its time is
@@ -27,6 +27,8 @@
 // While nothing is missing, nothing is drawn, sent or allocated. A step costs O(gaps held).
 #pragma once
 
+#include "events/deliveries.h"
+#include "events/event_store.h"
 #include "membership/spread/sender.h"
 
 namespace quorumor {
@@ -49,9 +51,10 @@ class EventGaps {
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, UsesTable, ReadsContacts, UsesCounters,
                                 ReadsJoined, ReadsQuotas>;
 
-  EventGaps(const Needs& needs, Sender& sender) : s_(needs), sender_(sender) {}
+  EventGaps(const Needs& needs, Sender& sender, EventStore& store, Deliveries& deliveries)
+      : s_(needs), sender_(sender), store_(store), deliveries_(deliveries) {}
 
-  // Requires: the origin's window has just accepted `sequence`; the origin is not this node.
+  // Requires: this event of the origin's current generation has just been taken.
   void on_taken(Member& origin, Sequence sequence);
   // `next`: the low half of the origin's next sequence, as an authenticated frame of the origin states it.
   void on_stated(Member& origin, std::uint32_t next);
@@ -78,6 +81,7 @@ class EventGaps {
   void trim(Member& origin, std::size_t most);
   void doubt(Member& origin);
   void drop_one();
+  bool is_missing(const Member& origin, Sequence sequence) const;
   bool is_open(const Gap& gap);
   void drop_closed();
   void ask(const Gap& first);
@@ -87,6 +91,8 @@ class EventGaps {
 
   Needs s_;
   Sender& sender_;
+  const EventStore& store_;
+  const Deliveries& deliveries_;
   PerMember<Instant> doubted_until_{s_.table};  // nobody had events that the origin stated
   Gaps gaps_;                                   // by origin and sequence
   Instant due_;                                 // when the first gap is due, or earlier; meaningless without gaps

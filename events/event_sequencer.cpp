@@ -13,14 +13,16 @@ struct EventSequencer::Before {
   bool operator()(const Held& a, const Held& b) const noexcept { return key(a.event) < key(b.event); }
 };
 
-void EventSequencer::add(Event event) {
+bool EventSequencer::add(Event event) {
   Held held{std::move(event), s_.now + EventGaps::kGrace * s_.config.gossip_interval + kPatience};
   const auto next = std::upper_bound(held_.begin(), held_.end(), held, Before{});
+  if (next != held_.begin() && !Before{}(*std::prev(next), held)) return false;
   // It came late: those behind it wait for less time, and must not overtake it when that is over.
   const bool is_followed = next != held_.end() && next->event.id == held.event.id;
   if (is_followed) held.until = std::min(held.until, next->until);
   held_.insert(next, std::move(held));
   if (!std::exchange(has_news_, true)) s_.effects.post(EventsHeld{});
+  return true;
 }
 
 EventsTaken* EventSequencer::taken_of(const Event& event) {
@@ -33,8 +35,9 @@ void EventSequencer::tell(Event& event) {
   if (EventsTaken* const taken = taken_of(event)) {
     taken->told = std::max(taken->told, event.sequence.next().value_or(event.sequence));
   }
-  s_.snapshot_dirty = true;  // the last one may have left this event out
-  if (event.needs_quorum) return quorum_.take(std::move(event));
+  const EventKey key{event.id, {event.generation, event.sequence}};
+  if (event.needs_quorum) return quorum_.take(key);
+  deliveries_.add(key.origin, key.at);
   if (event.kind == Event::Kind::query && !open_query(event, *s_.self)) return;
   s_.out.push(std::move(event));
 }
@@ -74,13 +77,6 @@ void EventSequencer::tell_one_out_of_turn() {
   }
   tell(victim->event);
   held_.erase(victim);
-}
-
-void EventSequencer::forget_held(const Member& origin, EventWindow::Saved& window) const {
-  for (const auto& [event, until] : held_) {
-    const bool is_of_window = event.id == origin.id() && event.generation == origin.core->core.at.generation;
-    if (is_of_window) window.forget(event.sequence);
-  }
 }
 
 }  // namespace quorumor

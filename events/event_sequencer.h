@@ -8,7 +8,8 @@
 //   delivered late; its sequence shows that.
 // * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
 //   that a joiner hears may wait in vain for earlier ones that ended long ago.
-// * In a snapshot, waiting events count as not delivered: after a crash the next sync brings them again.
+// * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
+// again.
 // * Bound: kMost events. When more wait, the first event of the origin with the most waiting events is delivered out of
 //   turn: an origin that omits sequences delays and reorders only its own events.
 #pragma once
@@ -23,12 +24,13 @@ class EventSequencer {
   static constexpr std::size_t kMost = 256;
   static constexpr Duration kPatience = 2s;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesSnapshot, UsesOutputs, UsesEffects>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesOutputs, UsesEffects>;
 
-  EventSequencer(const Needs& needs, QuorumEvents& quorum) : s_(needs), quorum_(quorum) {}
+  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum)
+      : s_(needs), deliveries_(deliveries), quorum_(quorum) {}
 
-  // Requires: a user event that its origin's window has just accepted.
-  void add(Event event);
+  // False if the event is waiting already. Requires: it is verified and not delivered yet.
+  bool add(Event event);
   // The origin's waiting events have nothing left to wait for: they are delivered at the end of this call.
   void on_erase(const Member&) { s_.effects.post(EventsHeld{}); }
   // Delivers the events that need not wait any longer. Called once all events of a call are added, and when a waiting
@@ -36,8 +38,6 @@ class EventSequencer {
   void tell_ready();
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
-  // Removes from `window`, which belongs to the origin's current generation, the events that are not delivered yet.
-  void forget_held(const Member& origin, EventWindow::Saved& window) const;
   std::size_t size() const noexcept { return held_.size(); }
 
  private:
@@ -52,6 +52,7 @@ class EventSequencer {
   void tell_one_out_of_turn();
 
   Needs s_;
+  Deliveries& deliveries_;
   QuorumEvents& quorum_;        // where statements go that need others
   std::vector<Held> held_;      // by origin, generation and sequence
   bool has_news_ = false;       // an event was added since the last tell_ready

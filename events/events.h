@@ -1,67 +1,55 @@
-// Events of applications: signed by their origin, delivered once at each member, dropped after their TTL; those of one
-// origin in the order in which it sent them (event_sequencer.h). The signature proves only that the origin sent the
-// event; an event that needs a quorum is delivered once enough members have sent the same (quorum_events.h).
+// Application events: each is signed by its origin and delivered once at every member that is reachable during its TTL.
+// The signature proves only that the origin sent the event. For events that need several signers see quorum_events.h.
 //
-// Checks, cheapest first: layout, the origin and its current generation, its window, time, the payload's
-// digest, its quota; then the signature. Nothing changes before the signature is verified. So nobody can mark a
-// sequence as taken, use up an origin's quota, or fill the store without the origin's signature.
+// An event is valid by its signature and its time alone. It does not depend on the origin's present claim, so it
+// survives the origin's restart, leave or death. This class signs and verifies events. Its neighbours hold them
+// (event_store.h), find missing ones (event_gaps.h, event_repair.h), order them (event_sequencer.h) and record their
+// delivery (deliveries.h). Holding and delivering are separate: a restarted node holds an event again for others
+// without delivering it again.
 //
-// Results: `refused` is for what no honest member passes on. `known` is for what an honest member may pass on although
-// this node does not take it (known, out of time, too old, over quota, of an earlier generation); it is never held
-// against the forwarder.
+// Checks, cheapest first: layout, the origin's credential, the store, time, the payload's digest, room and rate limits,
+// then the signature. Nothing changes before the signature is verified, so only the origin can use up its limits.
+// The result `refused` is for events that no honest member passes on. `known` is for all others that are not taken.
 //
-// Time: a member takes an event if its clock is within [at - kSkew, at + ttl + kSkew]. Members whose clocks differ more
-// lose events; they never get one twice, because the window does not depend on time.
+// Time: a member takes an event if its clock is within [at - kSkew, at + ttl + kSkew].
 //
-// Quota: each receiver takes budgets::events of an origin. The origin's own node allows only budgets::own_events, so
-// that an honest origin stays within the quota even if jitter on the way compresses its bursts.
+// Rate limits for each origin. A deferred event is not recorded anywhere, so gap repair or a sync brings it again.
+// * All events: budgets::event_backlog. Its burst covers what an honest origin can send in the longest TTL, so a member
+//   that returns takes the whole backlog at once.
+// * Fresh events, sent within the last kSkew: budgets::events. The origin's own node allows less (budgets::own_events).
+//   An origin that itself brings fresh events above this limit floods. This node then stops passing on its events,
+//   holds only the newest EventGaps::kDoubted, and grants it no backlog.
+// * Gossip: budgets::events again, for fresh and old events together. Beyond it an event is delivered and held, but
+//   not passed on.
 //
-// An origin that itself brings new events above the quota floods: this node stops passing on the origin's events, and
-// keeps the newest EventGaps::kDoubted. Why: a thousand events of ten flooders would occupy everybody's gossip for half
-// a minute. Old events over the quota are no sign of a flood: a sync after a partition brings hundreds of an honest
-// origin at once.
-//
-// An event stays in the gossip queue for kToldFor, or until its time is over. Why: otherwise a node that was alone
-// would send thousands of events to the first member that comes. Later members get them by syncs and answers to Wants,
-// which are bounded.
-//
-// Live events are held until their time is over, and for their TTL and kSkew at most, whatever wall clocks do
-// meanwhile. So a sync can bring them to members that missed them, and a Want can be answered (event_gaps.h).
-// Bound: kLiveMax events and kLiveBytes in all. When full, ended events are dropped first, then the oldest of the
-// origin with the most events: an origin that floods displaces its own.
-//
-// No event is delivered twice across a restart: the windows are in the snapshot. The snapshot is written at most every
-// 10 s; after a crash, an event taken since the last one may be delivered again while it is live. A clean end writes a
-// last one.
+// An event stays in the gossip queue for kToldFor at most. Otherwise a node that was alone would send thousands of
+// datagrams to the first member that comes.
 #pragma once
 
-#include "defense/quota/gcra.h"
+#include "events/event_repair.h"
 #include "events/event_sequencer.h"
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
 #include "node/parts/intake_result.h"
 
-#include <map>
-
 namespace quorumor {
 
 class Events {
  public:
-  static constexpr std::chrono::milliseconds kSkew{5000};
+  static constexpr std::chrono::milliseconds kSkew = EventStore::kSkew;
   static constexpr std::uint64_t kReissueAfter = 256;  // own events, until the own core is re-issued
   static constexpr Duration kToldFor = 60s;
   static constexpr std::size_t kDirectMost = 128;  // members that an asker tells itself (queries.h)
   static constexpr Duration kWarnAgain = 1h;       // of clocks
-  static constexpr std::size_t kLiveMax = 512;
-  static constexpr std::size_t kLiveBytes = 256 * 1024;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
-                                UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters, UsesNextEvent,
-                                ReadsJoined, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot, UsesOutputs,
-                                UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
+                                ReadsRing, UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters,
+                                UsesNextEvent, ReadsJoined, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot,
+                                UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
 
-  Events(const Needs& needs, SelfClaim& self, EventGaps& gaps, EventSequencer& order)
-      : s_(needs), self_(self), gaps_(gaps), order_(order) {}
+  Events(const Needs& needs, SelfClaim& self, EventStore& store, Deliveries& deliveries, EventGaps& gaps,
+         QuorumEvents& quorum, EventSequencer& order)
+      : s_(needs), self_(self), store_(store), deliveries_(deliveries), gaps_(gaps), quorum_(quorum), order_(order) {}
 
   // The error that prevents a broadcast now; nullopt if there is none.
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
@@ -71,82 +59,64 @@ class Events {
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                  EventPolicy policy = EventPolicy::origin_signed);
 
-  // Passes on no event of this origin any more, and holds only the newest EventGaps::kDoubted.
-  void shed(const NodeId& origin);
-  // Drops the origin's live events: nobody could verify them any more.
-  void on_erase(const Member& origin);
-  // Drops ended events, about once a second.
-  void on_timer();
-
-  // Restores an origin's window from a snapshot. Ignored unless the origin's core is still of that generation.
-  void restore(const SnapshotWindow& window);
-
   // Requires: rumor.kind == event. If the result is `orphaned`, missing() names what the event depends on, waiting()
   // the event itself.
-  // `sender`: the member that has brought it, if one has.
-  IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr);
+  // `sender`: the member that has brought it, if one has. `forgotten`: the last credential that was offered for a
+  // forgotten member, not verified; it is used if the event is that member's.
+  IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr, Bytes forgotten = {});
   const WantItem& missing() const noexcept { return missing_; }
   const WantItem& waiting() const noexcept { return waiting_; }
   // An authenticated frame of the origin's current generation states that its next event will have this sequence (low
   // half).
   void on_stated(Member& origin, std::uint32_t next) { gaps_.on_stated(origin, next); }
+  EventRepair& repair() noexcept { return repair_; }
 
-  struct LiveKey {
-    NodeId origin{};
-    Sequence sequence;
-    friend auto operator<=>(const LiveKey&, const LiveKey&) = default;
-  };
-  // The events whose time is not over, the last taken first, and of one origin the last sent first. For a sync, which
-  // sends them from the back.
-  std::vector<LiveKey> live();
+  const EventStore& store() const noexcept { return store_; }
   // True if this node holds an event of its own.
-  bool has_own() const noexcept {
-    const auto first = live_.lower_bound({s_.id(), Sequence{}});
-    return first != live_.end() && first->first.origin == s_.id();
-  }
-  std::size_t held() const noexcept { return live_.size(); }       // at most kLiveMax
-  std::size_t held_bytes() const noexcept { return live_bytes_; }  // at most kLiveBytes
-  // The record is empty if the event is no longer held or its time is over. Views are valid until the next non-const
-  // call.
+  bool has_own() const noexcept;
+  // An event of the origin's current generation. The record is empty if the event is not held. Views are valid until
+  // the next non-const call.
   Rumor find(const NodeId& origin, Sequence sequence) const;
 
- private:
-  Rate own_rate() const;
-  struct Live {
-    ByteVector record;
-    ByteVector payload;
-    WallTime ends;
-    Instant until;          // by the monotonic clock, which does not jump
-    std::uint64_t age = 0;  // grows: newer is greater; unique
-    std::size_t size() const noexcept { return record.size() + payload.size(); }
-  };
-  using Store = std::map<LiveKey, Live>;
+  // Call once at the start, after the snapshot's members are restored.
+  void restore(const Snapshot& snapshot);
+  // Everything that a restart needs, or only what has changed since note_written.
+  EventSnapshot save(bool all) const;
+  void note_written();
+  bool is_unwritten() const noexcept { return deliveries_.is_unwritten() || own_written_ < own_newest_; }
 
+ private:
+  using Signer = Shared<HeldCredential>;
+
+  Rate own_rate() const;
   IntakeResult orphan(RumorKind kind, const EventHeader& event) noexcept;
-  IntakeResult judge(const EventHeader& event, const Member& origin, const Rumor& rumor, bool is_by_origin);
-  IntakeResult meet_again(const EventHeader& event, const Member& origin, const Rumor& rumor);
+  IntakeResult admit_forgotten(const EventHeader& event, Bytes credential);
+  IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
+                     bool is_by_origin);
+  IntakeResult meet_again(const EventHeader& event, const Signer& signer, const Rumor& held, const Rumor& rumor);
   bool in_time(const EventHeader& event) const noexcept;
+  bool is_fresh(const EventHeader& event) const noexcept { return event.at + kSkew >= s_.wall_now(); }
+  bool is_delivered(const EventHeader& event) const noexcept;
+  bool is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin);
   void warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor);
-  void apply(Member& origin, const EventHeader& event, const Rumor& rumor);
-  void keep(const EventHeader& event, const Rumor& rumor);
-  Instant told_until(WallTime ends) const noexcept;
-  RumorQueue::Purpose purpose_of_event(const Member& origin, EventPolicy policy) const;
-  bool is_over(const Live& event) const noexcept { return event.ends < s_.wall_now() || event.until < s_.now; }
-  void drop_ended();
-  void drop_one();
-  Store::iterator erase(Store::iterator at);
+  void apply(const EventHeader& event, const Signer& signer, Member* origin, const Rumor& rumor);
+  void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor);
+  void deliver(const EventHeader& event, Member* origin);
+  void restore_own(const EventSnapshot::Own& own);
+  void restore_windows(const std::vector<SnapshotWindow>& windows);
 
   Needs s_;
   SelfClaim& self_;
+  EventStore& store_;
+  Deliveries& deliveries_;
   EventGaps& gaps_;
+  QuorumEvents& quorum_;
   EventSequencer& order_;
+  EventRepair repair_{s_, store_};
   Gcra own_;  // this node's own events
+  EventPosition own_newest_, own_written_;
   WantItem missing_, waiting_;
-  Store live_;
-  std::size_t live_bytes_ = 0;
-  Instant drop_at_;
   Instant warn_at_;
-  std::uint64_t next_age_ = 1;
 };
 
 }  // namespace quorumor

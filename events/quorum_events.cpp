@@ -1,11 +1,15 @@
 #include "events/quorum_events.h"
 
 #include <algorithm>
-#include <bit>
-#include <map>
+#include <limits>
 
 namespace quorumor {
 namespace {
+
+constexpr Duration kLookEvery = 1s;
+constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
+constexpr std::size_t kNode = 64;  // the overhead of an entry in a map
+constexpr std::size_t kTexts = limits::kEventPayload + 2 * kNameMax;
 
 // Whom the signers are drawn for: no member has this id.
 NodeId subject() noexcept {
@@ -15,8 +19,9 @@ NodeId subject() noexcept {
   return out;
 }
 
-Digest content_digest(const Event& event) noexcept {
-  return hash("quorumor agreed content", {event_payload_digest(event.payload), as_bytes(event.topic)});
+Digest content_digest(const EventStore::Held& statement) {
+  const EventHeader event = decode_event(statement.rumor().content()).value();
+  return hash("quorumor agreed content", {event.payload_digest, as_bytes(event.name)});
 }
 
 EpochList drawing_epochs(const Keyring& ring) {
@@ -30,151 +35,165 @@ EpochList drawing_epochs(const Keyring& ring) {
 
 }  // namespace
 
+QuorumEvents::QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries)
+    : s_(needs), transitions_(transitions), store_(store), deliveries_(deliveries) {
+  store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
+    if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
+  });
+}
+
 std::size_t QuorumEvents::bytes() const noexcept {
-  std::size_t out = open_.capacity() * sizeof(Open) + done_.capacity() * sizeof(Done);
-  for (const Open& open : open_) out += open.event.payload.capacity() + open.signers.capacity() * sizeof(Signer);
-  return out;
+  return open_.size() * (sizeof(Open::value_type) + kNode) + own_.size() * (sizeof(Own) + kTexts + kNode) +
+         done_.size() * sizeof(Done);
 }
 
-// A vector that grows by doubling ends at these limits, since they are powers of two.
 std::size_t QuorumEvents::bytes_most() noexcept {
-  static_assert(std::has_single_bit(kOpenMost) && std::has_single_bit(kDoneMost) &&
-                std::has_single_bit(kWitnessesHeld));
-  return kOpenMost * (sizeof(Open) + limits::kEventPayload + kWitnessesHeld * sizeof(Signer)) +
-         kDoneMost * sizeof(Done);
+  return EventStore::kMost * (sizeof(Open::value_type) + kNode) +
+         EventStore::kOfOrigin * (sizeof(Own) + kTexts + kNode) + EventSnapshot::kAgreedMost * sizeof(Done);
 }
 
-QuorumEvents::Open& QuorumEvents::find_or_open(const Event& statement, const Digest& content) {
-  const auto held = std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.content == content; });
-  if (held != open_.end()) return *held;
-  if (open_.size() == kOpenMost) drop_one();
-  Open fresh;
-  fresh.content = content;
-  fresh.event = statement;
-  open_.push_back(std::move(fresh));
-  return open_.back();
-}
-
-void QuorumEvents::drop_one() {
-  std::map<NodeId, std::size_t> begun;
-  for (const Open& o : open_) ++begun[o.event.id];
-  const auto most =
-      std::max_element(begun.begin(), begun.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
-  const auto victim =
-      std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.event.id == most->first; });
-  if (victim->own_until) report(*victim);
-  open_.erase(victim);
-}
-
-void QuorumEvents::take(Event statement) {
-  const Digest content = content_digest(statement);
-  const auto is_same = [&](const Done& d) { return d.content == content && s_.now < d.until; };
-  if (std::any_of(done_.begin(), done_.end(), is_same)) return;
-  const auto left = std::clamp<Duration>(statement.sent_at + statement.ttl - s_.wall_now(), 0s, kEventTtlMax);
-  Open& open = find_or_open(statement, content);
-  if (statement.id == s_.id()) open.own_until = s_.now + left;
-  if (add(open, statement, s_.now + left)) open.until = std::max(open.until, s_.now + left);
-  open.until = std::max(open.until, open.own_until.value_or(open.until));
-  if (deliver_if_agreed(open) || open.until <= s_.now) open_.erase(open_.begin() + (&open - open_.data()));
-}
-
-// Of those that are not drawn nothing is kept: they may be thousands. True if the signer is drawn.
-bool QuorumEvents::add(Open& open, const Event& statement, Instant until) {
-  Signer signer;
-  signer.witness.accuser = statement.id;
-  signer.witness.generation = statement.generation;
-  signer.witness.epochs = drawing_epochs(s_.ring);
-  signer.sequence = statement.sequence;
-  signer.until = until;
-  if (!s_.policy->may_count(subject(), signer.witness)) return false;
-  const auto same = std::find_if(open.signers.begin(), open.signers.end(),
-                                 [&](const Signer& s) { return s.witness.accuser == statement.id; });
-  if (same == open.signers.end()) {
-    if (open.signers.size() < kWitnessesHeld) open.signers.push_back(std::move(signer));
-  } else if (same->witness.generation != statement.generation || same->until < until) {
-    *same = std::move(signer);
+void QuorumEvents::take(const EventKey& statement) {
+  const EventStore::Held* const held = store_.find(statement);
+  if (held == nullptr) return;
+  const Digest content = content_digest(*held);
+  const auto absorbs = [&](const Done& done) { return held->at < done.ends && done.content == content; };
+  if (std::any_of(done_.begin(), done_.end(), absorbs)) return deliveries_.add(statement.origin, statement.at);
+  const Instant until = held->until - EventStore::kSkew;
+  open_.emplace(Statement{content, statement}, until);
+  if (statement.origin == s_.id() && statement.at.generation == s_.generation) {
+    Own& own = own_[content];
+    if (own.until < until) own = {store_.notice_of(statement), until};
   }
-  return true;
+  Witness witness;
+  witness.accuser = statement.origin;
+  witness.epochs = drawing_epochs(s_.ring);
+  if (s_.policy->may_count(subject(), witness)) judge(content);
 }
 
-std::vector<Witness> QuorumEvents::counting(const Open& open) const {
-  const EpochList epochs = drawing_epochs(s_.ring);
-  std::vector<Witness> out;
-  for (const Signer& signer : open.signers) {
-    const Member* const member = s_.table.find(signer.witness.accuser);
-    const bool lives = member != nullptr && member->core &&
-                       member->core->core.at.generation == signer.witness.generation && s_.now < signer.until;
-    if (!lives) continue;
-    out.push_back(signer.witness);
-    out.back().epochs = epochs;
+// The statements of one content lie together, ordered by signer.
+QuorumEvents::Count QuorumEvents::count(const Digest& content) const {
+  Count out;
+  Witness witness;
+  witness.epochs = drawing_epochs(s_.ring);
+  const NodeId drawn_for = subject();
+  Instant longest;
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
+    const EventKey& key = at->first.key;
+    if (at->second <= s_.now || key.at.generation <= s_.verdicts.copied_through(key.origin)) continue;
+    if (!out.statements.empty() && out.statements.back().origin == key.origin) {
+      if (at->second > longest) out.statements.back() = key;
+      longest = std::max(longest, at->second);
+      continue;
+    }
+    witness.accuser = key.origin;
+    witness.generation = key.at.generation;
+    if (!s_.policy->may_count(drawn_for, witness)) continue;
+    out.witnesses.push_back(witness);
+    out.statements.push_back(key);
+    longest = at->second;
   }
+  out.tally = s_.policy->judge(drawn_for, out.witnesses, {});
   return out;
 }
 
-bool QuorumEvents::deliver_if_agreed(Open& open) {
-  const std::vector<Witness> signers = counting(open);
-  const Tally tally = s_.policy->judge(subject(), signers, {});
-  if (!tally.condemned) return false;
-  Event out = std::move(open.event);
-  for (const Witness& w : signers) {
-    out.signers.emplace_back(s_.table.find(w.accuser)->credential->credential.name);
+void QuorumEvents::judge(const Digest& content) {
+  if (!transitions_.may_declare()) {
+    was_gated_ = true;
+    return;
+  }
+  const Count counted = count(content);
+  if (!counted.tally.condemned || counted.statements.empty()) return;
+  const auto held = [this](const EventKey& key) -> const auto& { return store_.origin(key.origin)->events.at(key.at); };
+  const auto is_earlier = [&](const EventKey& a, const EventKey& b) { return held(a).at < held(b).at; };
+  Event out = store_.notice_of(*std::min_element(counted.statements.begin(), counted.statements.end(), is_earlier));
+  WallTime ends;
+  for (const EventKey& key : counted.statements) {
+    out.signers.emplace_back(store_.origin(key.origin)->credential->credential.name);
+    ends = std::max(ends, held(key).ends);
   }
   std::sort(out.signers.begin(), out.signers.end());
   s_.out.push(std::move(out));
   ++s_.counters.events_delivered;
-  if (done_.size() == kDoneMost) done_.erase(done_.begin());
-  done_.push_back({open.content, open.until});
-  return true;
+
+  note_done({content, ends});
+  unwritten_ = std::min(unwritten_ + 1, done_.size());
+  own_.erase(content);
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content;) {
+    deliveries_.add(at->first.key.origin, at->first.key.at);
+    at = open_.erase(at);
+  }
 }
 
-void QuorumEvents::report(const Open& open) const {
-  const std::vector<Witness> signers = counting(open);
-  const Tally tally = s_.policy->judge(subject(), signers, {});
-  Event out = open.event;
-  out.kind = Event::Kind::undeliverable;
-  out.reason = "event " + out.topic + ": of the members drawn for such events too few have signed it in time; " +
-               std::to_string(tally.needed) + " must";
-  s_.out.push(std::move(out));
+// Goes on after the content that was judged last, up to the end of the index.
+void QuorumEvents::judge_some(std::size_t contents) {
+  for (; contents > 0; --contents) {
+    auto at = open_.lower_bound({judged_, {}});
+    while (at != open_.end() && at->first.content == judged_) ++at;
+    if (at == open_.end()) {
+      judged_ = {};
+      return;
+    }
+    judged_ = at->first.content;
+    judge(judged_);
+  }
+}
+
+void QuorumEvents::note_done(const EventSnapshot::Agreed& agreed) {
+  if (done_.size() == EventSnapshot::kAgreedMost) done_.pop_front();
+  done_.push_back({agreed, s_.now + kEventTtlMax + Deliveries::kKept});
+}
+
+void QuorumEvents::report(const Digest& content, Event notice) const {
+  notice.kind = Event::Kind::undeliverable;
+  notice.reason = "event " + notice.topic + ": ";
+  if (transitions_.may_declare()) {
+    notice.reason += "of the members drawn for such events too few have signed it in time; " +
+                     std::to_string(count(content).tally.needed) + " must";
+  } else {
+    notice.reason +=
+        "this node cannot act on a quorum, because it has not synced with or heard enough members; run `quorumor "
+        "check`";
+  }
+  s_.out.push(std::move(notice));
 }
 
 void QuorumEvents::on_ring() {
-  std::erase_if(open_, [this](Open& open) { return deliver_if_agreed(open); });
+  judged_ = {};
+  judge_some(kAll);
 }
 
 void QuorumEvents::on_timer() {
-  std::erase_if(done_, [this](const Done& done) { return done.until <= s_.now; });
-  std::erase_if(open_, [this](Open& open) {
-    if (open.own_until && *open.own_until <= s_.now) {  // whatever others have stated for longer
-      report(open);
-      open.own_until.reset();
-    }
-    return open.until <= s_.now;
-  });
+  while (!done_.empty() && done_.front().until <= s_.now) done_.pop_front();
+  unwritten_ = std::min(unwritten_, done_.size());
+  if (s_.now < look_at_) return;
+  look_at_ = s_.now + kLookEvery;
+  if (transitions_.may_declare() && std::exchange(was_gated_, false)) {
+    on_ring();
+  } else {
+    judge_some(kJudgedAgain);
+  }
+  for (auto at = own_.begin(); at != own_.end();) {
+    const bool has_ended = at->second.until <= s_.now;
+    if (has_ended) report(at->first, std::move(at->second.notice));
+    at = has_ended ? own_.erase(at) : std::next(at);
+  }
 }
 
 std::optional<Instant> QuorumEvents::next_deadline() const {
-  std::optional<Instant> next;
-  const auto consider = [&next](const auto& list) {
-    for (const auto& one : list) {
-      if (!next || one.until < *next) next = one.until;
-    }
-  };
-  consider(open_);
-  consider(done_);
-  for (const Open& open : open_) {
-    if (open.own_until) next = std::min(*next, *open.own_until);
-  }
-  return next;
+  if (open_.empty() && own_.empty()) return std::nullopt;
+  return look_at_;
 }
 
-void QuorumEvents::forget_held(const Member& origin, EventWindow::Saved& window) const {
-  for (const Open& open : open_) {
-    for (const Signer& signer : open.signers) {
-      const bool is_of_window =
-          signer.witness.accuser == origin.id() && signer.witness.generation == origin.core->core.at.generation;
-      if (is_of_window) window.forget(signer.sequence);
+void QuorumEvents::restore(const std::vector<EventSnapshot::Agreed>& agreed) {
+  for (const auto& each : agreed) {
+    if (each.ends > s_.wall_now() - std::chrono::duration_cast<std::chrono::milliseconds>(Deliveries::kKept)) {
+      note_done(each);
     }
   }
+}
+
+void QuorumEvents::save(EventSnapshot& out, bool all) const {
+  out.agreed.assign(all ? done_.begin() : done_.end() - static_cast<std::ptrdiff_t>(unwritten_), done_.end());
 }
 
 }  // namespace quorumor

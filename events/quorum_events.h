@@ -1,79 +1,95 @@
-// Events that no single member can cause (PROTOCOL section 10): each signer states the same name and payload in an
-// event of its own, and the application gets the event once, when k of the members that are drawn have signed. Who is
-// drawn, and how many must agree, is decided as for deaths, by the policy: the same members for all such events of an
-// epoch, so that nobody can choose a name for which liars are drawn. So B liars can neither cause an event nor, with
-// the honest members that sign, prevent it.
+// Events that no single member can cause (PROTOCOL section 10). Each signer states the same name and payload in an
+// event of its own. The application gets the event once, when k of the drawn members have signed. The policy draws and
+// counts the signers as it does the observers of a member. The draw is the same for all such events of an epoch, so
+// nobody can choose a name for which liars are drawn. B liars can neither cause an event nor prevent it.
 //
 // Rules:
-//  * A statement counts until its own TTL is over, and while its signer's process lives. A signer that has restarted
-//    must sign again.
-//  * What was delivered is not delivered again until all statements that it rested on have ended: else a liar's short
-//    TTL would have late signers cause it twice. After a restart, a node delivers it again only if k drawn members send
-//    statements that the node had not taken before.
-//  * If too few have signed when a signer's own statement ends, its application hears that (Event::undeliverable).
-//  * In a snapshot, statements of what is not delivered count as not taken: after a restart the next sync brings them.
+// * This node delivers only while it could declare a death (Transitions::may_declare). An eclipsed node, or one that
+//   has just started, may compute k for too few members.
+// * A statement counts until its TTL ends, even if its signer restarts meanwhile.
+// * No statement is discarded for not counting yet. Open statements are judged again when the gate opens or the epochs
+//   change, and kJudgedAgain contents are judged each second because the standing of members changes.
+// * A delivered event absorbs all statements that were signed before the last of its own statements ended. Otherwise
+//   late signers would cause it twice. Statements enter the record of deliveries only when they are used or absorbed.
+// * If the event is not delivered when this node's own statement ends, the application gets Event::undeliverable.
 //
-// An attacker can still: state what nobody else states; that costs its own budget of events and is never delivered.
-// Bound: kOpenMost open contents, kDoneMost delivered ones, kWitnessesHeld signers of each. When full, the oldest
-// content of the member that began most of them gives way. Not thread-safe.
+// Bound: statements live in the event store, and this class only indexes them. So each signer has its own share, and
+// no signer can displace the statements of another. Delivered contents: EventSnapshot::kAgreedMost; beyond that, the
+// oldest is dropped.
 #pragma once
 
-#include "membership/state/self_claim.h"
-#include "membership/table/event_window.h"
+#include "events/deliveries.h"
+#include "events/event_store.h"
+#include "membership/state/transitions.h"
 
-#include <optional>
-#include <vector>
+#include <deque>
+#include <map>
 
 namespace quorumor {
 
 class QuorumEvents {
  public:
-  static constexpr std::size_t kOpenMost = 128;
-  static constexpr std::size_t kDoneMost = 1024;
+  static constexpr std::size_t kJudgedAgain = 512;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, UsesPolicy, UsesCounters, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsRing, ReadsTable, ReadsVerdicts,
+                                UsesPolicy, UsesCounters, UsesOutputs>;
 
-  explicit QuorumEvents(const Needs& needs) : s_(needs) {}
+  QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries);
+  QuorumEvents(const QuorumEvents&) = delete;  // the store refers to this object
+  QuorumEvents& operator=(const QuorumEvents&) = delete;
 
-  // Requires: a user event with EventPolicy::corroborated that its origin's window has accepted.
-  void take(Event statement);
+  // Takes a statement from the store; does nothing if the store has dropped it.
+  void take(const EventKey& statement);
   void on_ring();
   void on_timer();
   std::optional<Instant> next_deadline() const;
-  // Removes from `window`, which belongs to the origin's current generation, the statements of what is not delivered
-  // yet.
-  void forget_held(const Member& origin, EventWindow::Saved& window) const;
-  std::size_t size() const noexcept { return open_.size(); }  // at most kOpenMost
-  std::size_t bytes() const noexcept;                         // of all that is held; at most bytes_most()
+
+  void restore(const std::vector<EventSnapshot::Agreed>& agreed);
+  // Adds all delivered contents, or only those since note_written.
+  void save(EventSnapshot& out, bool all) const;
+  void note_written() noexcept { unwritten_ = 0; }
+
+  std::size_t statements() const noexcept { return open_.size(); }  // at most the size of the store
+  std::size_t bytes() const noexcept;                               // of all that is held; at most bytes_most()
   static std::size_t bytes_most() noexcept;
 
  private:
-  struct Signer {
-    Witness witness;
-    Sequence sequence;
+  struct Statement {
+    Digest content{};
+    EventKey key;
+    friend auto operator<=>(const Statement&, const Statement&) = default;
+  };
+  using Open = std::map<Statement, Instant>;  // with the end of each statement's TTL
+  struct Own {
+    Event notice;
     Instant until;
   };
-  struct Open {
-    Digest content{};
-    Event event;                         // as it will be delivered
-    Instant until;                       // the end of the last statement
-    std::vector<Signer> signers;         // those that are drawn, or may be once others are out of reach
-    std::optional<Instant> own_until{};  // this node's application has signed, and its TTL ends then
-  };
-  struct Done {
-    Digest content{};
+  struct Done : EventSnapshot::Agreed {
     Instant until;
   };
-  Open& find_or_open(const Event& statement, const Digest& content);
-  bool add(Open& open, const Event& statement, Instant until);
-  void drop_one();
-  bool deliver_if_agreed(Open& open);
-  std::vector<Witness> counting(const Open& open) const;
-  void report(const Open& open) const;
+  struct Count {
+    std::vector<Witness> witnesses;    // one for each signer that is drawn, or may be once others are out of reach
+    std::vector<EventKey> statements;  // of each of them, the one that lasts longest
+    Tally tally;
+  };
+
+  Count count(const Digest& content) const;
+  void judge(const Digest& content);
+  void judge_some(std::size_t contents);
+  void note_done(const EventSnapshot::Agreed& agreed);
+  void report(const Digest& content, Event notice) const;
 
   Needs s_;
-  std::vector<Open> open_;  // oldest first
-  std::vector<Done> done_;
+  const Transitions& transitions_;
+  EventStore& store_;
+  Deliveries& deliveries_;
+  Open open_;
+  std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
+  std::deque<Done> done_;      // oldest first
+  std::size_t unwritten_ = 0;  // at the end of done_
+  Digest judged_{};            // the last content that was judged again
+  bool was_gated_ = false;     // a judgement was skipped because the gate was closed
+  Instant look_at_;
 };
 
 }  // namespace quorumor

@@ -147,6 +147,25 @@ void make_snapshots() {
   wrong.instead(51, 2 + 80, "record", record);
 }
 
+void make_event_snapshots() {
+  const ClusterId cluster{};
+  const EventPosition first{Generation{1}, Sequence{1}}, third{Generation{1}, Sequence{3}};
+  Snapshot snapshot;
+  snapshot.events = {{{NodeId{}, {{first, first}, {third, third}}}}, {{ByteVector(100), ByteVector(4)}}, {{{}, kThen}}};
+  const ByteVector file = encode_snapshot(cluster, snapshot);
+  const Wrong wrong("files/snapshot_of_events", 1, file, [&](Bytes bytes) {
+    return decode_snapshot(cluster, checked("quorumor snapshot", bytes)).has_value();
+  });
+  const std::size_t origins = file.size() - kChecksum - encode_event_snapshot(*snapshot.events).size();
+  const std::size_t ranges = origins + 4 + 16, own = ranges + 4 + 2 * 32, agreed = own + 4 + 2 + 100 + 2 + 4;
+  wrong.at(origins, "origins", little_endian<std::uint32_t>(EventSnapshot::kOriginsMost + 1));
+  wrong.at(ranges, "ranges", little_endian<std::uint32_t>(EventSnapshot::kRangesOfOrigin + 1));
+  wrong.at(ranges + 4 + 32, "order", byte(0));
+  wrong.at(own, "own", little_endian<std::uint32_t>(EventSnapshot::kOwnMost + 1));
+  wrong.at(own + 4, "record", byte(1));
+  wrong.at(agreed, "agreed", little_endian<std::uint32_t>(EventSnapshot::kAgreedMost + 1));
+}
+
 // A whole, and two changes behind it: the second forgets a member.
 void make_member_lists() {
   const ClusterId cluster{};
@@ -240,6 +259,7 @@ void make_damaged_seeds() {
   auto rng = test::test_rng("seeds that are damaged");
   make_rings();
   make_snapshots();
+  make_event_snapshots();
   make_member_lists();
   make_verdicts();
   make_small_files();

@@ -6,6 +6,8 @@
 #include "sync/sessions.h"
 #include "sync/turns.h"
 
+#include <set>
+
 namespace quorumor {
 
 // What this side still has to send, in this order. So the peer knows the revoked members before it gets the ring's
@@ -17,19 +19,18 @@ struct OwnPart {
   std::vector<std::uint64_t> members;  // likewise
   bool describes = false;              // this turn describes branches: the peer may still turn out to lack members
   bool asks = false;                   // this turn needs an answer
-  bool are_events_listed = false;      // the peer knows which live events this side holds
-  bool is_summed_up = false;           // accusations and events are being told, or have been
+  std::optional<std::vector<std::uint64_t>> unlisted;  // digests of live events that the peer is yet to be shown
+  bool is_summed_up = false;                           // accusations and events are being told, or have been
   std::vector<NodeId> accused;
-  std::vector<Events::LiveKey> events;  // last first
+  std::vector<EventKey> events;  // last first
+  std::set<NodeId> origins;      // whose events have been sent, after a credential if necessary
 
   bool are_members_told() const noexcept { return is_ring_told && renewed.empty() && members.empty(); }
 };
 
 // By this value two sides compare their live events. The key is the session's, so nobody can sign two events that have
-// the same. Requires: the event is held.
-inline std::uint64_t event_digest(const DigestTree::Key& key, const Events& events, const Events::LiveKey& event) {
-  return siphash(key, events.find(event.origin, event.sequence).record);
-}
+// the same.
+inline std::uint64_t event_digest(const DigestTree::Key& key, Bytes record) { return siphash(key, record); }
 
 struct Sessions::Session {
   ~Session() { wipe(out); }  // a ring that was sent holds epoch keys
@@ -60,7 +61,7 @@ struct Sessions::Session {
   std::optional<OwnPart> part;                // set once this side's first part has begun
   std::optional<Reconciliation> differences;  // set once either side describes its tree
   DigestTree::Key tree_key{};                 // set then
-  std::vector<std::uint64_t> peer_events;     // the live events that the peer holds, by keyed hash; ascending
+  std::vector<std::uint64_t> peer_events;     // the live events that the peer holds, by keyed hash
   bool tells_all = false;                     // a server whose client knows no member but itself
   bool peer_describes = false;                // in this turn of the peer's
   bool is_peer_told = false;                  // the peer has told all that this side lacks, as far as it knows

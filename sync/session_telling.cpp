@@ -1,4 +1,5 @@
 // Sends this side's part of a session to the peer, one chunk at a time.
+#include "defense/quota/budgets.h"
 #include "epochs/rotation/epoch_rules.h"
 #include "epochs/rotation/provisional.h"
 #include "sync/foreign_exchange.h"
@@ -106,11 +107,10 @@ void Sessions::begin_part(Session& session) {
   if (session.tells_all) {
     part.members.reserve(all.size());
     // Without those that are gone; but with the peer's own past, and with whoever has left an event behind.
-    const auto events = intake_.events().live();
     for (auto it = all.rbegin(); it != all.rend(); ++it) {
       const NodeId id = (*it)->id();
-      const auto is_of = [&id](const Events::LiveKey& event) { return event.origin == id; };
-      if (!(*it)->omitted || id == session.peer || std::any_of(events.begin(), events.end(), is_of)) {
+      const EventStore::Origin* const origin = intake_.events().store().origin(id);
+      if (!(*it)->omitted || id == session.peer || (origin != nullptr && !origin->events.empty())) {
         part.members.push_back(id_prefix(id));
       }
     }
@@ -147,7 +147,7 @@ void Sessions::send_next_chunk(Session& session) {
   if (part.are_members_told() && describe(session, size)) {
     if (!part.describes && !std::exchange(part.is_summed_up, true)) sum_up(session);
     add_accusations(part, chunk, size);
-    if (part.accused.empty()) add_events(part, chunk, size);
+    if (part.accused.empty()) add_events(session, chunk, size);
     if (part.accused.empty() && part.events.empty()) {
       append_if_any(chunk, session.out);
       end_turn(session);
@@ -166,11 +166,15 @@ void Sessions::sum_up(Session& session) {
     const bool is_shown = !member->omitted || (session.differences && session.differences->was_told(*member));
     if (is_shown) part.accused.push_back(member->id());
   }
-  part.events = intake_.events().live();
-  std::erase_if(part.events, [&](const Events::LiveKey& event) {
-    const auto& held = session.peer_events;
-    return std::binary_search(held.begin(), held.end(), event_digest(session.tree_key, intake_.events(), event));
-  });
+  const EventStore& store = intake_.events().store();
+  std::vector<std::uint64_t>& held = session.peer_events;
+  std::sort(held.begin(), held.end());
+  for (const EventKey& key : store.keys()) {
+    if (part.events.size() == budgets::kEventsSynced.burst()) break;
+    const std::uint64_t digest = event_digest(session.tree_key, store.find(key)->record);
+    if (!std::binary_search(held.begin(), held.end(), digest)) part.events.push_back(key);
+  }
+  std::reverse(part.events.begin(), part.events.end());
 }
 
 // True once all are told. What is learned meanwhile is told as well: they are counted, not listed.
@@ -226,14 +230,27 @@ void Sessions::add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t&
   }
 }
 
-void Sessions::add_events(OwnPart& part, StreamMessage& chunk, std::size_t size) {
-  while (!part.events.empty() && size < kChunk && chunk.rumors.size() < limits::kStreamRumors) {
-    const Events::LiveKey key = part.events.back();
+// The peer may not know an origin that is gone, so that origin's credential goes right before its first event. Events
+// beyond the peer's budget wait for another sync.
+void Sessions::add_events(Session& session, StreamMessage& chunk, std::size_t size) {
+  OwnPart& part = *session.part;
+  const EventStore& store = intake_.events().store();
+  const Member* const peer = s_.table.find(session.peer);
+  const auto add = [&](const Rumor& rumor) {
+    chunk.rumors.push_back(rumor);
+    size += rumor_size(rumor);
+  };
+  while (!part.events.empty() && size < kChunk && chunk.rumors.size() + 2 <= limits::kStreamRumors) {
+    const EventKey key = part.events.back();
     part.events.pop_back();
-    const Rumor event = intake_.events().find(key.origin, key.sequence);
-    if (event.record.empty()) continue;
-    chunk.rumors.push_back(event);
-    size += rumor_size(event);
+    const EventStore::Held* const event = store.find(key);
+    if (event == nullptr) continue;
+    if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::kEventsSynced)) return part.events.clear();
+    const Member* const origin = s_.table.find(key.origin);
+    if (part.origins.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
+      add({RumorKind::credential, store.origin(key.origin)->credential->record, {}});
+    }
+    add(event->rumor());
   }
 }
 

@@ -14,13 +14,14 @@ Reconciliation& Sessions::differences(Session& session) {
 }
 
 bool Sessions::on_tree(Session& session) {
-  session.records += message_.tree.entries();
+  const std::vector<std::uint64_t>& events = message_.tree.events;
+  session.records += message_.tree.entries() - events.size();
   if (session.records > kRecordsMax) return refuse(session, Refusal::malformed), false;
   if (!message_.tree.branches.empty()) session.peer_describes = true;
-  if (!message_.tree.events.empty()) {
-    session.peer_events = message_.tree.events;
-    std::sort(session.peer_events.begin(), session.peer_events.end());
+  if (session.peer_events.size() + events.size() > 2 * EventStore::kMost) {
+    return refuse(session, Refusal::malformed), false;
   }
+  session.peer_events.insert(session.peer_events.end(), events.begin(), events.end());
   if (!differences(session).take(message_.tree)) return refuse(session, Refusal::malformed), false;
   settle_omitted(session);
   return true;
@@ -81,21 +82,27 @@ bool Sessions::describe(Session& session, std::size_t& size) {
   OwnPart& part = *session.part;
   if (!session.differences) return true;
   const bool is_told = session.differences->is_told();
-  const auto events = part.are_events_listed ? std::vector<Events::LiveKey>{} : intake_.events().live();
+  if (!part.unlisted) {
+    const EventStore& store = intake_.events().store();
+    part.unlisted.emplace();
+    for (const EventKey& key : store.keys()) {
+      part.unlisted->push_back(event_digest(session.tree_key, store.find(key)->record));
+    }
+  }
+  std::vector<std::uint64_t>& events = *part.unlisted;
   if (is_told && events.empty()) return true;
   if (size >= limits::kStreamMessage / 2) return false;
   StreamMessage message;
   message.kind = StreamKind::tree;
-  for (const Events::LiveKey& event : events) {
-    message.tree.events.push_back(event_digest(session.tree_key, intake_.events(), event));
-  }
-  part.are_events_listed = true;
+  const auto listed = events.end() - static_cast<std::ptrdiff_t>(std::min(events.size(), TreeView::kEventsMost));
+  message.tree.events.assign(listed, events.end());
+  events.erase(listed, events.end());
   session.differences->describe(message.tree, limits::kStreamMessage / 2 - size);
   part.describes = part.describes || !message.tree.branches.empty();
   part.asks = part.asks || !is_told;
   size += stream_message_size(message);
   append_stream_message(message, session.out);
-  return session.differences->is_told();
+  return session.differences->is_told() && events.empty();
 }
 
 // True if the member has changed since this side compared it: then the peer has just told it, or gossip tells

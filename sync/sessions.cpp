@@ -255,6 +255,9 @@ bool Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
     if (result == IntakeResult::forged) note_forged(session, rumor);
     if (session.forged > kForgedMost) return refuse(session, Refusal::malformed), false;
+    if (rumor.kind == RumorKind::event && session.peer_events.size() < EventStore::kMost) {
+      session.peer_events.push_back(event_digest(session.tree_key, rumor.record));  // so it is not sent back
+    }
     if (rumor.kind != RumorKind::core) continue;
     if (result == IntakeResult::known) on_known_core(session, rumor);
     if (result == IntakeResult::accepted) ++session.learned;

@@ -12,7 +12,8 @@
 //
 // Bounds: `streams_max` sessions; 4 KiB and `stream_deadline` until authenticated; then 64 KiB per message, and
 // kRecordsMax records and digests, kTurnsMost turns and `sync_deadline` per session. Each session has one chunk in
-// flight: the next is built when the driver has drained it. A session holds 16 bytes for each member while it compares.
+// flight: the next is built when the driver has drained it. A session holds 16 bytes for each member while it compares,
+// and 16 for each live event.
 #pragma once
 
 #include "membership/intake/frame_intake.h"
@@ -100,7 +101,7 @@ class Sessions {
   bool add_verdicts(OwnPart& part, StreamMessage& chunk, std::size_t& size);
   void add_members(Session& session, StreamMessage& chunk, std::size_t& size);
   void add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t& size);
-  void add_events(OwnPart& part, StreamMessage& chunk, std::size_t size);
+  void add_events(Session& session, StreamMessage& chunk, std::size_t size);
   void send(Session& session);
   void refuse(Session& session, Refusal reason);
   void tell_refusal(const Session& session, Refusal reason);
@@ -119,6 +120,7 @@ class Sessions {
   StreamMessage message_;
   RefusalNotes notes_;
   SessionLog log_;
+  PerMember<Gcra> events_sent_{s_.table};  // budgets::kEventsSynced
 };
 
 }  // namespace quorumor

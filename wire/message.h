@@ -89,7 +89,8 @@ struct Message {
   std::uint64_t digest = 0;
   Sequence sequence;
   Belief belief;
-  std::uint32_t next_event = 0;  // the low half of the sequence that the sender's own next event will have
+  std::uint32_t next_event = 0;    // the low half of the sequence that the sender's own next event will have
+  std::uint8_t event_summary = 0;  // in acks: a hash of the sender's live events; 0: none
   boost::container::static_vector<Rumor, limits::kRumors> rumors;
 
   // For some kinds only; not touched for the others.

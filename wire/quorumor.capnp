@@ -34,6 +34,7 @@ struct Message {
   }
   rumors @16 :List(Rumor);
   nextEvent @17 :UInt32;         # the low half of the sequence of the sender's next event; uses former padding
+  eventSummary @19 :UInt8;       # in acks: a hash of the sender's live events, or 0; uses former padding
 }
 
 struct Relay {

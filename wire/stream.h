@@ -52,7 +52,7 @@ struct RingView {
 // asks for, and the events that it need not be told. Decoding ensures that the counts match, and that a prefix has no
 // digit beyond its own.
 struct TreeView {
-  static constexpr std::size_t kEventsMost = 512;  // as many as a node holds (events/events.h)
+  static constexpr std::size_t kEventsMost = 512;  // in one message; a longer list takes several
   struct Branch {
     std::uint64_t prefix = 0;   // the first digits of the ids below it, from the top; the rest is 0
     std::uint8_t digits = 0;    // how many, 0 to 16

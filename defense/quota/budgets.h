@@ -25,7 +25,7 @@
 //  * accusations, by accuser, in subjects that it accuses again: above it they are dropped unverified. After
 //    two refutations an accuser does not count for ten minutes, so little is lost. An honest observer accuses a member
 //    again and again only if that member's datagrams do not arrive, and that member refutes: its own node allows less.
-//  * events, by origin: above it they are dropped unverified, and asked for later (events/event_gaps.h). All members
+//  * events, by origin: above it they are dropped unverified, and fetched later (events/events.h). All members
 //    share 50 a second in the long run, so that it does not matter how many of them flood; a member of a small cluster
 //    has 10. Its own node allows less, because jitter on the way makes bursts.
 //  * answers, by the peer that answers a query, or confirms an answer: above it they are dropped, and sent again. An
@@ -82,6 +82,15 @@ constexpr Rate wants(const Crowd& c) { return {2, Duration{1s} * c.over(4, 12), 
 
 constexpr Rate events(const Crowd& c) { return {50, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 100}; }
 constexpr Rate own_events(const Crowd& c) { return {40, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 50}; }
+// The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
+// origin has room for in the store (events/event_store.h).
+constexpr Rate event_backlog(const Crowd& c) {
+  const std::int64_t sharing = std::max<std::int64_t>(c.over(1, 500), 5);
+  return {50, Duration{1s} * sharing,
+          static_cast<std::uint32_t>(std::min<std::int64_t>(100 + 50 * 3600 / sharing, 4608))};
+}
+// Events that syncs send to one peer: enough for the backlogs of four busy origins at once.
+inline constexpr Rate kEventsSynced{256, 1s, 16'384};
 
 constexpr Rate of(Channel channel, const Crowd& crowd) {
   switch (channel) {

@@ -44,6 +44,7 @@ void FrameIntake::note_sender(const Opened& frame, const Message& message) {
   if (contact.stated.stands_before(stated)) contact.stated = stated;
   const bool agrees = message.digest == pair_digest(s_, sender) || reaper_.follows(sender, message.digest);
   if (digests_.note(s_.now, sender, agrees, was_probed)) s_.effects.post(SyncWished{sender.id()});
+  if (was_probed) intake_.events().repair().on_ack(sender, message.event_summary);
 }
 
 void FrameIntake::apply_rumors(const Member& sender, const Message& message, Wants& missing) {

@@ -61,7 +61,7 @@ IntakeResult Intake::count(IntakeResult result) noexcept {
 }
 
 IntakeResult Intake::event(const Rumor& rumor) {
-  const IntakeResult result = events_.take(rumor, told_by_);
+  const IntakeResult result = events_.take(rumor, told_by_, passed_over_);
   if (result == IntakeResult::orphaned) missing_ = events_.missing();
   return result;
 }
@@ -184,7 +184,6 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (before && before->generation != core.at.generation) {
     s_.contacts.on_restart(member);
     epochs_.on_restart(member);
-    if (s_.quotas.floods(s_.now, member)) events_.shed(core.id);  // whoever knows the new process takes none of them
   }
 
   const bool restarts = before && before->generation != core.at.generation && member.is_live();
@@ -199,9 +198,6 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);
   if (restoring_) return IntakeResult::accepted;
-  const bool is_new_process = !before || before->generation != core.at.generation;
-  const bool began_here = s_.joined && began_at(s_.self->core->core.at.generation) < began_at(core.at.generation);
-  if (is_new_process && began_here && Sequence{1} < core.next_event) member.own_events().take_all();
   s_.effects.post(RecordHeld{RumorKind::core, core.id});
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};

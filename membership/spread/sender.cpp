@@ -17,6 +17,7 @@ constexpr std::size_t kCarriedAccusationMost = 800;
 Message& Sender::blank(MessageKind kind, Sequence sequence) {
   blank_.kind = kind;
   blank_.sequence = sequence;
+  blank_.event_summary = 0;
   blank_.rumors.clear();
   blank_.wants.clear();
   return blank_;

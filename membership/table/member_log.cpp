@@ -66,6 +66,11 @@ Snapshot merge(std::vector<Snapshot>& pieces) {
     }
     told.insert(here.begin(), here.end());
   }
+  std::vector<EventSnapshot> events;
+  for (Snapshot& piece : pieces) {
+    if (piece.events) events.push_back(std::move(*piece.events));
+  }
+  if (!events.empty()) out.events = merge_events(std::move(events));
   std::reverse(out.members.begin(), out.members.end());  // in the order in which they were written
   return out;
 }

@@ -11,14 +11,9 @@ static_assert(sizeof(Member) == 56, "a simulated cluster has n * n of them");
 
 // --- a member ------------------------------------------------------------------------------------------------------
 
-EventWindow::Novelty Member::judge_event(Sequence sequence) const noexcept {
-  if (dossier->events) return dossier->events->window.judge(sequence);
-  return EventWindow(core->core.next_event).judge(sequence);
-}
-
 EventsTaken& Member::own_events() {
   Lazy<EventsTaken>& events = dossier.own().events;
-  if (!events) events.own().begin(EventWindow(core->core.next_event));
+  if (!events) events.own().begin(core->core.next_event);
   return events.own();
 }
 
@@ -155,7 +150,7 @@ bool MemberTable::set_core(Member& member, HeldCore core) {
   if (member.body && body_digest(member.body->record) != whole.body_digest) member.body.reset();
   const bool is_new_process = !member.core || member.core->core.at.generation != whole.at.generation;
   if (is_new_process) {
-    if (member.dossier->events) member.own_events().begin(EventWindow(whole.next_event));
+    if (member.dossier->events) member.own_events().begin(whole.next_event);
   } else if (member.core->core.next_event != whole.next_event) {
     // Later cores of the same process name later sequences: those before were events for us as well.
     member.own_events();

@@ -69,8 +69,7 @@ struct Member {
     return renewal() != nullptr && renewal()->credential.serial == serial ? *renewal() : *credential;
   }
 
-  // Whether the member's event of this sequence was taken. Requires: core.
-  EventWindow::Novelty judge_event(Sequence sequence) const noexcept;
+  // Requires: core.
   EventsTaken& own_events();
 };
 

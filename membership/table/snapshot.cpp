@@ -77,6 +77,8 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
     QUORUMOR_ASSERT(content_bytes(record) <= kSnapshotRecordMax);
     size += content_bytes(record) + 3 * sizeof(std::uint16_t) + sizeof(std::uint8_t) + sizeof(std::uint64_t);
   }
+  const ByteVector events = snapshot.events ? encode_event_snapshot(*snapshot.events) : ByteVector{};
+  size += events.size();
 
   ByteVector out(size + kChecksumBytes);
   Writer w(out);
@@ -98,6 +100,7 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   for (const Floor& floor : snapshot.floors) write_floor(w, floor);
   w.u32(static_cast<std::uint32_t>(snapshot.windows.size()));
   for (const SnapshotWindow& window : snapshot.windows) write_window(w, window);
+  w.raw(events);
   w.raw(checksum(w.finish()));
   QUORUMOR_ASSERT(w.finish().size() == out.size());
   return out;
@@ -137,6 +140,10 @@ Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes 
   const std::size_t windows = r.u32();
   if (windows > kSnapshotWindowsMax) return SnapshotError::damaged;
   for (std::size_t i = 0; i < windows && !r.failed(); ++i) out.windows.push_back(read_window(r));
+  if (!r.failed() && r.left() > 0) {
+    out.events = decode_event_snapshot(r.raw(r.left()));
+    if (!out.events) return SnapshotError::damaged;
+  }
   if (!r.finish()) return SnapshotError::damaged;
   return out;
 }

@@ -3,22 +3,22 @@
 // that were gone it says since when, so that a restart neither takes them for candidates nor begins their time anew. Of
 // those that were forgotten it holds the floors (floors.h).
 //
-// Also stored: which events of each member were delivered already (membership/table/event_window.h), so that a restart
-// delivers none twice; the live peak: the most members held live at once, from which quorums are computed; the heard
+// Also stored: the record of delivered events and this node's own live events (membership/table/event_snapshot.h);
+// the live peak: the most members held live at once, from which quorums are computed; the heard
 // peak: the most that this node has ever heard itself (defense/sampling/census.h); and the anchors: the members to dial
 // first (node/joining/anchors.h).
 //
 // Layout: "QSNAP4" | cluster id 32 | live peak u32 | heard peak u32 | anchor count u8 | id 16 ... | member count u32 |
 // {credential bytes16 | core bytes16 | body bytes16 | state u8 | since u64} ... | floor count u32 | {id 16 | serial u64
 // | generation u64 | incarnation u64 | until u64} ... | window count u32 | {origin 16 | generation u64 | from u64 |
-// newest u64 | seen u64 x 16} ... | BLAKE2b-256 of all before. Integers are little-endian, times are ms since 1970;
-// state and since are 0 unless the member was gone. A damaged snapshot is set aside; that costs speed, and events that
-// are still live may be delivered again.
+// newest u64 | seen u64 x 16} ... | events, if any bytes are left | BLAKE2b-256 of all before. Integers are
+// little-endian, times are ms since 1970; state and since are 0 unless the member was gone. A damaged snapshot is set
+// aside; that costs speed, and events that are still live may be delivered again.
 #pragma once
 
 #include "base/result.h"
 #include "crypto/cluster.h"
-#include "membership/table/event_window.h"
+#include "membership/table/event_snapshot.h"
 #include "membership/table/floors.h"
 #include "wire/message.h"
 
@@ -44,7 +44,7 @@ struct SnapshotRecord {
 struct SnapshotWindow {
   NodeId origin{};
   Generation generation;  // of the origin: a window is valid for one generation only
-  EventWindow::Saved window;
+  EventWindow window;
   friend bool operator==(const SnapshotWindow&, const SnapshotWindow&) = default;
 };
 inline constexpr std::size_t kAnchorsMax = 4;
@@ -54,7 +54,8 @@ struct Snapshot {
   AnchorIds anchors;
   std::vector<SnapshotRecord> members;
   std::vector<Floor> floors;
-  std::vector<SnapshotWindow> windows;
+  std::vector<SnapshotWindow> windows;    // only in older snapshots
+  std::optional<EventSnapshot> events{};  // absent in older snapshots
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 inline constexpr std::size_t kSnapshotMembersMax = 16384;
@@ -65,7 +66,8 @@ inline constexpr std::size_t kSnapshotWindow = 16 + 8 + 8 + 8 + 8 * EventWindow:
 inline constexpr std::size_t kSnapshotFloor = 16 + 4 * 8;
 inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 1 + 16 * kAnchorsMax + 4 + 4 + 4 + 32 +
                                                  kSnapshotMembersMax * (kSnapshotRecordMax + 3 * 2 + 1 + 8) +
-                                                 Floors::kMost * kSnapshotFloor + kSnapshotWindowsMax * kSnapshotWindow;
+                                                 Floors::kMost * kSnapshotFloor +
+                                                 kSnapshotWindowsMax * kSnapshotWindow + EventSnapshot::kBytesMax;
 
 enum class SnapshotError : std::uint8_t { damaged, wrong_cluster, other_layout };
 // Requires: at most kSnapshotMembersMax members, each of at most kSnapshotRecordMax bytes, Floors::kMost floors and

@@ -11,6 +11,8 @@ namespace {
 
 // Snapshots are written at most this often: they cost an fsync and only save time at a restart.
 constexpr Duration kSnapshotInterval = 10s;
+// After a delivery the snapshot is due sooner, because a crash before the write repeats the event.
+constexpr Duration kDeliveryInterval = 1s;
 // What others have sent of the authority's words is written at most this often: a cluster that has many learns them in
 // a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
 constexpr Duration kVerdictInterval = 1s;
@@ -75,6 +77,10 @@ void NodeCore::Impl::note_due() {
   if (due) due = std::max(*due, state.now);
 }
 
+Instant NodeCore::Impl::snapshot_due() const noexcept {
+  return events.is_unwritten() ? snapshot_at - (kSnapshotInterval - kDeliveryInterval) : snapshot_at;
+}
+
 void NodeCore::Impl::persist() {
   // Behind an announcement of this node that is being written, the ring would take its place on disk.
   if (ring_written != state.ring.version() && !own.is_pending()) {
@@ -83,13 +89,15 @@ void NodeCore::Impl::persist() {
     if (!own.is_on_disk(ring_written)) state.out.push(Persist{Persist::What::ring, is_first, state.ring.serialize()});
   }
   if (revocations.is_unwritten() && (state.now >= verdicts_at || state.silent)) persist_verdicts(false);
-  if (state.snapshot_dirty && state.now >= snapshot_at) {
+  if (state.snapshot_dirty && state.now >= snapshot_due()) {
     state.snapshot_dirty = false;
     snapshot_at = state.now + kSnapshotInterval;
-    if (!writes_snapshots) return writer.floors.clear();
-    if (ByteVector news = next_members(); !news.empty()) {
+    if (!writes_snapshots) {
+      writer.floors.clear();
+    } else if (ByteVector news = next_members(); !news.empty()) {
       state.out.push(Persist{Persist::What::members, false, std::move(news)});
     }
+    events.note_written();
   }
 }
 
@@ -120,7 +128,7 @@ std::optional<Instant> NodeCore::Impl::earliest() const {
   machines.each([&](const auto& m) {
     if constexpr (requires { m.next_deadline(); }) keep_earlier(best, m.next_deadline());
   });
-  if (state.snapshot_dirty) keep_earlier(best, snapshot_at);
+  if (state.snapshot_dirty) keep_earlier(best, snapshot_due());
   if (revocations.is_unwritten()) keep_earlier(best, verdicts_at);
   return best;
 }
@@ -146,7 +154,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   for (const SnapshotRecord& record : snapshot.members) {
     if (is_floor_record(record)) i.state.floors.keep_credential(record.body);
   }
-  for (const SnapshotWindow& window : snapshot.windows) i.events.restore(window);
+  i.events.restore(snapshot);
   i.self.begin();
   i.epochs.begin();
   i.keymaster.on_ring();

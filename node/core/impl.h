@@ -25,10 +25,10 @@ struct NodeCore::Impl {
   NodeParts state;
   // In order of dependency (registry.h).
   using Machines =
-      RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Revocations, Sender, EventGaps, QuorumEvents,
-                 EventSequencer, Events, Queries, Epochs, LateClaims, Intake, KeyExchange, FrameIntake, Sessions,
-                 Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch, Gossiper,
-                 Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
+      RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Revocations, Sender, EventStore, Deliveries,
+                 EventGaps, QuorumEvents, EventSequencer, Events, Queries, Epochs, LateClaims, Intake, KeyExchange,
+                 FrameIntake, Sessions, Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser,
+                 Watch, Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
   Machines machines{state};
   SelfClaim& self = machines.get<SelfClaim>();
   OwnRenewal& renewal = machines.get<OwnRenewal>();
@@ -36,6 +36,8 @@ struct NodeCore::Impl {
   Reaper& reaper = machines.get<Reaper>();
   Revocations& revocations = machines.get<Revocations>();
   Sender& sender = machines.get<Sender>();
+  EventStore& event_store = machines.get<EventStore>();
+  Deliveries& deliveries = machines.get<Deliveries>();
   EventGaps& gaps = machines.get<EventGaps>();
   QuorumEvents& quorum_events = machines.get<QuorumEvents>();
   EventSequencer& order = machines.get<EventSequencer>();
@@ -82,14 +84,14 @@ struct NodeCore::Impl {
   void settle();
   bool tell_ring();
   void note_due();
+  Instant snapshot_due() const noexcept;
   void persist();
   void persist_verdicts(bool before_sending);
   void on_written(Persist::What what, bool on_disk);
-  Snapshot snapshot() const;  // member_writer.cpp, as the next six
+  Snapshot snapshot() const;  // member_writer.cpp, as the next five
   ByteVector next_members();
   Snapshot snapshot_head() const;
   std::uint64_t hash_of(const Member& member) const;
-  std::optional<SnapshotWindow> window_of(const Member& member) const;
   void remember(const Member& member, Snapshot& in) const;
   void remember_renewal(const Member& member, Snapshot& in) const;
   Result<std::span<const Output>, VerdictError> bring(Instant now, RumorKind kind, Bytes record);

@@ -41,19 +41,9 @@ void remember_kept_credentials(const Floors& floors, Snapshot& in) {
 
 }  // namespace
 
-std::optional<SnapshotWindow> NodeCore::Impl::window_of(const Member& member) const {
-  const EventWindow& taken = member.dossier->events->window;
-  if (!member.core || taken.is_untouched()) return std::nullopt;
-  SnapshotWindow out{member.id(), member.core->core.at.generation, taken.save()};
-  order.forget_held(member, out.window);
-  quorum_events.forget_held(member, out.window);
-  return out;
-}
-
 void NodeCore::Impl::remember(const Member& member, Snapshot& in) const {
   in.members.push_back({member.credential->record, member.core ? to_vector(member.core->record) : ByteVector{},
                         member.body ? member.body->record : ByteVector{}, reaper.gone(member)});
-  if (auto window = window_of(member)) in.windows.push_back(*window);
 }
 
 // What waits to be in force is taken again behind what is (membership/table/renewal.h). It is no part of a claim: where
@@ -73,11 +63,6 @@ std::uint64_t NodeCore::Impl::hash_of(const Member& member) const {
     out.add(static_cast<std::uint64_t>(gone->state));
     out.add(static_cast<std::uint64_t>(unix_millis(gone->since)));
   }
-  if (const auto window = window_of(member)) {
-    out.add(window->window.from.value);
-    out.add(window->window.newest.value);
-    for (const std::uint64_t word : window->window.seen) out.add(word);
-  }
   return out.value;
 }
 
@@ -94,6 +79,7 @@ Snapshot NodeCore::Impl::snapshot() const {
   Snapshot out = snapshot_head();
   out.members.reserve(state.table.size());
   out.floors = state.floors.all();
+  out.events = events.save(true);
   for (const auto& m : state.table.all()) remember(*m, out);
   for (const auto& m : state.table.all()) remember_renewal(*m, out);
   remember_kept_credentials(state.floors, out);
@@ -105,6 +91,7 @@ ByteVector NodeCore::Impl::next_members() {
   Snapshot change = snapshot_head();
   const bool is_new_head = std::exchange(writer.head, change) != change;
   change.floors = std::exchange(writer.floors, {});
+  change.events = events.save(false);
   const bool is_first = writer.whole_bytes == 0;
   for (const auto& m : state.table.all()) {
     const std::uint64_t now = hash_of(*m);
@@ -115,7 +102,7 @@ ByteVector NodeCore::Impl::next_members() {
     // A member without a claim may still have a floor, which its new record would replace on disk.
     if (const Floor* const floor = state.floors.find(m->id())) change.floors.push_back(*floor);
   }
-  const bool is_news = !change.members.empty() || !change.floors.empty() || is_new_head;
+  const bool is_news = !change.members.empty() || !change.floors.empty() || !change.events->empty() || is_new_head;
   if (!is_first && !is_news) return {};
   const bool is_small = change.members.size() <= kSnapshotMembersMax / 2 && change.floors.size() <= Floors::kMost;
   if (!is_first && is_small) {

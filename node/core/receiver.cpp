@@ -166,10 +166,12 @@ void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, con
 void Receiver::act(Member& member, const Endpoint& from, const EntryName& under, const Message& message,
                    const Sender::Options& options) {
   switch (message.kind) {
-    case MessageKind::ping:
-      sender_.send(member, sender_.blank(MessageKind::ack, message.sequence), options);
-      ask_for_body(member, from);
-      return;
+    case MessageKind::ping: {
+      Message& ack = sender_.blank(MessageKind::ack, message.sequence);
+      ack.event_summary = intake_.events().store().summary();
+      sender_.send(member, ack, options);
+      return ask_for_body(member, from);
+    }
     case MessageKind::ack: return on_ack(member, from, under.epoch, message, options);
     case MessageKind::nack: return probes_.on_nack(member, message.sequence);
     case MessageKind::hint:

@@ -101,7 +101,7 @@ struct Event {
     member_forgotten,    // the member was gone for long, or an operator said so: it is no longer listed
     member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
     member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
-    member_cloned,       // two processes ran as the member `id`, as the one that continues reports (clone_watch.h)
+    member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
     query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
   } kind = Kind::joined;
   NodeId id{};
@@ -140,7 +140,8 @@ enum class BroadcastError : std::uint8_t {
   ending,     // leaving, or silenced by a clone alarm
   no_quorum,  // too few members are alive for an event that needs a quorum
   too_many,   // queries of this node are under way
-  too_fast    // above the rate allowed for one origin: others would drop the event (events.h)
+  too_fast,   // above the rate allowed for one origin: others would drop the event (events.h)
+  store_full  // this node has as many live events as the others hold for it (event_store.h)
 };
 const char* to_string(BroadcastError error) noexcept;  // one phrase for a person
 

@@ -115,7 +115,7 @@ json::object snapshot_json(const ClusterId& cluster, const Snapshot& held) {
   json::array anchors;
   for (const NodeId& id : held.anchors) anchors.emplace_back(to_hex(id));
   out["anchors"] = std::move(anchors);
-  out["event_windows"] = held.windows.size();
+  out["event_windows"] = held.events ? held.events->delivered.size() : held.windows.size();
   json::array members;
   for (const SnapshotRecord& member : held.members) {
     if (is_floor_record(member)) continue;

@@ -96,6 +96,7 @@ json::object message_json(const Message& m) {
   out["digest"] = std::to_string(m.digest);
   out["belief"] = belief_json(m.belief);
   out["next_event"] = m.next_event;
+  if (m.event_summary != 0) out["event_summary"] = m.event_summary;
   out["rumors"] = rumors_json(m.rumors);
   return out;
 }

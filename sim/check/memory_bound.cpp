@@ -16,6 +16,9 @@ constexpr std::size_t kSession = 2 * limits::kStreamMessage + 4096;  // what one
 constexpr std::size_t kFloor = sizeof(Floor) + 16 + sizeof(ByteVector) + kCredentialContentMax + limits::kSignature;
 // A rumor in the queue is in two indexes beside its bytes; none is longer than a datagram and a payload.
 constexpr std::size_t kQueued = 3 * kNode + 128;
+constexpr std::size_t kEvent = sizeof(EventPosition) + sizeof(EventStore::Held) + 3 * kNode;  // beside its bytes
+constexpr std::size_t kOrigin = sizeof(NodeId) + sizeof(EventStore::Origin) + 2 * kNode;
+constexpr std::size_t kRange = sizeof(EventRange) + sizeof(Instant);
 
 // With what machines keep beside the table (membership/table/per_member.h), but for times and counts of a fixed size.
 std::size_t bytes_of(const Member& m, const Transitions& transitions) {
@@ -99,7 +102,8 @@ std::size_t memory_of(const World& world, World::Index node) {
   out += impl.frames.waiting() * (sizeof(Pen::Waiting) + limits::kDatagram);
   out += Links::memory_bound(s.links.size(), s.links.active()) - Links::memory_bound(0, 0);
   out += impl.sessions.running() * kSession;
-  out += impl.events.held_bytes() + impl.events.held() * (kNode + 128);
+  out += impl.event_store.bytes() + impl.event_store.size() * kEvent + impl.event_store.origins() * kOrigin;
+  out += impl.deliveries.origins() * kOrigin + impl.deliveries.ranges() * kRange;
   out += impl.quorum_events.bytes();
   return out;
 }
@@ -109,11 +113,13 @@ std::size_t memory_bound_of(const World& world, World::Index node) {
   const auto& impl = CoreAccess::impl(world.peek(node));
   const std::size_t members = s.table.size();
   const std::size_t accusers = std::min(kWitnessesHeld, members);
-  return sizeof(impl) + members * member_bound(accusers) + Floors::kMost * kFloor +
+  const std::size_t origins = world.size();  // forgotten members included
+  const std::size_t events = std::min(EventStore::kMost, origins * EventStore::kOfOrigin);
+  return sizeof(impl) + members * member_bound(accusers) + std::min(Floors::kMost, world.size()) * kFloor +
          RumorQueue::kQueuedMax * (limits::kDatagram + limits::kEventPayload + kQueued) +
          Pen::kHeldMax * (sizeof(Pen::Waiting) + limits::kDatagram) + Links::memory_bound(members, members) +
-         s.config.streams_max * kSession + Events::kLiveBytes + Events::kLiveMax * (kNode + 128) +
-         QuorumEvents::bytes_most();
+         s.config.streams_max * kSession + events * (EventSnapshot::kRecordMax + limits::kEventPayload + kEvent) +
+         origins * (2 * kOrigin + EventSnapshot::kRangesOfOrigin * kRange) + QuorumEvents::bytes_most();
 }
 
 std::string find_overflow(const World& world, World::Index node) {
@@ -136,12 +142,15 @@ std::string find_overflow(const World& world, World::Index node) {
   check("links", s.links.size(), kLinksMax);
   check("streams", impl.sessions.running(), s.config.streams_max);
   check("probes", impl.probes.running(), Probes::kProbesMost);
-  check("live events", impl.events.held(), Events::kLiveMax);
-  check("live events' bytes", impl.events.held_bytes(), Events::kLiveBytes);
-  check("open quorum events", impl.quorum_events.size(), QuorumEvents::kOpenMost);
+  check("live events", impl.event_store.size(), EventStore::kMost);
+  check("origins of live events", impl.event_store.origins(), EventStore::kOriginsMost);
+  check("ranges of delivered events", impl.deliveries.ranges(), EventSnapshot::kRangesMost);
+  check("open quorum statements", impl.quorum_events.statements(), impl.event_store.size());
   check("queries", impl.queries.open(), Queries::kOpenMost);
   check("answers on their way", impl.queries.sending(), Queries::kSendingMost);
   for (const auto& m : s.table.all()) {
+    const EventStore::Origin* const origin = impl.event_store.origin(m->id());
+    check("live events of one member", origin != nullptr ? origin->events.size() : 0, EventStore::kOfOrigin);
     check("accusations of one member", m->evidence().witnesses().size(), kWitnessesHeld);
     check("transitions of one member", impl.transitions.history(*m).size(), Transitions::kHistory);
   }

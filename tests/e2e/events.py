@@ -113,6 +113,32 @@ def check_log(place, failures):
                    f"{written} written, {counts} counted, of {4 * BURST}")
 
 
+def check_exactly_once(place, failures):
+    """An event that only its origin holds survives the origin's restart, and the reader's restart does not repeat it."""
+
+    def stop(name):
+        place.agents[name].send_signal(signal.SIGTERM)
+        place.agents[name].wait(PATIENCE)
+
+    def delivered():
+        return int((place.ask("n2", "status") or {}).get("counters", {}).get("events_delivered", 0))
+
+    place.cluster(2)
+    stop("n2")
+    broadcast(place, "n1", ["kept"])
+    stop("n1")
+    place.start("n1", join=["n2"])
+    place.start("n2", join=["n1"])
+    wait(lambda: delivered() == 1, PATIENCE)
+    stop("n2")
+    place.start("n2", join=["n1"])
+    wait(lambda: place.all_alive(["n1", "n2"]), PATIENCE)
+    reader = Followed(os.path.join(place.path("n2"), "agent.sock"))
+    broadcast(place, "n1", ["next"])
+    wait(lambda: "next" in user_events(reader), PATIENCE)
+    failures.check("a restarted reader gets only the new event", user_events(reader) == ["next"], user_events(reader))
+
+
 def main():
     place = Place(os.path.abspath(sys.argv[1]))
     failures = Failures()
@@ -123,6 +149,11 @@ def main():
         check_restart(place, failures)
         check_refusals(place, failures)
         check_quorum(place, [n for n in names if place.agents[n].poll() is None], failures)
+    finally:
+        place.close()
+    place = Place(os.path.abspath(sys.argv[1]))
+    try:
+        check_exactly_once(place, failures)
     finally:
         place.close()
     return 1 if failures else 0

@@ -66,7 +66,7 @@ TEST_CASE("live events that both sides hold are not told; one that a side lacks 
     });
   };
   for (Index from = 2; from < 5; ++from) broadcast(from, 20);
-  const auto holds = [&](Index i) { return lab.impl(i).events.held(); };
+  const auto holds = [&](Index i) { return lab.impl(i).event_store.size(); };
   REQUIRE(lab.world.run_until([&] { return holds(0) == 60 && holds(1) == 60; }, 30s));
   lab.world.run_for(20s);  // nobody gossips any more
   const SyncCost same = lab.sync(0, 1);

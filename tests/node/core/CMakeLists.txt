@@ -21,3 +21,4 @@ quorumor_test(node_addresses MEMO SOURCES addresses_test.cpp LINKS quorumor_sim_
 quorumor_test(node_sampler SOURCES sampler_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_views SOURCES ../../bench/fixture.cpp detector_lab.cpp full_table_test.cpp partial_view_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_long_life MEMO SOURCES long_life_test.cpp LINKS quorumor_sim_world)
+quorumor_test(node_events_once MEMO SOURCES events_once_test.cpp LINKS quorumor_sim_world)

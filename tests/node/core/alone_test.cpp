@@ -9,7 +9,9 @@ namespace {
 const NodeParts& state_of(const sim::World& world, std::size_t node) {
   return CoreAccess::impl(world.peek(node)).state;
 }
-const Events& events_of(const sim::World& world, std::size_t node) { return CoreAccess::impl(world.peek(node)).events; }
+const EventStore& events_of(const sim::World& world, std::size_t node) {
+  return CoreAccess::impl(world.peek(node)).event_store;
+}
 
 void broadcast_many(sim::World& world, std::size_t from, std::size_t events, std::chrono::milliseconds ttl) {
   const std::string payload(100, 'x');
@@ -47,7 +49,7 @@ TEST_CASE("alone: after 10,000 events that are over, the first that joins is sen
   broadcast_many(world, 0, 10'000, 10s);
   CHECK(state_of(world, 0).queue.size() <= 1000);  // no more than a minute's
   world.run_for(20s);
-  CHECK(events_of(world, 0).held() == 0);
+  CHECK(events_of(world, 0).size() == 0);
   world.run_for(60s);
   CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone);
   const Joined joined = join_one(world);
@@ -56,15 +58,14 @@ TEST_CASE("alone: after 10,000 events that are over, the first that joins is sen
   CHECK(joined.bytes < 60'000);  // a minute of probes; it was 2 MB
 }
 
-TEST_CASE("alone: of 10,000 events that still hold, the first that joins is told the newest, within bounds") {
+TEST_CASE("alone: the first that joins gets all live events by its sync, and few datagrams") {
   sim::World world(82);
   start_cluster(world, 1);
-  broadcast_many(world, 0, 10'000, 3600s);
+  broadcast_many(world, 0, EventStore::kShare, 3600s);
   CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone + 10);
-  CHECK(events_of(world, 0).held() == Events::kLiveMax);
+  CHECK(events_of(world, 0).size() == EventStore::kShare);
   const Joined joined = join_one(world);
-  CHECK(joined.delivered > 0);
-  CHECK(joined.delivered <= Events::kLiveMax);
+  CHECK(joined.delivered == EventStore::kShare);
   CHECK(joined.bytes < 200'000);
 }
 
@@ -109,5 +110,5 @@ TEST_CASE("alone: whoever is cut off for minutes and comes back is told what was
   world.set_reachable([](std::size_t, std::size_t) { return true; });
   CHECK(world.run_until([&] { return world.all_alive(); }, 120s));
   world.run_for(60s);
-  CHECK(world.peek(0).stats().counters.events_delivered > 0);
+  CHECK(world.peek(0).stats().counters.events_delivered == 1'000);
 }

@@ -42,7 +42,7 @@ struct ErasureLab : DetectorLab {
       move_on(kGone);
     }
     answers.erase(kGone);
-    member(kGone).own_events().begin(EventWindow(Sequence{1}));
+    member(kGone).own_events().begin(Sequence{1});
     event_of(kGone, 1);
     event_of(kGone, 4);  // two are missing
     for (std::size_t subject = 1; subject < kGone; ++subject) {
@@ -63,7 +63,7 @@ struct ErasureLab : DetectorLab {
 
 }  // namespace
 
-TEST_CASE("erasure: nothing of the member remains, and the others are as before") {
+TEST_CASE("erasure: only the live events of the member remain, and the others are as before") {
   ErasureLab lab;
   lab.live_a_life();
   NodeParts& s = lab.impl.state;
@@ -71,7 +71,7 @@ TEST_CASE("erasure: nothing of the member remains, and the others are as before"
   REQUIRE(lab.doubt(ErasureLab::kGone) != nullptr);
   REQUIRE(s.links.find(gone) != Links::kNone);
   REQUIRE(lab.impl.gaps.size() == 2);
-  REQUIRE(lab.impl.events.held() == 2);
+  REQUIRE(lab.impl.event_store.size() == 2);
   REQUIRE(lab.impl.probes.is_running(gone, ProbeKind::verify));
   const std::size_t live = s.live;
   lab.forget();
@@ -82,7 +82,7 @@ TEST_CASE("erasure: nothing of the member remains, and the others are as before"
   CHECK(s.live == live - 1);
   CHECK(s.links.find(gone) == Links::kNone);
   CHECK(lab.impl.gaps.size() == 0);
-  CHECK(lab.impl.events.held() == 0);
+  CHECK(lab.impl.event_store.size() == 2);  // others may still lack them
   CHECK(lab.impl.order.size() == 0);
   CHECK(lab.count(Event::Kind::user_event) == 1);  // that waited for the missing ones
   CHECK_FALSE(lab.impl.probes.is_running(gone, ProbeKind::verify));

@@ -31,7 +31,7 @@ struct GapLab : EventLab {
       Message m = f.blank(MessageKind::want);
       m.rumors.push_back({RumorKind::core, f.person(i).core_record, {}});
       f.node().on_datagram(f.now(), f.person(i).endpoint, f.frame(m, i));
-      s.table.find(id(i))->own_events().begin(EventWindow(Sequence{1}));
+      s.table.find(id(i))->own_events().begin(Sequence{1});
     }
   }
   EventGaps& gaps() { return CoreAccess::impl(f.node()).gaps; }
@@ -153,9 +153,10 @@ TEST_CASE("history is not missing: what was before this node knew the process, w
   e.generation = Generation{2};
   CHECK(lab.say(3, e));
   lab.state(3, 101);
-  EventWindow window;
-  window.accept(Sequence{7});
-  CoreAccess::impl(lab.f.node()).events.restore({lab.id(4), Generation{1}, window.save()});
+  const EventPosition seventh{Generation{1}, Sequence{7}};
+  Snapshot snapshot;
+  snapshot.events.emplace().delivered.push_back({lab.id(4), {{seventh, seventh}}});
+  CoreAccess::impl(lab.f.node()).events.restore(snapshot);
   lab.state(4, 8);
   CoreAccess::impl(lab.f.node()).state.joined = false;
   lab.state(5, 50);

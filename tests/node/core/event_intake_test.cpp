@@ -5,7 +5,7 @@
 #include "support/open_frame.h"
 
 #include <algorithm>
-#include <array>
+#include <set>
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -57,17 +57,26 @@ TEST_CASE("of itself a node takes no event from others, whoever signed it") {
   CHECK(lab.counters().signature_checks == checks);
 }
 
-TEST_CASE("a remembered window counts for the process that it was of") {
+TEST_CASE("after an older snapshot, only events that its writer cannot have delivered are news") {
   Lab lab;
-  Events& events = CoreAccess::impl(lab.f.node()).events;
-  EventWindow window;
-  window.accept(Sequence{7});
-  events.restore({lab.id(3), Generation{2}, window.save()});
-  CHECK(lab.say(3, lab.header(3, 7)));
-  events.restore({lab.id(4), Generation{1}, window.save()});
-  CHECK(!lab.say(4, lab.header(4, 7)));
-  CHECK(lab.say(4, lab.header(4, 8)));
-  events.restore({NodeId{}, Generation{1}, window.save()});  // of nobody that we know
+  lab.move_to_generation(3, 2, 10);
+  lab.move_to_generation(4, 2, 1);
+  Snapshot snapshot;
+  snapshot.windows.push_back({lab.id(4), Generation{2}, {Sequence{1}, Sequence{7}, {1U << 7}}});
+  snapshot.windows.push_back({NodeId{}, Generation{1}, {}});  // of an unknown member
+  CoreAccess::impl(lab.f.node()).events.restore(snapshot);
+  const auto say = [&](std::size_t origin, std::uint64_t generation, std::uint64_t sequence) {
+    EventHeader e = lab.header(origin, sequence);
+    e.generation = Generation{generation};
+    return lab.say(origin, e);
+  };
+  CHECK(!say(3, 1, 20));
+  CHECK(!say(3, 2, 9));
+  CHECK(lab.counters().events_too_old == 2);
+  CHECK(say(3, 2, 10));
+  CHECK(!say(4, 2, 7));
+  CHECK(say(4, 2, 6));
+  CHECK(say(4, 2, 8));
 }
 
 TEST_CASE("an event is for its time, and five seconds for clocks that differ") {
@@ -91,12 +100,14 @@ TEST_CASE("an event is for its time, and five seconds for clocks that differ") {
   CHECK(lab.counters().rumors_refused == 0);  // whoever passed it on may have another clock
 }
 
-TEST_CASE("an event counts under its origin's current generation and credential only") {
+TEST_CASE("an event of an earlier generation counts; a fresh one of a later generation or serial waits for that") {
   Lab lab;
   lab.move_to_generation(3, 5, 1);
   EventHeader e = lab.header(3, 1);
   e.generation = Generation{4};
+  CHECK(lab.say(3, e));
   CHECK(!lab.say(3, e));
+  lab.heard.clear();
   e.generation = Generation{6};  // a claim that we have not seen
   CHECK(!lab.say(3, e));
   CHECK(lab.counters().rumors_orphaned == 1);
@@ -114,7 +125,7 @@ TEST_CASE("an event counts under its origin's current generation and credential 
   CHECK(!lab.say(3, e));  // once
 }
 
-TEST_CASE("what was said before this node knew of its origin is history") {
+TEST_CASE("a live event counts although its origin's claim names a later sequence") {
   Lab lab;
   lab.move_to_generation(3, 2, 100);
   const auto say = [&](std::uint64_t sequence) {
@@ -122,8 +133,8 @@ TEST_CASE("what was said before this node knew of its origin is history") {
     e.generation = Generation{2};
     return lab.say(3, e);
   };
+  CHECK(say(99));
   CHECK(!say(99));
-  CHECK(lab.counters().events_too_old == 1);
   CHECK(say(100));
   CHECK(say(300));
   lab.tell(lab.f.person(3).core_record, {}, RumorKind::core);  // an older core changes nothing
@@ -251,38 +262,43 @@ TEST_CASE("a wanted event is answered with itself while it is held") {
   CHECK(answers(lab, want, storage).empty());
 }
 
-TEST_CASE("live events: those out of time go first, then the oldest of whoever has most") {
+TEST_CASE("live events: an origin that exceeds its share has new events deferred, and nothing held is dropped") {
   Lab lab;
   Events& events = CoreAccess::impl(lab.f.node()).events;
-  const auto held = [&](std::size_t origin, std::uint64_t sequence) {
-    return !events.find(lab.id(origin), Sequence{sequence}).record.empty();
-  };
-  const std::string payload(limits::kEventPayload, 'x');
-  std::array<std::uint64_t, 6> next{};
-  const auto say = [&](std::size_t origin, std::chrono::milliseconds ttl) {
-    EventHeader e = lab.header(origin, ++next[origin], payload);
+  const auto offer = [&](std::size_t origin, std::uint64_t sequence, std::chrono::milliseconds ttl) {
+    EventHeader e = lab.header(origin, sequence);
+    e.at -= 6s;
     e.ttl = ttl;
-    lab.pass(100ms);
-    REQUIRE(lab.say(origin, e, payload));
+    return events.take({RumorKind::event, lab.sign(e, lab.f.person(origin)), {}}) == IntakeResult::accepted;
   };
-  for (int i = 0; i < 3; ++i) say(2, 1s);  // over in 6 s
-  for (int i = 0; i < 3; ++i) say(4, 3600s);
-  CHECK(events.live().size() == 6);
-  for (int i = 0; i < 600; ++i) say(3, 3600s);
-  CHECK(!held(2, 1));
-  CHECK(!held(2, 3));
-  CHECK(held(4, 1));  // a flood displaces its own
-  CHECK(held(4, 3));
-  CHECK(!held(3, 1));
-  CHECK(held(3, 600));
-  const std::size_t each = lab.sign(lab.header(3, 1), lab.f.person(3)).size() + payload.size();
-  const auto live = events.live();
-  CHECK(live.size() == Events::kLiveBytes / each);
-  CHECK(live.front().sequence == Sequence{600});  // newest first
-  CHECK(live.back().origin == lab.id(4));
-  lab.pass(3'700'000ms);
+  REQUIRE(offer(3, 1, 60s));
+  for (std::uint64_t i = 2; i <= EventStore::kOfOrigin; ++i) REQUIRE(offer(3, i, 1h));
+  lab.pass(10s);
   lab.f.node().on_timer(lab.f.now());
-  CHECK(events.live().empty());
+  CHECK(!offer(3, 5000, 1h));
+  CHECK(!events.find(lab.id(3), Sequence{1}).record.empty());
+  CHECK(offer(4, 1, 1h));
+  lab.pass(60s);
+  lab.f.node().on_timer(lab.f.now());
+  CHECK(offer(3, 5000, 1h));
+}
+
+TEST_CASE("a backlog is allowed once: events with short TTLs do not renew the allowance") {
+  Lab lab;
+  Events& events = CoreAccess::impl(lab.f.node()).events;
+  std::uint64_t sequence = 0;
+  const auto flood = [&] {
+    for (std::size_t taken = 0;; ++taken) {
+      EventHeader e = lab.header(3, ++sequence);
+      e.at -= 6s;
+      if (events.take({RumorKind::event, lab.sign(e, lab.f.person(3)), {}}) != IntakeResult::accepted) return taken;
+    }
+  };
+  CHECK(flood() == EventStore::kOfOrigin);
+  lab.pass(70s);
+  lab.f.node().on_timer(lab.f.now());
+  REQUIRE(events.store().size() == 0);
+  CHECK(flood() == 700);  // ten a second
 }
 
 TEST_CASE("live events: one that was signed while clocks were ahead ends with its TTL, not with the jump") {
@@ -294,38 +310,128 @@ TEST_CASE("live events: one that was signed while clocks were ahead ends with it
   REQUIRE(lab.say(3, e));
   lab.f.node().set_wall_clock(lab.f.now(), lab.wall());
   lab.pass(9s);
-  CHECK(events.live().size() == 1);
+  CHECK(events.store().size() == 1);
   lab.pass(7s);
   lab.f.node().on_timer(lab.f.now());
-  CHECK(events.live().empty());
-  CHECK(events.held() == 0);
+  CHECK(events.store().size() == 0);
 }
 
-TEST_CASE("live events: small ones are held up to a number") {
+TEST_CASE("live events: in a full store the largest origin makes room, and this node's own share shrinks") {
   Lab lab;
-  Events& events = CoreAccess::impl(lab.f.node()).events;
-  for (std::uint64_t i = 1; i <= 600; ++i) {
-    EventHeader e = lab.header(3, i);
-    e.ttl = 3600s;
-    lab.pass(100ms);
-    REQUIRE(lab.say(3, e));
-  }
-  CHECK(events.live().size() == Events::kLiveMax);
+  EventStore& store = CoreAccess::impl(lab.f.node()).event_store;
+  const NodeParts& state = CoreAccess::impl(lab.f.node()).state;
+  const ByteVector record = lab.sign(lab.header(3, 1), lab.f.person(3));
+  const auto id = [&](unsigned origin) { return origin == 0 ? state.id() : NodeId{static_cast<std::byte>(origin)}; };
+  const auto fill = [&](unsigned origin, std::uint64_t count) {
+    HeldCredential held(state.self->credential->whole(), state.self->credential->record);
+    held.credential.id = id(origin);
+    const Shared<HeldCredential> credential(std::move(held));
+    EventHeader e = lab.header(3, 0);
+    e.origin = id(origin);
+    for (e.sequence.value = 1; e.sequence.value <= count; ++e.sequence.value) {
+      if (!store.has_room(e.origin)) return false;
+      store.add(*store.open(credential), e, {RumorKind::event, record, {}});
+    }
+    return true;
+  };
+  CoreAccess::impl(lab.f.node()).state.live = 512;
+  REQUIRE(fill(0, EventStore::kMost / 2 / 512));
+  CHECK(!store.is_share_full(EventPolicy::origin_signed));
+  unsigned origin = 1;
+  while (store.size() < EventStore::kMost / 2) REQUIRE(fill(origin++, EventStore::kOfOrigin));
+  CHECK(store.is_share_full(EventPolicy::origin_signed));
+  while (fill(origin, EventStore::kOfOrigin)) ++origin;
+  CHECK(fill(200, 100));
+  CHECK(store.size() == EventStore::kMost);
+  CHECK(store.origin(id(200))->events.size() == 100);
+  CHECK(store.origin(id(0))->events.size() == EventStore::kMost / 2 / 512);
+  CHECK(store.find({id(1), {Generation{1}, Sequence{1}}}) == nullptr);
 }
 
-TEST_CASE("of a process that began while this node was there nothing is history, whichever claim of it came first") {
-  EventLab lab;
-  const Generation own = lab.f.node().stats().generation;
-  const std::uint64_t later = own.value + (std::uint64_t{1} << kGenerationRandomBits);
-  const auto event = [&](std::size_t origin) {
-    EventHeader e = lab.header(origin, 1);
-    e.generation = Generation{later};
-    return e;
-  };
-  lab.move_to_generation(2, later, 2);
-  CHECK_FALSE(lab.say(2, event(2)));  // before this node has joined, all is history
-  CoreAccess::impl(lab.f.node()).state.joined = true;
-  lab.move_to_generation(3, later, 2);
-  CHECK(lab.say(3, event(3)));
-  CHECK_FALSE(lab.say(3, event(3)));
+// --- the record of deliveries ---
+
+namespace {
+
+struct RecordLab : EventLab {
+  Deliveries record{CoreAccess::impl(f.node()).state};  // apart from the node's own
+
+  static EventPosition at(std::uint64_t generation, std::uint64_t sequence) {
+    return {Generation{generation}, Sequence{sequence}};
+  }
+  void wait(Duration span) {
+    pass(std::chrono::duration_cast<std::chrono::milliseconds>(span));
+    CoreAccess::impl(f.node()).begin(f.now());
+    record.on_timer();
+    CoreAccess::impl(f.node()).deliveries.on_timer();
+  }
+};
+
+}  // namespace
+
+TEST_CASE("deliveries: any order of positions is recorded exactly, in as few ranges as possible") {
+  RecordLab lab;
+  std::set<EventPosition> model;
+  for (std::uint64_t step = 0; step < 202; ++step) {
+    const EventPosition next = lab.at(1 + step % 2, 1 + step * 37 % 101);
+    lab.record.add(lab.id(3), next);
+    model.insert(next);
+    for (std::uint64_t i = 0; i < 208; ++i) {
+      const EventPosition each = lab.at(1 + i % 2, i / 2);
+      REQUIRE(lab.record.has(lab.id(3), each) == model.contains(each));
+    }
+  }
+  CHECK(lab.record.ranges() == 2);
+}
+
+TEST_CASE("deliveries: beyond its bound an origin loses its oldest gaps, and nothing is forgotten") {
+  RecordLab lab;
+  constexpr std::uint64_t kCount = EventSnapshot::kRangesOfOrigin + 10;
+  for (std::uint64_t i = 1; i <= kCount; ++i) lab.record.add(lab.id(3), lab.at(1, 2 * i));
+  CHECK(lab.record.ranges() == EventSnapshot::kRangesOfOrigin);
+  for (std::uint64_t i = 1; i <= kCount; ++i) REQUIRE(lab.record.has(lab.id(3), lab.at(1, 2 * i)));
+  CHECK(lab.record.has(lab.id(3), lab.at(1, 21)));
+  CHECK(!lab.record.has(lab.id(3), lab.at(1, 23)));
+}
+
+TEST_CASE("deliveries: the record outlives the longest TTL; then one range stays for a member, none for others") {
+  RecordLab lab;
+  const NodeId forgotten{};
+  for (const NodeId& origin : {lab.id(3), forgotten}) {
+    for (const std::uint64_t sequence : {2U, 4U}) lab.record.add(origin, lab.at(1, sequence));
+  }
+  lab.record.add(lab.id(3), lab.at(999, 1));  // a generation that its claim never reaches
+  lab.wait(kEventTtlMax + 2 * Events::kSkew);
+  CHECK(lab.record.ranges() == 5);
+  lab.wait(10min);
+  CHECK(lab.record.ranges() == 1);
+  CHECK(lab.record.origins() == 1);
+  CHECK(lab.record.has(lab.id(3), lab.at(1, 4)));
+  CHECK(!lab.record.has(lab.id(3), lab.at(1, 5)));
+}
+
+TEST_CASE("deliveries: setting the wall clock back does not repeat an event") {
+  RecordLab lab;
+  const EventHeader e = lab.header(3, 1);
+  REQUIRE(lab.say(3, e));
+  lab.wait(3h);
+  lab.f.node().set_wall_clock(lab.f.now(), e.at);
+  const ByteVector record = lab.sign(e, lab.f.person(3));
+  CHECK(CoreAccess::impl(lab.f.node()).events.take({RumorKind::event, record, {}}) == IntakeResult::accepted);
+  CHECK(lab.counters().events_delivered == 1);
+}
+
+TEST_CASE("an event of a forgotten member is taken only with a credential that the authority has signed") {
+  Lab lab;
+  auto& impl = CoreAccess::impl(lab.f.node());
+  REQUIRE(lab.say(4, lab.header(4, 1)));
+  impl.forget(*impl.state.table.find(lab.id(3)));
+  CHECK(!lab.say(3, lab.header(3, 1)));
+  ByteVector forged = lab.f.person(3).credential_record;
+  forged.back() ^= std::byte{1};
+  lab.tell(forged, {}, RumorKind::credential);
+  CHECK(!lab.say(3, lab.header(3, 1)));
+  lab.tell(lab.f.person(3).credential_record, {}, RumorKind::credential);
+  CHECK(lab.say(3, lab.header(3, 1)));
+  CHECK(!lab.tell(lab.sign(lab.header(3, 2), lab.f.person(2))));
+  CHECK(impl.state.table.find(lab.id(3)) == nullptr);
 }

@@ -26,7 +26,7 @@ struct OrderLab : EventLab {
   OrderLab() {
     NodeParts& s = CoreAccess::impl(f.node()).state;
     s.joined = true;
-    for (const std::size_t i : {3U, 4U}) s.table.find(id(i))->own_events().begin(EventWindow(Sequence{1}));
+    for (const std::size_t i : {3U, 4U}) s.table.find(id(i))->own_events().begin(Sequence{1});
   }
   void run(std::chrono::milliseconds span) {
     for (std::int64_t ms = 0; ms < span.count(); ms += 50) {
@@ -110,16 +110,20 @@ TEST_CASE("an event that waits when its reader crashes is news to the next proce
   CHECK(lab.say(4, lab.header(4, 1)));
   CHECK(lab.say(3, lab.header(3, 2)));
   REQUIRE(lab.sequences() == OrderLab::Numbers{1});
-  const auto judged = [&](std::size_t origin, std::uint64_t sequence) {
-    for (const SnapshotWindow& w : node.snapshot().windows) {
-      if (w.origin == lab.id(origin)) return EventWindow::restore(w.window).judge(Sequence{sequence});
+  const auto is_recorded = [&](std::size_t origin, std::uint64_t sequence) {
+    const EventPosition at{Generation{1}, Sequence{sequence}};
+    const Snapshot snapshot = node.snapshot();
+    for (const EventSnapshot::Delivered& entry : snapshot.events.value().delivered) {
+      for (const EventRange& range : entry.ranges) {
+        if (entry.origin == lab.id(origin) && range.first <= at && at <= range.last) return true;
+      }
     }
-    return EventWindow::Novelty::too_old;
+    return false;
   };
-  CHECK(judged(4, 1) == EventWindow::Novelty::known);
-  CHECK(judged(3, 2) == EventWindow::Novelty::news);
+  CHECK(is_recorded(4, 1));
+  CHECK_FALSE(is_recorded(3, 2));
   CHECK(lab.say(3, lab.header(3, 1)));
-  CHECK(judged(3, 2) == EventWindow::Novelty::known);
+  CHECK(is_recorded(3, 2));
 }
 
 TEST_CASE("an origin that invents gaps fills the bound with its own events, which are then told early") {
@@ -135,7 +139,7 @@ TEST_CASE("an origin that invents gaps fills the bound with its own events, whic
   }
   CHECK(order.size() == EventSequencer::kMost);
   const auto of_four = [&] {
-    return CoreAccess::impl(lab.f.node()).state.table.find(lab.id(4))->dossier->events->window.next();
+    return CoreAccess::impl(lab.f.node()).state.table.find(lab.id(4))->dossier->events->shown;
   };
   CHECK(of_four() == Sequence{3});
   const std::size_t before = lab.heard.size();

@@ -1,4 +1,4 @@
-// An application's events in a cluster: once everywhere, also for who was away or joins late, and never history.
+// An application's events in a cluster: once everywhere, also for who was away or joins late.
 #include "events/events.h"
 #include "defense/quota/budgets.h"
 #include "node/core/support.h"
@@ -140,7 +140,7 @@ TEST_CASE("who joins late is told what is live, once, and nothing that is over")
   CHECK(told_once(world, 5, "over") == 5);
 }
 
-TEST_CASE("after 256 events the origin's core names the next one, and who joins then is told none before it") {
+TEST_CASE("after 256 events the origin's core names the next one, and a newcomer still gets those before it") {
   sim::World world(23);
   form_cluster(world, 3);
   const auto incarnation = world.core(1).stats().incarnation;
@@ -157,8 +157,8 @@ TEST_CASE("after 256 events the origin's core names the next one, and who joins 
   world.start(late);
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 10s));
   world.run_for(10s);
-  CHECK(told(world, late, "last") == 0);
-  CHECK(told(world, late, "some") == 0);
+  CHECK(told(world, late, "last") == 1);
+  CHECK(told(world, late, "some") == Events::kReissueAfter - 1);
   REQUIRE(!world.broadcast(1, "new", "", 600s));
   world.run_for(5s);
   CHECK(told_once(world, 4, "new") == 4);

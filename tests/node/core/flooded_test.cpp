@@ -55,7 +55,7 @@ TEST_CASE("of a flooder's missing events the newest four are asked for, twice") 
   EventLab lab;
   NodeParts& s = CoreAccess::impl(lab.f.node()).state;
   s.joined = true;
-  s.table.find(lab.id(3))->own_events().begin(EventWindow(Sequence{1}));
+  s.table.find(lab.id(3))->own_events().begin(Sequence{1});
   refuse(lab.f.node(), lab.f.now(), lab.id(3));
   CHECK(lab.say(3, lab.header(3, 40)));
   CHECK(CoreAccess::impl(lab.f.node()).gaps.size() == 4);
@@ -91,10 +91,11 @@ TEST_CASE("an origin that brings too many new events has none passed on; nobody 
     for (std::uint64_t i = 1; i <= burst; ++i) REQUIRE(lab.say(c.origin, event(i)));
     CHECK(lab.say(4, lab.header(4, 1)));
     const std::size_t queued = impl.state.queue.size();
-    CHECK(impl.events.held() == burst + 1);
-    CHECK_FALSE(lab.tell(lab.sign(event(burst + 1), lab.f.person(c.is_forged ? 2 : c.origin))));
+    CHECK(impl.event_store.size() == burst + 1);
+    // An old event belongs to a backlog: it is taken, and not passed on.
+    CHECK(lab.tell(lab.sign(event(burst + 1), lab.f.person(c.is_forged ? 2 : c.origin))) == c.is_old);
     CHECK(impl.state.quotas.floods(lab.f.now(), *impl.state.table.find(lab.id(c.origin))) == c.floods);
-    CHECK(impl.events.held() == (c.floods ? EventGaps::kDoubted + 1 : burst + 1));
+    CHECK(impl.event_store.size() == (c.floods ? EventGaps::kDoubted + 1 : burst + (c.is_old ? 2 : 1)));
     CHECK(queued - impl.state.queue.size() == (c.floods ? burst : 0));
     CHECK_FALSE(impl.events.find(lab.id(c.origin), Sequence{burst}).record.empty());
   }

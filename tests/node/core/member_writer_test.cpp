@@ -30,14 +30,15 @@ struct Lab {
   }
   std::size_t size() { return world.disk(0).file(What::members).size(); }
   Snapshot on_disk() { return decode_members(world.cluster(), world.disk(0).file(What::members)).value().snapshot; }
-  // Each member's records and event window, in one order.
+  // Each member's records and delivered events, in one order.
   static std::vector<std::string> lines(const Snapshot& of) {
     std::vector<std::string> out;
     for (const SnapshotRecord& m : of.members) {
       out.push_back(to_hex(m.credential) + to_hex(m.core) + to_hex(m.body) + (m.gone ? to_string(m.gone->state) : ""));
     }
-    for (const SnapshotWindow& w : of.windows) {
-      out.push_back(to_hex(w.origin) + std::to_string(w.window.newest.value) + "/" + std::to_string(w.window.seen[0]));
+    for (const EventSnapshot::Delivered& entry : of.events.value().delivered) {
+      out.push_back(to_hex(entry.origin));
+      for (const EventRange& range : entry.ranges) out.back() += " to " + std::to_string(range.last.sequence.value);
     }
     for (const Floor& f : of.floors) out.push_back("floor " + to_hex(f.id));
     std::sort(out.begin(), out.end());

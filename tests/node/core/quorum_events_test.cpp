@@ -159,3 +159,75 @@ TEST_CASE("quorum event: whoever signed in vain hears so when that signature end
   lab.world.run_for(15s);
   CHECK(lab.world.count(Event::Kind::undeliverable) == 1);
 }
+
+TEST_CASE("quorum event: a newcomer counts the statements of its first sync") {
+  QuorumLab lab(5);
+  REQUIRE_FALSE(lab.sign(1, "deploy", "v2", 10min));
+  lab.world.run_for(70s);
+  lab.world.start(lab.world.add(spec("late", {0})));
+  lab.world.run_for(10s);
+  REQUIRE_FALSE(lab.sign(2, "deploy", "v2", 10min));
+  lab.world.run_for(5s);
+  CHECK(lab.told("deploy") == 6);
+  lab.world.start(lab.world.add(spec("later", {0})));  // all statements come before it may judge
+  lab.world.run_for(10s);
+  CHECK(lab.told("deploy") == 7);
+}
+
+TEST_CASE("quorum event: an eclipsed newcomer waits until it has heard enough members, and says why") {
+  QuorumLab lab(1);
+  const auto late = lab.world.add(spec("late", {0}));
+  lab.world.start(late);
+  lab.world.act(late, [&](NodeCore& core) { return core.tell_members(lab.world.now(), 16, lab.world.wall_of(late)); });
+  lab.world.run_for(5s);
+  REQUIRE(lab.world.peek(late).stats().quorum.threshold == 1);
+  REQUIRE_FALSE(lab.sign(0, "evil", "", 10min));
+  REQUIRE_FALSE(lab.sign(0, "deploy", "", 10min));
+  REQUIRE_FALSE(lab.sign(late, "deploy", "", 10min));
+  REQUIRE_FALSE(lab.sign(late, "brief", "", 2s));
+  lab.world.run_for(10s);
+  const auto at_late = [&](Event::Kind kind) {
+    std::string out;
+    for (const auto& r : lab.world.events()) {
+      if (r.node == late && r.event.kind == kind) out += r.event.topic + r.event.reason;
+    }
+    return out;
+  };
+  CHECK(at_late(Event::Kind::user_event).empty());
+  CHECK(at_late(Event::Kind::undeliverable).find("cannot act on a quorum") != std::string::npos);
+  for (int i = 0; i < 3; ++i) lab.world.start(lab.world.add(spec("more" + std::to_string(i), {0})));
+  lab.world.run_for(20s);
+  CHECK(at_late(Event::Kind::user_event) == "deploy");
+}
+
+TEST_CASE("quorum event: a member that signs it first and then hundreds of others does not prevent it") {
+  QuorumLab lab(7);  // all are drawn
+  REQUIRE(lab.needed() == 2);
+  REQUIRE_FALSE(lab.sign(1, "deploy", "v2", 10min));
+  lab.world.run_for(1s);
+  for (int junk = 0; junk < 300; ++junk) {
+    REQUIRE_FALSE(lab.sign(1, "junk", std::to_string(junk), 10min));
+    lab.world.run_for(200ms);
+  }
+  REQUIRE_FALSE(lab.sign(2, "deploy", "v2", 10min));
+  lab.world.run_for(5s);
+  CHECK(lab.told("deploy") == 7);
+  lab.world.run_for(11min);
+  CHECK(CoreAccess::impl(lab.world.peek(3)).quorum_events.statements() == 0);
+}
+
+TEST_CASE("quorum event: a statement counts after its signer's restart, and a restart does not repeat the event") {
+  QuorumLab lab(5);
+  REQUIRE_FALSE(lab.sign(1, "deploy", "v2", 10min));
+  lab.world.run_for(3s);
+  lab.world.restart(1);
+  lab.world.run_for(10s);
+  REQUIRE_FALSE(lab.sign(2, "deploy", "v2", 10min));
+  lab.world.run_for(3s);
+  CHECK(lab.told("deploy") == 5);
+  lab.world.crash(0);
+  for (const std::size_t late : {3U, 4U}) REQUIRE_FALSE(lab.sign(late, "deploy", "v2", 10min));
+  lab.world.start(0);
+  lab.world.run_for(20s);
+  CHECK(lab.told("deploy") == 5);
+}

@@ -68,6 +68,15 @@ TEST_CASE("the largest snapshot fits its bound") {
   full.anchors.resize(kAnchorsMax);
   full.floors.resize(Floors::kMost);
   full.windows.resize(kSnapshotWindowsMax);
+  std::vector<EventRange> ranges;
+  for (std::uint64_t i = 0; i < EventSnapshot::kRangesMost / EventSnapshot::kOriginsMost; ++i) {
+    ranges.push_back({{Generation{i}, {}}, {Generation{i}, {}}});
+  }
+  EventSnapshot& events = full.events.emplace();
+  events.delivered.assign(EventSnapshot::kOriginsMost, {NodeId{}, ranges});
+  events.own.assign(EventSnapshot::kOwnMost,
+                    {ByteVector(EventSnapshot::kRecordMax), ByteVector(limits::kEventPayload)});
+  events.agreed.resize(EventSnapshot::kAgreedMost);
   const ByteVector bytes = encode_snapshot(cluster_of(1), full);
   CHECK(bytes.size() == kSnapshotBytesMax);
   CHECK(decode_snapshot(cluster_of(1), bytes).has_value());
