@@ -74,7 +74,7 @@ TEST_CASE("live events that both sides hold are not told; one that a side lacks 
   CHECK(same.bytes < none.bytes + 2 * 60 * 8 + 200);
   CHECK(same.legs == none.legs);
 
-  lab.impl(0).events.on_erase(*lab.impl(0).state.table.find(lab.world.id(2)));
+  lab.impl(0).event_store.trim(lab.world.id(2), 0);
   REQUIRE(holds(0) == 40);
   const SyncCost lacking = lab.sync(0, 1);
   CHECK(lacking.bytes > same.bytes + 20 * 400);
