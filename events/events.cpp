@@ -80,6 +80,14 @@ void Events::broadcast(std::string_view name, Bytes payload, std::chrono::millis
 
 // --- in ---
 
+namespace {
+
+bool is_current(const EventHeader& event, const Member* origin) noexcept {
+  return origin != nullptr && origin->core && origin->core->core.at.generation == event.generation;
+}
+
+}  // namespace
+
 IntakeResult Events::orphan(RumorKind kind, const EventHeader& event) noexcept {
   missing_ = {kind, event.origin, 0};
   waiting_ = {RumorKind::event, event.origin, event.sequence.value};
@@ -164,17 +172,15 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
   if (known == nullptr || s_.quotas.is_lifted()) return store_.has_room(event.origin);
   const Crowd crowd{1s, s_.live};
   const bool floods = origin != nullptr && s_.quotas.floods(s_.now, *origin);
-  if (is_delivered(event)) {
-    if (floods) return false;
-  } else if (is_fresh(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
+  // A flooder has no backlog, and no events of other generations.
+  if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
+  if (is_fresh(event) && !is_delivered(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
     if (origin == nullptr) return false;
     s_.quotas.admits(s_.now, *origin, Channel::events, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
       s_.queue.erase_about(event.origin, RumorKind::event);
       store_.trim(event.origin, EventGaps::kDoubted);
     }
-    return false;
-  } else if (floods && !is_fresh(event) && !s_.quotas.allows(s_.now, *origin, Channel::events)) {
     return false;
   }
   return known->backlog.allows(s_.now, budgets::event_backlog(crowd)) && store_.has_room(event.origin);
@@ -234,10 +240,9 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 }
 
 void Events::deliver(const EventHeader& event, Member* origin) {
-  const bool is_current = origin != nullptr && origin->core && origin->core->core.at.generation == event.generation;
-  if (is_current) gaps_.on_taken(*origin, event.sequence);
+  if (is_current(event, origin)) gaps_.on_taken(*origin, event.sequence);
   // The process that asked no longer waits for answers.
-  if (!is_current && event.policy == EventPolicy::question) return;
+  if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
   Event notice = store_.notice_of(key_in_store(event));
   const bool counts = !notice.needs_quorum;
   if (order_.add(std::move(notice)) && counts) ++s_.counters.events_delivered;

@@ -184,6 +184,8 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (before && before->generation != core.at.generation) {
     s_.contacts.on_restart(member);
     epochs_.on_restart(member);
+    // Members that know a flooder's new process take no events of its former one.
+    if (s_.quotas.floods(s_.now, member)) s_.queue.erase_about(core.id, RumorKind::event);
   }
 
   const bool restarts = before && before->generation != core.at.generation && member.is_live();

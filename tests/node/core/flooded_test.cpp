@@ -118,3 +118,23 @@ TEST_CASE("digests that differ lead to a sync soon, and later while members floo
   CHECK(time_to_sync(false) < 5s);
   CHECK(time_to_sync(true) > 8s);
 }
+
+TEST_CASE("a flooder's old events and those of its other generations are deferred until it stops") {
+  EventLab lab;
+  lab.move_to_generation(3, 3, 1);
+  EventHeader fresh = lab.header(3, 1), former = fresh;
+  fresh.generation = Generation{3};
+  former.generation = Generation{2};
+  former.ttl = 60s;
+  EventHeader old = former;
+  old.generation = Generation{3};
+  old.sequence = Sequence{2};
+  old.at -= 6s;
+  refuse(lab.f.node(), lab.f.now(), lab.id(3));
+  CHECK(lab.say(3, fresh));
+  CHECK_FALSE(lab.say(3, former));
+  CHECK_FALSE(lab.say(3, old));
+  lab.pass(11s);
+  CHECK(lab.say(3, former));
+  CHECK(lab.say(3, old));
+}
