@@ -8,18 +8,17 @@
 namespace quorumor::sim {
 namespace {
 
-class Agreed final : public Checker {
+class Agreed final : public QuorumChecker {
  public:
   explicit Agreed(SharedPtr shared) : shared_(std::move(shared)) {}
   std::string_view promise() const noexcept override { return "agreed-by-k"; }
 
-  void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
-  void on_second(const Stage& stage) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
-    const Committee quorum = quorums_.weakest(state, r.node);
+    note_event(stage, r);
     if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !state.policy->probes_itself()) return;
+    const Committee quorum = required(stage, r);
     const auto& signers = r.event.signers;
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();
     const bool has_honest = std::any_of(signers.begin(), signers.end(), [&](const std::string& name) {
@@ -41,7 +40,6 @@ class Agreed final : public Checker {
   }
 
   SharedPtr shared_;
-  QuorumInCall quorums_;
 };
 
 }  // namespace

@@ -25,6 +25,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage&) {
   out.push_back(convicted_checker(shared));
   out.push_back(drawn_checker(shared));
   out.push_back(agreed_checker(shared));
+  out.push_back(delivered_once_checker(shared));
   out.push_back(announce_checker(shared));
   out.push_back(malformed_checker(shared));
   out.push_back(heard_is_alive_checker(shared));

@@ -21,6 +21,8 @@ inline constexpr std::size_t kViolationsMax = 64;  // kept per run; more are cou
 class Checker : public Watcher {
  public:
   virtual std::string_view promise() const noexcept = 0;
+  // True while the healed run must go on, because something is still due. The checker gives up by itself.
+  virtual bool is_waiting(const Stage&) const { return false; }
   const std::vector<Violation>& violations() const noexcept { return violations_; }
   std::uint64_t count() const noexcept { return count_; }
 

@@ -26,6 +26,7 @@ std::unique_ptr<Checker> evicted_checker(SharedPtr shared);
 std::unique_ptr<Checker> convicted_checker(SharedPtr shared);
 std::unique_ptr<Checker> drawn_checker(SharedPtr shared);
 std::unique_ptr<Checker> agreed_checker(SharedPtr shared);
+std::unique_ptr<Checker> delivered_once_checker(SharedPtr shared);
 std::unique_ptr<Checker> announce_checker(SharedPtr shared);
 std::unique_ptr<Checker> malformed_checker(SharedPtr shared);
 std::unique_ptr<Checker> heard_is_alive_checker(SharedPtr shared);

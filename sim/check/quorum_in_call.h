@@ -1,12 +1,12 @@
-// The weakest quorum by which a node may have decided in the call that has told an event:
+// The base of the checkers of decisions by quorum. A decision must meet two quorums: the least that the node may have
+// (least_quorum.h), and the one that the node itself states. Of the latter, the weakest in the call counts:
 //  * Witnesses count under each epoch of the ring, with that epoch's threshold, until the epoch is retired.
 //  * A checker sees a node only after the call, and that call may have raised the threshold after the decision: by
 //    meeting a member, or by giving up an epoch.
 #pragma once
 
-#include "defense/quorum/committee.h"
-#include "sim/cast/inspect.h"
-#include "sim/cast/watcher.h"
+#include "sim/check/checker.h"
+#include "sim/check/least_quorum.h"
 
 #include <map>
 
@@ -54,6 +54,39 @@ class QuorumInCall {
     std::optional<Instant> raised_at{};
   };
   std::map<World::Index, Seen> seen_;
+};
+
+class QuorumChecker : public Checker {
+ public:
+  void on_phase(const Stage& stage, Phase) override { on_second(stage); }
+  void on_second(const Stage& stage) override {
+    stated_.note_all(stage);
+    least_.on_second(stage);
+  }
+  void on_delivery(const Stage& stage, World::Index from, World::Index to, Bytes) override {
+    least_.on_delivery(stage, from, to);
+  }
+  void on_delivered(const Stage& stage, World::Index from, World::Index to, Bytes) override {
+    least_.on_delivered(stage, from, to);
+  }
+
+ protected:
+  // Call this for each event of an honest node.
+  void note_event(const Stage& stage, const Recorded& r) {
+    in_call_ = stated_.weakest(look_into(stage.world, r.node), r.node);
+    least_.on_event(stage, r);
+  }
+  // What the decision that this event tells must meet.
+  Committee required(const Stage& stage, const Recorded& r) {
+    const Committee least = least_.quorum(stage, r.node);
+    return {in_call_.observers, std::max(in_call_.threshold, least.threshold),
+            std::max(in_call_.tolerated, least.tolerated)};
+  }
+
+ private:
+  QuorumInCall stated_;
+  LeastQuorum least_;
+  Committee in_call_;
 };
 
 }  // namespace quorumor::sim

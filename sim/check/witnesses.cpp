@@ -17,24 +17,22 @@
 namespace quorumor::sim {
 namespace {
 
-class Verdicts final : public Checker {
+class Verdicts final : public QuorumChecker {
  public:
   explicit Verdicts(SharedPtr shared) : shared_(std::move(shared)) {}
   std::string_view promise() const noexcept override { return "k-witnesses"; }
 
-  void on_phase(const Stage& stage, Phase) override { quorums_.note_all(stage); }
-  void on_second(const Stage& stage) override { quorums_.note_all(stage); }
   void on_event(const Stage& stage, const Recorded& r) override {
     shared_->trace.note(stage, r);
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
-    const std::size_t needed = quorums_.weakest(state, r.node).threshold;
+    note_event(stage, r);
     const bool has_given_up_an_epoch = note_lowest_epoch(state, r.node);
     if (r.event.kind != Event::Kind::member_dead || has_given_up_an_epoch || !state.policy->probes_itself()) return;
     const Member* member = state.table.find(r.event.id);
     // The same call has taken it back already.
     if (member == nullptr || member->state != MemberState::dead) return;
-    const std::string what = find_fault(stage, r.node, *member, needed);
+    const std::string what = find_fault(stage, r.node, *member, required(stage, r).threshold);
     if (what.empty()) return;
     const auto subject = stage.world.find(r.event.id).value_or(World::kNobody);
     violated(stage, name_of(stage, r.node) + " declared " + name_of(stage, subject) + " dead " + what,
@@ -102,7 +100,6 @@ class Verdicts final : public Checker {
   }
 
   SharedPtr shared_;
-  QuorumInCall quorums_;
   struct Lowest {
     Epoch epoch;
     std::optional<Instant> moved_at;

@@ -192,10 +192,12 @@ void Run::on_skew(const Action& action) {
 }
 
 void Run::on_event_sent(const Action& action) {
+  const auto ttl =
+      std::clamp(std::chrono::ceil<std::chrono::milliseconds>(action.lasts.value_or(60s)), kEventTtlMin, kEventTtlMax);
   for (const Index i : pick(action.who, world_, cast_, Eligible::running, rng_)) {
     if (!world_.is_running(i) || cast_[i].paused) continue;
     note("event", i);
-    world_.broadcast(i, "sim", std::string(action.size, 'x'));
+    world_.broadcast(i, "sim", std::string(action.size, 'x'), ttl);
     if (action.agrees) world_.broadcast(i, "agree", "", 60s, true);
   }
 }

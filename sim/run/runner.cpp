@@ -113,7 +113,13 @@ void Run::heal() {
     settled_ = is_settled(stage_);
   }
   if (settled_) settle_time_ = world_.now() - healed_at_;
-  if (settled_) prove_rotation();
+  if (!settled_) return;
+  const auto is_waiting = [this](const auto& checker) { return checker->is_waiting(stage_); };
+  const Instant waits_until = world_.now() + limit;
+  while (world_.now() < waits_until && !is_stopped() && std::any_of(checkers_.begin(), checkers_.end(), is_waiting)) {
+    audience_.run_for(1s);
+  }
+  prove_rotation();
 }
 
 RunResult Run::report() {

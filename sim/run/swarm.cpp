@@ -248,6 +248,37 @@ void draw_forgetting(std::uint64_t seed, Scenario& s) {
   config.reap_left_after = draw.between(10s, 30s);
 }
 
+// Events that outlast the run, while their origins and readers crash and return, and newcomers join.
+void draw_backlog(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm backlog");
+  for (Action& a : s.actions) {
+    if (a.what == What::event && draw.chance(70)) a.lasts = draw.between(5min, 1h);
+  }
+  if (!draw.chance(25)) return;
+  const std::size_t origin = draw.below(s.cluster.nodes);
+  Action event;
+  event.what = What::event;
+  event.who = one(origin);
+  event.every = draw.between(130ms, 1s);
+  event.until = draw.between(5s, s.duration);
+  event.lasts = draw.between(5min, 1h);
+  s.actions.push_back(event);
+  for (std::size_t times = draw.between(1, 3); times > 0; --times) {
+    Action crash;
+    crash.what = What::crash;
+    crash.who = draw.chance(40) ? one(origin) : random_members(1);
+    crash.at = draw.between(1s, s.duration / 2);
+    crash.lasts = draw.between(100ms, s.duration / 2);
+    s.actions.push_back(crash);
+  }
+  if (!draw.chance(50)) return;
+  Action join;
+  join.what = What::join;
+  join.count = 1;
+  join.at = draw.between(s.duration / 2, s.duration * 3 / 4);
+  s.actions.push_back(join);
+}
+
 }  // namespace
 
 Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
@@ -284,6 +315,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_disk_faults(seed, s);
   draw_reflection(seed, s);
   draw_forgetting(seed, s);
+  draw_backlog(seed, s);
   return s;
 }
 

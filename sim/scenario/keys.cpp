@@ -228,7 +228,8 @@ constexpr ScenarioKey kActionKeys[] = {
      [](Scenario& s, unsigned i, V v) { return read_picks(v, action(s, i).peers); }},
     {"action", "for", "a duration",
      "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever) or disk fault lasts, or a churned "
-     "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never).",
+     "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never). "
+     "For an event: its TTL (default: 60 s; at most 1 h).",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).one_way); }},

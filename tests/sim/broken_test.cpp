@@ -1,6 +1,7 @@
 // Each promise about verdicts, bounds and the end is really broken once, by force, and its checker says so; nothing
 // else does what force was not used on. What members say: broken_claims_test.cpp.
 #include "sim/broken.h"
+#include "defense/quorum/quorum_policy.h"
 #include "membership/table/suspicion.h"
 #include "sim/world/authority.h"
 
@@ -401,4 +402,54 @@ TEST_CASE("unheard-not-alive: a member that has crashed, and is held for alive a
   REQUIRE(told.has_value());
   CHECK(*told > 6 * suspicion_timeout_min(4, 6, 1s));  // a longest window is everybody's
   CHECK(*told < 75s);                                  // runs of the swarm are 30 to 120 s long
+}
+
+TEST_CASE("events-once: an event is repeated after a restart, unless the crash came just after its delivery") {
+  for (const bool is_at_once : {false, true}) {
+    CAPTURE(is_at_once);
+    Watched w(15, 4);
+    w.run(15s);
+    REQUIRE_FALSE(w.world.broadcast(1, "e", "", 1h));
+    w.run(is_at_once ? 500ms : 5s);
+    const EventKey key{w.world.id(1), {w.world.peek(1).stats().generation, Sequence{1}}};
+    const Event notice = inside(w, 1).event_store.notice_of(key);
+    w.crash(2);
+    w.start(2);
+    w.world.act(2, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(w.world.now());
+      impl.state.out.push(notice);
+      return impl.end();
+    });
+    CHECK(w.count("events-once") == (is_at_once ? 0 : 1));
+  }
+}
+
+TEST_CASE("events-once: a restarted member never gets an event, because the others have dropped it") {
+  for (const bool drops : {false, true}) {
+    CAPTURE(drops);
+    Watched w(16, 4);
+    w.crash(2);
+    REQUIRE_FALSE(w.world.broadcast(1, "e", "", 1h));
+    w.run(70s);
+    for (const std::size_t i : {0U, 1U, 3U}) inside(w, i).event_store.trim(w.world.id(1), drops ? 0 : 1);
+    w.start(2);
+    REQUIRE(w.settle());
+    w.run(90s);
+    CHECK(w.count("events-once") == (drops ? 1 : 0));
+    CHECK_FALSE(checker(w, "events-once").is_waiting(w.stage));
+  }
+}
+
+TEST_CASE("agreed-by-k: a node that computes its quorum for too few members") {
+  Watched w(17, 8);
+  w.run(20s);
+  NodeParts& state = inside(w, 2).state;
+  state.policy = std::make_unique<QuorumPolicy>(state.id(), 0);
+  state.policy->on_ring(state.ring);
+  for (const std::size_t i : {2U, 3U}) state.policy->on_state(w.world.id(i), MemberState::alive);
+  REQUIRE(state.policy->quorum().threshold == 1);
+  REQUIRE_FALSE(w.world.broadcast(2, "alone", "", 60s, true));
+  REQUIRE(w.count("agreed-by-k") == 1);
+  CHECK(first(w, "agreed-by-k").what.find("too few signers") != std::string::npos);
 }
