@@ -34,7 +34,7 @@ constexpr CounterRow<Counters> kCounters[] = {
     {"events_sent", &Counters::events_sent, "User events sent by this node."},
     {"events_delivered", &Counters::events_delivered, "User events delivered to the application, including its own."},
     {"events_out_of_time", &Counters::events_out_of_time, "User events past their TTL, or ahead of this clock."},
-    {"events_too_old", &Counters::events_too_old, "User events from before this node knew their origin."},
+    {"events_too_old", &Counters::events_too_old, "User events older than the exact record of deliveries."},
     {"events_over_quota", &Counters::events_over_quota, "User events dropped by their sender's rate limit."},
     {"events_wanted", &Counters::events_wanted, "Requests for missed user events."},
     {"events_recovered", &Counters::events_recovered, "User events delivered after they had been asked for."},

@@ -15,7 +15,7 @@ NOTICES = {
     "address_conflict": "Two members advertise the same address.",
     "user_event": "An event arrived.",
     "query": "A query arrived.",
-    "undeliverable": "Too few members signed a quorum event that this node signed.",
+    "undeliverable": "This node signed a quorum event, but too few others did, or it cannot act on a quorum.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",
     "join_refused": "A seed refused this node.",

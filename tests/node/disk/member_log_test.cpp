@@ -122,3 +122,41 @@ TEST_CASE("a snapshot alone, or a change alone, is damage") {
   CHECK_FALSE(decode_members(kCluster, encode_member_change(kCluster, before)).has_value());
   CHECK(decode_members({}, encode_members(kCluster, before)).error() == SnapshotError::wrong_cluster);
 }
+
+TEST_CASE("a file that f2065456 wrote after three events opens with its window") {
+  const ByteVector file = from_hex(
+                              "514d454d5331a102000051534e415034900f271ce65f1a18b4527972fcfc0b7231700aa2dc50104f090abf7b"
+                              "79c749fc0100000001000000"
+                              "0001000000c00002d0927eb023a85bd73cd6663f4ac3d70c9b7e39cb65759f96e0f2421ffb1a57bed6673c96"
+                              "93ba42ae54a9252223de4f47"
+                              "40d02f6b0000000014cf2f6b00000000c003116d00000000026e310001096b65796d61737465722e9f070000"
+                              "00000067fafb1d170af22a1a"
+                              "709b59d790129ff60b7818b371504e262f94f6f9f11b38181260129ad99d6cd83872d58d2a28a82c8bd29e37"
+                              "bc23eefb94e251d7220e3857"
+                              "2019f2130e63f78e6b1e07ddbc804e91e6fa767ec3af300b2dca51bc22e705b20001d0927eb023a85bd73cd6"
+                              "663f4ac3d70c40d02f6b0000"
+                              "00008455657dc5b2a2010200000000000000c9c3785de4305958b10d82aeb512e75d42d9b30331f697d6a9fe"
+                              "6d808da4cd25010400000000"
+                              "000000281a18aeb1d81caecf7b2fd15a5ca8cb2a370700ca493f82f980d582b7bc83a3fc046db96458e27780"
+                              "232e4156fec11f08b41cecb3"
+                              "490cb8427c37de9cdf4007d19fd7cf94ff5f947dbfb016ef21baeb3ad2c6c092515d0d47b3a28d7864d20d1d"
+                              "0001d0927eb023a85bd73cd6"
+                              "663f4ac3d70c010101047f4709090b1f000005027ec5b2a20100000000000001000000d0927eb023a85bd73c"
+                              "d6663f4ac3d70c8455657dc5"
+                              "b2a201010000000000000003000000000000000e000000000000000000000000000000000000000000000000"
+                              "000000000000000000000000"
+                              "0000000000000000000000000000000000000000000000000000000000000000000000000000000000000000"
+                              "000000000000000000000000"
+                              "0000000000000000000000000000000000000000000000000000000000000000000000c3d211311c2e91bc23"
+                              "420b4bf22598df0366b745a3"
+                              "714752c869d7c45fd31e68")
+                              .value();
+  ClusterId cluster{};
+  std::copy_n(file.begin() + kPieceHead + 6, cluster.size(), cluster.begin());
+  const Snapshot snapshot = decode_members(cluster, file).value().snapshot;
+  CHECK_FALSE(snapshot.events.has_value());
+  REQUIRE(snapshot.windows.size() == 1);
+  const SnapshotWindow& stored = snapshot.windows.front();
+  const std::vector<EventRange> delivered{{{}, {stored.generation, Sequence{3}}}};
+  CHECK(ranges_of(stored.window, stored.generation) == delivered);
+}
