@@ -36,9 +36,16 @@ MemberRoster::Status MemberRoster::status_of(const MemberView& member) const {
 
 std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
   const auto rank = [](const Present& p) {
-    return std::tuple(p.status == Status::up, p.status != Status::unconfirmed, p.view.at.generation, p.view.id);
+    return std::tuple(p.status != Status::unconfirmed, p.view.at.generation, p.view.id);
+  };
+  // An older process that is up may have crashed unnoticed, and been replaced by the newer one that is down now.
+  const auto outlives = [](const Present& older, const Present& newer) {
+    const bool is_heard_later =
+        older.view.self || !newer.view.heard || older.view.heard.value_or(Duration::max()) < *newer.view.heard;
+    return older.status == Status::up && newer.status != Status::up && is_heard_later;
   };
   std::map<std::string_view, Present> names;
+  std::vector<Present> older;  // than another id of the same name
   expects_join_ = false;
   table([&](const MemberView& member) {
     const Present present{status_of(member), member};
@@ -46,8 +53,13 @@ std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
     const bool is_incomplete = present.status == Status::up && !has_address(member);
     if (!member.self && !member.lapsed && (is_candidate || is_incomplete)) expects_join_ = true;
     const auto [held, is_new] = names.try_emplace(member.name, present);
-    if (!is_new && rank(held->second) < rank(present)) held->second = present;
+    if (is_new) return;
+    older.push_back(rank(held->second) < rank(present) ? std::exchange(held->second, present) : present);
   });
+  std::sort(older.begin(), older.end(), [&](const Present& a, const Present& b) { return rank(b) < rank(a); });
+  for (const Present& other : older) {
+    if (Present& held = names.at(other.view.name); outlives(other, held)) held = other;
+  }
 
   std::vector<Change> out;
   for (const auto& [name, present] : names) compare(present, out);

@@ -6,7 +6,8 @@
 //
 //  * A name is up if this process has met one of its ids, and that id has not failed, left or been evicted. A claim
 //    from a sync or from the stored member list is not enough: that member may be long dead.
-//  * Of several ids, one that is up stands for the name, and of equals the newest process.
+//  * Of several ids, the newest process stands for the name. If it is down, an older one that is up and was heard
+//    after it takes over.
 //  * An update is a change of tags. A new address is a leave and a join, because Serf never updates an address and its
 //    scripts do not expect that.
 //  * A name is reaped when the table has no id with that name.

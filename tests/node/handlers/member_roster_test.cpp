@@ -21,6 +21,7 @@ struct Row {
   bool met = true, failed = false, self = false;
   std::vector<Endpoint> endpoints = {};
   ByteVector metadata = {};
+  std::optional<Duration> heard = {};
 
   void move_to(std::uint8_t host) { endpoints = {Endpoint::v4(192, 0, 2, host, 7947)}; }
   void set_role(const std::string& role) { metadata = encode_tags({{"role", role}}).value(); }
@@ -49,6 +50,7 @@ struct RosterLab {
         view.met = row.met;
         view.failed = row.failed;
         view.self = row.self;
+        view.heard = row.heard;
         visit(view);
       }
     });
@@ -109,6 +111,20 @@ TEST_CASE("roster: a member joins when it is met and has an address, and one tha
   lab.rows.erase(2);
   CHECK(lab.changes() == "join a 192.0.2.1");
   CHECK_FALSE(lab.roster.expects_join());
+}
+
+TEST_CASE("roster: a replaced process does not join again unless it was heard after its successor") {
+  RosterLab lab;
+  Row& crashed = lab.add(1, "a", 1);
+  CHECK(lab.changes() == "join a 192.0.2.1");
+  Row& successor = lab.add(2, "a", 2);
+  CHECK(lab.changes() == "leave a 192.0.2.1; join a 192.0.2.2");
+  crashed.heard = 3s;
+  successor.heard = 1s;
+  successor.state = State::left;
+  CHECK(lab.changes() == "leave a 192.0.2.2");
+  crashed.heard = 0s;
+  CHECK(lab.changes() == "join a 192.0.2.1");
 }
 
 TEST_CASE("roster: a name is up while any of its ids is, and a new address is a leave and a join") {
