@@ -60,7 +60,7 @@ void QuorumEvents::take(const EventKey& statement) {
   if (std::any_of(done_.begin(), done_.end(), absorbs)) return deliveries_.add(statement.origin, statement.at);
   const Instant until = held->until - EventStore::kSkew;
   open_.emplace(Statement{content, statement}, until);
-  if (statement.origin == s_.id() && statement.at.generation == s_.generation) {
+  if (statement.origin == s_.id()) {
     Own& own = own_[content];
     if (own.until < until) own = {store_.notice_of(statement), until};
   }

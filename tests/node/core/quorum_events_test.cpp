@@ -72,6 +72,15 @@ TEST_CASE("quorum event: one member cannot cause it, however often it signs; it 
   }
 }
 
+TEST_CASE("quorum event: a signer that restarts still hears that nobody agreed") {
+  QuorumLab lab;
+  REQUIRE_FALSE(lab.sign(3, "deploy", "v2", 20s));
+  lab.world.run_for(3s);
+  lab.world.restart(3);
+  lab.world.run_for(25s);
+  CHECK(lab.world.count(Event::Kind::undeliverable) == 1);
+}
+
 TEST_CASE("quorum event: what differs in name or payload does not add up") {
   QuorumLab lab;
   for (std::size_t i = 0; i < 12; ++i) REQUIRE_FALSE(lab.sign(i, "deploy", "v" + std::to_string(i), 10s));
