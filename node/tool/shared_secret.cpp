@@ -46,7 +46,13 @@ Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& ident
   wanted.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * admission.days;
   wanted.pardon = admission.pardon;
   BOOST_OUTCOME_TRY(LedgerEntry entry, plan_admission(ledger, wanted, now, rng));
-  if (before && !admission.pardon) entry.serial = *before->credential.credential.serial.next();  // the plan has checked
+  if (before && !admission.pardon) {
+    const Credential& old = before->credential.credential;
+    const auto hours = std::chrono::floor<std::chrono::hours>(now - old.not_before).count();
+    const std::uint64_t room = entry.serial.value - old.serial.value;  // at least 1
+    entry.serial.value =
+        old.serial.value + std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(hours, 1)), room);
+  }
   return Bundle{authority.public_key(),
                 admission.label,
                 issue_credential(authority, cluster, credential_of(entry)),

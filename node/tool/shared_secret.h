@@ -7,8 +7,8 @@
 // `shared-secret` so that `status` can say so.
 //
 // A node has no ledger, so it may not know that it was revoked. A revocation covers every serial up to the Unix time at
-// which it was made. Therefore a renewal raises the serial by one, not to the present time: the new credential is
-// revoked as well. Only `pardon` takes a serial above the revocation.
+// which it was made. Therefore a renewal raises the serial by one for each hour since the last one, not to the present
+// time: the new credential is revoked as well. Only `pardon` takes a serial above the revocation.
 #pragma once
 
 #include "crypto/authority.h"

@@ -56,6 +56,17 @@ TEST_CASE("shared secret: a renewal does not undo an eviction, whether or not th
   CHECK(serial_of(renew(pardoned.value(), false, revocation)) > serial_of(pardoned));
 }
 
+TEST_CASE("shared secret: a restored backup renews above the renewals that it has missed") {
+  Drbg rng = test::make_rng();
+  const SigningKey authority = SigningKey::generate(rng), identity = SigningKey::generate(rng);
+  const auto renew = [&](const std::optional<Bundle>& before, WallTime at) {
+    return admit_self(authority, identity, {"lan", "n1", "", 10}, before, at, rng).value();
+  };
+  const Bundle backup = renew(std::nullopt, kNow);
+  const Bundle newest = renew(renew(backup, kNow + 24h), kNow + 48h);
+  CHECK(renew(backup, kNow + 50h).credential.credential.serial > newest.credential.credential.serial);
+}
+
 TEST_CASE("shared secret: a weak one is refused, and a good one gives the same key on every node") {
   const test::TemporaryFolder folder;
   const std::string file = folder / "secret";
