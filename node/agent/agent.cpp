@@ -104,6 +104,7 @@ class Agent {
   std::unique_ptr<RuntimeAdmin> admin_;
   bool leaving_ = false;
   bool has_patience_ = true;  // with handlers, at the end; until a second signal
+  bool is_finishing_ = false;
   bool limit_armed_ = false;
   bool warned_of_memory_ = false;
   std::optional<int> code_;  // set: the process is ending
@@ -182,6 +183,7 @@ int Agent::run() {
     loop_.restart();
     loop_.run_for(kHandlerLook);
   }
+  is_finishing_ = true;
   handlers_->finish();
   return code_.value_or(kDone);
 }
@@ -203,7 +205,10 @@ void Agent::tell_service() {
 
 void Agent::on_handler(const HandlerReport& report) {
   using End = HandlerReport::End;
-  note(report.end == End::done ? LogLevel::info : LogLevel::warning, "handler", "handler " + report.text);
+  const LogLevel level = report.end == End::done ? LogLevel::info : LogLevel::warning;
+  // The last reports say which events were dropped, so the log's rate limit must not hide them.
+  if (is_finishing_) return log_.write_last(level, "handler", "handler " + report.text);
+  note(level, "handler", "handler " + report.text);
 }
 
 void Agent::wait_for_signal() {
