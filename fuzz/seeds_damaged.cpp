@@ -145,6 +145,14 @@ void make_snapshots() {
   ByteVector record = little_endian<std::uint16_t>(kSnapshotRecordMax + 1);
   record.resize(2 + kSnapshotRecordMax + 1);
   wrong.instead(51, 2 + 80, "record", record);
+
+  snapshot.absences = {{2, 90}, {7, 3900}};
+  const Wrong shrunk("files/snapshot_with_absences", 1, encode_snapshot(cluster, snapshot), [&](Bytes bytes) {
+    return decode_snapshot(cluster, checked("quorumor snapshot", bytes)).has_value();
+  });
+  shrunk.at(51, "kind", byte(3));
+  shrunk.at(46, "none", byte(0));
+  shrunk.at(46, "too_many", byte(kStoredAbsencesMax + 1));
 }
 
 void make_event_snapshots() {

@@ -84,6 +84,7 @@ std::unique_ptr<Observers> QuorumPolicy::observers_under(const Digest& seed) {
 
 void QuorumPolicy::on_live(std::size_t live, Instant now) {
   peak_.on_live(live, now);
+  if (absent_) peak_most_ = std::max<std::size_t>(live + *absent_, 1);
   refresh();
 }
 
@@ -98,7 +99,7 @@ void QuorumPolicy::refresh() {
   }
 }
 
-std::size_t QuorumPolicy::n() const noexcept { return std::max(peak_.value(), population_.live()); }
+std::size_t QuorumPolicy::n() const noexcept { return std::max(basis(), population_.live()); }
 
 const QuorumPolicy::Draw& QuorumPolicy::newest() const noexcept {
   const auto found = std::find_if(draws_.rbegin(), draws_.rend(), [](const Draw& d) { return d.has_key; });

@@ -27,7 +27,9 @@
 //
 // n is the greater of the last hour's peak (live_peak.h), over members that this node has met, and the current count,
 // which includes candidates: members that this node knows only from others and has not yet probed in vain. Only the
-// peak survives a restart. Not thread-safe; const questions use caches.
+// peak survives a restart. It is capped by the met members that are live or absent (membership/state/absences.h), so
+// that signed leaves lower it within minutes.
+// Not thread-safe; const questions use caches.
 #pragma once
 
 #include "defense/quorum/committee.h"
@@ -54,6 +56,7 @@ class QuorumPolicy final : public Policy {
   void on_state(const NodeId& id, MemberState state) override;
   void on_ring(const Keyring& ring) override;
   void on_live(std::size_t live, Instant now) override;
+  void on_absent(std::size_t absent) override { absent_ = absent; }
 
   Tally judge(const NodeId& subject, std::span<const Witness> witnesses, std::span<const NodeId> muted) const override;
   std::optional<Ballot> ballot(const NodeId& subject, std::span<const Witness> witnesses) const override;
@@ -70,7 +73,7 @@ class QuorumPolicy final : public Policy {
   bool probes_itself() const override { return true; }
   unsigned expected_confirmations() const override;
   QuorumView quorum() const override;
-  std::size_t basis() const override { return peak_.value(); }
+  std::size_t basis() const override { return std::min(peak_.value(), peak_most_); }
 
   // How many ranks under this epoch, in all its draws, have their accusations held; 0 if the epoch is not live.
   std::size_t worth_of(Epoch epoch) const noexcept;
@@ -98,6 +101,8 @@ class QuorumPolicy final : public Policy {
 
   NodeId own_;
   LivePeak peak_;
+  std::optional<std::size_t> absent_;
+  std::size_t peak_most_ = kCommitteeMembersMax;  // live and absent members, once those are reported
   Population population_;
   std::vector<Draw> draws_;  // ascending by epoch, at most kLiveEpochsMax + kKeylessMax
   std::size_t computed_for_ = 0;

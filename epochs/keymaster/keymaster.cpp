@@ -134,11 +134,20 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
 }
 
 // The last hour's peak: one that is restarting the cluster member by member must not state a part of it.
+std::size_t Keymaster::known_members() const noexcept {
+  return std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax);
+}
+
+std::size_t Keymaster::census_after_leaves() const noexcept {
+  const std::size_t stated = s_.census.stated();
+  return std::max(known_members(), stated - std::min(stated, absences_.released()));
+}
+
 std::uint32_t Keymaster::census() const noexcept {
-  const auto live = static_cast<std::uint32_t>(std::min<std::size_t>(std::max(s_.live, s_.policy->basis()), kLinksMax));
+  const auto after_leaves = static_cast<std::uint32_t>(census_after_leaves());
   const bool may_lower = keyed_at_ && s_.now - *keyed_at_ >= kShrunkAfter;
-  return may_lower ? census_to_state(live, s_.census.stated())
-                   : std::max(live, static_cast<std::uint32_t>(s_.census.stated()));
+  if (!may_lower) return after_leaves;
+  return std::min(after_leaves, census_to_state(static_cast<std::uint32_t>(known_members()), s_.census.stated()));
 }
 
 void Keymaster::on_written(bool on_disk) {
@@ -232,6 +241,7 @@ void Keymaster::on_timer() {
     strands_at_ = s_.now + kStrandedAfter / 3;
     if (const auto from = stranded()) own_.withdraw(*from);
   }
+  if (look_at_) rotate_if_many_left();
   if (!look_at_ || s_.now < *look_at_) return;
   look_at_ = s_.now + std::min(step() / 4, s_.config.rotate_interval / 20);
   if (s_.now < own_.retry_at()) return;  // the disk has just refused
@@ -240,6 +250,16 @@ void Keymaster::on_timer() {
   if (!is_shared(*s_.ring.newest_with_key())) return;
   retire_if_due();
   rotate_if_due();
+}
+
+// The detector's timer calls this at least once a period.
+void Keymaster::rotate_if_many_left() {
+  const std::size_t stated = s_.census.stated();
+  if (stated < Census::kLeast || 4 * census_after_leaves() > 3 * stated) return lower_at_.reset();
+  if (!lower_at_) lower_at_ = s_.now + kLeftStep * (1 + rank());
+  if (s_.now < *lower_at_) return;
+  lower_at_.reset();
+  if (s_.now >= own_.retry_at() && is_shared(*s_.ring.newest_with_key())) static_cast<void>(rotate({}));
 }
 
 void Keymaster::rotate_if_due() {

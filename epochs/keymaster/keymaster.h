@@ -14,12 +14,14 @@
 // Each announcement states a census, by which newcomers notice that liars hide most of the cluster from them
 // (defense/sampling/census.h). A cluster that has outgrown its census rotates early, after kOutgrownAfter. A process
 // states a lower census only when it has held a key for kShrunkAfter: a new keymaster cannot tell a small cluster from
-// an eclipse.
+// an eclipse. Leaves that it has heard first-hand lower the census at once (membership/state/absences.h); when they
+// lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
 #pragma once
 
 #include "epochs/keymaster/holder_poll.h"
 #include "epochs/rotation/own_announcements.h"
 #include "membership/state/self_claim.h"
+#include "membership/state/transitions.h"
 
 namespace quorumor {
 
@@ -31,14 +33,15 @@ class Keymaster {
   static constexpr Duration kRetireAfterMost = 1h;  // and at most half an interval
   static constexpr Duration kOutgrownAfter = 1h;
   static constexpr Duration kShrunkAfter = 1h;
+  static constexpr Duration kLeftStep = 10s;  // after leaves: between two tries, and for each rank
   static constexpr Duration kStrandedAfter = 30s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration,
                                 ReadsSelf, UsesSecretRng, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
                                 ReadsJoined, ReadsLeaving, ReadsSilent, ReadsPace, UsesPolicy, ReadsLive, ReadsCensus>;
 
-  Keymaster(const Needs& needs, SelfClaim& self, OwnAnnouncements& own, HolderPoll& poll)
-      : s_(needs), self_(self), own_(own), poll_(poll) {}
+  Keymaster(const Needs& needs, SelfClaim& self, OwnAnnouncements& own, HolderPoll& poll, Transitions& transitions)
+      : s_(needs), self_(self), own_(own), poll_(poll), absences_(transitions.standing().absences()) {}
 
   std::optional<KeysError> check() const;  // what both commands check first
   std::optional<KeysError> rotate(const RotateOptions& options);
@@ -58,6 +61,9 @@ class Keymaster {
   unsigned rank() const;
   WallTime signing_time(const Announcement& before) const;
   std::uint32_t census() const noexcept;
+  std::size_t known_members() const noexcept;
+  std::size_t census_after_leaves() const noexcept;
+  void rotate_if_many_left();
   Duration step() const noexcept;
   void plan();
   void outlive_signed();
@@ -70,6 +76,8 @@ class Keymaster {
   SelfClaim& self_;
   OwnAnnouncements& own_;
   HolderPoll& poll_;
+  const Absences& absences_;
+  std::optional<Instant> lower_at_;   // when to announce the census that leaves have lowered
   std::optional<Instant> rotate_at_;  // without the steps for the rank
   std::optional<Instant> look_at_;
   Instant strands_at_;  // when to look for epochs that nobody else takes

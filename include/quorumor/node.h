@@ -69,6 +69,9 @@ struct MemberInfo {
   std::vector<std::string> endpoints;
   std::map<std::string, std::string> tags{};
   bool self = false;
+  // Stop using this member: it is dead, or it does not answer this node's own probes. Needs no quorum, so `state` may
+  // still be alive, suspect or unreachable.
+  bool failed = false;
 };
 
 // A change or a problem that this node reports. `kind` is the word that `quorumor events` prints and that the admin API

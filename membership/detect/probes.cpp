@@ -163,10 +163,11 @@ void Probes::try_stream(Flight& probe) {
   const auto endpoint = target != nullptr && s_.config.stream_probe ? endpoint_of(s_, *target) : std::nullopt;
   const bool dialled = endpoint && sessions_.dial(*endpoint, Sessions::Purpose::probe, probe.fails_at - s_.now,
                                                   probe.kind == ProbeKind::last);
+  probe.dialled = probe.dialled || dialled;
   probe.stream_tried = dialled || probe.kind != ProbeKind::last;  // a last probe tries again
 }
 
-bool Probes::on_ack(Member& from, Sequence sequence, bool direct) {
+bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   Contact& contact = s_.contacts.own(from);
   contact.answered_last_ping = true;
   contact.answers = direct ? AnswerPath::direct : AnswerPath::relay;
@@ -177,6 +178,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct) {
     if (direct && !probe.second_sent) add_round_trip(from, s_.now - probe.sent_at);
     if (probe.kind == ProbeKind::cycle) {
       s_.health.apply(-1);
+      if (agrees) s_.effects.post(DigestConfirmed{from.id()});
       first_pings_ = static_cast<std::uint16_t>(first_pings_ << 1 | (direct && !probe.second_sent ? 1 : 0));
     }
     end(i, true);
@@ -226,7 +228,10 @@ void Probes::fail(const Flight& probe) {
 }
 
 void Probes::end(std::size_t at, bool answered) {
-  s_.effects.post(ProbeResult{probes_[at].kind, probes_[at].target, probes_[at].at, answered, true});
+  const Flight& probe = probes_[at];
+  const bool relay_answered =
+      std::any_of(probe.asked.begin(), probe.asked.end(), [](const Asked& a) { return a.word != Word::none; });
+  s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, answered, true, probe.dialled, relay_answered});
   probes_[at] = std::move(probes_.back());
   probes_.pop_back();
 }

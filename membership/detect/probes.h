@@ -1,8 +1,9 @@
-// This node's own probes of members, at most kProbesMost at once. One machine for four kinds:
+// This node's own probes of members, at most kProbesMost at once. One machine for five kinds:
 //
 //   cycle   the probe of a period: a ping; after the first timeout a second one with an introduction, and relays that
 //           carry a sealed ping (relayer.h); a TLS probe if there is still no answer. Scaled by local health.
 //   verify  the same, because a hint or an accusation asks this observer to probe for itself. Never scaled.
+//   check   the same, to judge whether a member has failed (failure_watch.h). Never scaled, and accuses nobody.
 //   first   of a candidate, a member that this node knows only from others: without TLS, never scaled, and its failure
 //           causes no accusation. It decides whether the candidate ranks and counts (standing.h).
 //   last    of an accused member, before it can be declared dead: two pings and two relays within a probe timeout, with
@@ -69,7 +70,9 @@ class Probes {
   // A ping outside any probe: to prove an endpoint, or as an answer to an introduction. Its ack changes nothing else.
   bool ping(Member& to, const Sender::Options& options);
   // True if it was the answer to a probe.
-  bool on_ack(Member& from, Sequence sequence, bool direct);
+  // `agrees`: the ack states the same digest as this node's.
+  bool on_ack(Member& from, Sequence sequence, bool direct, bool agrees = false);
+  bool wants_digests() const noexcept { return transitions_.lacks_confirmations(); }
   // True if an ack that comes from `endpoint` shows that `from` got a ping which was sent there.
   bool proves(const Member& from, const Endpoint& endpoint, Sequence sequence) const noexcept {
     return return_path_.proves(from.id(), endpoint, sequence);
@@ -110,6 +113,7 @@ class Probes {
     boost::container::static_vector<Sequence, limits::kEndpoints> elsewhere;  // of pings to its other addresses
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
+    bool dialled = false;
     bool extended = false;  // a last probe that goes on to its deadline
     Instant again_at;       // of a last probe: the next ping
     unsigned pings = 1;

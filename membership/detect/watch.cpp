@@ -26,6 +26,21 @@ void Watch::on_accused(const NodeId& subject) {
   if (Member* member = s_.table.find(subject)) verify(*member);
 }
 
+void Watch::on_claim(const NodeId& id) {
+  const Member* const member = s_.table.find(id);
+  if (member != nullptr && member->is_failed()) failures_.watch(*member);
+}
+
+void Watch::on_gap() {
+  silence_.on_gap();
+  failures_.on_gap();
+}
+
+void Watch::on_erase(const Member& member) {
+  silence_.on_erase(member);
+  failures_.on_erase(member);
+}
+
 void Watch::on_result(const ProbeResult& result) {
   follow(result);
   begin_last_probes();
@@ -36,6 +51,8 @@ void Watch::follow(const ProbeResult& result) {
   if (target == nullptr || !target->core || !s_.joined || s_.leaving) return;
   if (!result.answered && target->core->core.at != result.at) return;  // it has moved on: that silence was another's
   if (!result.over) return target->is_live() ? hint_observers(*target) : void();
+  if (!result.answered) failures_.on_missed(*target, result);
+  if (result.kind == ProbeKind::check) return;
   if (result.kind == ProbeKind::last) return transitions_.on_probed(*target, result.answered);
   if (result.answered) return;
   transitions_.standing().on_failed_probe(*target);
@@ -121,6 +138,7 @@ void Watch::on_timer() {
   s_.table.settle();
   sweep();
   silence_.on_period();
+  if (!s_.leaving) failures_.on_period();
   want_accusations();
 }
 
@@ -141,6 +159,7 @@ void Watch::sweep() {
     if (has_no_address(m)) {  // what a probe would find
       transitions_.standing().on_failed_probe(m);
       silence_.on_failed_probe(m);
+      if (!m.is_failed()) failures_.watch(m);
     }
   }
   const auto& all = s_.table.all();

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "membership/detect/accuser.h"
+#include "membership/detect/failure_watch.h"
 #include "membership/detect/probe_cycle.h"
 #include "membership/detect/silence.h"
 #include "membership/table/per_member.h"
@@ -25,8 +26,9 @@ class Watch {
  public:
   static constexpr unsigned kVerificationsPerPeriod = 8;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesTable,
-                                ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, UsesTable,
+                      ReadsContacts, UsesQuotas, UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving>;
 
   Watch(const Needs& needs, Sender& sender, Probes& probes, ProbeCycle& probe_cycle, Accuser& accuser,
         Transitions& transitions, Intake& intake)
@@ -46,8 +48,10 @@ class Watch {
   // Begins the last probe, at once or as soon as another probe ends.
   void on_last_probe_due(const NodeId& subject);
   void on_timer();
-  void on_gap() { silence_.on_gap(); }
-  void on_erase(const Member& member) { silence_.on_erase(member); }
+  // A newer claim of this member was accepted.
+  void on_claim(const NodeId& id);
+  void on_gap();
+  void on_erase(const Member& member);
   std::optional<Instant> next_deadline() const;
 
  private:
@@ -69,6 +73,7 @@ class Watch {
   Transitions& transitions_;
   Intake& intake_;
   Silence silence_{s_, probes_, transitions_};
+  FailureWatch failures_{s_, probes_, transitions_};
   std::deque<NodeId> last_probes_;  // due, and waiting for room; at most one for each member
   Instant period_at_;
   unsigned verifications_ = 0;     // begun in this period

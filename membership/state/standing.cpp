@@ -35,7 +35,20 @@ void Standing::on_state(Member& member, const Part& before) {
     member.lapsed = member.lapsed && member.is_live() && !member.met;
   }
   adjust(member, before);
+  if (has_left_first_hand(member)) absences_.on_left(s_.now, member.id());
   make_room();
+}
+
+// A member's new process resets `last_frame`, so this node has heard the very process that signed the leave.
+bool Standing::has_left_first_hand(const Member& member) const noexcept {
+  return member.state == MemberState::left && member.core && member.core->core.leaving &&
+         s_.contacts[member].last_frame.epoch != Epoch{};
+}
+
+void Standing::restore(std::size_t n, const StoredAbsences& stored) {
+  for (Member* const m : s_.table.all()) m->expected = !m->met && m->state == MemberState::unknown;
+  absences_.restore(s_.now, n, stored);
+  tell_live();
 }
 
 void Standing::meet(Member& member) {
@@ -81,6 +94,11 @@ void Standing::adjust(Member& member, const Part& before) {
   move(gone_, before.gone, after.gone);
   move(dead_, before.dead, after.dead);
   move(met_live_, before.met_live, after.met_live);
+  if (before.met_live && !after.met_live) absences_.on_gone(s_.now, member.id());
+  if (after.met_live && !before.met_live) {
+    absences_.on_live(member.id(), member.expected);
+    member.expected = false;
+  }
   move(heard_live_, before.heard_live, after.heard_live);
   move(s_.unanswering, before.unanswering, after.unanswering);
   move(s_.live, before.counted, after.counted);
@@ -91,6 +109,7 @@ void Standing::adjust(Member& member, const Part& before) {
 
 // Without a quorum the count is a timer's, and of all: plain SWIM knows no candidates.
 void Standing::tell_live() {
+  s_.policy->on_absent(absences_.count());
   s_.policy->on_live(s_.policy->probes_itself() ? met_live_ : s_.live, s_.now);
   tell_census();
 }
@@ -129,6 +148,12 @@ void Standing::on_period() {
     due_.pop();
     Member* const member = s_.table.find(due.id);
     if (member != nullptr && member->number == due.number) lapse_if_due(*member);
+  }
+  const std::size_t absent = absences_.count();
+  absences_.expire(s_.now);
+  if (absent != absences_.count() || (absent > 0 && s_.now >= store_at_)) {
+    store_at_ = s_.now + 1min;
+    s_.snapshot_dirty = true;
   }
   tell_live();
   make_room();

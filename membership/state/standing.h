@@ -22,6 +22,7 @@
 // when a dead one lapses sooner; once a period, the members that are due.
 #pragma once
 
+#include "membership/state/absences.h"
 #include "membership/state/probe_schedule.h"
 #include "node/parts/needs.h"
 
@@ -53,6 +54,10 @@ class Standing {
   // For a cluster that starts already formed: the member is Alive, in the table and counted in `live`.
   void adopt(Member& member);
   ProbeSchedule& schedule() noexcept { return schedule_; }
+  // Once, when the table holds the stored member list.
+  void restore(std::size_t n, const StoredAbsences& stored);
+  StoredAbsences stored_absences() const { return absences_.save(s_.now, met_live_ - (met_live_ > 0 ? 1 : 0)); }
+  const Absences& absences() const noexcept { return absences_; }
 
  private:
   struct Due {
@@ -66,11 +71,14 @@ class Standing {
   void lapse(Member& member);
   void lapse_if_due(Member& member);
   void make_room();
+  bool has_left_first_hand(const Member& member) const noexcept;
   void tell_live();
   void tell_census();
 
   Needs s_;
   ProbeSchedule schedule_;
+  Absences absences_;
+  Instant store_at_;              // when the time that absences have left is written next
   std::priority_queue<Due> due_;  // at most one of a member
   std::size_t met_live_ = 1;      // Alive or Suspect, and met; this node included
   std::size_t heard_live_ = 1;    // of those, heard

@@ -35,8 +35,26 @@ Duration Transitions::window_min() const noexcept {
 
 // A node that has spoken with one member only may have been told one side of the story, and a node that knows a small
 // part of its cluster the story of liars.
-bool Transitions::may_declare() const noexcept {
-  return s_.joined && s_.synced_with.size() >= syncs_to_declare() && may_judge(s_) && holds_all(s_);
+Hindrance Transitions::hindrance() const noexcept {
+  if (!s_.joined) return Hindrance::not_joined;
+  if (!may_judge(s_)) return Hindrance::too_few_heard;
+  if (!holds_all(s_)) return Hindrance::table_full;
+  return s_.synced_with.size() >= syncs_to_declare() || is_confirmed() ? Hindrance::none : Hindrance::too_few_syncs;
+}
+
+// Equal digests show that a sync would bring nothing, which matters where TCP is closed. Members that fall silent do
+// not lower the number needed.
+bool Transitions::is_confirmed() const noexcept {
+  if (!lacks_confirmations()) return true;
+  return std::all_of(s_.table.all().begin(), s_.table.all().end(), [this](const Member* m) {
+    return m == s_.self || m->state == MemberState::left || m->state == MemberState::evicted ||
+           std::find(confirmed_by_.begin(), confirmed_by_.end(), m->id()) != confirmed_by_.end();
+  });
+}
+
+void Transitions::on_digest_confirmed(const NodeId& member) {
+  const bool is_new = std::find(confirmed_by_.begin(), confirmed_by_.end(), member) == confirmed_by_.end();
+  if (is_new && lacks_confirmations()) confirmed_by_.push_back(member);
 }
 
 StateInputs Transitions::inputs_of(const Member& member, const Tally& tally) const {
@@ -83,8 +101,27 @@ void Transitions::on_confirmed(Member& member) {
   apply(member, in, kKnownClaim);
 }
 
+void Transitions::on_failed(Member& member) {
+  const bool was_failed = member.is_failed();
+  member.unanswering = true;
+  tell_failed(member, was_failed, kNoAnswer);
+}
+
+void Transitions::tell_failed(const Member& member, bool was_failed, const char* reason) {
+  if (member.is_failed() == was_failed) return;
+  s_.event(was_failed ? Event::Kind::member_recovered : Event::Kind::member_failed, member, reason);
+}
+
 void Transitions::on_heard(Member& member) {
   standing_.hear(member);
+  revive(member);
+  if (!member.unanswering) return;
+  member.unanswering = false;
+  ++recoveries_;
+  tell_failed(member, true, "it answers again");
+}
+
+void Transitions::revive(Member& member) {
   // Its frame opened under the session key of the held core, so that core is current.
   if (member.state == MemberState::unknown && member.core) return on_confirmed(member);
   if (member.state != MemberState::unreachable) return;
@@ -257,6 +294,7 @@ void Transitions::hold_gone(Member& member, MemberState state, Instant since) {
   const Standing::Part before = Standing::part_of(member);
   s_.table.set_state(member, state, since);
   s_.table.set_omitted(member, true);
+  member.unanswering = s_.policy->probes_itself() && (state == MemberState::dead || state == MemberState::unreachable);
   standing_.on_state(member, before);
 }
 
@@ -306,10 +344,15 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
   const Standing::Part before = Standing::part_of(member);
   const bool appeared = member.state == MemberState::unknown && state == MemberState::alive;
   Cause cause = causes_.note(member, state, doubt(member));
+  const bool was_failed = member.is_failed();
+  const bool is_out = state == MemberState::left || state == MemberState::evicted;
   s_.table.set_state(member, state, s_.now);
+  member.unanswering = !is_out && (member.unanswering || (state == MemberState::dead && s_.policy->probes_itself()));
   standing_.on_state(member, before);
   if (!appeared) note(member, reason);
   s_.event(event_of(state), member, reason, std::nullopt, std::move(cause));
+  if (!is_out)
+    tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "back with a newer claim");
   // Nobody who hears of it from now on takes in what it said, the accused among them: it could not be refuted.
   if (state == MemberState::left) on_accuser_gone(member.id(), "its accuser has left");
 }

@@ -7,12 +7,16 @@
 // authenticated frame of the subject arrives after the k-th accusation, the death is deferred by one minimal window,
 // twice at most, and the probe is repeated. An answered last probe never leads to Dead. If a condition is missing, the
 // member becomes Unreachable instead, and the probe is repeated as long as k accuse it.
+//
+// Beside its state a member has the flag `failed`. A death sets it, and so do this node's own probes
+// (membership/detect/failure_watch.h). It ends with a frame from the member; a dead member also needs a newer claim.
 #pragma once
 
 #include "membership/state/causes.h"
 #include "membership/state/doubt.h"
 #include "membership/state/standing.h"
 #include "membership/table/precedence.h"
+#include "node/parts/hindrance.h"
 
 #include <algorithm>
 #include <queue>
@@ -46,6 +50,14 @@ class Transitions {
   // The member is Alive, and this node's own probes have failed for a longest window (silence.h).
   void on_unheard(Member& member);
   static constexpr const char* kUnheard = "this node's own probes failed for a longest window, and too few accuse it";
+  // This node's own probes show that the member has failed.
+  void on_failed(Member& member);
+  static constexpr const char* kNoAnswer = "no answer to this node's probes";
+  // How often a frame came from a member that had stopped answering.
+  std::uint64_t recoveries() const noexcept { return recoveries_; }
+  // A member that this node drew for a probe has acknowledged it with the same digest as this node's.
+  void on_digest_confirmed(const NodeId& member);
+  bool lacks_confirmations() const noexcept { return confirmed_by_.size() < confirmed_by_.capacity(); }
   // A new accusation by `accuser` against the held core was taken.
   void on_accused(Member& member, const Member& accuser);
   // Judges an accused member again, once a period: which accusers count may have changed.
@@ -82,14 +94,17 @@ class Transitions {
   const std::vector<Transition>& history(const Member& member) const noexcept { return history_[member]; }
   const Causes& causes() const noexcept { return causes_; }
   Tally judge(const Member& member) const;
-  // True if this node has synced with enough members, and knows enough of its cluster, to declare a member dead.
-  bool may_declare() const noexcept;
+  // The one gate for every decision by quorum: has this node compared its list with enough members, and does it know
+  // enough of its cluster?
+  Hindrance hindrance() const noexcept;
+  bool may_declare() const noexcept { return hindrance() == Hindrance::none; }
   // Candidates count here until they are Unreachable: a node that is cut off from most members lacks their evidence.
   std::size_t syncs_to_declare() const noexcept { return std::min(kSyncsToDeclare, s_.live + s_.unanswering - 1); }
   Duration window_min() const noexcept;
   Duration last_probe_timeout() const noexcept { return s_.config.probe_timeout; }
   ProbeSchedule& schedule() noexcept { return standing_.schedule(); }
   Standing& standing() noexcept { return standing_; }
+  const Standing& standing() const noexcept { return standing_; }
 
  private:
   struct Timer {
@@ -98,6 +113,9 @@ class Transitions {
     friend bool operator<(const Timer& a, const Timer& b) { return a.at > b.at; }  // earliest on top
   };
   Doubt* doubt_of(const Member& member) const noexcept { return doubts_[member].get(); }
+  bool is_confirmed() const noexcept;
+  void revive(Member& member);
+  void tell_failed(const Member& member, bool was_failed, const char* reason);
   std::string missing(const Member& member, const Tally& tally) const;
   void apply(Member& member, const StateInputs& inputs, const std::string& reason);
   void set(Member& member, MemberState state, const std::string& reason);
@@ -114,6 +132,8 @@ class Transitions {
   PerMember<std::vector<Transition>> history_{s_.table};
   std::priority_queue<Timer> timers_;  // stale ones are dropped when they are due
   mutable std::vector<NodeId> muted_;  // scratch
+  UsesSyncs::List confirmed_by_;
+  std::uint64_t recoveries_ = 0;
 };
 
 }  // namespace quorumor

@@ -49,6 +49,7 @@ Snapshot merge(std::vector<Snapshot>& pieces) {
   Snapshot out;
   out.live_peak = pieces.back().live_peak;
   out.heard_peak = pieces.back().heard_peak;
+  out.absences = pieces.back().absences;
   out.anchors = pieces.back().anchors;
   boost::unordered_flat_set<NodeId, IdHash> told;
   for (auto piece = pieces.rbegin(); piece != pieces.rend(); ++piece) {

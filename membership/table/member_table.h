@@ -50,11 +50,15 @@ struct Member {
   bool heard : 1 = false;   // this process has heard it; no other member can bring that about by showing records
   bool lapsed : 1 = false;  // it neither ranks nor counts
   bool lapse_planned : 1 = false;
-  bool copied : 1 = false;  // two processes run as it: it does not rank, but counts
+  bool copied : 1 = false;    // two processes run as it: it does not rank, but counts
+  bool expected : 1 = false;  // the stored member list had it, and it has not been met since the start
+  // Written by membership/state/transitions.h alone: it stopped answering this node, and has sent no frame since.
+  bool unanswering : 1 = false;
 
   // A copy: the member's own frame can replace `credential` while its id is in use.
   NodeId id() const noexcept { return credential->credential.id; }
   bool is_live() const noexcept { return state == MemberState::alive || state == MemberState::suspect; }
+  bool is_failed() const noexcept { return unanswering || state == MemberState::dead; }
   bool counts() const noexcept { return is_live() && !lapsed; }  // included in n
 
   // Parts of the dossier.

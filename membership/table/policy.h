@@ -66,6 +66,9 @@ class Policy {
   // The number of members that are Alive or Suspect, this node included; for a quorum, only those that this node has
   // met. Called on each change and once a period.
   virtual void on_live(std::size_t live, Instant now) = 0;
+  // The number of members that are not live and still count for n (membership/state/absences.h). Applies from the next
+  // on_live.
+  virtual void on_absent(std::size_t /*absent*/) {}
 
   // --- questions; each cheap enough for every rumor ---
   virtual Tally judge(const NodeId& subject, std::span<const Witness> witnesses,

@@ -7,7 +7,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kMagic = "QSNAP4";
+constexpr std::string_view kMagic = "QSNAP4", kMagicWithAbsences = "QSNAP5";
 constexpr std::size_t kChecksumBytes = sizeof(Digest);
 constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4 + 1 + 4;
 
@@ -55,6 +55,28 @@ bool read_gone(Reader& r, std::optional<SnapshotRecord::Gone>& out) {
   return true;
 }
 
+void write_absences(Writer& w, const StoredAbsences& absences) noexcept {
+  w.u8(static_cast<std::uint8_t>(absences.size()));
+  for (const StoredAbsence& group : absences) {
+    w.u16(group.members);
+    w.u16(group.seconds_left);
+    w.u8(static_cast<std::uint8_t>(group.kind));
+  }
+}
+
+bool read_absences(Reader& r, StoredAbsences& out) {
+  const std::size_t count = r.u8();
+  if (count == 0 || count > kStoredAbsencesMax) return false;
+  out.resize(count);
+  for (StoredAbsence& group : out) {
+    group.members = r.u16();
+    group.seconds_left = r.u16();
+    group.kind = static_cast<StoredAbsence::Kind>(r.u8());
+    if (group.kind > StoredAbsence::Kind::released) return false;
+  }
+  return true;
+}
+
 SnapshotWindow read_window(Reader& r) noexcept {
   SnapshotWindow out;
   out.origin = r.array<16>();
@@ -79,13 +101,17 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   }
   const ByteVector events = snapshot.events ? encode_event_snapshot(*snapshot.events) : ByteVector{};
   size += events.size();
+  QUORUMOR_ASSERT(snapshot.absences.size() <= kStoredAbsencesMax);
+  const bool has_absences = !snapshot.absences.empty();
+  if (has_absences) size += 1 + (2 * sizeof(std::uint16_t) + 1) * snapshot.absences.size();
 
   ByteVector out(size + kChecksumBytes);
   Writer w(out);
-  w.raw(as_bytes(kMagic));
+  w.raw(as_bytes(has_absences ? kMagicWithAbsences : kMagic));
   w.raw(cluster);
   w.u32(snapshot.live_peak);
   w.u32(snapshot.heard_peak);
+  if (has_absences) write_absences(w, snapshot.absences);
   w.u8(static_cast<std::uint8_t>(snapshot.anchors.size()));
   for (const NodeId& id : snapshot.anchors) w.raw(id);
   w.u32(static_cast<std::uint32_t>(snapshot.members.size()));
@@ -112,12 +138,15 @@ Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes 
   if (!equal(checksum(content), bytes.last(kChecksumBytes))) return SnapshotError::damaged;
 
   Reader r(content);
-  if (!equal(r.raw(kMagic.size()), as_bytes(kMagic))) return SnapshotError::other_layout;
+  const Bytes magic = r.raw(kMagic.size());
+  const bool has_absences = equal(magic, as_bytes(kMagicWithAbsences));
+  if (!has_absences && !equal(magic, as_bytes(kMagic))) return SnapshotError::other_layout;
   if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
 
   Snapshot out;
   out.live_peak = r.u32();
   out.heard_peak = r.u32();
+  if (has_absences && !read_absences(r, out.absences)) return SnapshotError::damaged;
   const std::size_t anchors = r.u8();
   if (anchors > kAnchorsMax) return SnapshotError::damaged;
   for (std::size_t i = 0; i < anchors; ++i) out.anchors.push_back(r.array<16>());

@@ -14,6 +14,9 @@
 // newest u64 | seen u64 x 16} ... | events, if any bytes are left | BLAKE2b-256 of all before. Integers are
 // little-endian, times are ms since 1970; state and since are 0 unless the member was gone. A damaged snapshot is set
 // aside; that costs speed, and events that are still live may be delivered again.
+//
+// While members are absent (membership/state/absences.h) the magic is "QSNAP5", and the heard peak is followed by:
+// group count u8 (at least 1) | {members u16 | seconds left u16 | kind u8} ...
 #pragma once
 
 #include "base/result.h"
@@ -49,6 +52,13 @@ struct SnapshotWindow {
 };
 inline constexpr std::size_t kAnchorsMax = 4;
 using AnchorIds = boost::container::static_vector<NodeId, kAnchorsMax>;
+struct StoredAbsence {
+  std::uint16_t members = 0, seconds_left = 0;
+  enum class Kind : std::uint8_t { silent, left, released } kind = Kind::silent;
+  friend bool operator==(const StoredAbsence&, const StoredAbsence&) = default;
+};
+inline constexpr std::size_t kStoredAbsencesMax = 3 * 66;
+using StoredAbsences = std::vector<StoredAbsence>;
 struct Snapshot {
   std::uint32_t live_peak = 0, heard_peak = 0;  // 0: unknown
   AnchorIds anchors;
@@ -56,6 +66,7 @@ struct Snapshot {
   std::vector<Floor> floors;
   std::vector<SnapshotWindow> windows;    // only in older snapshots
   std::optional<EventSnapshot> events{};  // absent in older snapshots
+  StoredAbsences absences{};              // at most kStoredAbsencesMax
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 inline constexpr std::size_t kSnapshotMembersMax = 16384;
@@ -64,10 +75,10 @@ inline constexpr std::size_t kSnapshotRecordMax = 2048;
 inline constexpr std::size_t kSnapshotWindowsMax = kSnapshotMembersMax;
 inline constexpr std::size_t kSnapshotWindow = 16 + 8 + 8 + 8 + 8 * EventWindow::kWords;
 inline constexpr std::size_t kSnapshotFloor = 16 + 4 * 8;
-inline constexpr std::size_t kSnapshotBytesMax = 6 + 32 + 4 + 4 + 1 + 16 * kAnchorsMax + 4 + 4 + 4 + 32 +
-                                                 kSnapshotMembersMax * (kSnapshotRecordMax + 3 * 2 + 1 + 8) +
-                                                 Floors::kMost * kSnapshotFloor +
-                                                 kSnapshotWindowsMax * kSnapshotWindow + EventSnapshot::kBytesMax;
+inline constexpr std::size_t kSnapshotBytesMax =
+    6 + 32 + 4 + 4 + 1 + 16 * kAnchorsMax + 4 + 4 + 4 + 32 + 1 + 5 * kStoredAbsencesMax +
+    kSnapshotMembersMax * (kSnapshotRecordMax + 3 * 2 + 1 + 8) + Floors::kMost * kSnapshotFloor +
+    kSnapshotWindowsMax * kSnapshotWindow + EventSnapshot::kBytesMax;
 
 enum class SnapshotError : std::uint8_t { damaged, wrong_cluster, other_layout };
 // Requires: at most kSnapshotMembersMax members, each of at most kSnapshotRecordMax bytes, Floors::kMost floors and

@@ -175,6 +175,35 @@ json::object observers_json(const QuorumView& quorum, std::uint32_t beta_ppm) {
   return out;
 }
 
+// Whether this node can declare a member dead, and if not, why and what to do.
+json::object deaths_json(const Stats& stats) {
+  const auto no = [](const char* reason, const std::string& message) {
+    return json::object{{"allowed", false}, {"reason", reason}, {"message", text(message)}};
+  };
+  switch (stats.hindrance) {
+    case Hindrance::not_joined: return no("not_joined", "it has not joined");
+    case Hindrance::too_few_heard:
+      return no("too_few_heard", "it has heard too few of about " + std::to_string(stats.census) +
+                                     " members; join through more members, or run `quorumor keys rotate` at a "
+                                     "keymaster if the cluster shrank more than an hour ago");
+    case Hindrance::table_full: return no("table_full", "it has no room for all members; raise members_max");
+    case Hindrance::too_few_syncs:
+      return no("too_few_syncs",
+                "it has not compared its member list with enough members yet; if this lasts, "
+                "see `quorumor reachability`");
+    case Hindrance::none: break;
+  }
+  // Members that have failed accuse nobody, whatever their state.
+  const auto live = [&](MemberState state) { return stats.by_state[static_cast<std::size_t>(state)]; };
+  const std::size_t answering = live(MemberState::alive) + live(MemberState::suspect) - stats.failed_alive;
+  if (stats.quorum.quorum && answering >= stats.quorum.threshold) {
+    return {{"allowed", true}, {"reason", nullptr}, {"message", nullptr}};
+  }
+  return no("no_quorum", "too few members are alive for the " + std::to_string(stats.quorum.threshold) +
+                             " accusers that a cluster of " + std::to_string(stats.quorum.basis) +
+                             " needs; the quorum falls two minutes after leaves, and an hour after crashes");
+}
+
 json::object credential_json(WallTime not_after, WallTime now) {
   const std::int64_t left = unix_seconds(not_after) - unix_seconds(now);
   constexpr std::int64_t kDay = 86'400;
@@ -232,6 +261,7 @@ void MembersJson::add(const MemberView& member) {
   out["tags"] = tags_json(decode_tags(member.metadata));
   out["self"] = member.self;
   out["lapsed"] = member.lapsed;
+  out["failed"] = member.failed;
   out["since_ms"] = to_ms(now_ - member.since);
   out["answers"] = member.self ? json::value(nullptr) : json::value(to_string(member.answers));
   out["heard_ms"] = member.heard ? json::value(to_ms(*member.heard)) : json::value(nullptr);
@@ -285,6 +315,9 @@ std::string status_json(const StatusView& view) {
   out["counts"] = states_json(stats);
   out["census"] =
       json::object{{"members", stats.census}, {"knows_enough", stats.knows_enough}, {"may_judge", stats.may_judge}};
+  out["failed"] = json::object{{"members", stats.failed}, {"alive", stats.failed_alive}};
+  out["keymasters_alive"] = stats.keymasters;
+  out["declares_deaths"] = deaths_json(stats);
   out["holds_all_members"] = stats.holds_all;
   out["view"] = stats.view;
   out["observers"] = observers_json(stats.quorum, view.beta_ppm);

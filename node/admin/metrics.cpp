@@ -171,6 +171,9 @@ std::string metrics_text(const StatusView& view) {
   out.labelled("state", kUnconfirmed, view.stats.unconfirmed);
   out.single("members_lapsed", "Members that no longer count for the quorum: long gone, or never heard.",
              view.stats.lapsed);
+  out.single("members_failed", "Members that are dead, or do not answer this node's probes.", view.stats.failed);
+  out.single("keymasters_alive", "Keymasters that are alive and not failed, this node included.",
+             view.stats.keymasters);
   out.single("floors", "Tombstones of forgotten members.", view.stats.floors);
   out.single("joined", "1 once this node is in a cluster.", view.stats.joined ? 1 : 0);
   out.single("health", "Local health: 0 healthy, up to 7.", static_cast<std::uint64_t>(view.stats.health));

@@ -139,6 +139,7 @@ std::string why_json(const Explanation& e, WallTime at) {
   out["name"] = json_text(e.name);
   out["self"] = e.self;
   out["state"] = state_name(e.state, e.met);
+  out["failed"] = e.failed;
   out["lapsed"] = e.lapsed;
   write.age(out, "since", e.since);
   out["serial"] = e.has_claim ? json::value(json_u64(e.coordinate.serial.value)) : json::value(nullptr);

@@ -81,9 +81,9 @@ std::string disk_line(const json::object& disk) {
          ": " + text(last, "message");
 }
 
-std::string members_line(const json::object& counts) {
+std::string members_line(const json::object& counts, std::int64_t failed) {
   const std::string out = nonzero(counts);
-  return out.empty() ? "none" : out;
+  return out.empty() ? "none" : failed == 0 ? out : out + "; " + std::to_string(failed) + " of them failed";
 }
 
 }  // namespace
@@ -123,9 +123,13 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
                          "; join by more members, or correct the number: `quorumor authority admit --renew " +
                          text(s, "name") + " --members N --authority DIR --out FILE`, then `quorumor node renew`");
   }
+  const json::object& deaths = inner(s, "declares_deaths");
   if (s.contains("holds_all_members") && !is_true(s, "holds_all_members")) {
     out.emplace_back("warning", "no room for all members: this node declares nobody dead; raise members_max");
+  } else if (is_true(s, "joined") && !deaths.empty() && !is_true(deaths, "allowed")) {
+    out.emplace_back("warning", "this node cannot declare deaths: " + text(deaths, "message"));
   }
+  if (is_true(s, "joined") && text(s, "keymasters_alive") == "0") out.emplace_back("warning", kNoKeymaster);
   if (is_true(s, "often_accused")) {
     out.emplace_back("warning", "others find this node silent again and again: can they reach it at " +
                                     list(s, "advertised") + "?");
@@ -161,7 +165,7 @@ std::string status_text(const json::object& s) {
       {"cluster", text(s, "label") + " (" + text(s, "cluster") + ")"},
       {"state", (is_true(s, "joined") ? "joined, epoch " + text(s, "epoch") : std::string("not joined")) + ", health " +
                     text(s, "health") + " (0 best, 7 worst)"},
-      {"members", members_line(inner(s, "counts"))},
+      {"members", members_line(inner(s, "counts"), number(inner(s, "failed"), "members"))},
       {"observers", observers_line(inner(s, "observers"))},
       {"listening", list(s, "listening")},
       {"advertised", list(s, "advertised")},

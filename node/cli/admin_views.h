@@ -13,6 +13,9 @@
 
 namespace quorumor {
 
+inline constexpr const char* kNoKeymaster =
+    "no keymaster is alive, so the cluster key cannot rotate; start one, or admit one with `--role keymaster`";
+
 Fallible<boost::json::object> parse_status(std::string_view text);
 // The "error" field of a document; if it has none, the start of the text.
 std::string error_of(std::string_view text);

@@ -1,6 +1,7 @@
 #include "node/cli/check_view.h"
 
 #include "base/duration_text.h"
+#include "node/cli/admin_views.h"
 #include "node/cli/json_fields.h"
 #include "node/tool/table.h"
 
@@ -21,6 +22,9 @@ std::string counted(std::int64_t n, const char* one, const char* several) {
 CheckResult quorum_of(const json::object& status) {
   const json::object& o = inner(status, "observers");
   if (!is_true(status, "joined")) return {"cluster", false, "this node has not joined; see `quorumor status`"};
+  if (const json::object& deaths = inner(status, "declares_deaths"); !deaths.empty() && !is_true(deaths, "allowed")) {
+    return {"quorum", false, "this node cannot declare deaths: " + text(deaths, "message")};
+  }
   if (!is_true(o, "quorum")) return {"quorum", false, "too few members are alive to declare anybody dead"};
   return {"quorum", true, text(o, "k") + " of " + text(o, "m") + " observers must agree on a death"};
 }
@@ -28,9 +32,21 @@ CheckResult quorum_of(const json::object& status) {
 CheckResult suspects_of(const json::object& status, std::int64_t most) {
   const json::object& counts = inner(status, "counts");
   const std::int64_t found = number(counts, "suspect") + number(counts, "unreachable");
+  if (const std::int64_t failed = number(inner(status, "failed"), "alive"); failed > 0 && found + failed > most) {
+    return {"suspects", false,
+            counted(found + failed, "member is", "members are") +
+                " suspect, unreachable or failed; see `quorumor members`"};
+  }
   return {"suspects", found <= most,
           found == 0 ? "no member is in doubt"
                      : counted(found, "member is", "members are") + " suspect or unreachable; see `quorumor members`"};
+}
+
+CheckResult keymasters_of(const json::object& status) {
+  if (!status.contains("keymasters_alive")) return {"keymasters", true, "this agent does not report them"};
+  const std::int64_t alive = number(status, "keymasters_alive");
+  return {"keymasters", alive > 0,
+          alive > 0 ? counted(alive, "keymaster is", "keymasters are") + " alive" : kNoKeymaster};
 }
 
 CheckResult credential_of(const json::object& status, std::int64_t least) {
@@ -102,6 +118,7 @@ std::vector<CheckResult> find_faults(const json::object& status, const json::obj
           {"health", health <= limits.health, std::to_string(health) + " (0 best, 7 worst)"},
           reachable_of(status),
           epoch_of(keys, limits.epoch_age),
+          keymasters_of(status),
           credential_of(status, limits.credential_days),
           disk_of(status, disk_free, limits.disk_free_mb),
           clock_of(status),

@@ -21,7 +21,7 @@ namespace {
 struct MembersOptions {
   std::string dir, state, name, zone, role;
   std::vector<std::string> tags;
-  bool json = false, detailed = false, watch = false;
+  bool json = false, detailed = false, watch = false, failed = false, not_failed = false;
 };
 
 struct TagsOptions {
@@ -42,6 +42,7 @@ Fallible<std::pair<std::string, std::string>> split_tag(const std::string& text,
 Fallible<MemberFilter> filter_of(const MembersOptions& o) {
   MemberFilter out;
   if (!o.state.empty()) out.state = o.state;
+  if (o.failed || o.not_failed) out.failed = o.failed;
   if (!o.zone.empty()) out.zone = o.zone;
   if (!o.role.empty()) out.role = o.role;
   if (!o.name.empty()) {
@@ -129,6 +130,8 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--tag", m->tags, "KEY=REGEX: only members whose tag matches as a whole; may repeat");
   c->add_option("--role", m->role, "Only members with this role in their credential: keymaster");
   c->add_option("--zone", m->zone, "Only members of this zone");
+  auto* const failed = c->add_flag("--failed", m->failed, "Only failed members: dead, or not answering this node");
+  c->add_flag("--not-failed", m->not_failed, "Leave out failed members")->excludes(failed);
   c->add_flag("--detailed", m->detailed, "Show ids and tags too");
   c->add_flag("--watch", m->watch, "Refresh every two seconds and show changes, until Ctrl-C");
 

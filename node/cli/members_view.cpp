@@ -21,7 +21,13 @@ std::string tags_line(const json::object& tags) {
   return out.empty() ? "-" : out;
 }
 
-Row row_of(const json::object& m, bool in_detail) {
+// The column FLAGS comes last and only when it is needed, so that scripts find the other columns where they were.
+bool has_flags(const json::array& members) {
+  return std::any_of(members.begin(), members.end(),
+                     [](const json::value& m) { return m.is_object() && is_true(m.get_object(), "failed"); });
+}
+
+Row row_of(const json::object& m, bool in_detail, bool with_flags) {
   Row out{text(m, "name") + (is_true(m, "self") ? "*" : ""),
           text(m, "state"),
           list(m, "endpoints"),
@@ -31,12 +37,14 @@ Row row_of(const json::object& m, bool in_detail) {
           text(m, "incarnation"),
           format_age(number(m, "since_ms"))};
   if (in_detail) out.insert(out.end(), {text(m, "id"), tags_line(inner(m, "tags"))});
+  if (with_flags) out.emplace_back(is_true(m, "failed") ? "failed" : "-");
   return out;
 }
 
-Row header(bool in_detail) {
+Row header(bool in_detail, bool with_flags) {
   Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
   if (in_detail) out.insert(out.end(), {"ID", "TAGS"});
+  if (with_flags) out.emplace_back("FLAGS");
   return out;
 }
 
@@ -64,6 +72,7 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
 
 bool MemberFilter::matches(const json::object& member) const {
   if (state && text(member, "state") != *state) return false;
+  if (failed && is_true(member, "failed") != *failed) return false;
   if (zone && text(member, "zone") != *zone) return false;
   if (name && !std::regex_match(text(member, "name"), *name)) return false;
   const json::array& roles = inner_array(member, "roles");
@@ -85,14 +94,15 @@ json::array filter_members(const json::array& members, const MemberFilter& filte
 }
 
 std::string members_text(const json::array& members, bool in_detail) {
+  const bool with_flags = has_flags(members);
   std::vector<Row> rows;
   for (const json::value& value : members) {
-    if (value.is_object()) rows.push_back(row_of(value.get_object(), in_detail));
+    if (value.is_object()) rows.push_back(row_of(value.get_object(), in_detail, with_flags));
   }
   // This node first (its name ends with '*'), the others by name.
   std::sort(rows.begin(), rows.end());
   std::stable_partition(rows.begin(), rows.end(), [](const Row& row) { return row.front().back() == '*'; });
-  return render_table(header(in_detail), rows);
+  return render_table(header(in_detail, with_flags), rows);
 }
 
 std::string MembersWatch::next(const json::array& members, bool in_detail) {
@@ -100,6 +110,7 @@ std::string MembersWatch::next(const json::array& members, bool in_detail) {
     int rank = 0;  // this node, those that are there, those that are gone
     Row row;
   };
+  const bool with_flags = has_flags(members);
   std::vector<Line> lines;
   std::map<std::string, Seen> seen;
   for (const json::value& value : members) {
@@ -119,7 +130,7 @@ std::string MembersWatch::next(const json::array& members, bool in_detail) {
     }
     if (!now.news.empty() && now.marked == 0) now.marked = kMarked;
     const bool is_there = now.state == "alive" || now.state == "unconfirmed" || now.state == "suspect";
-    lines.push_back({is_true(m, "self") ? 0 : is_there ? 1 : 2, row_of(m, in_detail)});
+    lines.push_back({is_true(m, "self") ? 0 : is_there ? 1 : 2, row_of(m, in_detail, with_flags)});
     lines.back().row.push_back(now.news);
     seen[text(m, "id")] = std::move(now);
   }
@@ -129,7 +140,7 @@ std::string MembersWatch::next(const json::array& members, bool in_detail) {
             [](const Line& a, const Line& b) { return a.rank != b.rank ? a.rank < b.rank : a.row < b.row; });
   std::vector<Row> rows;
   for (Line& line : lines) rows.push_back(std::move(line.row));
-  Row names = header(in_detail);
+  Row names = header(in_detail, with_flags);
   names.emplace_back("NEWS");
   return render_table(names, rows);
 }

@@ -20,6 +20,7 @@ struct MemberFilter {
   std::optional<std::string> state, zone, role;
   std::optional<std::regex> name;
   std::map<std::string, std::regex> tags;  // by key: a member without that tag does not match
+  std::optional<bool> failed{};
 
   bool matches(const boost::json::object& member) const;
 };

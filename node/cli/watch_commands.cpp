@@ -46,7 +46,8 @@ std::string still_missing(const WaitOptions& o) {
   const auto status = ask_status(o.dir);
   if (!status) return status.error().message;
   if (!is_true(status.value(), "joined")) return "this node has not joined a cluster";
-  const std::int64_t found = number(inner(status.value(), "counts"), o.state);
+  const std::int64_t failed = o.state == "alive" ? number(inner(status.value(), "failed"), "alive") : 0;
+  const std::int64_t found = number(inner(status.value(), "counts"), o.state) - failed;
   if (found >= o.members) return {};
   return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;
 }

@@ -47,6 +47,7 @@ std::string headline(const json::object& why) {
     if (text(last, "state") == text(why, "state") && text(last, "reason") != "-") out += ": " + text(last, "reason");
   }
   if (is_true(why, "self")) return out + " (this node itself)";
+  if (is_true(why, "failed") && text(why, "state") != "dead") out += "; it has failed: it does not answer this node";
   return out + (is_true(why, "lapsed") ? "; it neither ranks nor counts here" : "");
 }
 

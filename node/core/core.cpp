@@ -78,7 +78,9 @@ void NodeCore::Impl::note_due() {
 }
 
 Instant NodeCore::Impl::snapshot_due() const noexcept {
-  return events.is_unwritten() ? snapshot_at - (kSnapshotInterval - kDeliveryInterval) : snapshot_at;
+  // A node that restarted without a list would take itself for the whole cluster, and its own word for a quorum.
+  const bool has_grown = writer.head.live_peak < std::min(state.policy->basis(), Census::kLeast);
+  return events.is_unwritten() || has_grown ? snapshot_at - (kSnapshotInterval - kDeliveryInterval) : snapshot_at;
 }
 
 void NodeCore::Impl::persist() {
@@ -156,6 +158,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   }
   i.events.restore(snapshot);
   i.self.begin();
+  i.transitions.standing().restore(snapshot.live_peak, snapshot.absences);
   i.epochs.begin();
   i.keymaster.on_ring();
   i.anchors.restore(snapshot.anchors);

@@ -126,7 +126,8 @@ class NodeCore {
   // `working` once more. At most limits::kAnswer bytes are sent.
   std::span<const Output> answer(Instant now, const Event& query, AnswerStatus status, Bytes payload = {});
   // A verdict of the authority that an operator brings (content || signature of wire/records.h): applied, persisted
-  // before anything is sent, and spread. A verdict that this node already held is spread again. If the write fails, the
+  // and spread. The verdict is true whatever the disk does, so a driver may send it during the write, but must not
+  // confirm it to the operator before. A verdict that this node already held is spread again. If the write fails, the
   // verdict is in force all the same; it is written and spread as soon as possible.
   Result<std::span<const Output>, VerdictError> revoke(Instant now, Bytes record);
   Result<std::span<const Output>, VerdictError> force_leave(Instant now, Bytes record);

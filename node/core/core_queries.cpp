@@ -21,7 +21,11 @@ Stats NodeCore::stats() const {
   for (const auto& m : s.table.all()) {
     ++(m->lapsed ? out.lapsed : out.by_state[static_cast<std::size_t>(m->state)]);
     out.unconfirmed += m->state == MemberState::alive && !m->lapsed && !m->met ? 1 : 0;
+    out.failed += m->is_failed() ? 1 : 0;
+    out.failed_alive += m->is_failed() && m->state == MemberState::alive && !m->lapsed && m->met ? 1 : 0;
+    out.keymasters += m->counts() && !m->is_failed() && m->credential->credential.is_keymaster ? 1 : 0;
   }
+  out.hindrance = impl_->transitions.hindrance();
   out.floors = s.floors.size();
   out.quorum = s.policy->quorum();
   out.census = s.census.stated();
@@ -70,7 +74,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     v.self = m == impl_->state.self;
     v.lapsed = m->lapsed;
     v.met = m->met;
-    v.failed = m->state == MemberState::dead;
+    v.failed = m->is_failed();
     v.stated_epoch = contact.stated.epoch;
     v.stated_commitment = contact.stated.commitment;
     if (const auto* newest = impl_->state.ring.newest_with_key(); newest != nullptr && v.self) {

@@ -25,7 +25,11 @@ struct Consequences {
   void operator()(const ProbeResult& e) const { i.watch.on_result(e); }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }
-  void operator()(const RecordHeld& e) const { i.frames.on_held(e); }
+  void operator()(const RecordHeld& e) const {
+    i.frames.on_held(e);
+    if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
+  }
+  void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }
   void operator()(const RevocationHeld&) const { i.epochs.on_revocation(); }
   void operator()(const TwoStories& e) const { i.revocations.convict(e); }
   void operator()(const MemberForgotten& e) const {

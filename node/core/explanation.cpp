@@ -240,6 +240,7 @@ std::optional<Explanation> explain(const Explained& s, const Transitions& transi
   out.state = member->state;
   out.lapsed = member->lapsed;
   out.met = member->met;
+  out.failed = member->is_failed();
   out.since = out.at - member->state_since;
   if (member->core) out.coordinate = member->core->core.at;
   for (const Transition& t : transitions.history(*member)) out.history.push_back({out.at - t.at, t.state, t.reason});

@@ -95,6 +95,7 @@ struct Explanation {
   std::vector<SharedAddress> shared_addresses;  // only one of the members can be there; at most AddressConflicts::kMost
   bool may_declare = false;  // this node has synced with enough members, and knows enough, to declare deaths
   bool may_judge = true;     // it knows enough of its cluster, or once did, by the census
+  bool failed = false;       // as MemberView::failed
   std::size_t synced_with = 0, syncs_needed = 0;
   std::uint64_t refutations = 0;  // by this node itself, since it started
   // What is still missing for Dead, one phrase each, or why the question does not arise. Empty for Dead.

@@ -71,6 +71,7 @@ Snapshot NodeCore::Impl::snapshot_head() const {
   Snapshot out;
   out.live_peak = static_cast<std::uint32_t>(std::min<std::size_t>(state.policy->basis(), kLinksMax));
   out.heard_peak = static_cast<std::uint32_t>(state.census.most_heard());
+  out.absences = transitions.standing().stored_absences();
   out.anchors = anchors.ids();
   return out;
 }

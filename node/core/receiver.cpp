@@ -221,7 +221,8 @@ void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const M
   if (s_.contacts[member].proven != from && claims(member, from) && probes_.proves(member, from, message.sequence)) {
     s_.contacts.own(member).proven = from;
   }
-  if (probes_.on_ack(member, message.sequence, true)) epochs_.on_probe_acked(member, epoch);
+  const bool agrees = probes_.wants_digests() && message.digest == pair_digest(s_, member);
+  if (probes_.on_ack(member, message.sequence, true, agrees)) epochs_.on_probe_acked(member, epoch);
   if (!options.with_own_core) return leave_.on_ack(member);
   options.gossip = false;  // it believes something old of us
   sender_.send(member, sender_.blank(MessageKind::want), options);

@@ -38,6 +38,7 @@ MemberInfo to_info(const MemberView& view) {
   out.incarnation = view.at.incarnation.value;
   out.tags = decode_tags(view.metadata);
   out.self = view.self;
+  out.failed = view.failed;
   if (view.endpoints == nullptr) return out;
   for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
   return out;
@@ -145,6 +146,7 @@ std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCoun
   }
   out["members_alive"] -= stats.unconfirmed;
   out["members_unconfirmed"] = stats.unconfirmed;
+  out["members_failed"] = stats.failed;
   return out;
 }
 

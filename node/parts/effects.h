@@ -55,14 +55,16 @@ struct SyncWished {
   bool by_its_word = false;  // only the member itself says so, unsigned: once in a sync_interval is enough
 };
 
-enum class ProbeKind : std::uint8_t { cycle, verify, first, last };  // membership/detect/probes.h
+enum class ProbeKind : std::uint8_t { cycle, verify, first, last, check };  // membership/detect/probes.h
 
 struct ProbeResult {
   ProbeKind kind = ProbeKind::cycle;
   NodeId target{};
   Coordinate at;  // of the core held when the probe began; the result does not apply to a later core
   bool answered = false;
-  bool over = true;  // false: a cycle probe that neither the target nor a relay has answered yet
+  bool over = true;             // false: a cycle probe that neither the target nor a relay has answered yet
+  bool by_stream = false;       // the probe also dialled the target
+  bool relay_answered = false;  // a relay sent a nack, so this node is not cut off
 };
 
 // A verified accusation of this member was new, or its observers have been ranked and this node must probe it.
@@ -100,8 +102,13 @@ struct MemberForgotten {
 // Application events were taken; they are delivered after all events of this call have been taken.
 struct EventsHeld {};
 
+// This member answered a probe of the cycle with the same digest as this node's.
+struct DigestConfirmed {
+  NodeId member{};
+};
+
 using Effect = std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue,
-                            RecordHeld, RevocationHeld, TwoStories, EventsHeld, MemberForgotten>;
+                            RecordHeld, RevocationHeld, TwoStories, EventsHeld, MemberForgotten, DigestConfirmed>;
 
 class Effects {
  public:

@@ -4,6 +4,7 @@
 #include "defense/quota/channel.h"
 #include "membership/table/policy.h"
 #include "node/parts/contacts.h"
+#include "node/parts/hindrance.h"
 #include "node/parts/output.h"
 #include "wire/frame.h"
 
@@ -100,6 +101,10 @@ struct Stats {
   std::size_t unconfirmed = 0;            // Alive members that this process has not heard from (MemberView::met)
   std::size_t lapsed = 0;                 // in any state: they neither rank nor count (standing.h)
   std::size_t floors = 0;                 // claims of members that were forgotten (membership/table/floors.h)
+  std::size_t failed = 0;                 // in any state, lapsed or not (MemberView::failed)
+  std::size_t failed_alive = 0;           // those of them that by_state counts as Alive, and `unconfirmed` does not
+  std::size_t keymasters = 0;             // Alive or Suspect and not failed, this node included
+  Hindrance hindrance = Hindrance::none;  // why this node may not act on a quorum
   QuorumView quorum;
   std::size_t census = 0;      // how many live members the newest epoch's keymaster knew; 0: not stated
   bool knows_enough = true;    // this node knows enough of them; false: possibly eclipsed (defense/sampling/census.h)

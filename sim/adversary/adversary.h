@@ -37,6 +37,8 @@ class Adversary {
   virtual std::uint64_t acts() const = 0;  // how often it did something: an attack that does nothing proves nothing
   virtual std::uint64_t successes() const { return 0; }  // acts that gave it what the threat model denies it
   virtual std::uint64_t readings() const { return 0; }   // what it could read that the threat model grants it
+  // The highest serial that the authority issued to this member for the attack; Serial{}: none.
+  virtual Serial spare_serial(World::Index /*member*/) const { return {}; }
 };
 
 struct Behaviour {

@@ -39,6 +39,10 @@ class Equivocator final : public SelfLiars {
   using SelfLiars::SelfLiars;
   static constexpr Serial kSpare{1'000'000};  // above what anybody renews
 
+  Serial spare_serial(Index member) const override {
+    return std::count(liars().begin(), liars().end(), member) != 0 ? Serial{kSpare.value + 1} : Serial{};
+  }
+
  private:
   struct Spare {
     SignedCredential credential;

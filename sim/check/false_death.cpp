@@ -9,6 +9,9 @@
 //              reader speaks under: then a probe that was taken would have been answered. So a probe that was never
 //              taken is no excuse.
 //
+// The same holds for the flag `failed`: no reader sets it by its own probes for a member that was reachable throughout
+// the last two shortest windows, however many members lie.
+//
 // Nothing is said of a reader or subject that was blocked in that time: its probes left, or were answered, too late.
 //
 // A reader that holds an earlier process of the subject is right to call that one dead. Without defense nobody promises
@@ -34,8 +37,10 @@ class NoFalseDeath final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     shared_->trace.note(stage, r);
     if (r.event.kind == Event::Kind::epoch_began) epoch_began_[r.node] = stage.world.now();
-    const auto subject = subject_of(stage, r.event);
+    const bool is_unanswered = r.event.kind == Event::Kind::member_failed && r.event.reason == Transitions::kNoAnswer;
+    const auto subject = is_unanswered ? stage.world.find(r.event.id) : subject_of(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.cast.is_honest(*subject)) return;
+    if (is_unanswered) return judge_failure(stage, r, *subject);
     const std::uint64_t pair = pair_key(r.node, *subject);
     switch (r.event.kind) {
       case Event::Kind::member_suspect:
@@ -121,19 +126,32 @@ class NoFalseDeath final : public Checker {
     std::vector<std::uint64_t> answers;
   };
 
-  void judge(const Stage& stage, const Recorded& r, World::Index subject) {
+  // The event is about the subject's present process, which runs, and neither side was blocked since then.
+  static bool is_about_running(const Stage& stage, const Recorded& r, World::Index subject, Instant since) {
     const Cast::Role& role = stage.cast[subject];
-    if (!role.running || role.paused || role.left || role.revoked || !stage.world.is_running(subject)) return;
+    if (!role.running || role.paused || role.left || role.revoked || !stage.world.is_running(subject)) return false;
+    const NodeParts& own = look_into(stage.world, subject);
+    const bool ends = own.silent || own.leaving || !own.joined || !own.self->core;
+    if (ends || own.self->core->core.at.generation != r.event.generation) return false;
+    return !was_blocked(stage, r.node, since) && !was_blocked(stage, subject, since);
+  }
+
+  void judge_failure(const Stage& stage, const Recorded& r, World::Index subject) {
+    const Instant since = stage.world.now() - 2 * CoreAccess::impl(stage.world.peek(r.node)).transitions.window_min();
+    if (!is_about_running(stage, r, subject, since) || !was_reachable(stage, r.node, subject, since)) return;
+    violated(stage, name_of(stage, r.node) + " reported " + name_of(stage, subject) + " as failed over a working path",
+             shared_->trace.window(stage, r.node, subject));
+  }
+
+  void judge(const Stage& stage, const Recorded& r, World::Index subject) {
+    const Instant since = probed_since(stage, r.node);
+    if (!is_about_running(stage, r, subject, since)) return;
     const NodeParts& reader = look_into(stage.world, r.node);
     if (!reader.policy->probes_itself()) return;
     if (stage.cast.byzantine() > reader.policy->quorum().tolerated) return;
-    const NodeParts& own = look_into(stage.world, subject);
-    const bool ends = own.silent || own.leaving || !own.joined || !own.self->core;
-    if (ends || own.self->core->core.at.generation != r.event.generation) return;
-    if (was_blocked(stage, r.node) || was_blocked(stage, subject)) return;
     const auto found = doubted_.find(pair_key(r.node, subject));
     const bool answered = found != doubted_.end() && found->second.answered;
-    if (!answered && !was_reachable(stage, r.node, subject)) return;
+    if (!answered && !was_reachable(stage, r.node, subject, since)) return;
     violated(stage,
              name_of(stage, r.node) + " declared " + name_of(stage, subject) + " dead although " +
                  (answered ? "it answered the last probe" : "a last probe would have been answered"),
@@ -143,19 +161,19 @@ class NoFalseDeath final : public Checker {
   // A last probe begins within one period and one probe timeout of the declaration, and ends after a probe timeout. Who
   // is on the path may drop what he likes without the network model knowing, and who holds few peers' keys does not
   // open frames that were overtaken: then nothing is said.
-  bool was_reachable(const Stage& stage, World::Index reader, World::Index subject) const {
+  bool was_reachable(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
     const World& world = stage.world;
     if (stage.scenario.cluster.links_active != 0) return false;
     const NodeParts& state = look_into(world, reader);
     const Config& config = state.config;
-    const Instant now = world.now(), since = probed_since(stage, reader);
+    const Instant now = world.now();
     const Cast::Role& role = stage.cast[subject];
     const bool ran = role.started_at.value_or(now) < since && role.resumed_at.value_or(since) <= since;
     const Member* member = state.table.find(world.id(subject));
     if (!ran || changed_at_ > since || world.has_paths() || world.socket_overflows() > 0) return false;
     const auto proven = member != nullptr ? state.contacts[*member].proven : std::nullopt;
     if (!proven || world.find(*proven) != subject) return false;
-    if (!shares_epoch(stage, reader, subject)) return false;
+    if (!shares_epoch(stage, reader, subject, since)) return false;
     if (worst(world, reader, subject) + worst(world, subject, reader) >= config.probe_timeout) return false;
     for (Instant at = since; at < now; at += kStep) {
       if (!is_clear_both_ways(world, at, reader, subject)) return false;
@@ -165,9 +183,9 @@ class NoFalseDeath final : public Checker {
 
   // Sides of a partition that rotated and retired cannot read one another until they have synced over TLS. What came to
   // the reader a moment ago may have come after its probe.
-  bool shares_epoch(const Stage& stage, World::Index reader, World::Index subject) const {
+  bool shares_epoch(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
     const auto began = epoch_began_.find(reader);
-    if (began != epoch_began_.end() && began->second > probed_since(stage, reader)) return false;
+    if (began != epoch_began_.end() && began->second > since) return false;
     const Keyring& theirs = look_into(stage.world, subject).ring;
     const auto& held = look_into(stage.world, reader).ring.entries();
     return std::any_of(held.begin(), held.end(), [&](const Keyring::Entry& entry) {
@@ -180,9 +198,9 @@ class NoFalseDeath final : public Checker {
     return stage.world.now() - config.probe_interval - config.probe_timeout;
   }
 
-  static bool was_blocked(const Stage& stage, World::Index i) {
+  static bool was_blocked(const Stage& stage, World::Index i, Instant since) {
     const Cast::Role& role = stage.cast[i];
-    return role.blocked || (role.unblocked_at && *role.unblocked_at > probed_since(stage, i));
+    return role.blocked || (role.unblocked_at && *role.unblocked_at > since);
   }
 
   static bool is_clear_both_ways(const World& world, Instant at, World::Index a, World::Index b) {

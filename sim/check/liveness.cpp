@@ -38,6 +38,8 @@ bool lacks_witnesses(const Stage& stage, World::Index reader, World::Index subje
   std::size_t honest = 0, basis = quorum.basis;
   for (World::Index i = 0; i < stage.cast.size(); ++i) {
     if (i == subject || !stage.cast[i].running || stage.cast[i].revoked) continue;
+    // A liar that a proof has evicted may still run, but it is no member: nobody hears it.
+    if (!stage.cast.is_honest(i) && state.verdicts.evicted_through(stage.world.id(i)) != Serial{}) continue;
     running.set_state(stage.world.id(i), MemberState::alive);
     if (!stage.cast.is_reader(i)) continue;
     ++honest;
@@ -59,13 +61,23 @@ bool lacks_witnesses(const Stage& stage, World::Index reader, World::Index subje
   return most < quorum.threshold;
 }
 
+bool is_failed(const Stage& stage, World::Index reader, World::Index subject) {
+  const Member* const member = held_by(stage.world, reader, stage.world.id(subject));
+  return member != nullptr && member->is_failed();
+}
+
+bool has_failed_member(const Stage& stage, World::Index reader) {
+  const auto& all = look_into(stage.world, reader).table.all();
+  return std::any_of(all.begin(), all.end(), [](const Member* m) { return m->is_failed(); });
+}
+
 bool is_right_of_gone(const Stage& stage, World::Index reader, World::Index subject) {
   switch (stage.world.state_of(subject, reader)) {
     case MemberState::unknown:
     case MemberState::dead:
     case MemberState::left:
     case MemberState::evicted: return true;
-    case MemberState::unreachable: return lacks_witnesses(stage, reader, subject);
+    case MemberState::unreachable: return is_failed(stage, reader, subject) && lacks_witnesses(stage, reader, subject);
     case MemberState::alive:
     case MemberState::suspect: break;
   }
@@ -76,13 +88,14 @@ bool is_right(const Stage& stage, World::Index reader, World::Index subject) {
   const Cast::Role& role = stage.cast[subject];
   const MemberState state = stage.world.state_of(subject, reader);
   if (role.revoked) return state == MemberState::evicted || state == MemberState::unknown;
-  return role.running ? state == MemberState::alive : is_right_of_gone(stage, reader, subject);
+  if (!role.running) return is_right_of_gone(stage, reader, subject);
+  return state == MemberState::alive && !is_failed(stage, reader, subject);
 }
 
 std::string sentence(const Stage& stage, World::Index reader, World::Index subject) {
   const bool runs = stage.cast[subject].running;
   return name_of(stage, reader) + " holds " + name_of(stage, subject) + " for " +
-         to_string(stage.world.state_of(subject, reader)) +
+         to_string(stage.world.state_of(subject, reader)) + (is_failed(stage, reader, subject) ? " and failed" : "") +
          (stage.cast[subject].revoked ? ", which is revoked"
           : runs                      ? ", which runs"
           : stage.cast[subject].left  ? ", which left"
@@ -95,7 +108,8 @@ std::optional<std::pair<World::Index, World::Index>> find_wrong_view(const Stage
   const auto readers = honest_running(stage);
   // One comparison where nobody lies and nobody is gone.
   const bool everybody = readers.size() == stage.cast.size() && stage.cast.size() == world.size();
-  if (everybody && world.all_alive()) return std::nullopt;
+  const auto has_failed = [&](World::Index reader) { return has_failed_member(stage, reader); };
+  if (everybody && world.all_alive() && std::none_of(readers.begin(), readers.end(), has_failed)) return std::nullopt;
   for (const World::Index reader : readers) {
     for (World::Index subject = 0; subject < stage.cast.size(); ++subject) {
       const Cast::Role& role = stage.cast[subject];

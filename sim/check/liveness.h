@@ -1,10 +1,10 @@
 // The state that the healed world must reach, and the time limit for it.
 //
 // The world is settled if, at the honest members that run:
-//   * each of them is Alive at each other one;
+//   * each of them is Alive, and not failed, at each other one;
 //   * crashed members are Dead (or unknown), and members that left are Left or Dead. Unreachable is accepted if there
 //     is no quorum, or if fewer than k of the members that may accuse the subject still live, or at a newcomer if fewer
-//     members still live than it must hear by the census;
+//     members still live than it must hear by the census. Such a member must be failed;
 //   * revoked members are Evicted wherever they are known, whether they run or lie;
 //   * the digests of all member tables are equal.
 // Members that lie and run need not fulfil this, and others may hold them in any state.

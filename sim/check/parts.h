@@ -31,6 +31,7 @@ std::unique_ptr<Checker> announce_checker(SharedPtr shared);
 std::unique_ptr<Checker> malformed_checker(SharedPtr shared);
 std::unique_ptr<Checker> heard_is_alive_checker(SharedPtr shared);
 std::unique_ptr<Checker> unheard_checker(SharedPtr shared);
+std::unique_ptr<Checker> crash_is_failed_checker(SharedPtr shared);
 std::unique_ptr<Checker> on_disk_checker(SharedPtr shared);
 std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
 

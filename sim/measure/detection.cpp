@@ -29,6 +29,7 @@ class Detection final : public Measure {
     } else if (role.stopped_at == now && !role.left && phase_ == Phase::measured && !open_.contains(node)) {
       Crash crash;
       crash.at = now;
+      crash.members = stage.cast.size();
       open_[node] = crashes_.size();
       crashes_.push_back(crash);
     }
@@ -77,7 +78,7 @@ class Detection final : public Measure {
       dissemination.push_back(seconds_of(*crash.last - *crash.first));
     }
     std::size_t undetected = 0;
-    for (const auto& [subject, index] : open_) undetected += crashes_[index].complete ? 0 : 1;
+    for (const auto& [subject, index] : open_) undetected += is_detected(stage, subject, crashes_[index]) ? 0 : 1;
     if (!crashes_.empty()) out.figures["undetected"] = static_cast<double>(undetected);
     put_samples(out, "failed_probe_periods", std::move(probes));
     put_samples(out, "first_suspicion_s", std::move(suspected));
@@ -93,7 +94,22 @@ class Detection final : public Measure {
     std::optional<double> probe;
     World::Index cursor = 0;  // the readers before it know
     bool complete = false;
+    std::size_t members = 0;  // machines at the time of the crash
   };
+
+  static bool knows(const Stage& stage, World::Index reader, World::Index subject) {
+    if (reader == subject || !stage.cast.is_reader(reader) || !stage.world.is_running(reader)) return true;
+    const MemberState state = stage.world.state_of(subject, reader);
+    return state == MemberState::unknown || state >= MemberState::dead;
+  }
+
+  // The cursor passes readers that are down or paused at that moment, so all are asked again at the end.
+  static bool is_detected(const Stage& stage, World::Index subject, const Crash& crash) {
+    for (World::Index reader = 0; reader < crash.members; ++reader) {
+      if (!knows(stage, reader, subject)) return false;
+    }
+    return crash.complete;
+  }
 
   void go_on_all(const Stage& stage) {
     for (const auto& [subject, index] : open_) go_on(stage, subject, crashes_[index]);
@@ -102,10 +118,7 @@ class Detection final : public Measure {
   // Each reader is passed once: O(n) a crash in all, and O(1) for each event that changes nothing.
   static void go_on(const Stage& stage, World::Index subject, Crash& crash) {
     for (; crash.cursor < stage.cast.size(); ++crash.cursor) {
-      const World::Index reader = crash.cursor;
-      if (reader == subject || !stage.cast.is_reader(reader) || !stage.world.is_running(reader)) continue;
-      const MemberState state = stage.world.state_of(subject, reader);
-      if (state != MemberState::unknown && state < MemberState::dead) return;
+      if (!knows(stage, crash.cursor, subject)) return;
     }
     crash.complete = true;
   }

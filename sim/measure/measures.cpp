@@ -9,6 +9,7 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage&) {
   out.push_back(states_measure());
   out.push_back(load_measure());
   out.push_back(detection_measure());
+  out.push_back(failures_measure());
   out.push_back(convictions_measure());
   out.push_back(events_measure());
   out.push_back(joins_measure());

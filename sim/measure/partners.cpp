@@ -69,7 +69,8 @@ class Partners final : public Measure {
   static bool is_probed(const Stage& stage, World::Index by, World::Index node) {
     const Probes& probes = CoreAccess::impl(stage.world.peek(by)).probes;
     const auto is_by = [&](ProbeKind kind) { return probes.is_running(stage.world.id(node), kind); };
-    return is_by(ProbeKind::cycle) || is_by(ProbeKind::verify) || is_by(ProbeKind::first) || is_by(ProbeKind::last);
+    return is_by(ProbeKind::cycle) || is_by(ProbeKind::verify) || is_by(ProbeKind::first) || is_by(ProbeKind::last) ||
+           is_by(ProbeKind::check);
   }
 
   struct Isolated {

@@ -5,6 +5,7 @@
 
 namespace quorumor::sim {
 
+std::unique_ptr<Measure> failures_measure();
 std::unique_ptr<Measure> states_measure();       // each reader's view of each subject, time lines, heat maps
 std::unique_ptr<Measure> detection_measure();    // from a crash until all members know of it
 std::unique_ptr<Measure> convictions_measure();  // members evicted by a proof

@@ -29,8 +29,9 @@ void Run::install_renewal(Index i, const SignedCredential& next) {
 // All that was ever issued to it.
 Serial Run::newest_serial_of(Index i) const {
   const auto issued = issued_.find(i);
-  const Serial installed = world_.credential(i).credential.serial;
-  return issued == issued_.end() ? installed : std::max(issued->second, installed);
+  Serial newest = world_.credential(i).credential.serial;
+  for (const Hired& h : hired_) newest = std::max(newest, h.adversary->spare_serial(i));
+  return issued == issued_.end() ? newest : std::max(issued->second, newest);
 }
 
 }  // namespace quorumor::sim

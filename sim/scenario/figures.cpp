@@ -11,6 +11,8 @@ constexpr Figure kFigures[] = {
     {"false_deaths", "", false,
      "how often a reader declared a running, unpaused, honest member dead (deaths of its earlier processes do not "
      "count)"},
+    {"false_failures", "", false,
+     "how often a reader reported a running, unpaused, honest member as failed; a broken path is a valid reason"},
     {"false_positives", "", false,
      "Lifeguard's FP: deaths of members that no fault had touched, declared by any honest member"},
     {"false_positives_healthy", "", false,
@@ -34,6 +36,8 @@ constexpr Figure kFigures[] = {
     {"full_detection_s", "s", true, "from a crash until every honest running reader has declared the member dead"},
     {"dissemination_s", "s", true, "from the first reader that declares a crashed member dead to the last"},
     {"undetected", "", false, "crashed members that some honest running reader had not declared dead at the end"},
+    {"failed_s", "s", true, "from a crash until every honest running reader has reported the member as failed"},
+    {"unreported", "", false, "crashed members that some honest running reader had not reported as failed at the end"},
     {"failed_probe_periods", "periods", true,
      "the probe period, counted from the crash, in which a member's probe cycle first reaches the crashed member"},
     // Proofs.

@@ -175,3 +175,18 @@ TEST_CASE("what a right checksum covers is still judged") {
   }
   CHECK(!decode_content(cluster_of(1), large).has_value());
 }
+
+TEST_CASE("snapshot: absences take the layout QSNAP5, and their count is bounded") {
+  Snapshot snapshot = make_snapshot(4);
+  CHECK(as_text(encode_snapshot(cluster_of(1), snapshot)).starts_with("QSNAP4"));
+  snapshot.absences.assign(kStoredAbsencesMax, {3, 3900});
+  ByteVector file = encode_snapshot(cluster_of(1), snapshot);
+  CHECK(as_text(file).starts_with("QSNAP5"));
+  CHECK(decode_snapshot(cluster_of(1), file).value() == snapshot);
+
+  constexpr std::size_t kCountAt = 6 + 32 + 4 + 4;
+  file.resize(file.size() - sizeof(Digest));
+  file[kCountAt] = std::byte{kStoredAbsencesMax + 1};
+  file.insert(file.begin() + kCountAt + 1, 5, std::byte{1});
+  CHECK(decode_content(cluster_of(1), file).error() == SnapshotError::damaged);
+}

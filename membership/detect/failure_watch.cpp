@@ -1,0 +1,144 @@
+#include "membership/detect/failure_watch.h"
+
+#include "node/parts/sampler.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+bool can_fail(const Member& member) noexcept {
+  return member.core && (member.is_live() || member.state == MemberState::unreachable);
+}
+
+}  // namespace
+
+// Misses of an earlier process do not count against a new one.
+bool FailureWatch::is_current(const Watched& watched, const Member& member) const {
+  return watched.generation == member.core->core.at.generation && s_.contacts[member].last_heard <= watched.since;
+}
+
+bool FailureWatch::is_unheard(const Member& member) const {
+  const Instant heard = s_.contacts[member].last_heard;
+  return heard == Instant{} || s_.now >= heard + transitions_.window_min();
+}
+
+FailureWatch::Watched& FailureWatch::entry_of(const Member& member) {
+  const Watched fresh{member.id(), member.core->core.at.generation, s_.now, s_.now};
+  Watched& held = watched_.try_emplace(member.number, fresh).first->second;
+  if (!is_current(held, member)) held = fresh;
+  return held;
+}
+
+void FailureWatch::watch(const Member& member) {
+  if (s_.policy->probes_itself() && can_fail(member) && &member != s_.self) entry_of(member);
+}
+
+void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
+  if (!s_.policy->probes_itself() || !can_fail(member)) return;
+  Watched& watched = entry_of(member);
+  // Without a stream the miss may only mean that UDP is blocked, which is no reason to doubt other members.
+  const bool is_whole = result.by_stream || (!s_.config.stream_probe && result.kind != ProbeKind::first);
+  if (is_whole && !std::exchange(watched.by_stream, true) && !member.is_failed()) {
+    sweep_left_ = std::min(sweep_left_ + kSweepEach, s_.table.size());
+    sweep_until_ = s_.now + 2 * transitions_.window_min();
+    if (!result.relay_answered) widen_sweep();
+  }
+  count_miss(watched, member);
+}
+
+void FailureWatch::count_miss(Watched& watched, Member& member) {
+  const Duration window = transitions_.window_min();
+  if (watched.misses++ == 0) watched.since = s_.now;
+  watched.probe_at = s_.now + window;
+  const bool needs_stream = !watched.by_stream && endpoint_of(s_, member);
+  if (watched.misses >= kMisses && s_.now >= watched.since + (needs_stream ? 6 : 2) * window) {
+    transitions_.on_failed(member);
+  }
+}
+
+void FailureWatch::widen_sweep() {
+  if (s_.now < widen_at_) return;
+  sweep_left_ = std::max(sweep_left_, kSweepWide);
+  widen_at_ = sweep_until_ = s_.now + 2 * transitions_.window_min();
+}
+
+void FailureWatch::on_gap() {
+  for (auto& [number, watched] : watched_) watched = {watched.id, watched.generation, s_.now, s_.now};
+  if (s_.now < period_at_ + 2 * s_.config.probe_interval) return;
+  widen_at_ = s_.now;
+  widen_sweep();
+}
+
+// A quarter of the probes stays free for the cycle and for last probes.
+bool FailureWatch::may_probe() const {
+  return probes_begun_ < kProbesPerPeriod && probes_.has_room() && probes_.running() < Probes::kProbesMost * 3 / 4;
+}
+
+// A member without an address or a key cannot be probed, which counts as a miss.
+void FailureWatch::probe(Watched& watched, Member& member) {
+  if (probes_.is_running(watched.id, ProbeKind::check)) return;
+  ++probes_begun_;
+  if (!probes_.begin(member, ProbeKind::check)) count_miss(watched, member);
+}
+
+void FailureWatch::on_period() {
+  period_at_ = s_.now;
+  probes_begun_ = 0;
+  if (!s_.policy->probes_itself()) return watched_.clear();
+  // An ordinary crash is a death by then, so that not every member has to probe every suspect.
+  const Duration patience = transitions_.window_min() + 2 * s_.config.probe_interval;
+  for (const Member* const m : s_.table.unsettled()) {
+    const bool is_overdue = m->state == MemberState::suspect && s_.now >= m->state_since + patience;
+    if ((is_overdue || m->state == MemberState::unreachable) && !m->is_failed() && is_unheard(*m)) watch(*m);
+  }
+  for (auto it = watched_.begin(); it != watched_.end();) {
+    Watched& watched = it->second;
+    Member* const member = s_.table.find(watched.id);
+    const bool is_over = member == nullptr || !can_fail(*member) || s_.contacts[*member].last_heard > watched.since ||
+                         (member->is_failed() && watched.misses >= kMisses);
+    if (!is_over && s_.now >= entry_of(*member).probe_at && may_probe()) probe(watched, *member);
+    it = is_over ? watched_.erase(it) : std::next(it);
+  }
+  sweep();
+  if (std::exchange(recoveries_seen_, transitions_.recoveries()) != transitions_.recoveries()) recall();
+}
+
+void FailureWatch::sweep() {
+  if (s_.now > sweep_until_) sweep_left_ = 0;
+  if (sweep_left_ == 0) return;
+  unheard_.clear();
+  for (Member* const m : s_.table.all()) {
+    const bool is_open = m != s_.self && can_fail(*m) && !m->is_failed() && !watched_.contains(m->number);
+    if (is_open && is_unheard(*m) && endpoint_of(s_, *m)) unheard_.push_back(m);
+  }
+  const auto count = static_cast<std::ptrdiff_t>(std::min({sweep_left_, kProbesPerPeriod, unheard_.size()}));
+  const auto key = [this](const Member* m) { return std::pair(s_.contacts[*m].last_heard, m->number); };
+  std::partial_sort(unheard_.begin(), unheard_.begin() + count, unheard_.end(),
+                    [&](const Member* a, const Member* b) { return key(a) < key(b); });
+  for (auto m = unheard_.begin(); m != unheard_.begin() + count; ++m) {
+    Watched& watched = entry_of(**m);
+    --sweep_left_;
+    if (may_probe()) probe(watched, **m);
+  }
+}
+
+// Members that failed lately come first: a fleet may remember thousands that are gone for good.
+void FailureWatch::recall() {
+  std::size_t left = kRecalls;
+  for (const bool lapsed : {false, true}) {
+    const auto drawn = s_.sampler.draw<kRecalls>(s_.table.all(), left, [&](const Member& m) {
+      return m.is_failed() && m.lapsed == lapsed && s_.now >= recall_at_[m] && endpoint_of(s_, m);
+    });
+    for (Member* const member : drawn) {
+      recall_at_.own(*member) = s_.now + transitions_.window_min();
+      Sender::Options options;
+      options.introduce = probes_.may_introduce(*member);
+      probes_.ping(*member, options);
+    }
+    left -= drawn.size();
+  }
+}
+
+}  // namespace quorumor

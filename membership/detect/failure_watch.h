@@ -1,0 +1,84 @@
+// Decides first-hand that a member has failed, so that applications can stop using it. A death needs a quorum, a census
+// and syncs, any of which can be missing for an hour; this judgement needs only this node's own probes.
+//
+// Rules (W is the shortest suspicion window):
+//  * A member has failed when kMisses probes of any kind got no answer over 2 W, one of them also by stream, and no
+//    frame came from the member meanwhile. If no stream is free for 6 W, the datagrams alone decide.
+//  * This node probes a member once per W after a missed probe, and while the member stays Suspect or Unreachable.
+//  * A member that misses a probe buys kSweepEach probes of the members unheard for longest. So the sweep grows while
+//    probes keep failing, and ends when they succeed. If no relay answered either, or this process was paused, gossip
+//    about crashes may have been lost, and the sweep covers kSweepWide members.
+//  * A newer claim of a failed member causes a probe. Only a frame clears the flag (membership/state/transitions.h).
+//  * When a failed member answers, this node pings up to kRecalls other failed members: a partition may have healed.
+//
+// These probes accuse nobody, change no state and are not slowed by local health. So a node that is cut off marks all
+// others as failed, and harms nobody when it returns. With the defense off every member may accuse, and only dead
+// members are failed.
+//
+// An attacker can still: make a member fail at this node by blocking all paths between the two, or by flooding either.
+// Bound: one entry per member; kProbesPerPeriod probes and kRecalls pings per period.
+#pragma once
+
+#include "membership/detect/probes.h"
+#include "membership/state/transitions.h"
+
+#include <map>
+#include <vector>
+
+namespace quorumor {
+
+class FailureWatch {
+ public:
+  static constexpr unsigned kMisses = 3;
+  static constexpr std::size_t kProbesPerPeriod = 32;  // as many as may dial at once with the default streams_max
+  static constexpr std::size_t kSweepEach = 4;
+  static constexpr std::size_t kSweepWide = 64;
+  static constexpr std::size_t kRecalls = 32;
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable,
+                                ReadsContacts, UsesPolicy>;
+
+  FailureWatch(const Needs& needs, Probes& probes, Transitions& transitions)
+      : s_(needs), probes_(probes), transitions_(transitions) {}
+
+  // A probe of the member got no answer.
+  void on_missed(Member& member, const ProbeResult& result);
+  // Starts probing the member, unless that is under way.
+  void watch(const Member& member);
+  void on_period();
+  void on_erase(const Member& member) { watched_.erase(member.number); }
+  void on_gap();
+
+ private:
+  struct Watched {
+    NodeId id{};
+    Generation generation;
+    Instant since;  // the first miss, or the start of the watch; a later frame ends the watch
+    Instant probe_at;
+    unsigned misses = 0;
+    bool by_stream = false;
+  };
+  Watched& entry_of(const Member& member);
+  bool is_current(const Watched& watched, const Member& member) const;
+  bool is_unheard(const Member& member) const;
+  void count_miss(Watched& watched, Member& member);
+  bool may_probe() const;
+  void probe(Watched& watched, Member& member);
+  void widen_sweep();
+  void sweep();
+  void recall();
+
+  Needs s_;
+  Probes& probes_;
+  Transitions& transitions_;
+  std::map<std::uint64_t, Watched> watched_;  // by Member::number
+  Instant period_at_;                         // when the last period began
+  std::size_t probes_begun_ = 0;              // in this period
+  std::size_t sweep_left_ = 0;
+  Instant sweep_until_, widen_at_;
+  std::uint64_t recoveries_seen_ = 0;
+  PerMember<Instant> recall_at_{s_.table};
+  std::vector<Member*> unheard_;  // scratch
+};
+
+}  // namespace quorumor
