@@ -32,7 +32,9 @@ FailureWatch::Watched& FailureWatch::entry_of(const Member& member) {
 }
 
 void FailureWatch::watch(const Member& member) {
-  if (s_.policy->probes_itself() && can_fail(member) && &member != s_.self) entry_of(member);
+  if (!s_.policy->probes_itself() || !can_fail(member) || &member == s_.self) return;
+  Watched& watched = entry_of(member);
+  if (member.is_failed()) watched.misses = 0;
 }
 
 void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
@@ -40,10 +42,18 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
   Watched& watched = entry_of(member);
   // Without a stream the miss may only mean that UDP is blocked, which is no reason to doubt other members.
   const bool is_whole = result.by_stream || (!s_.config.stream_probe && result.kind != ProbeKind::first);
-  if (is_whole && !std::exchange(watched.by_stream, true) && !member.is_failed()) {
+  const bool is_first = is_whole && !std::exchange(watched.by_stream, true);
+  const bool is_isolated = is_first && !result.relay_answered;
+  // By the second miss an ordinary crash has accusers. Without them, other crashes may have gone unreported too.
+  // A member that keeps refuting has a history, and says nothing about the others.
+  const auto& history = transitions_.history(member);
+  const bool is_settled = history.empty() || s_.now >= history.back().at + 6 * transitions_.window_min();
+  const bool is_unaccused =
+      watched.misses == 1 && watched.by_stream && is_settled && member.evidence().witnesses().empty();
+  if ((is_isolated || is_unaccused) && !member.is_failed()) {
+    if (is_isolated && result.kind == ProbeKind::check) widen_sweep();
     sweep_left_ = std::min(sweep_left_ + kSweepEach, s_.table.size());
     sweep_until_ = s_.now + 2 * transitions_.window_min();
-    if (!result.relay_answered) widen_sweep();
   }
   count_miss(watched, member);
 }
@@ -51,7 +61,7 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
 void FailureWatch::count_miss(Watched& watched, Member& member) {
   const Duration window = transitions_.window_min();
   if (watched.misses++ == 0) watched.since = s_.now;
-  watched.probe_at = s_.now + window;
+  watched.probe_at = s_.now + (member.is_failed() ? 2 : 1) * window;
   const bool needs_stream = !watched.by_stream && endpoint_of(s_, member);
   if (watched.misses >= kMisses && s_.now >= watched.since + (needs_stream ? 6 : 2) * window) {
     transitions_.on_failed(member);
@@ -96,9 +106,12 @@ void FailureWatch::on_period() {
   for (auto it = watched_.begin(); it != watched_.end();) {
     Watched& watched = it->second;
     Member* const member = s_.table.find(watched.id);
-    const bool is_over = member == nullptr || !can_fail(*member) || s_.contacts[*member].last_heard > watched.since ||
-                         (member->is_failed() && watched.misses >= kMisses);
-    if (!is_over && s_.now >= entry_of(*member).probe_at && may_probe()) probe(watched, *member);
+    bool is_over = member == nullptr || !can_fail(*member) || s_.contacts[*member].last_heard > watched.since;
+    if (!is_over && s_.now >= entry_of(*member).probe_at) {
+      // A failed member gets one probe for a newer claim. Its entry stays until now, to pace those probes.
+      is_over = member->is_failed() && watched.misses > 0;
+      if (!is_over && may_probe()) probe(watched, *member);
+    }
     it = is_over ? watched_.erase(it) : std::next(it);
   }
   sweep();

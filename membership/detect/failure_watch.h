@@ -5,10 +5,10 @@
 //  * A member has failed when kMisses probes of any kind got no answer over 2 W, one of them also by stream, and no
 //    frame came from the member meanwhile. If no stream is free for 6 W, the datagrams alone decide.
 //  * This node probes a member once per W after a missed probe, and while the member stays Suspect or Unreachable.
-//  * A member that misses a probe buys kSweepEach probes of the members unheard for longest. So the sweep grows while
-//    probes keep failing, and ends when they succeed. If no relay answered either, or this process was paused, gossip
-//    about crashes may have been lost, and the sweep covers kSweepWide members.
-//  * A newer claim of a failed member causes a probe. Only a frame clears the flag (membership/state/transitions.h).
+//  * A miss that no relay answered, or a second miss of a stable member that nobody accuses, buys kSweepEach probes of
+//    the members unheard for longest. So the sweep grows while probes keep failing. If no relay answers such a probe
+//    either, or this process was paused, gossip about crashes may be lost, and the sweep covers kSweepWide members.
+//  * A newer claim of a failed member causes a probe, at most once in 2 W. Only a frame clears the flag.
 //  * When a failed member answers, this node pings up to kRecalls other failed members: a partition may have healed.
 //
 // These probes accuse nobody, change no state and are not slowed by local health. So a node that is cut off marks all

@@ -78,9 +78,7 @@ void NodeCore::Impl::note_due() {
 }
 
 Instant NodeCore::Impl::snapshot_due() const noexcept {
-  // A node that restarted without a list would take itself for the whole cluster, and its own word for a quorum.
-  const bool has_grown = writer.head.live_peak < std::min(state.policy->basis(), Census::kLeast);
-  return events.is_unwritten() || has_grown ? snapshot_at - (kSnapshotInterval - kDeliveryInterval) : snapshot_at;
+  return events.is_unwritten() ? snapshot_at - (kSnapshotInterval - kDeliveryInterval) : snapshot_at;
 }
 
 void NodeCore::Impl::persist() {

@@ -17,6 +17,9 @@ struct Consequences {
     if (e.succeeded) i.probes.on_stream_answer(e.peer);
     if (e.shows_other_keys) i.joiner.on_other_keys(e.peer);
     if (e.needs_ring) i.joiner.bring_ring(e.peer);
+    // A node that restarted without a list would take itself for the whole cluster, and its own word for a quorum.
+    const bool has_grown = i.writer.head.live_peak < std::min(i.state.policy->basis(), Census::kLeast);
+    if (e.succeeded && has_grown) i.snapshot_at = std::min(i.snapshot_at, i.state.now + 1s);
   }
 
   void operator()(const SyncWished& e) const {

@@ -146,8 +146,15 @@ def check_worst_handlers(place):
     before = place.ask("n1", "status")["counters"]
     for name in ("n1", "n2", "n3"):
         broadcast(place, name, "flood", 40)
-    wait(lambda: "has failed" in place.call("query", "flood", "--timeout", "1s", "--dir", place.path("n1")).stdout, 20)
-    assert int(place.ask("n1", "status")["handlers"]["events_dropped"]) == 1  # that query; the events wait
+    queries = []
+
+    def is_refused():
+        queries.append(place.call("query", "flood", "--timeout", "1s", "--dir", place.path("n1")).stdout)
+        return "n1: its handler has failed" in queries[-1]
+
+    wait(is_refused, 20)
+    dropped = int(place.ask("n1", "status")["handlers"]["events_dropped"])
+    assert 1 <= dropped <= len(queries), (dropped, queries)  # only queries; the events wait
     after = place.ask("n1", "status")
     wait(lambda: int(place.ask("n1", "status")["counters"]["probes"]) > int(after["counters"]["probes"]) + 10, 20)
     now = place.ask("n1", "status")["counters"]

@@ -100,7 +100,7 @@ TEST_CASE("a keymaster that ends around the write of its new ring has the old ep
     f.world.run_for(5s);
     CHECK(f.epoch(1) == Epoch{1});  // nobody has heard of it
     f.world.start(0);
-    REQUIRE(f.world.run_until([&] { return f.world.all_alive(); }, 20s));
+    REQUIRE(f.world.run_until([&] { return f.world.all_alive() && f.world.peek(0).stats().joined; }, 20s));
     f.rotate();
     f.world.run_for(5s);
     CHECK(f.epoch(0) == f.on_disk(0));

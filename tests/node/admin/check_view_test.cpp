@@ -46,6 +46,7 @@ TEST_CASE("check: a node that is well") {
         "ok      health      0 (0 best, 7 worst)\n"
         "ok      address     others seldom find this node silent\n"
         "ok      epoch       the cluster's key is 1m00s old\n"
+        "ok      keymasters  this agent does not report them\n"
         "ok      credential  valid for 90 days, until 2027-03-01T00:00:00.000Z\n"
         "ok      disk        5.0 GB free\n"
         "ok      clock       no clock was found wrong\n"

@@ -18,7 +18,7 @@ constexpr WallTime kAskedAt = wall_from_millis(1'709'208'060'042);  // 2024-02-2
 TEST_CASE("an explanation has every key; u64 values are strings, moments are told twice") {
   CHECK(json::parse(why_json(suspect_sample(), kAskedAt)) == json::parse(R"({
     "id": "05050505050505050505050505050505", "name": "n5", "self": false, "state": "suspect",
-    "lapsed": false, "since": "2024-02-29T12:00:57.642Z", "since_ms": 2400,
+    "failed": false, "lapsed": false, "since": "2024-02-29T12:00:57.642Z", "since_ms": 2400,
     "serial": "7", "generation": "18446744073709551615", "incarnation": "3",
     "history": [
       {"time": "2024-02-29T11:59:55.042Z", "time_ms": 65000, "state": "alive", "reason": "new claim"},

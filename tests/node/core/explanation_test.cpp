@@ -322,8 +322,8 @@ TEST_CASE("what a last probe lacks") {
 TEST_CASE("who has synced with too few declares nobody") {
   sim::World world(10);
   sim::start_formed(world, 5);
-  world.run_for(10s);
   world.crash(4);
+  world.set_reachable([](std::size_t a, std::size_t b) { return a + b != 1; });  // n1 confirms no digest to n0
   REQUIRE(world.run_until([&] { return why(world, 0, "n4").tally.condemned; }, 30s));
   CoreAccess::impl(world.core(0)).state.synced_with.resize(2);
   const Explanation e = why(world, 0, "n4");

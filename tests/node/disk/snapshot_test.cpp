@@ -66,6 +66,7 @@ TEST_CASE("the largest snapshot fits its bound") {
   largest.credential = ByteVector(kSnapshotRecordMax);
   full.members.assign(kSnapshotMembersMax, largest);
   full.anchors.resize(kAnchorsMax);
+  full.absences.resize(kStoredAbsencesMax);
   full.floors.resize(Floors::kMost);
   full.windows.resize(kSnapshotWindowsMax);
   std::vector<EventRange> ranges;
