@@ -27,6 +27,8 @@ class Verdicts final : public QuorumChecker {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_event(stage, r);
+    if (std::exchange(call_, {r.node, state.now}) != std::pair(r.node, state.now)) told_.clear();
+    if (state_told_by(r.event.kind) != MemberState::unknown) told_.push_back(r.event.id);
     const bool has_given_up_an_epoch = note_lowest_epoch(state, r.node);
     if (r.event.kind != Event::Kind::member_dead || has_given_up_an_epoch || !state.policy->probes_itself()) return;
     const Member* member = state.table.find(r.event.id);
@@ -49,7 +51,14 @@ class Verdicts final : public QuorumChecker {
     return at->second.moved_at == state.now;
   }
 
-  static std::string find_fault(const Stage& stage, World::Index reader, const Member& subject, std::size_t needed) {
+  // A candidate loses its rank with its death. If this call tells that death later, it still ranked at the decision.
+  bool lapses_later(const NodeParts& state, const NodeId& id) const {
+    const Member* const m = state.table.find(id);
+    return m != nullptr && m->lapsed && m->state_since == state.now &&
+           std::find(told_.begin(), told_.end(), id) == told_.end();
+  }
+
+  std::string find_fault(const Stage& stage, World::Index reader, const Member& subject, std::size_t needed) const {
     const NodeParts& state = look_into(stage.world, reader);
     if (!subject.core) return "without holding a core of it";
     const Doubt* const doubt = CoreAccess::impl(stage.world.peek(reader)).transitions.doubt(subject);
@@ -66,7 +75,8 @@ class Verdicts final : public QuorumChecker {
       for (const Epoch epoch : w.epochs) {
         const auto rank = state.policy->rank_of(subject.id(), w.accuser, epoch);
         const bool counts = rank && *rank < quorum.observers + 3;
-        if (counts || (moved && state.policy->may_count(subject.id(), w))) ++counting[epoch];
+        const bool counted = moved && (state.policy->may_count(subject.id(), w) || lapses_later(state, w.accuser));
+        if (counts || counted) ++counting[epoch];
       }
     }
     std::size_t most = 0;
@@ -100,6 +110,8 @@ class Verdicts final : public QuorumChecker {
   }
 
   SharedPtr shared_;
+  std::pair<World::Index, Instant> call_;  // the node and the time of the last event
+  std::vector<NodeId> told_;               // members whose state that call has told so far
   struct Lowest {
     Epoch epoch;
     std::optional<Instant> moved_at;
