@@ -15,8 +15,8 @@ EventPosition at(std::uint64_t generation, std::uint64_t sequence) {
 NodeId origin(unsigned char n) { return NodeId{std::byte{n}}; }
 EventSnapshot::Own own(unsigned char n) { return {ByteVector(100, std::byte{n}), ByteVector(n)}; }
 
-const auto encode = encode_event_snapshot;
-const auto decode = decode_event_snapshot;
+ByteVector encode(const EventSnapshot& events) { return encode_event_snapshot(events); }
+std::optional<EventSnapshot> decode(Bytes bytes) { return decode_event_snapshot(bytes); }
 
 EventWindow window(std::uint64_t from, std::initializer_list<std::uint64_t> seen) {
   EventWindow out{Sequence{from}, Sequence{std::max(seen)}, {}};
