@@ -3,7 +3,6 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
@@ -11,8 +10,13 @@ endif()
 
 find_program(QUORUMOR_CCACHE ccache)
 if(QUORUMOR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${QUORUMOR_CCACHE})
+  # Paths below the source directory are hashed as relative paths, so checkouts share one cache.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_SLOPPINESS=include_file_mtime,include_file_ctime ${QUORUMOR_CCACHE})
 endif()
+add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
+
+include(Hardening)
 
 add_library(quorumor_flags INTERFACE)
 target_compile_features(quorumor_flags INTERFACE cxx_std_20)
@@ -42,10 +46,7 @@ if(QUORUMOR_SANITIZE)
     # Asio uses fences, which g++'s TSan does not model; it warns in every unit.
     target_compile_options(quorumor_flags INTERFACE $<BUILD_INTERFACE:-Wno-tsan>)
   endif()
-elseif(QUORUMOR_STATIC)
-  # An idle agent is held under 9 MB resident (tests/e2e/footprint.py). Dynamic relocation and PIE add to that, and so
-  # does code that nobody calls: the kernel maps text in large pieces around each fault.
-  add_link_options(-no-pie)
+else()
   string(REPLACE "-O3" "-O2" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -ffunction-sections -fdata-sections")
   add_link_options($<$<CONFIG:Release>:-Wl,--gc-sections>)

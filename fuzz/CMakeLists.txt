@@ -42,7 +42,7 @@ foreach(target IN LISTS fuzz_targets)
   add_library(fuzz_${name}_object OBJECT ${name}.cpp)  # compiled once, for both programs
   target_link_libraries(fuzz_${name}_object PUBLIC quorumor_fuzz ${target})
   if(NOT QUORUMOR_FUZZ)  # replays take less time than optimising
-    target_compile_options(fuzz_${name}_object PRIVATE -O0)
+    quorumor_unoptimised(fuzz_${name}_object)
   endif()
   list(APPEND fuzz_objects fuzz_${name}_object)
   list(APPEND fuzz_links ${target})
@@ -82,7 +82,7 @@ endif()
 add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_authority.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp
   seeds_files.cpp seeds_insider.cpp seeds_mistakes.cpp seeds_operators.cpp seeds_records.cpp
   seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
-target_compile_options(make_seeds PRIVATE -O0)
+quorumor_unoptimised(make_seeds)
 target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.
 if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE MATCHES address)

@@ -4,7 +4,7 @@ target_compile_features(quorumor_json PUBLIC cxx_std_20)
 target_link_libraries(quorumor_json PUBLIC Boost::headers)
 set_target_properties(quorumor_json PROPERTIES EXPORT_NAME json)
 if(QUORUMOR_SANITIZE)  # as a COLD room
-  target_compile_options(quorumor_json PRIVATE -O0)
+  quorumor_unoptimised(quorumor_json)
 endif()
 
 foreach(room parts joining core disk driver handlers admin embed toml agent tool cli)
