@@ -12,7 +12,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e"))
-from agents import AdminConnection, Place, die_with_parent, wait_within  # noqa: E402
+from agents import AdminConnection, Place, describe, die_with_parent, wait  # noqa: E402
 from serf_rpc import SerfRpc  # noqa: E402
 
 
@@ -46,12 +46,12 @@ class Lines(threading.Thread):
                 self.said[source].extend((moment, line) for line in lines)
 
 
-def until(condition, seconds):
+def until(condition, seconds, what=None):
     """The moments are in the lines: to look for them often would only cost what is measured."""
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
-            raise AssertionError(f"not within {seconds} s")
+            raise AssertionError(f"waited {seconds:g} s in vain for {what or describe(condition)}")
         time.sleep(0.2)
 
 
@@ -97,7 +97,8 @@ class Cluster:
     def until_all_say(self, kind, about, since, limit=60):
         """Seconds from `since` until the last of the others has said so."""
         others = [n for n in self.names if n != about]
-        until(lambda: all(self.seen(n, kind, about, since) for n in others), limit)
+        until(lambda: all(self.seen(n, kind, about, since) for n in others), limit,
+              f"every other agent to report {about} as {kind}")
         return max(self.seen(n, kind, about, since) for n in others) - since
 
     def close(self):
@@ -137,7 +138,7 @@ class Serf(Cluster):
                                              stdin=subprocess.DEVNULL, preexec_fn=self.network.enter(self.system))
         self.lines.follow(name, self.agents[name].stdout)
         if name == self.names[0]:
-            wait_within(lambda: self.seen(name, "alive", name), 20)
+            wait(lambda: self.seen(name, "alive", name), 20)
 
     def prepare(self):
         def connected(name):
@@ -148,7 +149,7 @@ class Serf(Cluster):
                 return False
             return True
         for name in self.names:
-            wait_within(lambda name=name: connected(name), 20)
+            wait(lambda name=name: connected(name), 20)
 
     def send(self, name, topic):
         self.rpc[name].call("event", {"Name": topic, "Payload": "x", "Coalesce": False})
@@ -210,7 +211,7 @@ class Quorumor(Cluster):
                          more=["--config", self.place.path("agent.toml")] if first else [],
                          preexec=self.network.enter(self.system))
         if first:
-            wait_within(lambda: self.place.ask(name, "status"), 20)
+            wait(lambda: self.place.ask(name, "status"), 20)
 
     def form(self):
         """An agent's events are kept and told with the time at which they happened here only if it is heard from the start."""
@@ -267,7 +268,7 @@ class Quorumor(Cluster):
         begun = time.monotonic()
         first = self.names[0]
         done = json.loads(self.place.run("keys", "rotate", "--json", "--dir", self.place.path(first)))
-        wait_within(lambda: int(self.place.ask(first, "keys")["retired_floor"]) >= int(done["retired_through"]), 120)
+        wait(lambda: int(self.place.ask(first, "keys")["retired_floor"]) >= int(done["retired_through"]), 120)
         return done["seconds"], time.monotonic() - begun
 
     def leave(self, name):

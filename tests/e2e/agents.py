@@ -2,6 +2,7 @@
 import atexit
 import ctypes
 import http.client
+import inspect
 import json
 import os
 import random
@@ -61,13 +62,6 @@ class AdminConnection(http.client.HTTPConnection):
         self.sock = socket.socket(socket.AF_UNIX)  # before connecting, so that close() closes it
         self.sock.settimeout(self.timeout)
         self.sock.connect(self.path)
-
-
-class Agent(subprocess.Popen):
-    """When a process ends, not how fast, is what tests ask: whatever they grant it, a busy machine has a minute."""
-
-    def wait(self, timeout=None):
-        return super().wait(None if timeout is None else max(timeout, 60))
 
 
 class Place:
@@ -134,8 +128,8 @@ class Place:
                 preexec()
 
         with open(self.path(name) + ".log", "ab") as log:
-            self.agents[name] = Agent(self.agent_words(name, join, bootstrap, more), stdout=log, stderr=log,
-                                      stdin=subprocess.DEVNULL, preexec_fn=before)
+            self.agents[name] = subprocess.Popen(self.agent_words(name, join, bootstrap, more), stdout=log, stderr=log,
+                                                 stdin=subprocess.DEVNULL, preexec_fn=before)
         return self.agents[name]
 
     def log(self, name):
@@ -223,16 +217,21 @@ class Watchdog(threading.Thread):
                 f"longest {self.longest * 1000:.0f} ms; limits stay as they are, figures say little")
 
 
-def wait(condition, seconds):
-    """Returns after how many seconds the condition held. That it comes to hold is what a test asks, not how fast: whatever
-    it grants, a busy machine has a minute. Where the time itself is promised, `wait_within` is for that."""
-    return wait_within(condition, max(seconds, 60))
+def describe(condition):
+    """Where a condition is written, and its source text."""
+    try:
+        lines, first = inspect.getsourcelines(condition)
+    except (OSError, TypeError):
+        return repr(condition)
+    place = f"{os.path.basename(inspect.getsourcefile(condition))}:{first}"
+    return f"{place}: {' '.join(''.join(lines).split())[:200]}"
 
 
-def wait_within(condition, seconds):
-    """The same, and no later. A look at the condition takes some milliseconds; where it takes longer the machine is busy,
-    and what it did not give is not held against the agents: a probe counts as a tenth of a second at most, up to five times
-    the limit in all."""
+def wait(condition, seconds, what=None):
+    """Returns the seconds until the condition held, or fails with `what` (by default, the condition's source text).
+
+    One look at the condition takes a few milliseconds. A slower look means a busy machine, so it counts as 0.1 s at
+    most, up to five times the limit in all."""
     begun = looked = time.monotonic()
     counted = 0.0
     while not condition():
@@ -240,7 +239,7 @@ def wait_within(condition, seconds):
         counted += min(now - looked, 0.1)
         looked = now
         if counted > seconds or now - begun > 5 * seconds:
-            raise AssertionError(f"not within {seconds} s")
+            raise AssertionError(f"waited {seconds:g} s in vain for {what or describe(condition)}")
         time.sleep(0.02)
     return time.monotonic() - begun
 
@@ -256,7 +255,7 @@ def cpu_seconds(pid):
 
 
 def resident_kib(pid, kind="VmRSS"):
-    """`kind`: RssAnon leaves out the program's text, which an agent gives back now and then and reads again."""
+    """`kind`: RssAnon leaves out the program's text."""
     with open(f"/proc/{pid}/status", encoding="ascii") as status:
         for line in status:
             if line.startswith(kind + ":"):

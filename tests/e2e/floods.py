@@ -106,8 +106,9 @@ def main():
         failures.check("`peers` names the flooders first", {p["name"] for p in peers[:2]} == set(FLOODERS), peers[:3])
         failures.check("the others were refused nothing", all(p["refused"] == 0 for p in peers[2:]), peers[2:])
         failures.check("people read the same", all(f in "\n".join(printed.splitlines()[1:3]) for f in FLOODERS), printed)
-        failures.check("the log says who floods, or will within the minute",
-                       seconds < 70 or "asks too much of this node" in place.log(VICTIM))
+        # The victim reports flooders once a minute.
+        wait(lambda: all(f"{f} asks too much of this node" in place.log(VICTIM) for f in FLOODERS), 70,
+             "the victim's log to name both flooders")
         return 1 if failures else 0
     finally:
         place.close()

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import Place, Watchdog, cpu_seconds, end_well_on_signals, resident_kib, wait, wait_within  # noqa: E402
+from agents import Place, Watchdog, cpu_seconds, end_well_on_signals, resident_kib, wait  # noqa: E402
 
 
 def generations(place, names):
@@ -53,7 +53,7 @@ def main():
     own = generations(place, names)
     assert all(own[name] not in (None, before[name]) for name in killed), "an agent has its former generation"
     answered = time.monotonic() - last
-    took = answered + wait_within(lambda: all_know(place, names, own), max(limit - answered, 0.1))
+    took = answered + wait(lambda: all_know(place, names, own), max(limit - answered, 0.1))
     print(f"{len(killed)} killed and started again within {last - begun:.1f} s: all alive everywhere {took:.1f} s after "
           f"the last start; {watchdog.verdict()}")
     place.close()

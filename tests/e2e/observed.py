@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import networks
-from agents import Followed, Place, wait_within
+from agents import Followed, Place, wait
 
 # What must not be reported about a member that lives.
 BAD = ("suspect", "unreachable", "dead", "left", "evicted", "clone_alarm")
@@ -60,7 +60,7 @@ class World(Place):
 
     def until(self, condition, seconds, what):
         try:
-            return wait_within(condition, seconds)
+            return wait(condition, seconds)
         except AssertionError as late:
             raise TooLate(f"{what}: {late}") from late
 

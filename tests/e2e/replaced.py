@@ -14,7 +14,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import Place, end_well_on_signals, wait, wait_within  # noqa: E402
+from agents import Place, end_well_on_signals, wait  # noqa: E402
 
 LOCAL = ["--preset", "local"]
 LIMIT = 15
@@ -30,7 +30,7 @@ def replace(place, names, gone, fresh, late):
     names.remove(gone)
     begun = time.monotonic()
     try:
-        wait_within(lambda: dead_at_all(place, names, gone), LIMIT)
+        wait(lambda: dead_at_all(place, names, gone), LIMIT)
     except AssertionError:
         seen = {n: place.states(n).get(gone, {}).get("state") for n in names}
         late.append(f"{len(names) + 1} agents: {gone} is {seen} after {LIMIT} s")

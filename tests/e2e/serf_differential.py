@@ -15,7 +15,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import Agent, Place, Watchdog, die_with_parent, end_well_on_signals, free_port, wait  # noqa: E402
+from agents import Place, Watchdog, die_with_parent, end_well_on_signals, free_port, wait  # noqa: E402
 
 SKIPPED = 77
 # Two handlers, as for a load balancer. The first is slower, so the second would overtake it if it could.
@@ -40,8 +40,8 @@ class Cluster:
         seed = None if name == "lb" else next(iter(self.addresses.values()))
         words = self.agent_words(name, address, seed, HANDLERS if name in OBSERVERS else {})
         with open(self.place.path(name + ".log"), "ab") as log:
-            self.place.agents[name] = Agent(words, cwd=self.place.root, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, preexec_fn=die_with_parent)
+            self.place.agents[name] = subprocess.Popen(words, cwd=self.place.root, stdin=subprocess.DEVNULL, stdout=log,
+                                                       stderr=log, preexec_fn=die_with_parent)
 
     def signal(self, name, number):
         self.place.agents[name].send_signal(number)

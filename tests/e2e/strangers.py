@@ -16,7 +16,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import LIBC, Place, cpu_seconds, end_well_on_signals, wait, wait_within  # noqa: E402
+from agents import LIBC, Place, cpu_seconds, end_well_on_signals, wait  # noqa: E402
 
 PROGRAM = ""
 ALPN = "quorumor/1"
@@ -304,7 +304,7 @@ class Names(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done)
         self.assertIn("late.example", done.stdout)
         self.assertIn("failed at", done.stdout)
-        wait_within(lambda: late.answered > seen, 10)
+        wait(lambda: late.answered > seen, 10)
         self.assertIsNone(agent.poll())
 
 
