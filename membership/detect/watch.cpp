@@ -91,10 +91,16 @@ bool Watch::on_hint(Member& from, const Endpoint& from_endpoint, const Message& 
   if (!s_.quotas.take(s_.now, from, Channel::hints)) return false;
   ++s_.counters.hints_in;
   Member* subject = s_.table.find(message.peer);
-  if (subject == nullptr || !subject->core || subject == s_.self || subject == &from) return true;
-  const Coordinate& at = subject->core->core.at;
+  if (subject == s_.self || subject == &from) return true;
   Message& answer = sender_.blank(MessageKind::want);
-  if (message.generation != at.generation || message.incarnation != at.incarnation) {
+  if (subject == nullptr || !subject->core) {
+    if (!s_.policy->probes_itself() || (subject == nullptr && s_.table.full())) return true;
+    // An observer that joined after the subject went silent may never have been told of it.
+    for (const RumorKind kind : {RumorKind::credential, RumorKind::core, RumorKind::body, RumorKind::accusation}) {
+      answer.wants.push_back({kind, message.peer, 0});
+    }
+  } else if (const Coordinate& at = subject->core->core.at;
+             message.generation != at.generation || message.incarnation != at.incarnation) {
     if (std::tie(message.generation, message.incarnation) > std::tie(at.generation, at.incarnation)) return true;
     answer.rumors.push_back({RumorKind::core, subject->core->record, {}});  // it looks at somebody's past
   } else {

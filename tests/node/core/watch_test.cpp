@@ -112,6 +112,23 @@ TEST_CASE("watch: an observer that does not know the subject's addresses asks th
   CHECK(wants.front() == WantItem{RumorKind::body, lab.id(subject), 0});
 }
 
+TEST_CASE("watch: an observer that does not know the subject asks the sender of the hint for its records") {
+  WatchLab lab(8);
+  Message hint = lab.blank(MessageKind::hint);
+  hint.peer = lab.id(3);
+  hint.peer[0] ^= std::byte{1};
+  const NodeId unknown = hint.peer;
+  hint.generation = Generation{1};
+  hint.incarnation = Incarnation{1};
+  lab.say(1, hint);
+  REQUIRE(lab.said(MessageKind::want, 1).size() == 1);
+  const auto wants = lab.said(MessageKind::want, 1).front().wants;
+  for (const RumorKind kind : {RumorKind::credential, RumorKind::core, RumorKind::body}) {
+    CHECK(std::count(wants.begin(), wants.end(), WantItem{kind, unknown, 0}) == 1);
+  }
+  CHECK(lab.counters().verifications == 0);
+}
+
 TEST_CASE("watch: an observer accuses a member that it holds for dead, if another reader still needs accusers") {
   WatchLab lab;
   const std::size_t subject = lab.subject(true);
