@@ -11,6 +11,7 @@ set(fuzz_targets
   "records|quorumor_defense_proof|quorumor_events"
   "models|quorumor_membership_spread|quorumor_defense_quorum|quorumor_sync"
   "files|quorumor_node_tool"
+  "pending|quorumor_node_handlers"
   "texts|quorumor_node_agent|quorumor_sim_run"
   "admin|quorumor_node_cli"
   "decode|quorumor_node_tool"

@@ -71,6 +71,7 @@ class Agent {
   void begin_leave(const char* why);
   void end(int code);
   void finish();
+  void close_runtime();
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
   void arm_limit_timer();
   void warn_of_expiry();
@@ -163,6 +164,7 @@ Fallible<void> Agent::start() {
   note(LogLevel::info, "start",
        "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
            runtime_->label() + " listens on " + where);
+  BOOST_OUTCOME_TRYV(handlers_->resume(options.events));
   arm_expiry_timer();
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
@@ -176,7 +178,7 @@ Fallible<void> Agent::start() {
 int Agent::run() {
   loop_.run();
   admin_.reset();
-  runtime_->close();
+  close_runtime();
   handlers_->flush();
   const Instant until = clock_.now() + kHandlerPatience;
   while (code_ != kFailed && has_patience_ && !handlers_->is_idle() && clock_.now() < until) {
@@ -292,8 +294,19 @@ void Agent::end(int code) {
 // In this order: whoever follows the events and sees their end may start the next agent at once.
 void Agent::finish() {
   admin_->stop_accepting();
-  runtime_->close();
+  close_runtime();
   admin_->finish([this] { loop_.stop(); });
+}
+
+void Agent::close_runtime() {
+  const Fallible<std::size_t> kept = handlers_->suspend();
+  if (!kept) {
+    log_.write_last(LogLevel::error, "handler", "handler queue: " + kept.error().message);
+  } else if (kept.value() > 0) {
+    log_.write_last(LogLevel::info, "handler",
+                    "handler queue: " + std::to_string(kept.value()) + " runs are stored for the next start");
+  }
+  runtime_->close();
 }
 
 void Agent::on_event(const Event& event, WallTime at) {

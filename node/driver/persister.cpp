@@ -35,11 +35,13 @@ struct Persister::Disk {
   std::array<std::mutex, kKinds> mutexes;  // one for each file: the loop never waits for a write of another kind
   StateDirectory directory;
   std::array<std::uint64_t, kKinds> written{};
+  std::array<std::function<Fallible<void>()>, kKinds> before{};
 
   Fallible<void> write_in_order(std::size_t kind, std::uint64_t order, Bytes bytes) {
     const std::lock_guard lock{mutexes[kind]};
     if (order <= written[kind]) return success();
-    Fallible<void> result = write(directory, static_cast<Persist::What>(kind), bytes);
+    Fallible<void> result = before[kind] ? before[kind]() : success();
+    if (result) result = write(directory, static_cast<Persist::What>(kind), bytes);
     if (result) written[kind] = order;
     return result;
   }
@@ -68,6 +70,12 @@ Fallible<void> Persister::write_now(Persist::What what, Bytes bytes) {
   slots_[kind].order = 0;
   tell_waiters(kind, order_, result);
   return result;
+}
+
+void Persister::write_before(Persist::What what, std::function<Fallible<void>()> first) {
+  const auto kind = static_cast<std::size_t>(what);
+  const std::lock_guard lock{disk_->mutexes[kind]};
+  disk_->before[kind] = std::move(first);
 }
 
 void Persister::note(std::size_t kind, const Fallible<void>& result) {

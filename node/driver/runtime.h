@@ -86,10 +86,15 @@ class Runtime {
   void change_tags(const TagChanges& changes, Completion done);  // takes effect when the change is on disk
   Fallible<void> configure_tags(Tags configured);
   Tags tags() const;
+  // The `members` file records which events were delivered. A sink that queues events can store its queue first:
+  // `write` is called before each write of that file, on any thread, until `close` returns. Its failure fails that
+  // write.
+  void write_before_members(std::function<Fallible<void>()> write);
   // Stops sockets, streams and timers, writes the last snapshot, releases the lock. Idempotent. Queries still work.
   void close();
 
   const NodeCore& core() const;
+  const StateDirectory& directory() const;  // unlocked, if it is sealed
   DriverCounters counters() const;
   std::size_t open_streams() const;
   const DiskTrouble& disk_trouble() const;

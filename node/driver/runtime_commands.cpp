@@ -225,8 +225,13 @@ void Runtime::change_tags(const TagChanges& changes, Completion done) {
 Fallible<void> Runtime::configure_tags(Tags configured) { return impl_->tag_writer->configure(configured); }
 Tags Runtime::tags() const { return impl_->tags.in_force(); }
 
+void Runtime::write_before_members(std::function<Fallible<void>()> write) {
+  impl_->persister->write_before(Persist::What::members, std::move(write));
+}
+
 void Runtime::close() { impl_->close(); }
 const NodeCore& Runtime::core() const { return *impl_->core; }
+const StateDirectory& Runtime::directory() const { return impl_->directory; }
 DriverCounters Runtime::counters() const {
   DriverCounters out = impl_->counters;
   for (const auto& socket : impl_->sockets.all()) out.datagrams_lost += socket->lost();

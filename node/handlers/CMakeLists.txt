@@ -1,3 +1,4 @@
 quorumor_room(node/handlers COLD
-  SOURCES child_process.cpp handler.cpp handler_runner.cpp handlers.cpp member_news.cpp member_roster.cpp occasion.cpp
+  SOURCES child_process.cpp event_journal.cpp handler.cpp handler_runner.cpp handlers.cpp lane.cpp member_news.cpp
+    member_roster.cpp occasion.cpp pending_file.cpp
   LINKS quorumor_node_driver)

@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "node/driver/blocked_signals.h"
 #include "node/handlers/child_process.h"
+#include "node/handlers/lane.h"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -30,47 +31,11 @@ std::string how_it_ended(int status, SteadyClock::duration took) {
   return (WEXITSTATUS(status) == 0 ? "done" : "exit code " + std::to_string(WEXITSTATUS(status))) + after;
 }
 
-std::string name_of(const Handler& handler) {
-  const std::string& program = handler.command.front();
-  return "'" + program.substr(program.rfind('/') + 1) + "'";
-}
-
-std::string what_of(const Handler& handler, const Occasion& occasion) {
-  return name_of(handler) + " for " + occasion.name();
-}
-
 }  // namespace
 
 struct HandlerRunner::Shared {
-  struct Query {
-    Event event;
-    QueryAnswer answer;
-  };
-  struct Job {
-    Occasion occasion;
-    std::shared_ptr<Query> query = {};  // shared by the jobs of one query; guarded by `mutex`
-  };
-  // A job in a handler's queue. Its variables and input are made when it starts, which keeps a long queue small.
-  struct Waiting {
-    Event event;
-    SharedEnvironment own_environment;
-    std::shared_ptr<Query> query;
-
-    Job to_job() const {
-      Job out{occasion_of(event, std::nullopt), query};
-      out.occasion.own_environment = own_environment;
-      return out;
-    }
-  };
-  struct Lane {
-    Handler handler;
-    std::deque<Waiting> queue;           // events that are not about members
-    std::optional<Occasion> member_run;  // its part of the current batch of member events
-    bool is_running = false;
-    bool ran_member_last = false;  // member events and others take turns, so neither starves
-
-    bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
-  };
+  using Query = Lane::Query;  // guarded by `mutex`
+  using Job = Lane::Job;
   struct Running {
     std::shared_ptr<Lane> lane;
     Duration timeout;
@@ -95,6 +60,11 @@ struct HandlerRunner::Shared {
   void report(HandlerReport::End end, std::string text, Query* query, std::string output = {});
   void release(Lane& lane);
   void drop(Lane& lane, const char* why);
+  void forget(std::optional<std::uint64_t>& number) const {
+    if (number) journal->remove(*std::exchange(number, std::nullopt));
+  }
+  void configure(std::vector<Handler> handlers);
+  bool enqueue(Lane& lane, const Occasion& occasion) const;
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake, 1)); }
@@ -107,7 +77,8 @@ struct HandlerRunner::Shared {
   const int wake;
   mutable std::mutex mutex;  // guards what follows; held for short steps alone, never while a program is started
   std::condition_variable idle;
-  std::vector<std::shared_ptr<Lane>> lanes;
+  Lanes lanes;
+  std::shared_ptr<EventJournal> journal;  // may be null
   MemberQueue members;
   bool is_member_running = false;
   HandlerCounters counters;
@@ -159,6 +130,7 @@ void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Que
 // The lane's program has ended, or did not start. Requires: `mutex` is held.
 void HandlerRunner::Shared::release(Lane& lane) {
   lane.is_running = false;
+  forget(lane.running_number);
   if (lane.ran_member_last) is_member_running = false;
   notify();
   idle.notify_all();
@@ -168,7 +140,11 @@ void HandlerRunner::Shared::release(Lane& lane) {
 // Requires: `mutex` is held, and the lane is not in `lanes`.
 void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   std::deque<Job> lost;
-  for (const Waiting& waiting : std::exchange(lane.queue, {})) lost.push_back(waiting.to_job());
+  forget(lane.running_number);
+  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
+    forget(waiting.number);
+    lost.push_back(waiting.to_job());
+  }
   if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
   for (const MemberQueue::Batch& batch : members.batches()) {
     const auto takes_it = [&batch](const auto& other) { return MemberQueue::is_for(other->handler, batch); };
@@ -189,7 +165,7 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
 }
 
 // The lane that runs the next member event, if one may start. Requires: `mutex` is held.
-HandlerRunner::Shared::Lane* HandlerRunner::Shared::member_turn() {
+Lane* HandlerRunner::Shared::member_turn() {
   while (!is_member_running) {
     for (const auto& lane : lanes) {
       if (lane->member_run) return lane->is_free_for_members() ? lane.get() : nullptr;
@@ -226,6 +202,7 @@ void HandlerRunner::Shared::start_what_waits() {
         due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
       } else {
         due.push_back({lane, lane->handler, lane->queue.front().to_job()});
+        lane->running_number = lane->queue.front().number;
         lane->queue.pop_front();
       }
     }
@@ -299,36 +276,57 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   return true;
 }
 
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
+  const Lanes gone = inherit_lanes(lanes, std::move(handlers));
+  if (journal) journal->set_handlers(handlers_to_store(lanes));
+  for (const auto& lane : gone) drop(*lane, "the handler is no longer configured for them");
+  notify();  // the turn may have passed to another handler
+}
+
+// Returns false if there is no room. Requires: `mutex` is held.
+bool HandlerRunner::Shared::enqueue(Lane& lane, const Occasion& occasion) const {
+  const Event::Kind kind = occasion.event.kind;
+  if (lane.queue.size() >= (kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting)) return false;
+  const bool is_stored = journal && kind == Event::Kind::user_event;
+  const auto number = is_stored ? journal->add(lane.id, occasion.event) : std::nullopt;
+  if (is_stored && !number) return false;
+  lane.queue.push_back({occasion.event, occasion.own_environment, nullptr, number});
+  return true;
+}
+
 HandlerRunner::HandlerRunner(Tell tell) : shared_(std::make_unique<Shared>(std::move(tell))) {}
 
 HandlerRunner::~HandlerRunner() { finish(Duration{}); }
 
-// First those that are the same, then those for the same events: an edited command or time limit loses no event, and
-// never runs beside the program that it replaces.
 void HandlerRunner::replace(std::vector<Handler> handlers) {
-  using Lane = Shared::Lane;
-  std::vector<std::shared_ptr<Lane>> next(handlers.size()), gone;
   const std::lock_guard lock{shared_->mutex};
-  gone = std::move(shared_->lanes);
-  const auto take_over = [&](const auto& is_successor) {
-    for (std::size_t i = 0; i < handlers.size(); ++i) {
-      if (next[i] != nullptr) continue;
-      const auto old = std::find_if(gone.begin(), gone.end(),
-                                    [&](const auto& lane) { return is_successor(handlers[i], lane->handler); });
-      if (old == gone.end()) continue;
-      next[i] = std::move(*old);
-      gone.erase(old);
-    }
-  };
-  take_over([](const Handler& now, const Handler& before) { return now == before; });
-  take_over([](const Handler& now, const Handler& before) { return now.on == before.on; });
-  for (std::size_t i = 0; i < handlers.size(); ++i) {
-    if (next[i] == nullptr) next[i] = std::make_shared<Lane>();
-    next[i]->handler = std::move(handlers[i]);
+  shared_->configure(std::move(handlers));
+}
+
+void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own) {
+  const std::lock_guard lock{shared_->mutex};
+  std::vector<Handler> handlers;
+  for (const auto& lane : shared_->lanes) handlers.push_back(lane->handler);
+  shared_->journal = std::move(journal);
+  shared_->lanes = stored_lanes(std::move(stored), own);
+  shared_->configure(std::move(handlers));
+  if (!shared_->is_idle()) shared_->start_thread();
+}
+
+Fallible<std::size_t> HandlerRunner::suspend() {
+  std::unique_lock lock{shared_->mutex};
+  std::size_t kept = 0;
+  for (const auto& lane : shared_->lanes) {
+    shared_->forget(lane->running_number);
+    kept += std::erase_if(lane->queue, [](const Lane::Waiting& waiting) { return waiting.number.has_value(); });
   }
-  shared_->lanes = std::move(next);
-  for (const auto& lane : gone) shared_->drop(*lane, "the handler is configured no more");
-  shared_->notify();  // the turn may have passed to another handler
+  const std::shared_ptr<EventJournal> journal = shared_->journal;
+  shared_->notify();  // member events may have the next turn now
+  lock.unlock();
+  const Fallible<void> closed = journal ? journal->close() : success();
+  if (!closed) return fail(std::to_string(kept) + " waiting runs may be lost: " + closed.error().message);
+  return kept;
 }
 
 bool HandlerRunner::is_wanted(const Event& event) const {
@@ -344,21 +342,18 @@ bool HandlerRunner::is_backed_up() const {
 
 bool HandlerRunner::offer(const Occasion& occasion) {
   const std::lock_guard lock{shared_->mutex};
-  std::vector<Shared::Lane*> takers;
+  std::vector<Lane*> takers;
   for (const auto& lane : shared_->lanes) {
     if (lane->handler.wants(occasion.event, occasion.vocabulary)) takers.push_back(lane.get());
   }
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
-    const bool is_query = occasion.event.kind == Event::Kind::query;
-    const std::size_t most = is_query ? kWaitingBeforeQuery : kWaiting;
-    std::erase_if(takers, [most](const Shared::Lane* lane) { return lane->queue.size() >= most; });
-    std::shared_ptr<Shared::Query> query;
-    if (is_query && !takers.empty()) {
-      query = std::make_shared<Shared::Query>(Shared::Query{occasion.event, QueryAnswer(wanted)});
+    std::erase_if(takers, [&](Lane* lane) { return !shared_->enqueue(*lane, occasion); });
+    if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
+      const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event, QueryAnswer(wanted)});
       for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
+      for (Lane* const lane : takers) lane->queue.back().query = query;
     }
-    for (Shared::Lane* const lane : takers) lane->queue.push_back({occasion.event, occasion.own_environment, query});
   } else if (wanted > 0 && !shared_->members.add(occasion)) {
     takers.clear();
   }
@@ -381,6 +376,7 @@ void HandlerRunner::finish(Duration patience) {
   std::thread thread = std::move(shared_->thread);
   lock.unlock();
   shared_->notify();
+  static_cast<void>(suspend());  // a caller that wants the result has called it before
   if (thread.joinable()) thread.join();
   lock.lock();
   for (const auto& lane : std::exchange(shared_->lanes, {})) shared_->drop(*lane, "the agent ends");

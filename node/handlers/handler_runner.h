@@ -6,6 +6,7 @@
 // dropped and counted. Of a program's output the last kOutputKept bytes are reported.
 #pragma once
 
+#include "node/handlers/event_journal.h"
 #include "node/handlers/member_queue.h"
 #include "node/handlers/program_output.h"
 #include "node/handlers/query_answer.h"
@@ -38,9 +39,15 @@ class HandlerRunner {
   HandlerRunner(const HandlerRunner&) = delete;
   HandlerRunner& operator=(const HandlerRunner&) = delete;
 
-  // Handlers that stay, or have a successor for the same events, keep their queues. Programs of those that go may end
-  // as they would have; what waits for them is dropped, and reported.
+  // Handlers that stay, or have a successor (lane.h), keep their queues. Programs of those that go may end as they
+  // would have; what waits for them is dropped, and reported.
   void replace(std::vector<Handler> handlers);
+  // Starts the runs that `journal` has loaded, and keeps user events in it from now on until their programs end.
+  // Requires: called after the first `replace` and before the first `offer`.
+  void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
+  // Leaves the waiting user events to the next process, closes the journal, and returns their number. Blocks for the
+  // last write. A run that has started counts as done: otherwise a handler that restarts the agent would do so forever.
+  Fallible<std::size_t> suspend();
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
   bool offer(const Occasion& occasion);
   bool is_wanted(const Event& event) const;
@@ -48,7 +55,7 @@ class HandlerRunner {
   HandlerCounters counters() const;
   bool is_idle() const;  // no program runs, and no event waits
   // Waits until every program has ended and no event waits, for `patience` at most; then kills those that run. Reports
-  // all that was killed or never run. Afterwards nothing is run.
+  // all that was killed, or is neither run nor in the journal. Afterwards nothing is run.
   void finish(Duration patience);
 
  private:

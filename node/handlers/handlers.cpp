@@ -47,6 +47,30 @@ Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::s
   set_handlers(std::move(handlers));
 }
 
+Fallible<void> Handlers::resume(const EventRules& rules) {
+  BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
+  journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
+  std::string note;
+  BOOST_OUTCOME_TRY(PendingFile stored, journal_->load(note));
+  runtime_.write_before_members([journal = journal_] { return journal->flush(); });
+  const auto tell = [this](HandlerReport::End end, const std::string& text) { tell_({end, "queue: " + text}); };
+  if (!note.empty()) tell(HandlerReport::End::failed, note);
+  const std::size_t refused = std::erase_if(stored.runs, [&](const auto& run) {
+    if (rules.admits(run.second.event)) return false;
+    journal_->remove(run.first);
+    return true;
+  });
+  if (refused > 0) {
+    tell(HandlerReport::End::failed,
+         std::to_string(refused) + " stored runs are dropped, because [events] refuses them");
+  }
+  if (!stored.runs.empty()) {
+    tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
+  }
+  runner_.resume(journal_, std::move(stored), environment());
+  return success();
+}
+
 void Handlers::replace(std::vector<Handler> handlers) {
   look(!runner_.is_backed_up());  // earlier changes belong to the old handlers
   set_handlers(std::move(handlers));
@@ -77,6 +101,7 @@ void Handlers::on_event(const Event& event) {
     const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
     return runtime_.answer(event, is_wanted ? begun : AnswerStatus::received);
   }
+  if (event.kind == Event::Kind::user_event && journal_->is_repeat(event)) return;
   roster_.on_notice(event);
   if (event.id == NodeId{} || event.kind == Event::Kind::user_event) {
     if (is_wanted) offer(occasion_of(event, std::nullopt));
@@ -86,13 +111,17 @@ void Handlers::on_event(const Event& event) {
   if (is_wanted || wants_roster_) look_within(kGather);
 }
 
-bool Handlers::offer(Occasion occasion) {
+const SharedEnvironment& Handlers::environment() {
   std::vector<std::string> own = own_environment(runtime_.credential().name, runtime_.tags());
   own.push_back("QUORUMOR_DIR=" + directory_);
   if (!own_environment_ || *own_environment_ != own) {
     own_environment_ = std::make_shared<const std::vector<std::string>>(std::move(own));
   }
-  occasion.own_environment = own_environment_;
+  return own_environment_;
+}
+
+bool Handlers::offer(Occasion occasion) {
+  occasion.own_environment = environment();
   return runner_.offer(occasion);
 }
 

@@ -1,5 +1,5 @@
 // The handlers of a running agent: hears every event of the node, finds out where its member is, and has the programs
-// run that want it. Nothing here blocks the loop.
+// run that want it. Nothing here blocks the loop while the node runs.
 #pragma once
 
 #include "node/driver/runtime.h"
@@ -20,6 +20,12 @@ class Handlers {
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
            Tell tell);
 
+  // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
+  // disk. Requires: called once, before the first event.
+  Fallible<void> resume(const EventRules& rules);
+  // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
+  Fallible<std::size_t> suspend() { return runner_.suspend(); }
+
   // Answers queries too: with what a handler prints, or that none wants the query.
   void on_event(const Event& event);
   // As in Serf, a new handler sees later changes only: it gets no member-join for the present members.
@@ -36,6 +42,7 @@ class Handlers {
   void look(bool updates_roster);
   void look_within(Duration pause);
   bool offer(Occasion occasion);  // as HandlerRunner::offer
+  const SharedEnvironment& environment();
   void tell_reports();
 
   boost::asio::io_context& loop_;
@@ -43,6 +50,7 @@ class Handlers {
   std::string directory_;
   Tell tell_;
   SharedEnvironment own_environment_;
+  std::shared_ptr<EventJournal> journal_;
   MemberNews news_;
   MemberRoster roster_;
   bool wants_roster_ = false;  // a handler has one of Serf's member events as its trigger
