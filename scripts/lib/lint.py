@@ -3,15 +3,18 @@
 C++ gets clang-format and clang-tidy, shell scripts get shellcheck, and Python gets flake8. Python outside tests/ also
 gets mypy --strict. Files listed in lint_exempt.txt are left out; when you move such a file, move its line too.
 """
+import argparse
 import concurrent.futures
+import functools
 import os
 import pathlib
 import subprocess
 import sys
+from typing import Callable
+
+import lint_tidy
 
 EXEMPT = pathlib.Path("scripts/lib/lint_exempt.txt")
-COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-isystem", "build/release/wire/schema",
-           "-DSPDLOG_FMT_EXTERNAL", "-Wno-pragma-once-outside-header"]
 
 
 def is_shell(path: str) -> bool:
@@ -20,16 +23,19 @@ def is_shell(path: str) -> bool:
     return path.endswith(".sh") or (first.startswith(b"#!") and first.rstrip().endswith(b"sh"))
 
 
+def is_python(path: str) -> bool:
+    with open(path, "rb") as file:
+        first = file.readline(200)
+    return path.endswith(".py") or (first.startswith(b"#!") and b"python" in first)
+
+
 def commands_for(path: str) -> list[list[str]]:
-    is_test = path.startswith("tests/")
-    if path.endswith((".cpp", ".h")):
-        # The static analyzer follows every branch of doctest's macros, which takes minutes for one test file.
-        checks = ["--checks=-clang-analyzer-*,-readability-function-size"] if is_test else []
-        return [["clang-format-14", "--dry-run", "-Werror", path],
-                ["clang-tidy-14", "--quiet", "--warnings-as-errors=*", *checks, path, "--", *COMPILE]]
-    if path.endswith(".py"):
-        mypy = ["mypy", "--strict", "--follow-imports=silent", "--cache-dir=/dev/null", path]
-        return [["flake8", "--max-line-length=120", path]] + ([] if is_test else [mypy])
+    """The checks of one file, except clang-tidy."""
+    if path.endswith(lint_tidy.SUFFIXES):
+        return [[lint_tidy.llvm_tool("clang-format"), "--dry-run", "-Werror", path]]
+    if is_python(path):
+        mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir=build/mypy/{path}", path]
+        return [["flake8", "--max-line-length=120", path]] + ([] if path.startswith("tests/") else [mypy])
     return [["shellcheck", "--external-sources", path]] if is_shell(path) else []
 
 
@@ -43,22 +49,33 @@ def files_to_lint() -> list[str]:
     return sorted(present - exempt)
 
 
-def run(command: list[str]) -> bool:
+def findings_of(command: list[str]) -> str:
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-    if done.returncode != 0:
-        print(f"$ {' '.join(command)}\n{done.stdout}", flush=True)
-    return done.returncode == 0
+    return "" if done.returncode == 0 else f"$ {' '.join(command)}\n{done.stdout}"
 
 
 def main() -> int:
-    for path in sys.argv[1:]:
+    parser = argparse.ArgumentParser(prog="scripts/lint", description="Lints all new sources, or the given files.")
+    parser.add_argument("--only", choices=["fast", "tidy"], help="run only the fast linters, or only clang-tidy")
+    parser.add_argument("files", nargs="*", help="paths from the root of the checkout")
+    options = parser.parse_args()
+    for path in options.files:
         if not os.path.isfile(path):
             sys.exit(f"{path}: no such file; give paths from the root of the checkout")
-    commands = [command for path in sys.argv[1:] or files_to_lint() for command in commands_for(path)]
+    paths = options.files or files_to_lint()
+    checks: list[Callable[[], str]] = []
+    if options.only != "tidy":
+        checks += [functools.partial(findings_of, command) for path in paths for command in commands_for(path)]
+    if options.only != "fast":
+        checks += [functools.partial(lint_tidy.findings_of, batch) for batch in lint_tidy.batches(paths)]
+    failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        failed = list(pool.map(run, commands)).count(False)
-    print(f"lint: {len(commands)} checks, {failed} with findings")
-    return 1 if failed or not commands else 0
+        for future in [pool.submit(check) for check in checks]:
+            if findings := future.result():
+                failed += 1
+                print(findings, flush=True)
+    print(f"lint: {len(checks)} checks, {failed} with findings")
+    return 1 if failed or not checks else 0
 
 
 if __name__ == "__main__":
