@@ -58,7 +58,7 @@ Lanes inherit_lanes(Lanes& lanes, std::vector<Handler> handlers) {
   return gone;
 }
 
-Lanes stored_lanes(PendingFile stored, const SharedEnvironment& own_environment) {
+Lanes stored_lanes(PendingFile&& stored, const SharedEnvironment& own_environment) {
   Lanes out;
   for (const auto& [id, handler] : stored.handlers) {
     Lane& lane = *out.emplace_back(std::make_shared<Lane>());

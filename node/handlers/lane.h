@@ -53,7 +53,7 @@ using Lanes = std::vector<std::shared_ptr<Lane>>;
 Lanes inherit_lanes(Lanes& lanes, std::vector<Handler> handlers);
 
 // Lanes with the runs of a loaded journal. They have no command to run: pass them to `inherit_lanes`.
-Lanes stored_lanes(PendingFile stored, const SharedEnvironment& own_environment);
+Lanes stored_lanes(PendingFile&& stored, const SharedEnvironment& own_environment);
 PendingHandlers handlers_to_store(const Lanes& lanes);
 
 std::string name_of(const Handler& handler);                            // "'notify'"
