@@ -4,6 +4,8 @@
 #include "base/codec.h"
 #include "crypto/record.h"
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -40,6 +42,42 @@ bool read_head(Reader& r, AnnouncementHead& out) noexcept {
   return version == kAnnouncementVersion;
 }
 
+bool is_version_1(Bytes content) noexcept { return !content.empty() && content.front() == std::byte{1}; }
+
+// False if the content does not end with the list.
+bool read_revocations(Reader& r, Announcement& out) {
+  const std::size_t count = r.u8();
+  if (r.failed() || count > kAnnouncedRevocationsMax) return false;
+  for (std::size_t i = 0; i < count; ++i) out.revocations.push_back(r.array<32>());
+  return r.finish();
+}
+
+Result<Announcement, AnnouncementError> decode_version_1(Bytes content) {
+  Reader r(content.subspan(1));
+  Announcement out;
+  ClusterParameters& p = out.parameters;
+  out.is_version_1 = true;
+  out.kind = static_cast<AnnouncementKind>(r.u8());
+  out.signer = r.array<16>();
+  out.signer_serial = Serial{r.u64()};
+  out.epoch = Epoch{r.u64()};
+  store_le<std::uint64_t>(out.link.data(), out.epoch.value);
+  out.predecessor = r.array<32>();
+  out.commitment = r.array<32>();
+  p.suite = static_cast<Suite>(r.u8());
+  const std::uint8_t defense = r.u8();
+  p.defense = defense != 0;
+  p.beta_ppm = r.u32();
+  const std::uint8_t epsilon_exponent = r.u8();
+  p.epsilon_exponent = std::max(epsilon_exponent, kEpsilonExponentMin);
+  p.min_interval_s = std::clamp(r.u32(), kIntervalFloorLeast, kIntervalMost);
+  p.interval_floor_s = std::min(p.interval_floor_s, p.min_interval_s);
+  out.signed_at = wall_from_millis(std::min(r.i64(), kSignedTimeMax));
+  if (!read_revocations(r, out)) return AnnouncementError::malformed;
+  if (defense > 1 || epsilon_exponent == 0 || !is_valid(out)) return AnnouncementError::bad_value;
+  return out;
+}
+
 }  // namespace
 
 bool is_valid(const Announcement& a) noexcept {
@@ -72,6 +110,7 @@ ByteVector encode_announcement(const Announcement& a) {
 }
 
 Result<Announcement, AnnouncementError> decode_announcement(Bytes content) {
+  if (is_version_1(content)) return decode_version_1(content);
   Reader r(content);
   Announcement out;
   const bool is_version = read_head(r, out);
@@ -86,10 +125,7 @@ Result<Announcement, AnnouncementError> decode_announcement(Bytes content) {
   out.parameters.min_interval_s = r.u32();
   out.parameters.interval_floor_s = r.u32();
   out.census = r.u32();
-  const std::size_t revocations = r.u8();
-  if (r.failed() || !is_version || revocations > kAnnouncedRevocationsMax) return AnnouncementError::malformed;
-  for (std::size_t i = 0; i < revocations; ++i) out.revocations.push_back(r.array<32>());
-  if (!r.finish()) return AnnouncementError::malformed;
+  if (!is_version || !read_revocations(r, out)) return AnnouncementError::malformed;
   if (defense > 2 || !is_valid(out)) return AnnouncementError::bad_value;
   return out;
 }
@@ -107,6 +143,10 @@ ByteVector statement_record(Bytes announcement) {
   return join_record(statement_of(content_of(announcement)), signature_of(announcement));
 }
 
+ByteVector signed_record_of(Bytes announcement) {
+  return is_version_1(announcement) ? to_vector(announcement) : statement_record(announcement);
+}
+
 Result<AnnouncementHead, AnnouncementError> decode_statement(Bytes statement) {
   Reader r(statement);
   AnnouncementHead out;
@@ -118,11 +158,13 @@ Result<AnnouncementHead, AnnouncementError> decode_statement(Bytes statement) {
 }
 
 bool share_number(const AnnouncementHead& one, const AnnouncementHead& other) noexcept {
+  if (one.is_version_1 || other.is_version_1) return false;
   return one.signer == other.signer && one.generation == other.generation && one.kind == other.kind &&
          one.epoch == other.epoch;
 }
 
 SignedAnnouncement sign_announcement(const SigningKey& keymaster, const ClusterId& cluster, Announcement a) {
+  a.is_version_1 = false;
   SignedAnnouncement out;
   out.content = encode_announcement(a);
   out.signature = keymaster.sign(SignDomain::announcement, cluster, statement_of(out.content));
@@ -133,7 +175,9 @@ SignedAnnouncement sign_announcement(const SigningKey& keymaster, const ClusterI
 Result<SignedAnnouncement, AnnouncementError> verify_announcement(const PublicKey& signer_key, const ClusterId& cluster,
                                                                   Bytes content, const Signature& signature) {
   BOOST_OUTCOME_TRY(auto announcement, decode_announcement(content));
-  if (!verify(signer_key, SignDomain::announcement, cluster, statement_of(content), signature)) {
+  const auto statement = statement_of(content);
+  const Bytes covered = announcement.is_version_1 ? content : Bytes(statement);
+  if (!verify(signer_key, SignDomain::announcement, cluster, covered, signature)) {
     return AnnouncementError::bad_signature;
   }
   return SignedAnnouncement{to_vector(content), signature, std::move(announcement)};
@@ -146,6 +190,7 @@ bool may_follow(const ClusterParameters& before, const ClusterParameters& next) 
 }
 
 bool shows_due_link(const AnnouncementHead& a, const std::optional<DrawOrigin>& draws) noexcept {
+  if (a.is_version_1) return !draws;
   return a.kind == AnnouncementKind::retire || (draws && is_link(*draws, draw_number(a.signed_at), a.link));
 }
 

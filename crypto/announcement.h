@@ -20,6 +20,14 @@
 // SignDomain::announcement. So two announcements that contradict each other fit a proof, however many revocations they
 // name (defense/proof/equivocation.h). Two announcements contradict each other if they have one signer, generation,
 // kind and epoch number, and different contents: no process signs both (epochs/rotation/own_announcements.h).
+//
+// Version 1 is from release ca616dc. It is read and verified, never signed (docs/adr/0101). The signature covers the
+// whole content:
+//   version u8 = 1 | kind u8 | signer id 16 | signer serial u64 | epoch u64 | predecessor 32 | commitment 32 | suite u8
+//   | defense u8 | beta ppm u32 | epsilon exponent u8 | min interval s u32 | signed time i64 ms | revocation count u8
+//   | revocation digest 32 ...
+// Decoding clamps its values to the present ranges. Its link is its epoch number, so its observers are predictable but
+// not chosen. It counts only under a credential without draws, and only before the first version 4 epoch (keyring.h).
 #pragma once
 
 #include "base/result.h"
@@ -74,7 +82,8 @@ struct AnnouncementHead {
   Generation generation;  // of the process that signs
   Epoch epoch;            // >= 1
   WallTime signed_at;
-  Digest link{};  // of the signer's chain, for the hour of signed_at
+  Digest link{};              // of the signer's chain, for the hour of signed_at
+  bool is_version_1 = false;  // set by decoding; encoding always writes version 4
 
   friend bool operator==(const AnnouncementHead&, const AnnouncementHead&) = default;
 };
@@ -106,9 +115,11 @@ struct SignedAnnouncement {
 ByteArray<kStatementContent> statement_of(Bytes content) noexcept;
 // statement || signature, from an announcement's content || signature. Requires: the content decodes.
 ByteVector statement_record(Bytes announcement);
+// signed bytes || signature: the statement's record, or in version 1 the announcement itself. Requires: the same.
+ByteVector signed_record_of(Bytes announcement);
 // Layout and ranges of a statement.
 Result<AnnouncementHead, AnnouncementError> decode_statement(Bytes statement);
-// True if both have one signer, generation, kind and epoch number.
+// True if both have one signer, generation, kind and epoch number. Version 1 states no generation: false.
 bool share_number(const AnnouncementHead& one, const AnnouncementHead& other) noexcept;
 
 // Checks the ranges that decode_announcement accepts and encode_announcement requires.
@@ -127,6 +138,7 @@ bool may_follow(const ClusterParameters& before, const ClusterParameters& next) 
 
 // True if the announcement shows the link that its signer's chain has for that hour, or is a retirement. If not, it is
 // void. `draws`: from the signer's credential. Costs up to kDrawLinks hashes: check the signature first.
+// Version 1 shows no link: true only if there are no draws.
 bool shows_due_link(const AnnouncementHead& announcement, const std::optional<DrawOrigin>& draws) noexcept;
 
 }  // namespace quorumor

@@ -16,9 +16,14 @@ bool is_spaced(const Announcement& before, const Announcement& next) noexcept {
   return next.signed_at >= before.signed_at + std::chrono::seconds{before.parameters.min_interval_s};
 }
 
+// Version 1 had no rule for parameters, and never follows version 4.
+bool has_fitting_parameters(const Announcement& before, const Announcement& next) noexcept {
+  return next.is_version_1 ? before.is_version_1 : may_follow(before.parameters, next.parameters);
+}
+
 Result<void, RingError> check_step(const Announcement& before, const Announcement& next,
                                    const Keyring::Excuse& excuse) {
-  if (!may_follow(before.parameters, next.parameters)) return RingError::bad_parameters;
+  if (!has_fitting_parameters(before, next)) return RingError::bad_parameters;
   if (!is_spaced(before, next) && !(excuse && excuse(before, next))) return RingError::too_soon;
   return success();
 }
@@ -103,6 +108,7 @@ Result<void, RingError> Keyring::check_place(const Announcement& a, const Digest
   if (a.kind != AnnouncementKind::begin) return RingError::wrong_predecessor;
   if (entries_.empty()) return RingError::gap;
   if (is_held(digest)) return RingError::known;
+  if (is_downgrade(a)) return RingError::buried;
   // Older than the oldest key, and so than anything that is needed; or pushed out already. (Each entry stands above the
   // floor.)
   const Entry* const oldest_key = lowest_with_key();
@@ -121,7 +127,7 @@ Result<void, RingError> Keyring::check_offer(const Announcement& a, const Digest
   const auto same_number =
       std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) { return entry.epoch() == a.epoch; });
   if (is_first(a) && a.predecessor == Digest{} && same_number != entries_.end()) {
-    const bool follows = may_follow(same_number->announcement.announcement.parameters, a.parameters);
+    const bool follows = has_fitting_parameters(same_number->announcement.announcement, a);
     return follows ? Result<void, RingError>(success()) : RingError::bad_parameters;
   }
   const bool has_previous = std::any_of(entries_.begin(), entries_.end(),
@@ -198,6 +204,7 @@ Result<void, RingError> Keyring::set_key(Epoch epoch, EpochKey key) {
 Result<void, RingError> Keyring::check_retirement(const Announcement& a) const {
   if (a.kind != AnnouncementKind::retire) return RingError::wrong_predecessor;
   if (a.epoch <= floor_) return RingError::buried;
+  if (is_downgrade(a) || (a.is_version_1 && !holds_version_1())) return RingError::buried;
   if (retirement_ && a.epoch <= retirement_->through()) return RingError::known;
   if (entries_.empty() || entries_.back().epoch() <= a.epoch) return RingError::gap;
   bool has_number = false;
@@ -228,6 +235,7 @@ Result<void, RingError> Keyring::retire_through(Epoch epoch) {
     lay_aside(std::move(out));
   }
   floor_ = epoch;
+  drop_downgrades();
   ++version_;
   return success();
 }

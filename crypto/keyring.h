@@ -25,6 +25,9 @@
 //  * A retirement (announced by a keymaster) is held until a greater one comes; the caller decides whether to obey it.
 //    What has retired according to the member that this node joins by is *presumed* retired: set aside like the
 //    retired, but neither persisted nor passed on, and restored if others disagree (`stop_presuming`).
+//  * No downgrade: epochs announced in version 1 (announcement.h) only precede those of version 4. Once the key of a
+//    version 4 epoch is held, version 1 epochs of that number or above are refused, and held ones are set aside. A
+//    version 1 retirement retires no version 4 epoch, and is held only while a version 1 epoch is live.
 //  * An epoch may have a key or not. Only epochs with a key seal or open frames.
 //  * Nothing here reads a clock; the spacing of announcements is judged by their signed times.
 // Not thread-safe; owned by the core.
@@ -180,8 +183,10 @@ class Keyring {
   //   entry: content bytes16 | signature 64 | signer bytes16 | has key u8 | key 32 if it has
   //   link:  content bytes16, of an announcement
   // Deserialising checks the parts against each other; the caller verifies signatures unless the bytes come from its
-  // own disk. On error: damaged (truncated, any bit flipped, inconsistent), old_layout (written by an older version:
-  // QRING1 to QRING5), wrong_cluster.
+  // own disk. On error: damaged (truncated, any bit flipped, inconsistent), old_layout (QRING1, 2, 4 and 5,
+  // which no release wrote), wrong_cluster.
+  // "QRING3" of release ca616dc is read too. Its entry has seed 32 after the signer, and its link starts with epoch u64
+  // | digest 32 | seed 32 | signed time i64 | min interval u32. These fields follow from the contents, and are skipped.
   ByteVector serialize() const;
   static Result<Keyring, RingError> deserialize(const ClusterId& cluster, Bytes bytes);
 
@@ -198,6 +203,9 @@ class Keyring {
   bool is_extended(const Entry& entry) const noexcept;
   std::vector<Entry>::iterator least_keyless();
   void make_room_for_keys();
+  bool is_downgrade(const Announcement& announcement) const noexcept;
+  bool holds_version_1() const noexcept;
+  void drop_downgrades();
   bool is_held(const Digest& digest) const noexcept;
   void remember(Link link);
   Result<void, RingError> insert(Entry entry);
@@ -214,6 +222,8 @@ class Keyring {
   std::optional<Retirement> retirement_;
   std::uint64_t version_ = 0;
 };
+// The start of a ring that release ca616dc wrote.
+inline constexpr std::string_view kFirstRingMagic = "QRING3";
 inline constexpr std::size_t kSignerBytesMax = kCredentialContentMax + 64;
 inline constexpr std::size_t kRingBytesMax =
     6 + 32 + 8 + 2 + (kReadableEpochsMax + kKeylessMax) * (2 + kAnnouncementContentMax + 64 + 2 + kSignerBytesMax + 1) +

@@ -13,7 +13,9 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kRingMagic = "QRING6";
-constexpr std::array<std::string_view, 5> kFormerMagics = {"QRING1", "QRING2", "QRING3", "QRING4", "QRING5"};
+constexpr std::array<std::string_view, 4> kFormerMagics = {"QRING1", "QRING2", "QRING4", "QRING5"};
+// The bytes that QRING3 has in addition (keyring.h).
+constexpr std::size_t kFirstEntrySkipped = 32, kFirstLinkSkipped = 8 + 32 + 32 + 8 + 4;
 constexpr std::size_t kChecksumBytes = sizeof(Digest);
 
 Digest checksum(Bytes bytes) noexcept { return hash("quorumor ring", {bytes}); }
@@ -41,9 +43,10 @@ struct KeyringCodec {
   }
 
   // Ensures: an entry whose parts agree with each other.
-  static std::optional<Keyring::Entry> read_entry(Reader& r, const ClusterId& cluster) {
+  static std::optional<Keyring::Entry> read_entry(Reader& r, const ClusterId& cluster, bool is_first_layout) {
     Keyring::Entry out;
     if (!read_announcement(r, AnnouncementKind::begin, out.announcement, out.signer)) return std::nullopt;
+    if (is_first_layout) r.raw(kFirstEntrySkipped);
     const std::uint8_t has_key = r.u8();
     if (r.failed() || has_key > 1) return std::nullopt;
     if (out.epoch() == Epoch{1} && out.announcement.announcement.predecessor != Digest{}) return std::nullopt;
@@ -58,9 +61,9 @@ struct KeyringCodec {
     return out;
   }
 
-  static bool read_live(Reader& r, Keyring& out, std::size_t count) {
+  static bool read_live(Reader& r, Keyring& out, std::size_t count, bool is_first_layout) {
     for (std::size_t i = 0; i < count; ++i) {
-      auto entry = read_entry(r, out.cluster_);
+      auto entry = read_entry(r, out.cluster_, is_first_layout);
       if (!entry || entry->epoch() <= out.floor_) return false;
       if (!out.entries_.empty() && !out.entries_.back().stands_before(*entry)) return false;
       entry->arrived = ++out.arrivals_;
@@ -70,9 +73,9 @@ struct KeyringCodec {
     return with_key <= kLiveEpochsMax && count - with_key <= kKeylessMax;
   }
 
-  static bool read_retired(Reader& r, Keyring& out, std::size_t count) {
+  static bool read_retired(Reader& r, Keyring& out, std::size_t count, bool is_first_layout) {
     for (std::size_t i = 0; i < count; ++i) {
-      auto entry = read_entry(r, out.cluster_);
+      auto entry = read_entry(r, out.cluster_, is_first_layout);
       if (!entry || !entry->has_key()) return false;
       if (!out.retired_.empty() && !out.retired_.back().stands_before(*entry)) return false;
       out.retired_.push_back(std::move(*entry));
@@ -80,11 +83,13 @@ struct KeyringCodec {
     return true;
   }
 
-  static bool read_rest(Reader& r, Keyring& out) {
+  static bool read_rest(Reader& r, Keyring& out, bool is_first_layout) {
     const std::size_t count = r.u8();
     if (r.failed() || count > kRememberedLinksMax) return false;
     for (std::size_t i = 0; i < count; ++i) {
+      if (is_first_layout) r.raw(kFirstLinkSkipped);
       const Bytes content = r.bytes16();
+      if (is_first_layout && content.empty()) continue;  // QRING3 allowed a link without its announcement
       auto decoded = decode_announcement(content);
       if (r.failed() || !decoded || decoded.value().kind != AnnouncementKind::begin) return false;
       out.links_.push_back({announcement_digest(content), to_vector(content), std::move(decoded).value()});
@@ -146,7 +151,8 @@ Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes 
   const bool is_former = std::any_of(kFormerMagics.begin(), kFormerMagics.end(),
                                      [&](std::string_view former) { return equal(magic, as_bytes(former)); });
   if (is_former) return RingError::old_layout;
-  if (!equal(magic, as_bytes(kRingMagic))) return RingError::damaged;
+  const bool is_first_layout = equal(magic, as_bytes(kFirstRingMagic));
+  if (!is_first_layout && !equal(magic, as_bytes(kRingMagic))) return RingError::damaged;
   const bool is_ours = r.array<32>() == cluster;
   Keyring out(cluster);
   out.floor_ = Epoch{r.u64()};
@@ -155,8 +161,9 @@ Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes 
   if (r.failed() || live > kLiveEpochsMax + kKeylessMax || retired > kRetiredEpochsMax) return RingError::damaged;
   if (!is_ours) return RingError::wrong_cluster;
 
-  const bool sound = KeyringCodec::read_live(r, out, live) && KeyringCodec::read_retired(r, out, retired) &&
-                     KeyringCodec::read_rest(r, out);
+  const bool sound = KeyringCodec::read_live(r, out, live, is_first_layout) &&
+                     KeyringCodec::read_retired(r, out, retired, is_first_layout) &&
+                     KeyringCodec::read_rest(r, out, is_first_layout);
   if (!sound || !r.finish()) return RingError::damaged;
   return out;
 }

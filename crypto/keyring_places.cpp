@@ -48,13 +48,37 @@ Result<void, RingError> Keyring::insert(Entry entry) {
   return success();
 }
 
+bool Keyring::is_downgrade(const Announcement& a) const noexcept {
+  return a.is_version_1 && std::any_of(entries_.begin(), entries_.end(), [&](const Entry& entry) {
+           return entry.has_key() && !entry.announcement.announcement.is_version_1 && entry.epoch() <= a.epoch;
+         });
+}
+
+bool Keyring::holds_version_1() const noexcept {
+  return std::any_of(entries_.begin(), entries_.end(),
+                     [](const Entry& entry) { return entry.announcement.announcement.is_version_1; });
+}
+
+void Keyring::drop_downgrades() {
+  for (std::size_t i = entries_.size(); i-- > 0;) {
+    if (!is_downgrade(entries_[i].announcement.announcement)) continue;
+    Entry out = std::move(entries_[i]);
+    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
+    lay_aside(std::move(out));
+  }
+  // Members pass the retirement on, and from now on some of them may run a release that cannot read it.
+  if (retirement_ && retirement_->announcement.announcement.is_version_1 && !holds_version_1()) retirement_.reset();
+}
+
 void Keyring::make_room_for_keys() {
+  drop_downgrades();
   while (count_with_key() > kLiveEpochsMax) {
     const auto oldest =
         std::find_if(entries_.begin(), entries_.end(), [](const Entry& entry) { return entry.has_key(); });
     Entry out = std::move(*oldest);
     entries_.erase(oldest);
     lay_aside(std::move(out));
+    drop_downgrades();
   }
 }
 

@@ -13,15 +13,13 @@ constexpr std::size_t kTokenBytes = 32 + 32 + 64 + kTokenChecksumBytes;
 // A node that asks to be admitted belongs to no cluster yet.
 constexpr ClusterId kNoCluster{};
 
-ByteArray<64> content_of(const Request& request) noexcept {
-  ByteArray<64> out;
-  Writer w(out);
-  w.raw(request.key);
-  w.raw(request.tip);
+ByteVector content_of(const Request& request) {
+  ByteVector out = to_vector(request.key);
+  if (request.tip) out.insert(out.end(), request.tip->begin(), request.tip->end());
   return out;
 }
 
-ByteArray<kTokenChecksumBytes> checksum(const Request& request, const Signature& signature) noexcept {
+ByteArray<kTokenChecksumBytes> checksum(const Request& request, const Signature& signature) {
   const Digest digest = hash("quorumor request", {content_of(request), signature});
   ByteArray<kTokenChecksumBytes> out;
   std::memcpy(out.data(), digest.data(), out.size());
@@ -38,15 +36,17 @@ std::string make_request_token(const SigningKey& identity) {
 }
 
 Result<Request, RequestError> parse_request_token(std::string_view token) {
-  if (token.substr(0, kFormerPrefix.size()) == kFormerPrefix) return RequestError::old_layout;
-  if (token.substr(0, kPrefix.size()) != kPrefix) return RequestError::not_a_token;
+  static_assert(kPrefix.size() == kFormerPrefix.size());
+  const bool has_tip = token.starts_with(kPrefix);
+  if (!has_tip && !token.starts_with(kFormerPrefix)) return RequestError::not_a_token;
   const std::string_view digits = token.substr(kPrefix.size());
-  if (digits.size() != 2 * kTokenBytes) return RequestError::damaged;
+  if (digits.size() != 2 * (kTokenBytes - (has_tip ? 0 : sizeof(Digest)))) return RequestError::damaged;
   const auto bytes = from_hex(digits);
   if (!bytes || to_hex(*bytes) != digits) return RequestError::damaged;  // one spelling only
 
   Reader r(*bytes);
-  const Request out{r.array<32>(), r.array<32>()};
+  Request out{r.array<32>(), std::nullopt};
+  if (has_tip) out.tip = r.array<32>();
   const auto signature = r.array<64>();
   if (r.array<kTokenChecksumBytes>() != checksum(out, signature) || !r.finish()) return RequestError::damaged;
   if (!is_valid_public_key(out.key)) return RequestError::bad_key;

@@ -13,6 +13,7 @@
 #include "input.h"
 #include "membership/state/renewal_file.h"
 #include "membership/table/member_log.h"
+#include "node/disk/first_release.h"
 #include "node/disk/generation_file.h"
 #include "node/disk/sealed_file.h"
 #include "node/disk/seed_file.h"
@@ -44,6 +45,7 @@ auto rings =
                                                       RingError::unknown_epoch, RingError::wrong_key},
                                                      "they are reasons against an announcement"}});
 auto snapshots = Reasons::of<SnapshotError>("decode_snapshot");
+auto first_snapshots = Reasons::of<SnapshotError>("decode_first_snapshot");
 auto member_logs = Reasons::of<SnapshotError>("decode_members");
 auto verdicts = Reasons::of<VerdictFileError>("decode_verdicts");
 auto bundles = Reasons::of<CredentialError>("decode_bundle");
@@ -72,13 +74,26 @@ void read_ring(Bytes bytes) {
   const auto ring = rings.note(Keyring::deserialize(cluster, bytes));
   if (!ring) return;
   QUORUMOR_ASSERT(rings.note(Keyring::deserialize(other_than(cluster), bytes)).error() == RingError::wrong_cluster);
-  QUORUMOR_ASSERT(equal(ring.value().serialize(), bytes));
+  const ByteVector again = ring.value().serialize();
+  QUORUMOR_ASSERT(equal(again, bytes) || as_text(bytes).starts_with(kFirstRingMagic));
+  QUORUMOR_ASSERT(Keyring::deserialize(cluster, again).value().serialize() == again);
   if (const auto* newest = ring.value().newest_with_key()) {
     QUORUMOR_ASSERT(ring.value().find_tag(newest->secrets.tag) != nullptr);
   }
 }
 
+// What a migration writes must open, with nothing lost.
+void read_first_snapshot(Bytes bytes) {
+  const ClusterId cluster = cluster_in(bytes);
+  const auto snapshot = first_snapshots.note(decode_first_snapshot(cluster, bytes));
+  if (!snapshot) return;
+  QUORUMOR_ASSERT(!first_snapshots.note(decode_first_snapshot(other_than(cluster), bytes)));
+  QUORUMOR_ASSERT(decode_members(cluster, encode_members(cluster, snapshot.value())).value().snapshot ==
+                  snapshot.value());
+}
+
 void read_snapshot(Bytes bytes) {
+  read_first_snapshot(bytes);
   const ClusterId cluster = cluster_in(bytes);
   const auto snapshot = snapshots.note(decode_snapshot(cluster, bytes));
   if (!snapshot) return;

@@ -76,6 +76,19 @@ void check_announcement(Bytes content) {
   QUORUMOR_ASSERT(!verify_announcement(key.public_key(), kCluster, content, Signature{}));
 }
 
+// Nothing encodes version 1. It decodes to a valid announcement, verifies as a whole, and proves nothing.
+void check_version_1(Bytes content, const Announcement& a) {
+  QUORUMOR_ASSERT(is_valid(a) && content_size(RumorKind::announcement).contains(content.size()));
+  const SigningKey& key = fuzz::authority();
+  const Signature signature = key.sign(SignDomain::announcement, kCluster, content);
+  QUORUMOR_ASSERT(verify_announcement(key.public_key(), kCluster, content, signature));
+  const Signature of_statement = key.sign(SignDomain::announcement, kCluster, statement_of(content));
+  QUORUMOR_ASSERT(!verify_announcement(key.public_key(), kCluster, content, of_statement));
+  const ByteVector record = join_record(content, signature);
+  QUORUMOR_ASSERT(signed_record_of(record) == record && !decode_statement(statement_of(content)));
+  QUORUMOR_ASSERT(!share_number(a, a) && !shows_due_link(a, DrawOrigin{}));
+}
+
 void check_proof(Bytes content) {
   const auto proof = decode_proof(content);
   if (!proof) return;
@@ -112,6 +125,10 @@ FUZZ_TARGET(records, fuzz::mutate_list) {
   if (chosen == kRumorKinds) return check_question(input);
   const auto kind = static_cast<RumorKind>(1 + chosen);
   if (kind == RumorKind::body) static_cast<void>(peek_body_id(input));  // nodes do so first
+  if (kind == RumorKind::announcement) {
+    const auto a = decode_announcement(input);
+    if (a && a.value().is_version_1) return check_version_1(input, a.value());
+  }
   const auto again =
       test::reencoded(kind, input, [kind](auto error) { decoders[static_cast<std::size_t>(kind) - 1].see(error); });
   if (kind == RumorKind::endorsement) endorsements.note(again.has_value());

@@ -158,7 +158,7 @@ std::optional<Announcement> CertificateCheck::epoch(const Certificate::Death& de
   const auto decoded = decode_announcement(content_of(death.announcement));
   const auto is_signed = [&](const Credential& by) {
     return is_signed_by(by, decoded.value().signer_serial, SignDomain::announcement,
-                        statement_record(death.announcement));
+                        signed_record_of(death.announcement));
   };
   const auto keymaster = credential(death.keymaster);
   const bool holds = decoded && keymaster && decoded.value().signer == keymaster->id &&
@@ -173,6 +173,7 @@ std::optional<Announcement> CertificateCheck::epoch(const Certificate::Death& de
   prove(keymaster->name + ", a keymaster, announced epoch " + std::to_string(a.epoch.value) + " at " +
         to_text(a.signed_at) + ", for up to " + std::to_string(a.parameters.beta_ppm / 10'000) +
         " % liars, with a census of " + count_text(a.census, "member"));
+  if (a.is_version_1) believe("nobody chose a victim by that epoch's observers, which were predictable (version 1)");
   believe("that epoch was in force when " + subject_.name + " was declared dead");
   return a;
 }

@@ -117,7 +117,7 @@ IntakeResult Epochs::put_off(const Rumor& rumor, const Announcement& a, const Di
 }
 
 IntakeResult Epochs::check_signature(const HeldCredential& signer, const Announcement& a, const Rumor& rumor) {
-  const ByteVector stated = statement_record(rumor.record);
+  const ByteVector stated = signed_record_of(rumor.record);
   const auto check = check_signer(s_, signer, a.signer_serial, SignDomain::announcement, {rumor.kind, stated, {}});
   return check == IntakeResult::accepted ? check : (refuse(AnnouncementRefusal::bad_signature), check);
 }
@@ -149,6 +149,8 @@ IntakeResult Epochs::take(const Rumor& rumor) {
   if (!is_of_its_time(a, signer->core->core.at.generation)) return refuse(AnnouncementRefusal::not_entitled);
   const HeldCredential& under = signer->credential_of(a.signer_serial);
   if (!is_signer_heeded(s_, a, under.credential.identity)) return refuse(AnnouncementRefusal::not_entitled);
+  // Not a lie, so no proof: the signer may have been given its draws since.
+  if (a.is_version_1 && !shows_due_link(a, under.whole().draws)) return refuse(AnnouncementRefusal::not_entitled);
   const Keyring::Entry* withheld = begins ? withheld_by(s_.ring, a.signer) : nullptr;
   if (withheld != nullptr) {  // by signed times, so that no two displace each other in turn
     const Duration apart = withheld->epoch() == a.epoch ? strictest_interval(s_.ring) : Duration::zero();

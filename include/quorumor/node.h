@@ -52,6 +52,9 @@ struct NodeOptions {
   // Opens `directory`/agent.sock (mode 0600), as an agent does: then `quorumor members --dir DIRECTORY` and the other
   // commands work on this node. `quorumor leave` also ends the node, which reports `leave_done`, then `stopped`.
   bool admin_socket = false;
+  // Notices as release ca616dc gave them: `kind` has hyphens (`leave-done`), and `reason` ends with " (ENDPOINT)" if
+  // there is an endpoint.
+  bool hyphenated_notices = false;
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -166,6 +169,8 @@ struct Callbacks {
   std::function<std::optional<std::string>(const UserEvent&)> on_query{};
 };
 
+// You may derive from Node, for a test double. Methods that were added after the first release are not pure, so that
+// such a class keeps compiling: unless overridden, they throw Error.
 class Node {
  public:
   // Returns once sockets are bound and the protocol runs; joining continues in the background. Throws Error.
@@ -187,23 +192,39 @@ class Node {
   // drawn for such events have signed the same name and payload within the TTL. Else on_notice gets `undeliverable`.
   // Throws Error as `broadcast` does, and if too few members are alive.
   virtual void propose(const std::string& name, const std::string& payload,
-                       std::chrono::milliseconds ttl = std::chrono::seconds{60}) = 0;
+                       std::chrono::milliseconds ttl = std::chrono::seconds{60});
   // Asks members, and waits for all answers, for the query's timeout at most. The payload and what the options list
   // have 512 bytes together. Throws Error as `broadcast` does, if 16 queries of this node are under way, and if the
   // node is closed meanwhile. Must not be called from a callback.
-  virtual Answers query(const std::string& name, const std::string& payload, const QueryOptions& options = {}) = 0;
+  virtual Answers query(const std::string& name, const std::string& payload, const QueryOptions& options = {});
   // Replaces NodeOptions::tags; every member gets the new ones. Throws Error if they cannot be tags: then nothing
   // changes.
-  virtual void set_tags(const std::map<std::string, std::string>& tags) = 0;
+  virtual void set_tags(const std::map<std::string, std::string>& tags);
   // Adopts the credential that `quorumor node renew` has put into the directory, without a restart. Throws Error if the
   // credential cannot be used: then the previous one stays in force. Called from a callback, it does so after the
   // callback has returned, and on_notice gets the failure as an `error`.
-  virtual void renew() = 0;
+  virtual void renew();
   virtual void close() = 0;  // idempotent; without leave, the other members see a failure
 
   virtual std::vector<MemberInfo> members() const = 0;             // this node first; a consistent copy
   virtual std::map<std::string, std::uint64_t> stats() const = 0;  // counters and gauges by name
   virtual std::vector<std::string> endpoints() const = 0;          // HOST:PORT of each socket, with its actual port
 };
+
+inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
+                          std::chrono::milliseconds /*ttl*/) {
+  throw Error("this subclass of Node does not override propose");
+}
+
+inline Answers Node::query(const std::string& /*name*/, const std::string& /*payload*/,
+                           const QueryOptions& /*options*/) {
+  throw Error("this subclass of Node does not override query");
+}
+
+inline void Node::set_tags(const std::map<std::string, std::string>& /*tags*/) {
+  throw Error("this subclass of Node does not override set_tags");
+}
+
+inline void Node::renew() { throw Error("this subclass of Node does not override renew"); }
 
 }  // namespace quorumor

@@ -43,9 +43,7 @@ json::object messages_json(const std::array<std::uint64_t, kMessageKinds>& count
 
 json::object counters_json(const Counters& c) {
   json::object dropped;
-  for (std::size_t i = 0; i < kDropReasons; ++i) {
-    dropped[to_string(static_cast<DropReason>(i))] = u64(c.dropped[i]);
-  }
+  for (std::size_t i = 0; i < kDropReasons; ++i) dropped[to_string(static_cast<DropReason>(i))] = u64(c.dropped[i]);
   json::object out;
   out["datagrams_in"] = u64(c.datagrams_in);
   out["datagrams_out"] = u64(c.datagrams_out);
@@ -89,6 +87,7 @@ json::object counters_json(const Counters& c) {
   out["verifications"] = u64(c.verifications);
   out["accusations_signed"] = u64(c.accusations_signed);
   out["last_probes"] = u64(c.last_probes);
+  out["last_looks"] = u64(c.last_probes);  // the name in release ca616dc
   out["wants_for_accusations"] = u64(c.wants_for_accusations);
   out["nacks_sent"] = u64(c.nacks_sent);
   out["relays_declined"] = u64(c.relays_declined);
@@ -317,6 +316,7 @@ std::string status_json(const StatusView& view) {
       json::object{{"members", stats.census}, {"knows_enough", stats.knows_enough}, {"may_judge", stats.may_judge}};
   out["failed"] = json::object{{"members", stats.failed}, {"alive", stats.failed_alive}};
   out["keymasters_alive"] = stats.keymasters;
+  out["rotation_problem"] = view.rotation_problem ? json::value(text(*view.rotation_problem)) : json::value(nullptr);
   out["declares_deaths"] = deaths_json(stats);
   out["holds_all_members"] = stats.holds_all;
   out["view"] = stats.view;

@@ -63,7 +63,8 @@ struct StatusView {
   std::string name;
   std::string zone;
   Tags tags;
-  bool has_shared_secret = false;  // its nodes admit themselves by a passphrase
+  bool has_shared_secret = false;               // its nodes admit themselves by a passphrase
+  std::optional<std::string> rotation_problem;  // why this keymaster cannot rotate, and the command that fixes it
   Stats stats;
   DriverCounters driver;
   DiskTrouble disk;

@@ -60,6 +60,7 @@ constexpr CounterRow<Counters> kCounters[] = {
     {"verifications", &Counters::verifications, "Probes started because of a hint or an accusation."},
     {"accusations_signed", &Counters::accusations_signed, "Accusations signed; a batch counts once."},
     {"last_probes", &Counters::last_probes, "Last probes of accused members."},
+    {"last_looks", &Counters::last_probes, "The same as quorumor_last_probes_total, under its first name."},
     {"wants_for_accusations", &Counters::wants_for_accusations, "Requests for missing accusations."},
     {"nacks_sent", &Counters::nacks_sent, "Relayed pings reported as not answered."},
     {"relays_declined", &Counters::relays_declined, "Relayed pings that this node did not try to pass on."},

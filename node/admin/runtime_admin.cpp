@@ -6,6 +6,7 @@
 #include "node/admin/peers_json.h"
 #include "node/admin/query_json.h"
 #include "node/admin/why_json.h"
+#include "node/disk/first_release.h"
 #include "node/driver/address_problem.h"
 #include "quorumor/version.h"
 
@@ -126,6 +127,7 @@ std::optional<Failure> RuntimeAdmin::no_keymaster() const {
 
 Fallible<Epoch> RuntimeAdmin::rotate(const RotateOptions& options) {
   if (const auto problem = no_keymaster()) return *problem;
+  if (const auto problem = rotation_problem(runtime_.credential())) return fail(*problem);
   return runtime_.rotate(options);
 }
 
@@ -151,6 +153,7 @@ StatusView RuntimeAdmin::view() const {
   out.zone = credential.zone;
   out.tags = runtime_.tags();
   out.has_shared_secret = credential.has_role(kSharedSecretRole);
+  out.rotation_problem = rotation_problem(credential);
   out.stats = core.stats();
   out.driver = runtime_.counters();
   out.disk = runtime_.disk_trouble();

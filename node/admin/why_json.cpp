@@ -155,6 +155,7 @@ std::string why_json(const Explanation& e, WallTime at) {
   json::object probe;
   probe["result"] = to_string(e.probe);
   write.age(probe, "ended", e.probe_ended);
+  out["last_look"] = probe;  // the name in release ca616dc
   out["last_probe"] = std::move(probe);
   write.age(out, "last_heard", e.last_heard);
   out["round_trip_us"] = e.round_trip ? json::value(to_us(*e.round_trip)) : json::value(nullptr);

@@ -130,6 +130,9 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const json::object&
     out.emplace_back("warning", "this node cannot declare deaths: " + text(deaths, "message"));
   }
   if (is_true(s, "joined") && text(s, "keymasters_alive") == "0") out.emplace_back("warning", kNoKeymaster);
+  if (const auto* problem = s.if_contains("rotation_problem"); problem != nullptr && problem->is_string()) {
+    out.emplace_back("warning", text(s, "rotation_problem"));
+  }
   if (is_true(s, "often_accused")) {
     out.emplace_back("warning", "others find this node silent again and again: can they reach it at " +
                                     list(s, "advertised") + "?");

@@ -1,6 +1,7 @@
 #include "node/disk/secret_files.h"
 
 #include "base/codec.h"
+#include "node/disk/first_release.h"
 #include "node/disk/sealed_file.h"
 #include "node/disk/seed_file.h"
 #include "node/disk/system_rng.h"
@@ -78,9 +79,8 @@ Fallible<WipedBytes> SecretFiles::identity_file() const {
               " `quorumor node init` in an empty directory");
 }
 
-Fallible<std::optional<WipedBytes>> SecretFiles::ring_file() const {
-  BOOST_OUTCOME_TRY(auto bytes,
-                    read_file(ring_path(), kRingBytesMax + kSealedOverhead + kSecretSlack, Privacy::secret));
+Fallible<std::optional<WipedBytes>> SecretFiles::ring_file(const fs::path& path) const {
+  BOOST_OUTCOME_TRY(auto bytes, read_file(path, kRingBytesMax + kSealedOverhead + kSecretSlack, Privacy::secret));
   if (!bytes) return std::optional<WipedBytes>{};
   return std::optional<WipedBytes>(WipedBytes(std::move(*bytes)));
 }
@@ -139,35 +139,35 @@ Fallible<SigningKey> SecretFiles::identity() const {
 }
 
 // The serialised ring out of either form. Whose cluster it is, the caller asks.
-Fallible<WipedBytes> SecretFiles::open_ring(Bytes stored) const {
+Fallible<WipedBytes> SecretFiles::open_ring(const fs::path& path, Bytes stored) const {
   if (!is_sealed_file(kSealedRing, stored)) return WipedBytes(to_vector(stored));
   const auto sealed = parse_sealed_file(kSealedRing, stored);
-  if (!sealed) return damaged_ring(ring_path());
+  if (!sealed) return damaged_ring(path);
   BOOST_OUTCOME_TRY(const bool is_sealed, this->is_sealed());
   if (!is_sealed && !key_) {
-    return fail(ring_path().string() + " is sealed and the identity is not: `quorumor node seal --dir " +
-                shell_word(folder_) + "` was interrupted; run it again with the same passphrase");
+    return fail(path.string() + " is sealed and the identity is not: `quorumor node seal --dir " + shell_word(folder_) +
+                "` was interrupted; run it again with the same passphrase");
   }
-  if (!key_) return needs_passphrase(ring_path());
+  if (!key_) return needs_passphrase(path);
   if (!key_->has_salt_of(sealed->box)) {
-    return fail(ring_path().string() +
+    return fail(path.string() +
                 " was not sealed together with the identity beside it; restore both files from the same backup, or "
                 "move the ring away and start with --join");
   }
   auto opened = open_sealed_file(kSealedRing, *sealed, *key_);
-  if (!opened) return wrong_passphrase(ring_path());
+  if (!opened) return wrong_passphrase(path);
   return WipedBytes(std::move(opened).value());
 }
 
 Fallible<std::optional<Keyring>> SecretFiles::ring(const ClusterId& cluster) const {
-  BOOST_OUTCOME_TRY(const auto stored, ring_file());
+  BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
   if (!stored) return std::optional<Keyring>{};
   const Failure foreign =
       fail(ring_path().string() + " belongs to another cluster than " + (folder_ / "credential").string() +
            "; restore the files that belong together, or use another directory");
   const auto sealed = parse_sealed_file(kSealedRing, stored->view());
   if (sealed && sealed->bound != cluster) return foreign;
-  BOOST_OUTCOME_TRY(const auto plain, open_ring(stored->view()));
+  BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
   auto ring = Keyring::deserialize(cluster, plain.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
   if (ring.error() == RingError::old_layout) return old_ring(ring_path());
@@ -183,16 +183,37 @@ Fallible<void> SecretFiles::write_identity(const SigningKey& identity, Rng& secr
                              seal_file(kSealedIdentity, identity.public_key(), plain.view(), *key_, secret_rng));
 }
 
-Fallible<void> SecretFiles::write_ring(Bytes serialized, Rng& secret_rng) const {
-  if (!key_) return replace_secret_file(ring_path(), serialized);
+Fallible<void> SecretFiles::write_ring(const fs::path& path, Bytes serialized, Rng& secret_rng) const {
+  if (!key_) return replace_secret_file(path, serialized);
   const auto cluster = cluster_of(serialized);
-  if (!cluster) return damaged_ring(ring_path());
-  return replace_secret_file(ring_path(), seal_file(kSealedRing, *cluster, serialized, *key_, secret_rng));
+  if (!cluster) return damaged_ring(path);
+  return replace_secret_file(path, seal_file(kSealedRing, *cluster, serialized, *key_, secret_rng));
 }
 
 Fallible<void> SecretFiles::store_ring(Bytes serialized) const {
   SystemRng rng;
-  return write_ring(serialized, rng);
+  return write_ring(ring_path(), serialized, rng);
+}
+
+// Writes the ring in `path`, if there is one, in the form that `target` has.
+Fallible<void> SecretFiles::reseal(const fs::path& path, const SecretFiles& target, Rng& secret_rng) const {
+  BOOST_OUTCOME_TRY(const auto stored, ring_file(path));
+  if (!stored) return success();
+  BOOST_OUTCOME_TRY(const auto plain, open_ring(path, stored->view()));
+  if (!cluster_of(plain.view())) return damaged_ring(path);
+  return target.write_ring(path, plain.view(), secret_rng);
+}
+
+Fallible<bool> SecretFiles::migrate_ring(const ClusterId& cluster) const {
+  BOOST_OUTCOME_TRY(const auto held, ring(cluster));
+  BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
+  if (!held || !stored) return false;
+  BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
+  if (!as_text(plain.view()).starts_with(kFirstRingMagic)) return false;
+  BOOST_OUTCOME_TRYV(replace_secret_file(copy_before_migration(ring_path()), stored->view()));
+  const WipedBytes migrated(held->serialize());
+  BOOST_OUTCOME_TRYV(store_ring(migrated.view()));
+  return true;
 }
 
 Fallible<void> SecretFiles::create(const SigningKey& identity, const Passphrase& passphrase, Rng& secret_rng) {
@@ -211,7 +232,7 @@ Fallible<void> SecretFiles::seal(const WipedBytes& passphrase, Rng& secret_rng) 
                 shell_word(folder_) + " --passphrase-file OLD` first");
   }
   BOOST_OUTCOME_TRY(const auto identity, this->identity());
-  BOOST_OUTCOME_TRY(const auto stored, ring_file());
+  BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
   // An interrupted one left a sealed ring: its key is the one to go on with.
   const auto left = stored ? parse_sealed_file(kSealedRing, stored->view()) : std::nullopt;
   if (left) {
@@ -221,10 +242,8 @@ Fallible<void> SecretFiles::seal(const WipedBytes& passphrase, Rng& secret_rng) 
     if (!key) return no_memory();
     key_ = std::make_shared<const PassphraseKey>(std::move(key).value());
   }
-  if (stored) {
-    BOOST_OUTCOME_TRY(const auto plain, open_ring(stored->view()));
-    BOOST_OUTCOME_TRYV(write_ring(plain.view(), secret_rng));
-  }
+  BOOST_OUTCOME_TRYV(reseal(ring_path(), *this, secret_rng));
+  BOOST_OUTCOME_TRYV(reseal(copy_before_migration(ring_path()), *this, secret_rng));
   return write_identity(identity, secret_rng);
 }
 
@@ -233,14 +252,10 @@ Fallible<void> SecretFiles::unseal(const Passphrase& passphrase) {
   if (!is_sealed) return fail(folder_.string() + " is not sealed");
   BOOST_OUTCOME_TRYV(unlock(passphrase));
   BOOST_OUTCOME_TRY(const auto identity, this->identity());
-  BOOST_OUTCOME_TRY(const auto stored, ring_file());
   SystemRng unused;
-  if (stored) {
-    BOOST_OUTCOME_TRY(const auto plain, open_ring(stored->view()));
-    if (!cluster_of(plain.view())) return damaged_ring(ring_path());
-    key_.reset();
-    BOOST_OUTCOME_TRYV(write_ring(plain.view(), unused));
-  }
+  const SecretFiles plain(folder_);
+  BOOST_OUTCOME_TRYV(reseal(ring_path(), plain, unused));
+  BOOST_OUTCOME_TRYV(reseal(copy_before_migration(ring_path()), plain, unused));
   key_.reset();
   return write_identity(identity, unused);
 }

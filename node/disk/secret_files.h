@@ -7,6 +7,7 @@
 //    remain.
 //  * Sealing and unsealing write the ring first and the identity, which records the choice, last: if interrupted in
 //    between, running the same command again completes it. No file is replaced before it has been opened and checked.
+//  * The copy of a migrated ring (first_release.h) is sealed and unsealed with the ring.
 //  * A wrong passphrase, damage or a foreign file gives a one-line error, and nothing changes.
 #pragma once
 
@@ -36,15 +37,18 @@ class SecretFiles {
   Fallible<void> store_ring(Bytes serialized) const;
 
   // Requires: the caller holds the directory's lock.
+  // Rewrites a ring of release ca616dc, after copying it. Returns whether it was one.
+  Fallible<bool> migrate_ring(const ClusterId& cluster) const;
   Fallible<void> seal(const WipedBytes& passphrase, Rng& secret_rng);
   Fallible<void> unseal(const Passphrase& passphrase);
 
  private:
   Fallible<WipedBytes> identity_file() const;
-  Fallible<std::optional<WipedBytes>> ring_file() const;
-  Fallible<WipedBytes> open_ring(Bytes stored) const;
+  Fallible<std::optional<WipedBytes>> ring_file(const std::filesystem::path& path) const;
+  Fallible<WipedBytes> open_ring(const std::filesystem::path& path, Bytes stored) const;
   Fallible<void> write_identity(const SigningKey& identity, Rng& secret_rng) const;
-  Fallible<void> write_ring(Bytes serialized, Rng& secret_rng) const;
+  Fallible<void> write_ring(const std::filesystem::path& path, Bytes serialized, Rng& secret_rng) const;
+  Fallible<void> reseal(const std::filesystem::path& path, const SecretFiles& target, Rng& secret_rng) const;
   std::filesystem::path identity_path() const { return folder_ / "identity"; }
   std::filesystem::path ring_path() const { return folder_ / "ring"; }
 

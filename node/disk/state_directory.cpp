@@ -1,6 +1,8 @@
 #include "node/disk/state_directory.h"
 
+#include "crypto/request.h"
 #include "membership/state/renewal_file.h"
+#include "node/disk/first_release.h"
 #include "node/disk/generation_file.h"
 
 #include <algorithm>
@@ -127,6 +129,34 @@ Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
   bundle->credential = {to_vector(content_of(renewal->credential)), signature, parsed.value()};
   bundle->endorsements = renewal->endorsements;
   return install_bundle(*bundle);
+}
+
+Fallible<void> StateDirectory::migrate(const ClusterId& cluster, std::vector<std::string>& notes) const {
+  const auto note = [&](const char* name) {
+    notes.push_back("converted " + (path_ / name).string() + " from release ca616dc; the old file is kept as " +
+                    copy_before_migration(name).string());
+  };
+  BOOST_OUTCOME_TRY(const bool has_migrated_ring, secrets_.migrate_ring(cluster));
+  if (has_migrated_ring) note(kRing);
+  BOOST_OUTCOME_TRY(const bool has_migrated_members, migrate_members(cluster));
+  if (has_migrated_members) note(kMembers);
+  // Without this file, `authority admit --dir` cannot give draws to a sealed keymaster.
+  BOOST_OUTCOME_TRY(const bool sealed, is_sealed());
+  if (!sealed || may_exist(path_ / kRequestFile)) return success();
+  BOOST_OUTCOME_TRY(const auto key, identity());
+  return write_file_atomically(path_ / kRequestFile, as_bytes(make_request_token(key)), Privacy::secret);
+}
+
+// `snapshot` reports a file that cannot be read or decoded.
+Fallible<bool> StateDirectory::migrate_members(const ClusterId& cluster) const {
+  const fs::path file = path_ / kMembers;
+  const auto bytes = read_file(file, kMemberLogBytesMax, Privacy::secret);
+  if (!bytes || !bytes.value() || !is_first_snapshot(*bytes.value())) return false;
+  const auto decoded = decode_first_snapshot(cluster, *bytes.value());
+  if (!decoded) return false;
+  BOOST_OUTCOME_TRYV(write_file_atomically(copy_before_migration(file), *bytes.value(), Privacy::secret));
+  BOOST_OUTCOME_TRYV(store_snapshot(encode_members(cluster, decoded.value())));
+  return true;
 }
 
 Fallible<Snapshot> StateDirectory::snapshot(const ClusterId& cluster, std::string& note) const {

@@ -10,6 +10,7 @@
 //                because without this file a revoked member would be let in again
 //   request      the node's request for admission (node/tool/own_request.h); no secret; damaged counts as missing
 //   tags         what commands have changed of this node's tags (node/driver/own_tags.h)
+//   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
 //   lock         held by the running agent, so that a second start does not look like a clone
 //   agent.sock   the admin socket, 0600
 // Each checksum covers all bytes before it, under its own domain, so that no file is accepted in place of another.
@@ -27,6 +28,8 @@
 #include <string>
 
 namespace quorumor {
+
+inline constexpr const char* kRequestFile = "request";
 
 class StateDirectory {
  public:
@@ -58,6 +61,8 @@ class StateDirectory {
   // The same for a newer credential that a running node received from another member (membership/state/renewal_file.h).
   // Changes nothing if the operator has installed a newer one in the meantime.
   Fallible<void> store_renewal(Bytes encoded) const;
+  // Converts the files of release ca616dc (first_release.h), with a note for each. Requires: lock and unlock.
+  Fallible<void> migrate(const ClusterId& cluster, std::vector<std::string>& notes) const;
   Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const { return secrets_.ring(cluster); }
   Fallible<void> store_ring(Bytes serialized) const { return secrets_.store_ring(serialized); }
   // A damaged snapshot is set aside: the result is then empty and `note` reports it.
@@ -76,6 +81,7 @@ class StateDirectory {
  private:
   explicit StateDirectory(std::filesystem::path path) : path_(std::move(path)), secrets_(path_) {}
   Fallible<std::optional<Generation>> generation() const;
+  Fallible<bool> migrate_members(const ClusterId& cluster) const;
   std::filesystem::path path_;
   SecretFiles secrets_;
 };

@@ -3,6 +3,7 @@
 #include "authority/revocations.h"
 #include "crypto/drbg.h"
 #include "defense/proof/equivocation.h"
+#include "node/disk/first_release.h"
 #include "node/disk/system_rng.h"
 #include "node/driver/address_problem.h"
 
@@ -98,6 +99,9 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
                   "; bootstrap a node that has it, or have the authority admit this one with --role " +
                   std::string{kKeymasterRole});
   }
+  if (!boot.core.credential.credential.draws) {
+    return fail("--bootstrap refused: " + keymaster_without_draws(boot.core.credential.credential.name));
+  }
   if (!DrawChain(boot.core.identity).link(boot.core.credential.credential.draws, wall)) {
     return fail(std::string{"--bootstrap refused: "} + to_string(KeysError::no_link));
   }
@@ -118,6 +122,7 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   out.core.credential = std::move(bundle.credential);
   BOOST_OUTCOME_TRY(out.core.verdicts, directory.verdicts(out.core.cluster));
   BOOST_OUTCOME_TRYV(check_not_evicted(out.core));
+  BOOST_OUTCOME_TRYV(directory.migrate(out.core.cluster, out.notes));
   BOOST_OUTCOME_TRY(out.core.ring, directory.ring(out.core.cluster));
   std::string note;
   BOOST_OUTCOME_TRY(out.core.snapshot, directory.snapshot(out.core.cluster, note));

@@ -15,6 +15,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <condition_variable>
 #include <future>
 #include <mutex>
@@ -34,12 +35,19 @@ Notice make_note(const char* kind, const std::string& line) {
   return out;
 }
 
+Notice hyphenated(Notice notice) {
+  std::replace(notice.kind.begin(), notice.kind.end(), '_', '-');
+  if (!notice.endpoint.empty()) notice.reason += " (" + notice.endpoint + ")";
+  return notice;
+}
+
 struct Body {
   asio::io_context loop{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{loop.get_executor()};
   Callbacks callbacks;
   std::unique_ptr<Runtime> runtime;
   std::unique_ptr<RuntimeAdmin> admin;  // none unless the program has asked for one
+  bool hyphenates = false;              // NodeOptions::hyphenated_notices
   bool asked_to_leave = false;          // by a command
 
   std::mutex mutex;
@@ -105,7 +113,7 @@ void Body::on_event(const Event& event, WallTime at) {
     return;
   }
   if (event.kind == Event::Kind::query) return answer(event);
-  notice(to_notice(event, at));
+  notice(hyphenates ? hyphenated(to_notice(event, at)) : to_notice(event, at));
   if (event.kind == Event::Kind::left && asked_to_leave) stop_after_leave();
 }
 
@@ -217,6 +225,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
 EmbeddedNode::EmbeddedNode(const NodeOptions& options, Callbacks callbacks) : body_(std::make_shared<Body>()) {
   Body& body = *body_;
   body.callbacks = std::move(callbacks);
+  body.hyphenates = options.hyphenated_notices;
   const auto tell = [&body](const char* kind) {
     return [&body, kind](const std::string& line) {
       if (body.thread != std::thread::id{}) return body.say(kind, line);

@@ -61,10 +61,7 @@ std::optional<Failure> take_draws(const Admission& a, WallTime now, LedgerEntry&
   const std::uint64_t hour = draw_number(now).value;
   if (a.draw_tip && !entry.draws)
     entry.draws = DrawOrigin{DrawNumber{hour - std::min(hour, kDrawsBefore)}, *a.draw_tip};
-  if (entry.draws || !entry.has_role(kKeymasterRole)) return std::nullopt;
-  return fail("a keymaster needs a chain of draws, which comes with its request; admit '" + entry.name +
-              "' with --name and --request: `quorumor node show --json` prints the request on the node (of a sealed "
-              "directory with --passphrase-file)");
+  return std::nullopt;
 }
 
 }  // namespace

@@ -11,7 +11,8 @@
 //  * A renewal keeps zone and roles unless the request changes them, so that it does not silently demote a keymaster.
 //  * A keymaster needs a chain of draws (crypto/draw_chain.h), whose tip comes with its request. The ledger keeps the
 //    tip and the first number of each node, and every renewal repeats both: a second chain, or another beginning, would
-//    be a choice of observers.
+//    be a choice of observers. Release ca616dc had no draws: from its requests and ledger entries a keymaster gets a
+//    credential that cannot begin epochs, and the command warns.
 //  * A revoked id is admitted again only with `pardon`, and with a serial above the revoked one.
 //  * An expiry in the past is allowed, so that expiry can be tested, but gives a warning: the command requires --force.
 #pragma once

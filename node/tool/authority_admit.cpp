@@ -1,5 +1,6 @@
 // `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
 #include "defense/sampling/census.h"
+#include "node/disk/first_release.h"
 #include "node/disk/host_port.h"
 #include "node/disk/state_directory.h"
 #include "node/disk/system_rng.h"
@@ -72,8 +73,6 @@ Fallible<void> take_request(const std::string& token, Admission& admission) {
   switch (request.error()) {
     case RequestError::not_a_token:
       return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");
-    case RequestError::old_layout:
-      return fail("an older version made this request; take the one that `quorumor node show --json` prints now");
     case RequestError::damaged: return fail("the request token is damaged or incomplete; copy the whole line again");
     case RequestError::bad_key:
     case RequestError::bad_signature: break;
@@ -237,7 +236,8 @@ int admit(const AdmitOptions& o) {
   if (!admitted) return report(admitted.error());
   const Bundle& bundle = admitted.value().bundle;
   const Credential& c = bundle.credential.credential;
-  const auto warnings = admission_warnings(c, now);
+  auto warnings = admission_warnings(c, now);
+  if (c.has_role(kKeymasterRole) && !c.draws) warnings.push_back(keymaster_without_draws(c.name));
   for (const std::string& warning : warnings) warn(warning);
 
   json::object out;

@@ -9,6 +9,7 @@
 #include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
 #include "membership/table/precedence.h"
+#include "node/disk/first_release.h"
 #include "node/disk/generation_file.h"
 #include "node/disk/sealed_file.h"
 #include "node/tool/authority_record.h"
@@ -65,7 +66,7 @@ std::optional<json::object> decoded_token(Bytes bytes) {
   json::object out;
   out["format"] = "request token";
   out["identity_key"] = to_hex(request.value().key);
-  out["tip_of_draws"] = to_hex(request.value().tip);
+  out["tip_of_draws"] = request.value().tip ? to_hex(*request.value().tip) : "none";
   return out;
 }
 
@@ -140,7 +141,8 @@ std::optional<json::object> decoded_members(Bytes bytes) {
 
 // One piece of a file of members.
 std::optional<json::object> decoded_snapshot(Bytes bytes) {
-  const auto snapshot = decode_snapshot(cluster_named_in(bytes), bytes);
+  const auto decode = is_first_snapshot(bytes) ? decode_first_snapshot : decode_snapshot;
+  const auto snapshot = decode(cluster_named_in(bytes), bytes);
   if (!snapshot) return std::nullopt;
   return snapshot_json(cluster_named_in(bytes), snapshot.value());
 }
@@ -219,6 +221,7 @@ struct FileFormat {
 const FileFormat* format_of(Bytes file) noexcept {
   static constexpr FileFormat kFormats[] = {
       {"QBNDL", "a bundle", decoded_bundle},
+      {"qreq1-", "a request token", decoded_token},
       {"qreq2-", "a request token", decoded_token},
       {"QRECD", "an order", decoded_order},
       {"QRING", "a ring", decoded_ring},

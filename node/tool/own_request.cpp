@@ -3,7 +3,6 @@
 namespace quorumor {
 namespace {
 
-constexpr const char* kFile = "request";
 constexpr std::size_t kFileMax = 1024;  // a token has 270 characters
 
 std::optional<OwnRequest> parse(std::string token) {
@@ -13,17 +12,17 @@ std::optional<OwnRequest> parse(std::string token) {
 }
 
 std::optional<OwnRequest> kept(const StateDirectory& directory, const PublicKey& key) {
-  const auto bytes = read_file(directory.path() / kFile, kFileMax, Privacy::secret);
+  const auto bytes = read_file(directory.path() / kRequestFile, kFileMax, Privacy::secret);
   if (!bytes || !bytes.value()) return std::nullopt;
   auto out = parse(std::string(as_text(*bytes.value())));
-  return out && out->request.key == key ? out : std::nullopt;
+  return out && out->request.tip && out->request.key == key ? out : std::nullopt;
 }
 
 }  // namespace
 
 std::string make_own_request(const std::string& dir, const SigningKey& identity) {
   std::string token = make_request_token(identity);
-  static_cast<void>(write_file_atomically(std::filesystem::path(dir) / kFile, as_bytes(token), Privacy::secret));
+  static_cast<void>(write_file_atomically(std::filesystem::path(dir) / kRequestFile, as_bytes(token), Privacy::secret));
   return token;
 }
 

@@ -33,7 +33,7 @@ TEST_CASE("what is no token, and what was copied badly, are told apart") {
     CAPTURE(text);
     CHECK(parse_request_token(text).error() == RequestError::not_a_token);
   }
-  CHECK(parse_request_token("qreq1-" + token.substr(6)).error() == RequestError::old_layout);
+  CHECK(parse_request_token("qreq1-" + token.substr(6)).error() == RequestError::damaged);
   for (std::size_t size = 6; size < token.size(); ++size) {
     CHECK(parse_request_token(std::string_view(token).substr(0, size)).error() == RequestError::damaged);
   }

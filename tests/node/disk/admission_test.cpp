@@ -232,13 +232,13 @@ TEST_CASE("a key has one chain of draws: every renewal repeats its tip and its f
   check_message(message_of(a.plan(admission)), {"chain of draws differs", "node show --json"});
 }
 
-TEST_CASE("a keymaster without a chain of draws is refused, with a way out") {
+TEST_CASE("a keymaster without a chain of draws gets them with its next request") {
   Authority a;
   Admission admission = make_admission(1, "n1");
   admission.draw_tip.reset();
   a.admit(admission);  // as a ledger of an older version has it
   admission.roles = {{"keymaster"}};
-  check_message(message_of(a.plan(admission)), {"'n1'", "--request"});
+  CHECK_FALSE(a.admit(admission).draws);
   admission.draw_tip = draw_tip_of(1);
   CHECK(a.admit(admission).draws);
 }
