@@ -41,7 +41,7 @@ function(quorumor_test name)
   set_tests_properties(${name} PROPERTIES LABELS "${TEST_LABELS}" TIMEOUT 900 PROCESSORS 2)
 endfunction()
 
-foreach(room base crypto wire membership defense sync node sim scenarios e2e)
+foreach(room base crypto wire membership defense sync node sim scenarios e2e compat)
   add_subdirectory(${room})
 endforeach()
 

@@ -359,7 +359,7 @@ class Documents(unittest.TestCase):
         sections = set(re.findall(r"^\| (\d+) \|", read("docs/PROTOCOL.md"), re.M))
         broken, cited = [], 0
         for name in sorted(self.files()):
-            if name.startswith("fuzz/corpus/") or name.endswith(".patch"):
+            if re.match(r"fuzz/corpus/|tests/compat/\w+/", name) or name.endswith(".patch"):
                 continue
             with open(os.path.join(ROOT, name), encoding="utf-8", errors="replace") as file:
                 text = file.read()

@@ -1,0 +1,31 @@
+# Released means kept: see README.md in this folder.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+if(QUORUMOR_SANITIZE)  # these tests need the programs as users run them
+  return()
+endif()
+
+function(quorumor_compat_program name library)
+  add_executable(${name} ${ARGN})
+  quorumor_unoptimised(${name})
+  target_link_libraries(${name} PRIVATE ${library})
+endfunction()
+
+quorumor_compat_program(compat_library_user quorumor::quorumor library_user.cpp)
+set(embed_examples "")
+foreach(release ca616dc f2065456)
+  quorumor_compat_program(compat_embed_${release} quorumor::quorumor ${release}/examples/embed/main.cxx)
+  list(APPEND embed_examples $<TARGET_FILE:compat_embed_${release}>)
+  add_test(NAME compat_stored_${release}
+    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/stored_test.py ${release} $<TARGET_FILE:quorumor>)
+endforeach()
+add_test(NAME compat_surface
+  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/surface_test.py $<TARGET_FILE:quorumor>
+          $<TARGET_FILE:quorumor-sim> ${CMAKE_CXX_COMPILER} $<TARGET_FILE:compat_library_user> ${embed_examples})
+set_tests_properties(compat_stored_ca616dc compat_stored_f2065456 compat_surface
+  PROPERTIES LABELS e2e TIMEOUT 600 COST 20)
+
+set(fuzz_examples ${CMAKE_CURRENT_SOURCE_DIR}/f2065456/examples/fuzz)
+quorumor_compat_program(compat_fuzz_balancer quorumor::fuzz ${fuzz_examples}/balancer.cxx replay_seed.cpp)
+quorumor_compat_program(compat_fuzz_inventory quorumor::fuzz ${fuzz_examples}/inventory.cxx replay_seed.cpp)
+add_test(NAME compat_fuzz_balancer COMMAND compat_fuzz_balancer ${fuzz_examples}/scripts/two_backends)
+add_test(NAME compat_fuzz_inventory COMMAND compat_fuzz_inventory ${fuzz_examples}/seeds/two_packages)

@@ -1,0 +1,210 @@
+"""Lists the public surface of a program by using it, one fact a line. It works the same for every release:
+
+  command WORDS, flag WORDS FLAG   from the help texts
+  setting TABLE.KEY                from `config example`
+  exit USE CODE                    the exit code of one use of a command
+  json SOURCE PATH [TYPE]          a field in the output of a command or route; null has no type
+  route METHOD PATH                the admin API answers it
+  metric NAME TYPE, series NAME{LABELS}
+  variable EVENT NAME              a handler gets it
+"""
+import json
+import pathlib
+import re
+import subprocess
+
+from release import CONFIG, PATIENCE, Cluster, agents, wait
+
+TYPES = {bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object"}
+# What these report varies from run to run.
+UNSTABLE = re.compile(r"^json (\S*why\S*|audit\S*) \.(accusers|silent_observers|muted|history)\[\]\.|"
+                      r"^json \S*(peers|sync)\S* \S*\[\]\.(refused|used|channels)\.")
+
+
+def commands(program, words=()):
+    text = subprocess.run([program, *words, "--help"], capture_output=True, text=True).stdout
+    name = " ".join([pathlib.Path(program).name, *words])
+    if f"Usage: {name} " not in text:  # not a command, but a word of some other list in the help
+        return set()
+    out = {f"command {name}"}
+    for title, body in re.findall(r"^(\w[^\n]*):\n((?:  [^\n]*\n)+)", text, re.MULTILINE):
+        for first in re.findall(r"^  ([-a-z][-\w,]*)(?= |$)", body, re.MULTILINE):
+            if first.startswith("-"):
+                out |= {f"flag {name} {flag}" for flag in first.split(",")}
+            elif first != name.split()[0] and not title.startswith(("Positionals", "Example")):
+                out |= commands(program, (*words, first))
+    return out
+
+
+def simulator(program):
+    def lines(word):
+        return subprocess.run([program, word], capture_output=True, text=True, check=True).stdout.splitlines()
+
+    out = commands(program) | {f"scenario {line.split()[0]}" for line in lines("list")[1:] if line}
+    table = ""
+    for line in lines("keys"):
+        table = line.split()[0] + "." if line.startswith("[") else table
+        out |= {f"scenario-key {table}{key}" for key in re.findall(r"^  ([a-z_]+)  ", line)}
+    return out
+
+
+def fields(source, value, path=""):
+    out = {f"json {source} {path}"} if path else set()
+    if path and value is not None:
+        out.add(f"json {source} {path} {TYPES[type(value)]}")
+    if isinstance(value, dict):
+        out = out.union(*(fields(source, item, f"{path}.{key}") for key, item in value.items()))
+    elif isinstance(value, list):
+        out = out.union(*(fields(source, item, f"{path}[]") for item in value))
+    return out
+
+
+class Observer:
+    def __init__(self, program):
+        self.c = Cluster(program)
+        self.facts = commands(self.c.program)
+
+    def has(self, *words):
+        return " ".join(["command quorumor", *words]) in self.facts
+
+    def use(self, label, *words):
+        """Runs a command, unless the program lacks it. @NAME is a path in the cluster's directory."""
+        if not self.has(words[0]):
+            return None
+        done = self.c.call(*[self.c.path(word[1:]) if word.startswith("@") else word for word in words])
+        self.facts.add(f"exit {label} {done.returncode}")
+        if "--json" not in words or not done.stdout:
+            return done.stdout
+        # `query` prints a value for each answer.
+        values = [json.loads(text) for text in (done.stdout.splitlines() if label == "query" else [done.stdout])]
+        self.facts = self.facts.union(*(fields(label, value) for value in values))
+        return values[0]
+
+    def settings(self):
+        table = ""
+        for line in self.use("config-example", "config", "example").splitlines():
+            table = line.strip("[]") + "." if line.startswith("[") else table
+            self.facts |= {f"setting {table}{key}" for key in re.findall(r"^(\w+) =", line)}
+        self.c.write("wrong.toml", "no_such_key = 1\n")
+        self.use("config-check-wrong", "config", "check", "@wrong.toml")
+        self.use("unknown-flag", "members", "--no-such-flag")
+        self.use("agent-wrong-config", "agent", "--config", "@wrong.toml")
+        self.use("agent-no-directory", "agent", "--dir", "@missing", "--bind", "127.0.0.1:0", "--bootstrap")
+
+    def offline(self):
+        by = ["--authority", "@authority", "--json"]
+        self.use("authority-init", "authority", "init", "--label", "compat", "--out", "@authority", "--json")
+        for name in ("n1", "n2", "n3", "n4"):
+            request = self.use("node-init", "node", "init", "--dir", f"@{name}", "--json")["request"]
+            if name != "n4":
+                self.use("admit-dir", "authority", "admit", "--name", name, "--role", "keymaster", "--zone", "a",
+                         "--dir", f"@{name}", *by)
+        self.use("admit-request", "authority", "admit", "--name", "n4", "--request", request, "--out", "@b4", *by)
+        self.use("admit-taken-name", "authority", "admit", "--name", "n1", "--request", request, "--out", "@b", *by)
+        self.use("node-install", "node", "install", "@b4", "--dir", "@n4", "--json")
+        self.use("node-public-key", "node", "public-key", "--dir", "@n4", "--json")
+        self.use("node-seal", "node", "seal", "--dir", "@n4", "--passphrase-file", "@passphrase", "--json")
+        self.use("node-unseal", "node", "unseal", "--dir", "@n4", "--passphrase-file", "@passphrase", "--json")
+        self.use("admit-renew", "authority", "admit", "--renew", "n2", "--out", "@b2", *by)
+        self.use("authority-revoke", "authority", "revoke", "n4", "--reason", "test", "--out", "@revoked", *by)
+        self.use("authority-backup", "authority", "backup", "--out", "@backup", *by)
+        self.use("authority-restore", "authority", "restore", "--from", "@backup", "--out", "@restored", "--json")
+        self.use("authority-endorse", "authority", "endorse", "--out", "@standby", *by)
+        for view in ("show", "list", "log"):
+            if self.has("authority", view):
+                self.use(f"authority-{view}", "authority", view, *by)
+        self.use("decode-bundle", "decode", "@b4", "--json")
+        self.use("decode-order", "decode", "@revoked", "--json")
+        self.use("members-no-agent", "members", "--dir", "@n4")
+
+    def start(self):
+        c = self.c
+        if self.has("query"):
+            script = f'env > {c.root}/env.tmp && mv {c.root}/env.tmp {c.root}/env.$SERF_EVENT'
+            c.write("agent.toml", CONFIG + '[tags]\nrole = "web"\n[[handler]]\non = ["member-join", "user", "query"]\n'
+                    f'command = ["/bin/sh", "-c", "{script}"]\n')
+        c.up("n1", bootstrap=True)
+        c.write("agent.toml", 'log = "json"\n' + CONFIG)
+        c.up("n2", join=["n1"])
+        c.up("n3", join=["n1"])
+        c.formed(["n1", "n2", "n3"])
+
+    def routes(self, candidates):
+        for method, path in candidates:
+            connection = agents.AdminConnection(self.c.path("n1/agent.sock"), PATIENCE)
+            connection.request("GET" if method == "POST" else "POST", path)  # the wrong method changes nothing
+            answer = connection.getresponse()
+            if answer.status == 405 and method in answer.read().decode():
+                self.facts.add(f"route {method} {path}")
+            connection.close()
+        for route in ("members", "status", "keys"):
+            self.facts |= fields(f"/v1/{route}", self.c.ask("n1", route))
+
+    def metrics(self):
+        text = self.use("metrics", "metrics", "--dir", "@n1")
+        self.facts |= {f"metric {name} {kind}" for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.M)}
+        for name, labels in re.findall(r"^(\w+)\{(.*)\} ", text, re.MULTILINE):
+            is_data = name.endswith("_info")  # the values of its labels are names and versions
+            self.facts.add(f"series {name}{{{labels}}}" if not is_data else f"series {name}")
+
+    def online(self):
+        c = self.c
+        at = ["--dir", "@n1", "--json"]
+        self.use("event", "event", "deploy", "v1", *at)
+        self.use("query", "query", "load", "--node", "n1", "--timeout", "30s", *at)
+        self.use("join", "join", c.address("n2"), *at)
+        self.use("node-renew", "node", "renew", "@b2", "--dir", "@n2", "--json")
+        self.use("revoke", "revoke", "@revoked", *at)
+        c.may_rotate("n1")
+        self.use("keys-rotate", "keys", "rotate", "--keep", *at)
+        self.use("keys-list", "keys", "list", *at)
+        self.use("keys-retire", "keys", "retire", "1", *at)
+        self.use("keys-retire-newest", "keys", "retire", "2", *at)
+        for word in ("members", "status", "tags", "wait", "reachability", "peers"):
+            self.use(word, word, *at)
+        self.use("why", "why", "n2", *at)
+        self.use("why-unknown", "why", "nobody", *at)
+        self.use("node-show", "node", "show", *at)
+        self.metrics()
+
+    def ends(self):
+        c = self.c
+        followed = agents.Followed(c.path("n1/agent.sock"))
+        c.may_rotate("n1")
+        self.use("evict", "evict", "n3", "--reason", "test", "--authority", "@authority", "--dir", "@n1", "--json")
+        self.facts.add(f"exit agent-revoked {c.agents['n3'].wait(PATIENCE)}")
+        self.use("audit", "audit", "n3", "--out", "@certificate", "--dir", "@n1", "--json")
+        self.use("verify", "verify", "@certificate", "--authority", "@authority", "--json")
+        self.use("leave", "leave", "--dir", "@n2", "--json")
+        self.facts.add(f"exit agent-left {c.agents['n2'].wait(PATIENCE)}")
+        kinds = {"joined", "alive", "user_event", "epoch_began", "evicted", "left"}
+        wait(lambda: any(event["event"] == "left" for _, event in followed.events), PATIENCE)
+        for _, event in list(followed.events):
+            if event["event"] in kinds:
+                self.facts |= fields(f"event:{event['event']}", event)
+        for line in map(json.loads, c.log("n2").splitlines()):
+            if line.get("event") in kinds:
+                self.facts |= fields(f"log:{line['event']}", line)
+
+    def variables(self):
+        for event in ("member-join", "user", "query") if self.has("query") else ():
+            file = pathlib.Path(self.c.path(f"env.{event}"))
+            wait(file.exists, PATIENCE)
+            self.facts |= {f"variable {event} {name}"
+                           for name in re.findall(r"^((?:SERF|QUORUMOR)_\w+)=", file.read_text(), re.MULTILINE)}
+
+
+def observe(program, routes):
+    """`routes`: the (method, path) pairs to try."""
+    observer = Observer(program)
+    try:
+        observer.settings()
+        observer.offline()
+        observer.start()
+        observer.online()
+        observer.routes(routes)
+        observer.variables()
+        observer.ends()
+    finally:
+        observer.c.close()
+    return {fact for fact in observer.facts if not UNSTABLE.search(fact)}

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Records a release's public surface: record_surface.py RELEASE SOURCE_FOLDER BIN_FOLDER.
+
+Writes tests/compat/RELEASE/surface.txt and copies the release's examples. Besides the facts of observe.py:
+
+  cpp ASSERTION    holds for the release's public headers
+  stat NAME        a key of Node::stats
+  word TEXT        a JSON field, handler variable or notice in the source, which a short run may not show
+"""
+import json
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+import observe
+from release import HERE
+
+
+def signature(node, scope):
+    """The type of a pointer to this function, as it is written outside the class."""
+    result, rest = node["type"]["qualType"].split("(", 1)
+    is_member = node["kind"] == "CXXMethodDecl" and node.get("storageClass") != "static"
+    return f"{result}({scope + '::' if is_member else ''}*)({rest}"
+
+
+def declarations(node, scope, is_public=True):
+    for child in node.get("inner", []):
+        kind, name = child["kind"], f"{scope}::{child.get('name')}"
+        if kind == "AccessSpecDecl":
+            is_public = child["access"] == "public"
+        if not is_public or child.get("isImplicit") or "name" not in child or "operator" in name:
+            continue
+        if kind in ("NamespaceDecl", "EnumDecl") or (kind == "CXXRecordDecl" and child.get("completeDefinition")):
+            yield from declarations(child, name, child.get("tagUsed") != "class")
+        elif kind == "FieldDecl":
+            field = child["type"]["qualType"].replace("enum ", f"{scope}::")
+            yield f"std::is_same_v<decltype({name}), {field}>"
+        elif kind == "EnumConstantDecl":
+            position = [c for c in node["inner"] if c["kind"] == kind].index(child)
+            yield f"static_cast<int>({name}) == {position}"
+        elif kind in ("CXXMethodDecl", "FunctionDecl"):
+            yield f"requires {{ static_cast<{signature(child, scope)}>(&{name}); }}"
+
+
+def headers(source):
+    out = set()
+    for header in sorted((source / "include" / "quorumor").glob("*.h")):
+        dump = subprocess.run(["clang++-14", "-xc++", "-std=c++20", "-w", "-fsyntax-only", f"-I{source}/include",
+                               "-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=quorumor", header],
+                              capture_output=True, text=True, check=True).stdout
+        for text in re.findall(r"^\{\n.*?^\}", dump, re.MULTILINE | re.DOTALL):
+            node = json.loads(text)
+            if node["kind"] == "NamespaceDecl":
+                out |= {f"cpp {fact}" for fact in declarations(node, node["name"])}
+    return out
+
+
+def copy_examples(source, target):
+    """The suffix .cxx keeps formatters and linters away: these files must stay as they were released."""
+    shutil.rmtree(target, ignore_errors=True)
+    shutil.copytree(source, target, ignore=shutil.ignore_patterns("CMakeLists.txt"))
+    for file in list(target.rglob("*.cpp")):
+        file.rename(file.with_suffix(".cxx"))
+
+
+def main(release, source, programs):
+    source, programs = pathlib.Path(source), pathlib.Path(programs)
+    code = "".join(file.read_text() for file in sorted((source / "node").rglob("*.cpp")))
+    routes = [(method, path) for path, method in re.findall(r'\{"(/v1/[^"]*)", "(GET|POST)"', code)]
+    # A fact that only some runs show is not a promise.
+    facts = set.intersection(*(observe.observe(programs / "quorumor", routes) for _ in range(3)))
+    facts |= headers(source)
+    if (programs / "quorumor-sim").exists():
+        facts |= observe.simulator(programs / "quorumor-sim")
+    scenarios = source / "sim" / "scenarios"
+    facts |= {f"scenario {file.relative_to(scenarios).with_suffix('')}" for file in scenarios.rglob("*.toml")}
+    stats = re.search(r"std::map<std::string, std::uint64_t> out\{(.*?)\n  \};", code, re.DOTALL).group(1)
+    facts |= {f"stat {name}" for name in re.findall(r'\{"(\w+)"', stats)}
+    for pattern in (r'\w\["(\w+)"\] =', r'"((?:SERF|QUORUMOR)_\w+=)"', r'Kind::\w+:\s+return "([-\w]+)";'):
+        facts |= {f"word {word}" for word in re.findall(pattern, code)}
+    (HERE / release / "surface.txt").write_text("".join(fact + "\n" for fact in sorted(facts)))
+    copy_examples(source / "examples", HERE / release / "examples")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

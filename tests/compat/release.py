@@ -1,0 +1,105 @@
+"""Shared by the compatibility tests and by the scripts that record a release: agents at a release's fixed addresses."""
+import json
+import pathlib
+import shutil
+import socket
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "e2e"))
+import agents  # noqa: E402
+
+wait = agents.wait
+PATIENCE = 60  # seconds, for any one step
+CENTURY = ["--days", "36500"]
+# Member lists contain addresses, so a stored cluster must come back where it was.
+NETWORKS = {"ca616dc": "127.202.97", "f2065456": "127.242.6"}
+CONFIG = 'preset = "local"\nrotate_interval = "0s"\n[bootstrap]\nepoch_interval_min = "1s"\n'
+
+
+class Cluster(agents.Place):
+    """Node nK listens on NETWORK.K, or on a free port if no release is given."""
+
+    def __init__(self, program, release=None):
+        super().__init__(str(pathlib.Path(program).resolve()), prefix="quorumor-compat-")
+        self.network = NETWORKS[release] if release else None
+        self.sealed = set()
+        self.write("agent.toml", CONFIG)
+        self.write("passphrase", "a passphrase that protects only test data")
+        if release:
+            self.mark = socket.socket(socket.AF_UNIX)
+            wait(self.reserve_network, 5 * PATIENCE)
+
+    def reserve_network(self):
+        try:
+            self.mark.bind(f"\0quorumor-test-network-{self.network}")
+        except OSError:
+            return False
+        return True
+
+    def close(self):
+        super().close()
+        if self.network:
+            self.mark.close()
+
+    def write(self, name, text):
+        path = pathlib.Path(self.path(name))
+        path.write_text(text)
+        path.chmod(0o600)
+
+    def read(self, name):
+        return pathlib.Path(self.path(name)).read_bytes()
+
+    def load(self, source):
+        """Copies stored files in. Git keeps no modes, so this sets the private ones."""
+        shutil.copytree(source, self.root, dirs_exist_ok=True)
+        for path in [pathlib.Path(self.root), *pathlib.Path(self.root).rglob("*")]:
+            path.chmod(0o700 if path.is_dir() else 0o600)
+
+    def bind_words(self, name):
+        return ["--bind", self.address(name)] if self.network else super().bind_words(name)
+
+    def address(self, name):
+        return f"{self.network}.{name[1:]}:17947" if self.network else super().address(name)
+
+    def unlock(self, name):
+        return ["--passphrase-file", self.path("passphrase")] if name in self.sealed else []
+
+    def up(self, name, join=(), bootstrap=False):
+        agent = self.start(name, join, bootstrap, ["--config", self.path("agent.toml"), *self.unlock(name)])
+        wait(lambda: self.ask(name, "status") or agent.poll() is not None, PATIENCE)
+        assert agent.poll() is None, self.log(name)
+
+    def down(self, name):
+        self.agents[name].terminate()
+        assert self.agents[name].wait(PATIENCE) == 0, self.log(name)
+
+    def crash(self, name):
+        self.agents[name].kill()
+        self.agents[name].wait(PATIENCE)
+
+    def at(self, name, *words):
+        """Runs a command against a node's directory."""
+        return self.run(*words, "--dir", self.path(name))
+
+    def by(self, authority, *words):
+        """Runs an `authority` command."""
+        return self.run("authority", *words, "--authority", self.path(authority))
+
+    def request(self, name):
+        return json.loads(self.at(name, "node", "show", "--json", *self.unlock(name)))["request"]
+
+    def epochs(self, name):
+        """The live epochs whose keys the node holds."""
+        keys = self.ask(name, "keys") or {"epochs": []}
+        return [int(e["epoch"]) for e in keys["epochs"] if e["state"] in ("newest", "live")]
+
+    def may_rotate(self, name):
+        wait(lambda: self.ask(name, "keys")["rotation_allowed_in_ms"] == 0, PATIENCE)
+
+    def rotate(self, name, *words):
+        self.may_rotate(name)
+        return self.at(name, "keys", "rotate", *words)
+
+    def formed(self, names):
+        wait(lambda: self.all_alive_of(names), PATIENCE)

@@ -1,0 +1,184 @@
+#!/usr/bin/env python3
+"""What a release stored still works: stored_test.py RELEASE PROGRAM. make_fixtures.py describes the stored cluster."""
+import json
+import pathlib
+import re
+import shlex
+import sys
+import unittest
+
+from release import HERE, PATIENCE, Cluster, wait
+
+RELEASE, PROGRAM = sys.argv[1:3]
+STORED = HERE / RELEASE / "stored"
+IS_FIRST = RELEASE == "ca616dc"
+
+
+class Stored(unittest.TestCase):
+    def setUp(self):
+        self.c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(self.c.close)
+        self.c.load(STORED)
+        self.c.sealed.add("n1")
+
+    def refusal(self, *words):
+        done = self.c.call(*words)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        return done.stderr
+
+    def renew_as_status_says(self, name):
+        c = self.c
+        advice = re.search(r"`quorumor (authority admit [^`]*)`", c.at(name, "status")).group(1)
+        self.assertIn(advice, self.refusal("keys", "rotate", "--dir", c.path(name)))
+        values = {"DIR": c.path("authority"), "TOKEN": c.request(name), "FILE": c.path("renewed.bundle")}
+        c.run(*[values.get(word, word) for word in shlex.split(advice)])
+        c.at(name, "node", "renew", values["FILE"])
+        self.assertIsNone(c.ask(name, "status")["rotation_problem"])
+
+    def test_the_cluster_forms_again_rotates_and_grows(self):
+        c = self.c
+        names = ["n4", "n3", "n1"]
+        for name in names:
+            c.up(name)  # no --join: the member lists have the addresses
+        c.formed(names)
+        wait(lambda: all(c.epochs(n) == [3, 4] and c.states(n)["n5"]["state"] == "evicted" for n in names), PATIENCE)
+        newest = c.ask("n4", "keys")["epochs"][-1]
+        self.assertEqual((newest["suite"], float(newest["beta"])), ("aes-256-gcm", 0.2))
+
+        c.start("n5", more=["--config", c.path("agent.toml")])
+        self.assertEqual(c.agents["n5"].wait(PATIENCE), 3, c.log("n5"))
+
+        c.at("n6", "node", "install", c.path("n6.bundle"))
+        c.up("n6", join=["n4"])
+        names.append("n6")
+        c.formed(names)
+
+        if IS_FIRST:
+            self.renew_as_status_says("n1")
+        c.by("authority", "admit", "--name", "n7", "--request", c.read("n7.request").decode(), "--out", c.path("b7"))
+        c.at("n7", "node", "install", c.path("b7"))
+        c.rotate("n1")
+        wait(lambda: all(c.epochs(n) == [5] for n in names), PATIENCE)
+
+        # n2 returns with an epoch 5 of its own, which nobody else has seen.
+        c.up("n2")
+        c.up("n7", join=["n3"])
+        names += ["n2", "n7"]
+        c.formed(names)
+        if IS_FIRST:  # that epoch is in version 1, so it gives way
+            wait(lambda: len({c.ask(n, "keys")["epochs"][-1]["commitment"] for n in names}) == 1, PATIENCE)
+        c.rotate("n1")
+        wait(lambda: all(c.epochs(n) == [6] for n in names), PATIENCE)
+
+        # The order verifies, but n4 has restarted since.
+        self.assertIn("is for generation", self.refusal("force-leave", c.path("n4.left"), "--dir", c.path("n3")))
+        c.at("n3", "revoke", c.path("n6.revoked"))
+        self.assertEqual(c.agents["n6"].wait(PATIENCE), 3)
+        self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
+
+    def test_authorities_and_backups_open(self):
+        c = self.c
+        c.run("authority", "restore", "--from", c.path("authority.backup"), "--out", c.path("restored"))
+        for authority in ("authority", "restored", "standby"):
+            listed = c.by(authority, "list")
+            self.assertRegex(listed, r"n5 .*stolen")
+            self.assertRegex(listed, r"n6 ")
+            unlock = ["--passphrase-file", c.path("passphrase")] if authority == "standby" else []
+            c.by(authority, "admit", "--renew", "n2", "--out", c.path("n2.bundle"), *unlock)
+            self.assertIn("keymaster", c.run("decode", c.path("n2.bundle")))
+            self.assertIn("n5", c.by(authority, "log"))
+
+    def test_commands_that_read_change_nothing(self):
+        c = self.c
+        self.assertEqual(json.loads(c.at("n1", "node", "show", "--json", *c.unlock("n1")))["epoch"], "4")
+        for file in ("n3/ring", "n3/members", "n3/verdicts", "n3/credential", "n6.bundle", "n6.revoked", "n7.request"):
+            c.run("decode", c.path(file))
+            self.assertEqual(c.read(file), (STORED / file).read_bytes())
+        listed = json.loads(c.run("decode", "--json", c.path("n3/members")))
+        self.assertLessEqual({"n1", "n2", "n4"}, {m["credential"]["name"] for m in listed["members"]})
+
+    @unittest.skipUnless((STORED / "n8").exists(), "this release has no shared secrets")
+    def test_a_shared_secret_cluster_forms_again(self):
+        c = self.c
+        c.at("n8", "node", "init", "--shared-secret-file", c.path("shared-secret"))
+        c.up("n8")
+        c.up("n9")
+        c.formed(["n8", "n9"])
+        wait(lambda: c.states("n8")["n9"]["tags"] == {"role": "web"}, PATIENCE)
+
+    @unittest.skipUnless((STORED / "n5.certificate").exists(), "this release has no certificates")
+    def test_a_certificate_verifies(self):
+        key = json.loads(self.c.at("n3", "node", "show", "--json"))["authority"]
+        self.c.run("verify", self.c.path("n5.certificate"), "--authority", key)
+
+
+@unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")
+class Migration(unittest.TestCase):
+    setUp = Stored.setUp
+    refusal = Stored.refusal
+
+    def check_migrated(self, name):
+        for file in ("ring", "members"):
+            old = (STORED / name / file).read_bytes()
+            self.assertEqual(self.c.read(f"{name}/{file}.ca616dc"), old)
+            self.assertNotEqual(self.c.read(f"{name}/{file}"), old)
+        self.assertEqual(self.c.epochs(name), [3, 4])
+        self.assertEqual(self.c.states(name)["n5"]["state"], "evicted")
+        old, new = (json.loads(self.c.run("decode", "--json", self.c.path(f"{name}/{file}")))
+                    for file in ("members.ca616dc", "members"))
+        for listed in (old, new):
+            names = {member["credential"]["name"] for member in listed["members"]}
+            self.assertLessEqual({"n1", "n2", "n3", "n4"} - {name}, names)
+        self.assertEqual((old["live_peak"], old["event_windows"]), (5, 1))
+        self.assertEqual(new["event_windows"], 1)
+
+    def test_old_files_are_kept_across_restarts(self):
+        for name in ("n1", "n3", "n1", "n3"):
+            self.c.up(name)
+            self.check_migrated(name)
+            self.c.crash(name)
+        self.assertEqual(self.c.log("n3").count("converted"), 2)
+        self.assertTrue(self.c.read("n1/ring").startswith(b"QRNGS1"), "a sealed ring stays sealed")
+
+    def test_a_migration_can_stop_at_any_write(self):
+        c = self.c
+        for file in ("ring", "members"):
+            blocked = pathlib.Path(c.path(f"n3/{file}.ca616dc"))
+            blocked.mkdir()  # the copy cannot be written
+            self.assertIn(blocked.name, self.refusal(*c.agent_words("n3")[1:]))
+            self.assertEqual(c.read(f"n3/{file}"), (STORED / "n3" / file).read_bytes())
+            blocked.rmdir()
+        # As after a crash between the copy and the replacement.
+        pathlib.Path(c.path("n3/members.ca616dc")).write_bytes(c.read("n3/members"))
+        c.up("n3")
+        self.check_migrated("n3")
+
+    def test_sealing_covers_the_copy_of_the_ring(self):
+        c = self.c
+        c.up("n3")
+        c.crash("n3")
+        c.at("n3", "node", "seal", "--passphrase-file", c.path("passphrase"))
+        self.assertTrue(c.read("n3/ring.ca616dc").startswith(b"QRNGS1"))
+        c.at("n3", "node", "unseal", "--passphrase-file", c.path("passphrase"))
+        self.assertEqual(c.read("n3/ring.ca616dc"), (STORED / "n3/ring").read_bytes())
+
+    def test_a_sealed_keymaster_is_renewed_in_place(self):
+        c = self.c
+        c.up("n1")
+        c.crash("n1")
+        c.by("authority", "admit", "--renew", "n1", "--dir", c.path("n1"))
+        c.up("n1")
+        self.assertIsNone(c.ask("n1", "status")["rotation_problem"])
+
+    def test_an_old_request_makes_a_keymaster_that_is_told_what_it_lacks(self):
+        c = self.c
+        done = c.call("authority", "admit", "--authority", c.path("authority"), "--name", "n7", "--role", "keymaster",
+                      "--request", c.read("n7.request").decode(), "--out", c.path("b7"))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("needs a new credential", done.stderr)
+        c.at("n7", "node", "install", c.path("b7"))
+        self.assertIn("--name n7 --request", self.refusal(*c.agent_words("n7", bootstrap=True)[1:]))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

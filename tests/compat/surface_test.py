@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""Nothing that a release offered is gone: surface_test.py PROGRAM SIMULATOR COMPILER LIBRARY_USER EMBED_EXAMPLE..."""
+import re
+import subprocess
+import sys
+import unittest
+
+import observe
+from release import HERE, PATIENCE, Cluster, wait
+
+PROGRAM, SIMULATOR, COMPILER, LIBRARY_USER, *EXAMPLES = [word for word in sys.argv[1:] if not word.startswith("-k")]
+SOURCE = HERE.parent.parent
+PROMISED = {line for file in HERE.glob("*/surface.txt") for line in file.read_text().splitlines()}
+# The releases contradict each other here, and the later one holds: f2065456 promises exit code 3.
+PROMISED.remove("exit agent-revoked 1")
+
+
+def promised(kind):
+    out = {fact.split(" ", 1)[1] for fact in PROMISED if fact.startswith(kind + " ")}
+    assert out, f"no release lists any {kind}"
+    return out
+
+
+def is_of_simulator(fact):
+    return fact.startswith(("command quorumor-sim", "flag quorumor-sim", "scenario"))
+
+
+class Surface(unittest.TestCase):
+    maxDiff = None
+
+    def keeps(self, wanted, present):
+        self.assertEqual(sorted(wanted - present), [], "a release offered these: restore them beside any new names")
+
+    def test_program(self):
+        wanted = {f for f in PROMISED if not is_of_simulator(f) and not f.startswith(("cpp ", "stat ", "word "))}
+        self.keeps(wanted, observe.observe(PROGRAM, [route.split() for route in promised("route")]))
+
+    def test_simulator(self):
+        self.keeps(set(filter(is_of_simulator, PROMISED)), observe.simulator(SIMULATOR))
+
+    def test_words(self):
+        code = "".join(file.read_text() for file in SOURCE.glob("node/**/*.cpp"))
+        self.keeps(promised("word"), set(re.findall(r'"([-\w]+=?)(?=")', code)))
+
+    def test_headers(self):
+        lines = [f"#include <quorumor/{header}.h>" for header in ("fuzz", "node", "version")]
+        lines += ["using namespace quorumor;", "using namespace quorumor::fuzz;"]
+        lines += [f"static_assert({assertion});" for assertion in sorted(promised("cpp"))]
+        done = subprocess.run([COMPILER, "-std=c++20", "-fsyntax-only", f"-I{SOURCE}/include", "-xc++", "-"],
+                              input="\n".join(lines), capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_example_configurations(self):
+        for file in HERE.glob("*/examples/agent.toml"):
+            done = subprocess.run([PROGRAM, "config", "check", file], capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+    def keymaster(self):
+        c = Cluster(PROGRAM)
+        self.addCleanup(c.close)
+        c.authority()
+        c.node("n1", roles=["keymaster"])
+        c.bind_words("n1")
+        return c
+
+    def test_library(self):
+        c = self.keymaster()
+        for spelling, done, failure in (("underscores", "leave_done", r"join_failed [^(]*"),
+                                        ("hyphens", "leave-done", r"join-failed .* \(127\.0\.0\.1:\d+\)")):
+            c.bind_words("nobody")
+            lines = subprocess.run([LIBRARY_USER, c.path("n1"), c.address("nobody"), spelling], capture_output=True,
+                                   text=True, check=True, timeout=PATIENCE).stdout
+            self.keeps(promised("stat"), set(re.findall(r"^stat (\w+)$", lines, re.MULTILINE)))
+            self.assertRegex(lines, f"(?m)^notice {done} ")
+            self.assertRegex(lines, f"(?m)^notice {failure}$")
+
+    def test_embed_examples(self):
+        self.assertTrue(EXAMPLES)
+        for example in EXAMPLES:
+            c = self.keymaster()
+            c.node("n2")
+            c.bind_words("n2")
+            c.up("n1", bootstrap=True)
+            with subprocess.Popen([example, c.path("n2"), c.address("n2"), "--join", c.address("n1")], text=True,
+                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as program:
+                wait(lambda: c.states("n1").get("n2", {}).get("state") == "alive", PATIENCE)
+                printed = program.communicate("\n", PATIENCE)[0]
+            self.assertEqual(program.returncode, 0)
+            self.assertIn("member n2 alive (this program)", printed)
+            self.assertIn("member n1 ", printed)
+            wait(lambda: c.states("n1")["n2"]["state"] == "left", PATIENCE)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + [word for word in sys.argv[1:] if word.startswith("-k")])
