@@ -9,7 +9,6 @@
 #include "node/agent/runtime_settings.h"
 #include "node/agent/service_notify.h"
 #include "node/agent/system_database.h"
-#include "node/agent/trim.h"
 #include "node/driver/clock.h"
 #include "node/handlers/handlers.h"
 #include "quorumor/version.h"
@@ -17,6 +16,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+
+#include <malloc.h>
 
 #include <csignal>
 #include <cstdio>
@@ -347,7 +348,7 @@ void Agent::arm_expiry_timer() {
   });
 }
 
-// Once after the start; while many join by this agent; and once more when they have joined.
+// Returns free heap pages to the system: after the start, during a burst of joins, and once after that burst.
 void Agent::trim_after(Duration pause) {
   trim_timer_.expires_after(pause);
   trim_timer_.async_wait([this](Error cancelled) {
@@ -356,7 +357,7 @@ void Agent::trim_after(Duration pause) {
     const bool are_many = !streams_at_trim_ || streams - *streams_at_trim_ >= kManyStreams;
     const bool is_over = had_many_streams_ && streams == streams_before_;
     if (are_many || is_over) {
-      trim_memory();
+      malloc_trim(0);
       streams_at_trim_ = streams;
       had_many_streams_ = are_many;
     }

@@ -14,7 +14,7 @@ import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from compare_clusters import Quorumor, Serf  # noqa: E402
-from agents import Watchdog, cpu_seconds, end_well_on_signals, resident_kib  # noqa: E402
+from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
 from networks import Namespaces, Refused  # noqa: E402
 
 SETTLE = 15   # seconds after the last join; by then both have told everybody everything
@@ -44,9 +44,9 @@ class Table:
         return "".join("| " + " | ".join(row) + " |\n" for row in rows)
 
 
-def proportional_kib(pid):
+def memory_kib(pid, field):
     with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as rollup:
-        return next(int(line.split()[1]) for line in rollup if line.startswith("Pss:"))
+        return next(int(line.split()[1]) for line in rollup if line.startswith(field + ":"))
 
 
 def traffic(cluster):
@@ -88,8 +88,10 @@ def measure_idle(table, clusters):
     costs = Costs(clusters)
     time.sleep(IDLE)
     costs.add_to(table, "idle")
-    for what, measure in (("resident memory (RSS), MB, mean", resident_kib), ("its share (PSS), MB, mean", proportional_kib)):
-        table.add(what, 1, *(statistics.mean(measure(c.agents[n].pid) for n in c.names) * 1024 / 1e6 for c in clusters))
+    for what, field in (("private dirty memory", "Private_Dirty"), ("proportional memory (PSS)", "Pss"),
+                        ("resident memory (RSS)", "Rss")):
+        table.add(f"{what}, MB, mean", 1,
+                  *(statistics.mean(memory_kib(c.agents[n].pid, field) for n in c.names) * 1024 / 1e6 for c in clusters))
 
 
 def measure_queries(table, clusters):

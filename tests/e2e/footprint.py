@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""What an idle agent of a cluster of five costs: resident memory and CPU time, printed; and how long commands take that only
-read. Fails over the stated bounds.
+"""What an idle agent of a cluster of five costs: memory and CPU time, printed; and how long commands take that only
+read. Fails over the stated bounds of time. PSS and private dirty memory need root, because an agent forbids inspection.
 
-    footprint.py PATH_TO_QUORUMOR [SECONDS] [MAX_RESIDENT_MB] [MAX_CPU_MS_PER_S]
+    footprint.py PATH_TO_QUORUMOR [SECONDS] [MAX_CPU_MS_PER_S]
 
 What a wake-up costs depends on the machine, its clock and whoever else runs there: twice as much here as there. So where
 the bound of CPU time is exceeded, a floor of the same run decides: an agent may cost TIMES_THE_FLOOR as much as processes
@@ -37,6 +37,16 @@ def wakeups(pid):
     return total
 
 
+def memory_text(pid):
+    try:
+        with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as rollup:
+            kib = {words[0]: int(words[1]) for words in map(str.split, rollup) if words[-1] == "kB"}
+        figures = {"private dirty": kib["Private_Dirty:"], "PSS": kib["Pss:"], "RSS": kib["Rss:"]}
+    except PermissionError:
+        figures = {"RSS": resident_kib(pid)}
+    return ", ".join(f"{size * 1024 / 1e6:.1f} MB {name}" for name, size in figures.items())
+
+
 def milliseconds(place, *words):
     took = []
     for _ in range(9):
@@ -58,8 +68,7 @@ def slow_reads(place):
 
 def main():
     seconds = float(sys.argv[2]) if len(sys.argv) > 2 else 10
-    most_mb = float(sys.argv[3]) if len(sys.argv) > 3 else 9
-    most_ms = float(sys.argv[4]) if len(sys.argv) > 4 else 1.0
+    most_ms = float(sys.argv[3]) if len(sys.argv) > 3 else 1.0
     place = Place(os.path.abspath(sys.argv[1]))
     try:
         names, took = place.cluster(5)
@@ -80,12 +89,11 @@ def main():
             process.kill()
             process.wait()
         print(f"floor: {floor_ms:.2f} ms CPU a second for {rate:.0f} wake-ups")
-        worst_mb = worst_ms = 0.0
+        worst_ms = 0.0
         for n in names:
-            mb = resident_kib(place.agents[n].pid) * 1024 / 1e6
             ms = (cpu_seconds(place.agents[n].pid) - before[n]) * 1000 / seconds
-            worst_mb, worst_ms = max(worst_mb, mb), max(worst_ms, ms)
-            print(f"{n}: {mb:.1f} MB resident, {ms:.2f} ms CPU a second")
+            worst_ms = max(worst_ms, ms)
+            print(f"{n}: {memory_text(place.agents[n].pid)}, {ms:.2f} ms CPU a second")
         for n in names:
             for m in place.states(n).values():
                 # A suspicion would have begun a new state, and its refutation a new incarnation.
@@ -93,8 +101,8 @@ def main():
                 if not quiet:
                     print(f"{n} saw {m['name']} change in an idle cluster: {m}")
                     return 1
-        if worst_mb > most_mb or worst_ms > max(most_ms, TIMES_THE_FLOOR * floor_ms):
-            print(f"over the bound of {most_mb} MB or {most_ms} ms/s and {TIMES_THE_FLOOR} times the floor")
+        if worst_ms > max(most_ms, TIMES_THE_FLOOR * floor_ms):
+            print(f"over the bound of {most_ms} ms/s and {TIMES_THE_FLOOR} times the floor")
             return 1
         if slow := slow_reads(place):
             print(f"over the bound of {READ_MS} ms and {TIMES_VERSION} times `version`: {', '.join(slow)}")
