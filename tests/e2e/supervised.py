@@ -86,9 +86,22 @@ class Supervised(unittest.TestCase):
             text = file.read().replace("/usr/local/bin/quorumor", PROGRAM)
         with open(unit, "w", encoding="utf-8") as file:
             file.write(text)
-        for words in (["verify", unit], ["security", "--offline=true", "--threshold=20", "--no-pager", unit]):
+        for words in (["verify", "--man=no", unit], ["security", "--offline=true", "--threshold=20", "--no-pager", unit]):
             done = subprocess.run(["systemd-analyze", *words], capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_the_unit_does_not_restart_for_ever(self):
+        with open(os.path.join(ROOT, "packaging", "systemd", "quorumor.service"), encoding="utf-8") as file:
+            unit = dict(re.findall(r"^(\w+)=(.*)$", file.read(), re.M))
+        with open(self.place.path("wrong.toml"), "w", encoding="utf-8") as file:
+            file.write("no_such_key = 1\n")
+        for config in (file.name, self.place.path("missing.toml")):
+            code = self.place.call(*unit["ExecStart"].replace("/etc/quorumor/agent.toml", config).split()[1:]).returncode
+            self.assertIn(str(code), unit["RestartPreventExitStatus"].split())
+        self.assertNotIn("ExecStartPre", unit)  # systemd restarts after its failure, whatever the exit code
+        # For other failures, the restarts must reach the start limit within its interval.
+        self.assertLess(int(unit["StartLimitBurst"]) * int(unit["RestartSec"]), int(unit["StartLimitIntervalSec"]))
+        self.assertEqual(unit["KillMode"], "mixed")
 
     def test_sighup_reads_the_file_again(self):
         p = self.place
