@@ -17,6 +17,8 @@ find_package(spdlog REQUIRED)
 # toml++ as headers: its package would link the shared library, which has exceptions.
 find_path(QUORUMOR_TOML_INCLUDE_DIR toml++/toml.h REQUIRED)
 mark_as_advanced(QUORUMOR_TOML_INCLUDE_DIR)
+add_library(Toml::headers INTERFACE IMPORTED)
+target_include_directories(Toml::headers INTERFACE ${QUORUMOR_TOML_INCLUDE_DIR})
 find_package(Sodium REQUIRED)
 find_package(Cares REQUIRED)
 find_package(MaxMindDB)  # optional: the setting asn_database needs it

@@ -11,6 +11,8 @@ if(Cares_FOUND AND NOT TARGET Cares::cares)
   add_library(Cares::cares UNKNOWN IMPORTED)
   set_target_properties(Cares::cares PROPERTIES
     IMPORTED_LOCATION "${Cares_LIBRARY}"
-    INTERFACE_INCLUDE_DIRECTORIES "${Cares_INCLUDE_DIR}")
+    INTERFACE_INCLUDE_DIRECTORIES "${Cares_INCLUDE_DIR}"
+    # c-ares 1.28 deprecates ares_search and ares_parse_srv_reply. Debian 12 has 1.18, which lacks their replacements.
+    INTERFACE_COMPILE_DEFINITIONS CARES_NO_DEPRECATED)
 endif()
 mark_as_advanced(Cares_INCLUDE_DIR Cares_LIBRARY)

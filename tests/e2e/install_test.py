@@ -163,13 +163,13 @@ def main():
         run("cmake", "--build", folder / "embed")
         run(prefix / "bin" / "quorumor", "--version")
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
-        if shutil.which("clang++-14"):  # scripts/test installs it
+        if shutil.which("clang++"):  # scripts/test installs it
             run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",
-                "-DCMAKE_CXX_COMPILER=clang++-14")
+                "-DCMAKE_CXX_COMPILER=clang++")
             run("cmake", "--build", folder / "fuzz")
             check_fuzzing(folder / "fuzz" / "fuzz_balancer", folder / "fuzz")
         else:
-            print("no clang++-14: examples/fuzz was not tried")
+            print("no clang++: examples/fuzz was not tried")
     print("install test: ok")
     return 0
 
