@@ -1,10 +1,14 @@
 // The command line's entry: parses, names mistakes, runs the one command that was chosen.
 #include "crypto/secret.h"
+#include "node/cli/build_info.h"
+#include "node/cli/manual_commands.h"
 #include "node/disk/core_dumps.h"
+#include "node/tool/answer.h"
 #include "node/tool/cli11.h"
 #include "node/tool/commands.h"
 #include "node/tool/mistakes.h"
 #include "quorumor/version.h"
+#include "wire/limits.h"
 
 #include <algorithm>
 #include <csignal>
@@ -51,11 +55,30 @@ void add_commands(CLI::App& app, quorumor::Chosen& chosen) {
   quorumor::add_dev_command(app, chosen);
 }
 
+// Scripts read the first line, which is the same as the output of --version.
+int print_version(bool as_json) {
+  using quorumor::limits::kVersion;
+  std::string text = std::string("quorumor ") + quorumor::kVersionText + "\ncommit: " + quorumor::build_commit() +
+                     "\nprotocol: " + std::to_string(kVersion) + " to " + std::to_string(kVersion) + "\n";
+  boost::json::object libraries;
+  for (const auto& [name, version] : quorumor::library_versions()) {
+    text += name + ": " + version + "\n";
+    libraries[name] = version;
+  }
+  return quorumor::print_answer(as_json, text,
+                                {{"version", quorumor::kVersionText},
+                                 {"commit", quorumor::build_commit()},
+                                 {"protocol_min", kVersion},
+                                 {"protocol_max", kVersion},
+                                 {"libraries", std::move(libraries)}});
+}
+
 // `version` and `help [COMMAND...]`, as words beside the flags.
 void add_words(CLI::App& app, quorumor::Chosen& chosen) {
-  app.add_subcommand("version", "Print this program's version")->callback([&chosen] {
-    chosen = [] { return std::printf("quorumor %s\n", quorumor::kVersionText) > 0 ? 0 : 1; };
-  });
+  auto as_json = std::make_shared<bool>(false);
+  auto* version = app.add_subcommand("version", "Print the version, commit, protocol range and library versions");
+  version->add_flag("--json", *as_json, "Print JSON");
+  version->callback([&chosen, as_json] { chosen = [as_json] { return print_version(*as_json); }; });
   auto words = std::make_shared<std::vector<std::string>>();
   auto* help = app.add_subcommand("help", "Show the help for a command");
   help->add_option("COMMAND", *words, "Such as: keys rotate");
@@ -90,7 +113,7 @@ void group_commands(CLI::App& app) {
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send events and queries", {"event", "query"}},
       {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave"}},
-      {"Get help", {"version", "help"}}};
+      {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);
   }
@@ -102,6 +125,7 @@ std::optional<int> parse(int argc, char** argv, quorumor::Chosen& chosen) {
   CLI::App app{"quorumor: secure, Byzantine-hardened gossip membership"};
   add_commands(app, chosen);
   add_words(app, chosen);
+  quorumor::add_manual_commands(app, chosen);
   group_commands(app);
   app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = quorumor::find_mistake(app, argc, argv)) return quorumor::report(*mistake);

@@ -327,7 +327,7 @@ def check_rough_edges(place):
     done = place.call("membres", *n1)
     assert (done.returncode, done.stderr.count("\n")) == (2, 1) and "'membres'" in done.stderr, done
     version = re.search(r"project\(quorumor VERSION ([\d.]+)", read("CMakeLists.txt")).group(1)
-    assert place.run("version") == place.run("--version") == f"quorumor {version}\n"
+    assert place.run("version").splitlines(keepends=True)[0] == place.run("--version") == f"quorumor {version}\n"
 
     tags = place.run("tags", "--dir", place.path("n2"))
     place.agents["n2"].send_signal(signal.SIGHUP)
