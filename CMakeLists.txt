@@ -9,7 +9,9 @@ option(QUORUMOR_FUZZ "Build libFuzzer targets (clang)" OFF)
 set(QUORUMOR_FUZZ_ENGINE "-fsanitize=fuzzer" CACHE STRING "How fuzz targets link their engine; empty: none")
 set(QUORUMOR_FUZZED "" CACHE STRING "Which rooms fuzzers see, as a regular expression; empty: all")
 set(QUORUMOR_FUZZ_EDGES_ONLY "^$" CACHE STRING "Which rooms tell fuzzers no operands of comparisons, as a regular expression")
-option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs" ON)
+# Off in a subproject, because the distribution's archives cannot be linked into a shared object.
+option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs" ${PROJECT_IS_TOP_LEVEL})
+option(QUORUMOR_SHARED "Make quorumor::quorumor a shared library; needs QUORUMOR_STATIC=OFF" OFF)
 set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
 option(QUORUMOR_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 

@@ -1,5 +1,5 @@
-# What `cmake --install` puts where: the program, the public headers, the archives behind them, and a CMake package
-# with two targets for users: quorumor::quorumor, and quorumor::fuzz for their fuzz targets.
+# What `cmake --install` puts where: the programs with their man pages and completions, the public headers, the
+# libraries, and a CMake package with two targets for users: quorumor::quorumor, and quorumor::fuzz for their fuzz targets.
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/quorumor)
@@ -24,17 +24,30 @@ function(quorumor_closure target result)
   set(${result} ${found} PARENT_SCOPE)
 endfunction()
 
-add_library(quorumor_quorumor INTERFACE)
+set(quorumor_targets "")
+if(QUORUMOR_SHARED)
+  include(SharedLibrary)
+else()
+  add_library(quorumor_quorumor INTERFACE)
+  target_link_libraries(quorumor_quorumor INTERFACE quorumor_node_embed)
+  quorumor_closure(quorumor_quorumor quorumor_targets)
+endif()
 add_library(quorumor::quorumor ALIAS quorumor_quorumor)
-target_link_libraries(quorumor_quorumor INTERFACE quorumor_node_embed)
 set_target_properties(quorumor_quorumor PROPERTIES EXPORT_NAME quorumor)
 set_target_properties(quorumor_flags PROPERTIES EXPORT_NAME flags)
 add_library(quorumor::fuzz ALIAS quorumor_sim_embed)
 set_target_properties(quorumor_sim_embed PROPERTIES EXPORT_NAME fuzz)
 
-set(quorumor_targets "")
-quorumor_closure(quorumor_quorumor quorumor_targets)
 quorumor_closure(quorumor_sim_embed quorumor_targets)
+
+# No installed header includes Boost, so a program that uses the installed library may have any Boost, or none.
+foreach(target IN LISTS quorumor_targets)
+  get_target_property(links ${target} INTERFACE_LINK_LIBRARIES)
+  if(links)
+    list(TRANSFORM links REPLACE "^Boost::headers$" "$<BUILD_INTERFACE:Boost::headers>")
+    set_property(TARGET ${target} PROPERTY INTERFACE_LINK_LIBRARIES ${links})
+  endif()
+endforeach()
 
 install(TARGETS ${quorumor_targets} EXPORT quorumorTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development
@@ -54,7 +67,24 @@ install(FILES
   ${CMAKE_CURRENT_LIST_DIR}/FindCares.cmake
   DESTINATION ${package_dir} COMPONENT development)
 
-if(TARGET quorumor)
-  install(FILES examples/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor/examples COMPONENT runtime)
-  install(TARGETS quorumor RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
+install(FILES examples/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor/examples COMPONENT runtime)
+install(TARGETS quorumor RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
+# OPTIONAL, here and below: a build of only the agent and the libraries can still be installed.
+install(TARGETS quorumor-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime OPTIONAL)
+
+# Everything that `cmake --install` needs, without the tests.
+add_custom_target(quorumor_installed)
+add_dependencies(quorumor_installed quorumor quorumor-sim quorumor_quorumor quorumor_node_embed quorumor_sim_embed)
+
+# Each program writes its own man pages and completions, so a cross build has none.
+if(NOT CMAKE_CROSSCOMPILING)
+  set(manual ${PROJECT_BINARY_DIR}/manual)
+  add_custom_command(OUTPUT ${manual}.stamp VERBATIM
+    DEPENDS quorumor quorumor-sim ${CMAKE_CURRENT_LIST_DIR}/Manual.cmake
+    COMMAND ${CMAKE_COMMAND} -DOUT=${manual} "-DPROGRAMS=$<TARGET_FILE:quorumor>;$<TARGET_FILE:quorumor-sim>"
+      -P ${CMAKE_CURRENT_LIST_DIR}/Manual.cmake)
+  add_custom_target(quorumor_manual ALL DEPENDS ${manual}.stamp)
+  add_dependencies(quorumor_installed quorumor_manual)
+  install(DIRECTORY ${manual}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime OPTIONAL)
+  install(DIRECTORY ${manual}/share/ DESTINATION ${CMAKE_INSTALL_DATADIR} COMPONENT runtime OPTIONAL)
 endif()

@@ -62,6 +62,8 @@ function(quorumor_program name)
   add_executable(${name} ${PROGRAM_SOURCES})
   quorumor_together(${name})
   target_link_libraries(${name} PRIVATE ${PROGRAM_LINKS})
+  # spdlog's package names the shared libfmt, which the programs do not use.
+  target_link_options(${name} PRIVATE LINKER:--as-needed)
   if(QUORUMOR_STATIC)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
   endif()

@@ -40,6 +40,13 @@ if(NOT QUORUMOR_SANITIZE)
   set_tests_properties(e2e_slow_disk PROPERTIES SKIP_RETURN_CODE 77)
   quorumor_e2e(reflection $<TARGET_FILE:quorumor>)
   quorumor_e2e(install_test ${CMAKE_BINARY_DIR})
+  quorumor_e2e(manual $<TARGET_FILE:quorumor>)
+  quorumor_e2e(hardening $<TARGET_FILE:quorumor> --build-type=$<CONFIG>)
+  foreach(source installed fetched)
+    add_test(NAME e2e_library_${source} COMMAND ${PROJECT_SOURCE_DIR}/tests/packages/consume ${source} ${CMAKE_BINARY_DIR})
+  endforeach()
+  set_tests_properties(e2e_library_installed PROPERTIES LABELS e2e TIMEOUT 600)
+  set_tests_properties(e2e_library_fetched PROPERTIES LABELS "e2e;full" TIMEOUT 1800 PROCESSORS 4)
   set_tests_properties(e2e_keys PROPERTIES COST 65)  # seconds: ctest begins with the longest
   set_tests_properties(e2e_strangers PROPERTIES COST 50)
 
