@@ -68,7 +68,10 @@ TEST_CASE("no counter is forgotten or shown twice") {
     for (std::size_t at = text.find(end); at != std::string::npos; at = text.find(end, at + 1)) ++found;
     return found;
   };
-  for (std::size_t i = 0; i < sizeof(Counters) / 8; ++i) CHECK(count(1'000'000 + i) == 1);
+  const std::uint64_t renamed = view.stats.counters.last_probes;  // also shown as last_looks
+  for (std::size_t i = 0; i < sizeof(Counters) / 8; ++i) {
+    CHECK(count(1'000'000 + i) == (1'000'000 + i == renamed ? 2 : 1));
+  }
   for (std::size_t i = 0; i < sizeof(DriverCounters) / 8; ++i) CHECK(count(2'000'000 + i) == 1);
 }
 
