@@ -1,7 +1,13 @@
-# doctest, one program a room; the slow ones carry the label `slow`, real agents `e2e`.
+# doctest, one program a room.
 #
 # scripts/test gives ctest two places a processor. What computes takes two of them (PROCESSORS 2); real agents mostly
 # wait, and take one.
+#
+# Labels choose the tests for scripts/test:
+#   e2e      real agents; runs against the optimised programs, and with sanitizers where it is defined for them
+#   release  runs only against the optimised programs
+#   slow     left out by --quick
+#   full     runs only with --full
 find_package(doctest REQUIRED)
 add_library(quorumor_test_main STATIC support/main.cpp support/vectors.cpp)
 target_include_directories(quorumor_test_main PUBLIC ${PROJECT_SOURCE_DIR}/tests)
@@ -12,14 +18,14 @@ target_link_libraries(quorumor_test_main PUBLIC doctest::doctest quorumor_flags 
 # quorumor_test(<name> SOURCES ... LINKS ... [LABELS ...] [HOT] [MEMO] [COUNTS_MEMORY])
 # HOT: it computes for long, in its own code or in what the compiler takes from headers. Others are not optimised, which
 # would take longer than they run; what they test is.
-# MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). Sanitizers make the
-# rest so slow that optimising pays there.
+# MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). It is `slow`.
 # COUNTS_MEMORY: it asks support/allocations.h.
 function(quorumor_test name)
   cmake_parse_arguments(TEST "HOT;MEMO;COUNTS_MEMORY" "" "SOURCES;LINKS;LABELS" ${ARGN})
   if(TEST_MEMO)
     list(APPEND TEST_SOURCES ${PROJECT_SOURCE_DIR}/tests/support/memo_on.cpp)
     list(APPEND TEST_LINKS quorumor_sim_memo)
+    list(APPEND TEST_LABELS slow)
   endif()
   if(TEST_COUNTS_MEMORY)
     set(counter ${PROJECT_SOURCE_DIR}/tests/support/allocations.cpp)
@@ -29,7 +35,7 @@ function(quorumor_test name)
   add_executable(test_${name} ${TEST_SOURCES})
   set_target_properties(test_${name} PROPERTIES QUORUMOR_UNFUZZED ON)
   quorumor_together(test_${name})
-  if(NOT TEST_HOT AND NOT (TEST_MEMO AND QUORUMOR_SANITIZE))
+  if(NOT TEST_HOT)
     quorumor_unoptimised(test_${name})
   endif()
   target_link_libraries(test_${name} PRIVATE quorumor_test_main ${TEST_LINKS})
@@ -44,6 +50,14 @@ endfunction()
 foreach(room base crypto wire membership defense sync node sim scenarios e2e compat)
   add_subdirectory(${room})
 endforeach()
+foreach(folder e2e compat)
+  set_property(DIRECTORY ${folder} PROPERTY LABELS e2e)
+endforeach()
+
+# What the tests with the labels `e2e` and `release` run.
+get_property(compat_programs DIRECTORY compat PROPERTY BUILDSYSTEM_TARGETS)
+add_custom_target(products)
+add_dependencies(products quorumor_installed ${compat_programs})
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})

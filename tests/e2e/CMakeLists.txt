@@ -53,11 +53,11 @@ if(NOT QUORUMOR_SANITIZE)
   # These measure what a machine gives: nothing runs beside them.
   if(QUORUMOR_BENCH)
     quorumor_e2e(floods $<TARGET_FILE:quorumor> $<TARGET_FILE:quorumor-insider>)
-    set_tests_properties(e2e_floods PROPERTIES RUN_SERIAL ON)
+    set_tests_properties(e2e_floods PROPERTIES RUN_SERIAL ON LABELS full)
   endif()
   if(QUORUMOR_STATIC AND CMAKE_BUILD_TYPE STREQUAL Release)
     quorumor_e2e(footprint $<TARGET_FILE:quorumor> 20)
-    set_tests_properties(e2e_footprint PROPERTIES RUN_SERIAL ON)
+    set_tests_properties(e2e_footprint PROPERTIES RUN_SERIAL ON LABELS full)
   endif()
 
   # Mostly waiting, each in network namespaces of its own where that is allowed: several may run at a time. SECONDS is

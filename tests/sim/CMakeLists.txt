@@ -21,7 +21,7 @@ set(sim $<TARGET_FILE:quorumor-sim>)
 quorumor_sim_test(sim_cli 600 "" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/cli_test.py ${sim})
 quorumor_sim_test(sim_attack_book 60 "" Python3::Interpreter ${PROJECT_SOURCE_DIR}/scripts/lib/attacks.py check ${sim})
 quorumor_sim_test(sim_swarm_small 300 "" ${sim} swarm --seeds 6)
-quorumor_sim_test(sim_scenarios 900 "slow;release" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${sim}
+quorumor_sim_test(sim_scenarios 900 "full;release" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${sim}
   ${PROJECT_SOURCE_DIR}/sim/scenarios)
 # A sample of scripts/siege; without the defense it must find members that are wrongly declared dead.
 foreach(protocol quorumor swim+lifeguard)
