@@ -74,7 +74,7 @@ std::optional<ByteVector> from_base64(std::string_view text) {
 }
 
 Fallible<EventOrder> parse_event(std::string_view body) {
-  json::error_code error;
+  boost::system::error_code error;
   const json::value value = json::parse(json::string_view(body.data(), body.size()), error);
   if (error) return misuse("the body is not JSON: " + error.message());
   if (!value.is_object()) return misuse("the body is not a JSON object");

@@ -15,7 +15,7 @@ namespace quorumor {
 // would keep only one, and a body that is not JSON would crash the agent.
 static inline Fallible<boost::json::object> parse_object(std::string_view body) {
   namespace json = boost::json;
-  json::error_code error;
+  boost::system::error_code error;
   json::value value = json::parse(json::string_view(body.data(), body.size()), error);
   if (error) return misuse("the body is not JSON: " + error.message());
   if (!value.is_object()) return misuse("the body is not a JSON object");

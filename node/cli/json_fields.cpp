@@ -15,7 +15,7 @@ const json::value* find(const json::object& from, std::string_view key) {
 }  // namespace
 
 Fallible<json::value> parse_json(std::string_view from) {
-  json::error_code error;
+  boost::system::error_code error;
   json::value out = json::parse(json::string_view(from.data(), from.size()), error);
   if (error) return fail("the agent's answer is not JSON; use the same version of quorumor as the agent");
   return out;

@@ -12,7 +12,7 @@ namespace quorumor {
 // named `parse_object`, because the admin API has a function of that name (node/admin/json_body.h), and the linker
 // could confuse the two.
 inline std::optional<boost::json::object> parse_stored_object(std::string_view text) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   boost::json::parse_options options;
   options.max_depth = 4;
   boost::json::value value = boost::json::parse({text.data(), text.size()}, error, {}, options);

@@ -2,7 +2,7 @@
 
 #include "sim/cli/commands.h"
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 namespace quorumor::sim {
 

@@ -7,7 +7,7 @@
 #include "sim/scenario/figures.h"
 #include "sim/scenario/keys.h"
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <cstdio>
 #include <memory>

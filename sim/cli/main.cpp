@@ -5,9 +5,7 @@
 #include "quorumor/version.h"
 #include "sim/cli/commands.h"
 
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
+#include <CLI/CLI.hpp>
 
 #include <csignal>
 #include <cstdio>

@@ -4,7 +4,7 @@
 #include "sim/report/json.h"
 #include "sim/report/page.h"
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <unistd.h>
 #include <cerrno>

@@ -4,7 +4,7 @@
 #include "sim/cli/summary_view.h"
 #include "sim/cli/trace_file.h"
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <cstdio>
 #include <memory>

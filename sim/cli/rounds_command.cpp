@@ -5,7 +5,7 @@
 #include "sim/rounds/rounds.h"
 
 #include <fmt/format.h>
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <cmath>
 #include <cstdio>

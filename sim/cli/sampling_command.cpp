@@ -7,7 +7,7 @@
 #include "sim/sampling/peer_views.h"
 
 #include <fmt/format.h>
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <cmath>
 #include <memory>

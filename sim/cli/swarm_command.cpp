@@ -6,7 +6,7 @@
 #include "sim/cli/trace_file.h"
 #include "sim/run/swarm.h"
 
-#include <CLI/App.hpp>
+#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <cstdio>

@@ -6,9 +6,7 @@
 
 #include "helpers.h"
 
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
+#include <CLI/CLI.hpp>
 
 using namespace quorumor;
 using namespace quorumor::test;
