@@ -40,6 +40,8 @@ void Revocations::restore(const std::vector<VerdictRecord>& records, const std::
       s_.verdicts.add(decoded.value(), digest, r.record);
     } else if (r.kind == RumorKind::proof) {
       restore_proof(r.record);
+    } else if (r.kind == RumorKind::features) {
+      if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
     } else {
       const auto decoded = decode_force_leave(rumor.content());
       if (!decoded || s_.verdicts.judge(decoded.value()) != Verdicts::Fit::news) continue;
@@ -82,6 +84,7 @@ IntakeResult Revocations::take(const Rumor& rumor) {
     case RumorKind::revocation: return revocation(rumor);
     case RumorKind::force_leave: return force_leave(rumor);
     case RumorKind::endorsement: return endorsement(rumor);
+    case RumorKind::features: return feature_order(rumor);
     case RumorKind::proof: return proof(rumor);
     default: return IntakeResult::refused;
   }
@@ -128,6 +131,24 @@ IntakeResult Revocations::force_leave(const Rumor& rumor) {
     bind(*member);
     apply(*member);
   }
+  return IntakeResult::accepted;
+}
+
+IntakeResult Revocations::hold_feature_order(const FeatureOrder& order, const Rumor& rumor) {
+  if (s_.verdicts.judge(order) == Verdicts::Fit::known) return IntakeResult::known;
+  const IntakeResult checked = check(SignDomain::features, rumor);
+  if (checked == IntakeResult::accepted) s_.verdicts.add(order, to_vector(rumor.record));
+  return checked;
+}
+
+IntakeResult Revocations::feature_order(const Rumor& rumor) {
+  const auto decoded = decode_feature_order(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  if (const auto held = hold_feature_order(decoded.value(), rumor); held != IntakeResult::accepted) return held;
+  s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
+  unwritten_ = true;
+  s_.queue.push(key_of(decoded.value()), rumor);
+  self_.adapt();
   return IntakeResult::accepted;
 }
 
@@ -248,12 +269,19 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
   const Rumor rumor{kind, record, {}};
   NodeId about{};
   RumorKey key{kind, {}, {}};
+  SignDomain domain = SignDomain::revocation;
   if (kind == RumorKind::revocation) {
     const auto decoded = decode_revocation(rumor.content());
     if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
     about = decoded.value().id;
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
+  } else if (kind == RumorKind::features) {
+    const auto decoded = decode_feature_order(rumor.content());
+    if (!decoded) return VerdictError::malformed;
+    key = key_of(decoded.value());
+    domain = SignDomain::features;
   } else {
+    domain = SignDomain::force_leave;
     const auto decoded = decode_force_leave(rumor.content());
     if (!decoded || decoded.value().generation == Generation{}) return VerdictError::malformed;
     about = key.about = decoded.value().id;
@@ -262,10 +290,7 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
   switch (take(rumor)) {
     case IntakeResult::accepted: ++s_.counters.rumors_accepted; return std::nullopt;
     case IntakeResult::known:
-      if (check(kind == RumorKind::revocation ? SignDomain::revocation : SignDomain::force_leave, rumor) !=
-          IntakeResult::accepted) {
-        return VerdictError::wrong_signature;
-      }
+      if (check(domain, rumor) != IntakeResult::accepted) return VerdictError::wrong_signature;
       s_.queue.push(key, rumor);
       return std::nullopt;
     case IntakeResult::forged:

@@ -28,6 +28,9 @@
 //   those signed by an authority are held, and at most kEndorsedMax. A record signed by a key that is not endorsed here
 //   yet is refused without a penalty for its sender; it comes again with the next sync, after the endorsements.
 //
+// * Feature order (wire/features.h): held, persisted and spread like a verdict. From then on this node refuses the
+//   members that lack one of its features, and so never sends them the order.
+//
 // An attacker can still: withhold the record from a revoked thief, which then keeps sending, but no member answers it.
 // Each forged record costs one signature check, and one more for each endorsed key; nothing else changes.
 #pragma once
@@ -62,7 +65,7 @@ class Revocations {
   void start();
 
   // --- rumors ---
-  // Requires: a revocation, a force-leave, a proof or an endorsement.
+  // Requires: a revocation, a force-leave, a proof, an endorsement or a feature order.
   IntakeResult take(const Rumor& rumor);
   // Two verified records of a member contradict each other: makes the proof, and treats it like one that others send.
   void convict(const TwoStories& met);
@@ -94,6 +97,8 @@ class Revocations {
   IntakeResult revocation(const Rumor& rumor);
   IntakeResult force_leave(const Rumor& rumor);
   IntakeResult endorsement(const Rumor& rumor);
+  IntakeResult feature_order(const Rumor& rumor);
+  IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
   IntakeResult proof(const Rumor& rumor);
   IntakeResult check(SignDomain domain, const Rumor& rumor);
   IntakeResult copy(const Proof& proof, const Rumor& rumor);

@@ -14,7 +14,7 @@ Digest verdict_checksum(Bytes bytes) noexcept { return hash("quorumor verdicts",
 
 bool is_verdict(RumorKind kind) noexcept {
   return kind == RumorKind::revocation || kind == RumorKind::force_leave || kind == RumorKind::endorsement ||
-         kind == RumorKind::proof;
+         kind == RumorKind::proof || kind == RumorKind::features;
 }
 
 }  // namespace

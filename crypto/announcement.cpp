@@ -44,12 +44,19 @@ bool read_head(Reader& r, AnnouncementHead& out) noexcept {
 
 bool is_version_1(Bytes content) noexcept { return !content.empty() && content.front() == std::byte{1}; }
 
-// False if the content does not end with the list.
+// False if the list is too long, or cut off.
 bool read_revocations(Reader& r, Announcement& out) {
   const std::size_t count = r.u8();
   if (r.failed() || count > kAnnouncedRevocationsMax) return false;
   for (std::size_t i = 0; i < count; ++i) out.revocations.push_back(r.array<32>());
-  return r.finish();
+  return !r.failed();
+}
+
+// False if they are stated as 0: no features have one encoding, that of protocol 1.
+bool read_features(Reader& r, Announcement& out) noexcept {
+  if (r.left() == 0) return true;
+  out.parameters.features = r.u32();
+  return out.parameters.features != 0;
 }
 
 Result<Announcement, AnnouncementError> decode_version_1(Bytes content) {
@@ -73,7 +80,7 @@ Result<Announcement, AnnouncementError> decode_version_1(Bytes content) {
   p.min_interval_s = std::clamp(r.u32(), kIntervalFloorLeast, kIntervalMost);
   p.interval_floor_s = std::min(p.interval_floor_s, p.min_interval_s);
   out.signed_at = wall_from_millis(std::min(r.i64(), kSignedTimeMax));
-  if (!read_revocations(r, out)) return AnnouncementError::malformed;
+  if (!read_revocations(r, out) || !r.finish()) return AnnouncementError::malformed;
   if (defense > 1 || epsilon_exponent == 0 || !is_valid(out)) return AnnouncementError::bad_value;
   return out;
 }
@@ -105,6 +112,7 @@ ByteVector encode_announcement(const Announcement& a) {
   w.u32(a.census);
   w.u8(static_cast<std::uint8_t>(a.revocations.size()));
   for (const Digest& revocation : a.revocations) w.raw(revocation);
+  if (a.parameters.features != 0) w.u32(a.parameters.features);
   QUORUMOR_ASSERT(!w.failed());
   return to_vector(w.finish());
 }
@@ -125,7 +133,8 @@ Result<Announcement, AnnouncementError> decode_announcement(Bytes content) {
   out.parameters.min_interval_s = r.u32();
   out.parameters.interval_floor_s = r.u32();
   out.census = r.u32();
-  if (!is_version || !read_revocations(r, out)) return AnnouncementError::malformed;
+  if (!is_version || !read_revocations(r, out) || !read_features(r, out) || !r.finish())
+    return AnnouncementError::malformed;
   if (defense > 2 || !is_valid(out)) return AnnouncementError::bad_value;
   return out;
 }
@@ -186,7 +195,7 @@ Result<SignedAnnouncement, AnnouncementError> verify_announcement(const PublicKe
 bool may_follow(const ClusterParameters& before, const ClusterParameters& next) noexcept {
   // At most kIntervalMost each: doubling does not overflow.
   return next.interval_floor_s == before.interval_floor_s && next.min_interval_s <= 2 * before.min_interval_s &&
-         before.min_interval_s <= 2 * next.min_interval_s;
+         before.min_interval_s <= 2 * next.min_interval_s && next.features == before.features;
 }
 
 bool shows_due_link(const AnnouncementHead& a, const std::optional<DrawOrigin>& draws) noexcept {

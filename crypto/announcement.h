@@ -14,7 +14,7 @@
 //         | signed time i64 ms | link 32
 //   rest: predecessor 32 | commitment 32 | suite u8 | defense u8 (0 off, 1 on, 2 on, also with an attacker on the path)
 //         | beta ppm u32 | epsilon exponent u8 (epsilon = 10^-x) | min interval s u32 | interval floor s u32
-//         | census u32 | revocation count u8 | revocation digest 32 ...
+//         | census u32 | revocation count u8 | revocation digest 32 ... | features u32, unless they are 0
 //
 // A credential with the keymaster role signs the statement: head | digest of the rest 32, under
 // SignDomain::announcement. So two announcements that contradict each other fit a proof, however many revocations they
@@ -47,7 +47,7 @@ inline constexpr std::int64_t kSignedTimeMax = 7'258'118'400'000;
 inline constexpr std::size_t kAnnouncementHead = 2 + 16 + 4 * 8 + 32;
 inline constexpr std::size_t kStatementContent = kAnnouncementHead + 32;
 inline constexpr std::size_t kAnnouncementContentMax =
-    kAnnouncementHead + 32 + 32 + 1 + 1 + 4 + 1 + 4 + 4 + 4 + 1 + 32 * kAnnouncedRevocationsMax;
+    kAnnouncementHead + 32 + 32 + 1 + 1 + 4 + 1 + 4 + 4 + 4 + 1 + 32 * kAnnouncedRevocationsMax + 4;
 
 // An epsilon near 1/2 or 0 is useless: the range is 10^-2 to 10^-18, which lies within 2^-4 to 2^-64.
 inline constexpr std::uint8_t kEpsilonExponentMin = 2;
@@ -71,6 +71,9 @@ struct ClusterParameters {
   // Observers are as many as an attacker on the path requires (defense/quorum/committee.h). Requires: defense, and a
   // beta of at most kBetaMaxOnPath.
   bool path_attacker = false;
+  // The features that the cluster started with (wire/features.h). Every epoch repeats them: only the authority can
+  // switch on more.
+  std::uint32_t features = 0;
 
   friend bool operator==(const ClusterParameters&, const ClusterParameters&) = default;
 };
@@ -132,8 +135,8 @@ SignedAnnouncement sign_announcement(const SigningKey& keymaster, const ClusterI
 Result<SignedAnnouncement, AnnouncementError> verify_announcement(const PublicKey& signer_key, const ClusterId& cluster,
                                                                   Bytes content, const Signature& signature);
 
-// True if an epoch with parameters `next` may follow one with `before`: the floor stays, the minimum interval at most
-// doubles or halves. Requires: both are valid.
+// True if an epoch with parameters `next` may follow one with `before`: the floor and the features stay, the minimum
+// interval at most doubles or halves. Requires: both are valid.
 bool may_follow(const ClusterParameters& before, const ClusterParameters& next) noexcept;
 
 // True if the announcement shows the link that its signer's chain has for that hour, or is a retirement. If not, it is

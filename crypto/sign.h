@@ -28,7 +28,8 @@ enum class SignDomain : std::uint8_t {
   request,
   endorsement,
   certificate,
-  introducers
+  introducers,
+  features
 };
 
 // Longest content that is ever signed or verified (bytes); a longer one is refused, not hashed.

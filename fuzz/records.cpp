@@ -1,7 +1,7 @@
 // The signed contents that rumors carry, of every kind: '0' credential, '1' core ... (wire/records.h). What is accepted
 // has a size that its kind may have, and exactly one encoding: a second one would be a second signed form of the same
 // statement. What is signed verifies, and not under another signature. A proof's parts, if they convict anybody, make
-// the same proof again. Behind the kinds, ':' is a query's payload, which says who is asked (events/selection.h).
+// the same proof again. ':' is a query's payload, which says who is asked (events/selection.h); ';' a feature order.
 #include "../tests/wire/messages/record_samples.h"
 
 #include "authority.h"
@@ -10,6 +10,7 @@
 #include "input.h"
 #include "list_mutator.h"
 #include "reasons.h"
+#include "record_choice.h"
 #include "target.h"
 #include "wire/tags.h"
 
@@ -34,6 +35,10 @@ Reasons decoders[] = {Reasons::of<CredentialError>("decode_credential",
                       Reasons::of<RecordError>("decode_force_leave"),
                       Reasons::of<RecordError>("decode_proof"),
                       Reasons::of<RecordError>("decode_event")};
+auto feature_orders = Reasons::of<RecordError>("decode_feature_order");
+Reasons& reasons_of(RumorKind kind) {
+  return kind == RumorKind::features ? feature_orders : decoders[static_cast<std::size_t>(kind) - 1];
+}
 auto credentials = Reasons::of<CredentialError>(
     "verify_credential",
     {{{CredentialError::malformed, CredentialError::bad_name, CredentialError::bad_validity}, "they decode before"}});
@@ -57,6 +62,9 @@ void check_credential(Bytes content) {
 void check_body(Bytes content) {
   const Body body = decode_body(content).value();
   QUORUMOR_ASSERT(peek_body_id(content) == body.id);
+  const BodyFields fields = decode_body_fields(body.fields).value();
+  QUORUMOR_ASSERT(fields.release.empty() || is_valid_release(fields.release));
+  QUORUMOR_ASSERT(decode_body_fields(encode_body_fields(fields.features, fields.release))->features == fields.features);
   const Tags tags = decode_tags(body.metadata);
   if (tag_lists.note(!tags.empty())) QUORUMOR_ASSERT(equal(encode_tags(tags).value(), body.metadata));
 }
@@ -122,15 +130,14 @@ void check_question(Bytes payload) {
 
 FUZZ_TARGET(records, fuzz::mutate_list) {
   const std::size_t chosen = fuzz::choose(input, kRumorKinds + 1);
-  if (chosen == kRumorKinds) return check_question(input);
-  const auto kind = static_cast<RumorKind>(1 + chosen);
+  if (chosen == fuzz::kQuestionChoice) return check_question(input);
+  const auto kind = fuzz::kind_of(chosen);
   if (kind == RumorKind::body) static_cast<void>(peek_body_id(input));  // nodes do so first
   if (kind == RumorKind::announcement) {
     const auto a = decode_announcement(input);
     if (a && a.value().is_version_1) return check_version_1(input, a.value());
   }
-  const auto again =
-      test::reencoded(kind, input, [kind](auto error) { decoders[static_cast<std::size_t>(kind) - 1].see(error); });
+  const auto again = test::reencoded(kind, input, [kind](auto error) { reasons_of(kind).see(error); });
   if (kind == RumorKind::endorsement) endorsements.note(again.has_value());
   if (!again) return;
   QUORUMOR_ASSERT(equal(*again, input));

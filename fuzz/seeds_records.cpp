@@ -5,8 +5,10 @@
 #include "authority.h"
 #include "crypto/draw_chain.h"
 #include "events/selection.h"
+#include "record_choice.h"
 #include "seeds.h"
 #include "signing.h"
+#include "wire/fields.h"
 #include "wrong.h"
 
 #include <algorithm>
@@ -17,13 +19,13 @@ namespace {
 constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
 
 void save_content(const std::string& name, RumorKind kind, Bytes content) {
-  save_chosen("records/" + name, static_cast<std::size_t>(kind) - 1, content);
+  save_chosen("records/" + name, choice_of(kind), content);
 }
 
 // What the target makes of such a content.
 Wrong wrong_content(RumorKind kind, const std::string& name, ByteVector valid) {
   const auto accepts = [kind](Bytes content) { return test::reencoded(kind, content).has_value(); };
-  const Wrong out("records/" + name, static_cast<std::size_t>(kind) - 1, std::move(valid), accepts);
+  const Wrong out("records/" + name, choice_of(kind), std::move(valid), accepts);
   out.at(0, "version", byte(0x7f));
   return out;
 }
@@ -138,6 +140,11 @@ void make_announcements(Rng& rng) {
   wrong.at(153, "interval_below_floor", little_endian<std::uint32_t>(0));
   wrong.at(157, "floor", little_endian<std::uint32_t>(0));
   wrong.at(165, "revocations", byte(kAnnouncedRevocationsMax + 1));
+  Announcement founded = a;
+  founded.parameters.features = kProtocol2;
+  const ByteVector with_features = encode_announcement(founded);
+  wrong_content(RumorKind::announcement, "announcement_features", with_features)
+      .at(with_features.size() - 4, "none", byte(0));
   a.kind = AnnouncementKind::retire;
   save_content("announcement_retire", RumorKind::announcement, encode_announcement(a));
   const ClusterParameters usual;
@@ -170,6 +177,23 @@ void make_orders() {
   endorsement.at(33, "early", early);
 }
 
+void make_extended() {
+  Body body{node(1), 1, 2, {Endpoint::v4(192, 0, 2, 1, 7947)}, {}, encode_body_fields(kProtocol2, "1.0")};
+  append_field(body.fields, 3, as_bytes("later"));
+  const Wrong wrong = wrong_content(RumorKind::body, "body_fields", encode_body(body));
+  wrong.at(18, "of_protocol_1", byte(1));
+  wrong.at(30, "features_short", byte(3));
+  wrong.at(39, "release", byte(' '));
+  wrong.at(42, "order", byte(2));
+  wrong.at(42, "critical", byte(kCriticalField));
+  FeatureOrder order{kProtocol2, kThen};
+  append_field(order.fields, 1, as_bytes("later"));
+  const Wrong wrong_order = wrong_content(RumorKind::features, "feature_order", encode_feature_order(order));
+  wrong_order.at(1, "none", byte(0));
+  wrong_order.at(5, "early", little_endian<std::int64_t>(-1));
+  wrong_order.at(13, "critical", byte(kCriticalField));
+}
+
 EventHeader make_event(const std::string& name = "deploy") {
   return {node(1), Serial{3}, Generation{4}, Sequence{5}, kThen, 1s, EventPolicy::origin_signed, name, 7, {}};
 }
@@ -189,13 +213,13 @@ void make_events() {
 void make_questions() {
   const Selection of{{"n1", "n2"}, {{"role", {"web", "db"}}, {"zone", {"a"}}}, true};
   const ByteVector question = encode_question(of, as_bytes("payload")).value();
-  const Wrong wrong("records/question", kRumorKinds, question, [](Bytes payload) {
+  const Wrong wrong("records/question", kQuestionChoice, question, [](Bytes payload) {
     const auto read = decode_question(payload);
     return read && as_text(read->payload) == "payload";
   });
   wrong.at(0, "options", byte(2));
   wrong.at(1, "names", byte(0xff));
-  save_chosen("records/question_to_all", kRumorKinds, encode_question({}, {}).value());
+  save_chosen("records/question_to_all", kQuestionChoice, encode_question({}, {}).value());
 }
 
 // Lists that are as long as they may be, and longer by one element.
@@ -348,6 +372,7 @@ void make_record_seeds() {
   make_accusations();
   make_announcements(rng);
   make_orders();
+  make_extended();
   make_events();
   make_questions();
   make_full(rng);

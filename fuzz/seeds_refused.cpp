@@ -91,16 +91,22 @@ void make_refused_messages(Rng& rng) {
     m.answer = storage.keep(ByteVector(9));
   });
   save_changed("want_of_no_epoch", Kind::want, [](Message& m) { m.wants = {{RumorKind::announcement, {}, 0}}; });
-  save_changed("want_kind", Kind::want, [](Message& m) { m.wants = {{RumorKind{99}, {}, 0}}; });
+  save_changed("want_kind", Kind::want, [](Message& m) { m.wants = {{RumorKind{0}, {}, 0}}; });
   save_changed("want_place", Kind::want, [](Message& m) { m.wants = {{RumorKind::core, {}, 1}}; });
   const Rumor core = test::random_rumor(RumorKind::core, rng, storage);
-  save_changed("rumor_kind", Kind::ack, [&](Message& m) { m.rumors = {{RumorKind{99}, core.record, {}}}; });
+  save_changed("rumor_kind", Kind::ack, [&](Message& m) { m.rumors = {{RumorKind{0}, core.record, {}}}; });
   save_changed("rumor_size", Kind::ack, [&](Message& m) { m.rumors = {{core.kind, core.record.first(70), {}}}; });
   save_changed("rumor_payload", Kind::ack, [&](Message& m) { m.rumors = {{core.kind, core.record, core.record}}; });
   save_changed("rumor_empty", Kind::ack, [](Message& m) { m.rumors = {{RumorKind::core, {}, {}}}; });
 
   save_refused("too_large", ByteVector(limits::kPlain + 8));
-  save_refused("kind", of_no_kind(test::random_message(Kind::ping, rng, storage)));
+  Message later = test::random_message(Kind::ping, rng, storage);
+  save("message/unknown_kind", of_no_kind(later));
+  later.kind = Kind::want;
+  later.wants = {{kReservedRumor, {}, 0}};
+  later.rumors = {{kReservedRumor, core.record, {}}};
+  test::DatagramBuffer skipped;
+  save("message/unknown_rumors", encode_message_unchecked(later, skipped.bytes()));
   for (const Kind kind : {Kind::relay, Kind::hint}) {
     test::DatagramBuffer space;
     const Bytes encoded = encode_message(test::random_message(kind, rng, storage), space.bytes());
@@ -137,14 +143,15 @@ void save_refused_stream(const std::string& name, Bytes message) {
 void make_odd_streams(Rng& rng) {
   using Kind = StreamKind;
   test::Storage storage;
-  // A kind that does not exist: only its number differs between two kinds without content.
-  StreamMessage done, over;
-  done.kind = Kind::done;
-  over.kind = Kind::over;
-  ByteVector unknown = encoded(done);
-  const ByteVector other = encoded(over);
-  *std::mismatch(unknown.begin(), unknown.end(), other.begin()).first = std::byte{0x7f};
-  save_refused_stream("kind", unknown);
+  // Kinds of a later release: a rumor, then a frame.
+  StreamMessage later;
+  later.kind = Kind::rumors;
+  later.rumors = {{kReservedRumor, as_bytes("later"), {}}};
+  ByteVector unknown{std::byte{0xff}};
+  append_stream_message(later, unknown);
+  later.is_unknown = true;
+  append_stream_message(later, unknown);
+  save("stream/unknown_kinds", unknown);
 
   StreamMessage bare;
   bare.kind = Kind::hello;

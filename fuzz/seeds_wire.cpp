@@ -1,6 +1,7 @@
 #include "../tests/wire/messages/message_samples.h"
 
 #include "envelope_keys.h"
+#include "record_choice.h"
 #include "seeds.h"
 
 namespace quorumor::fuzz {
@@ -111,7 +112,7 @@ void make_envelopes(Rng& rng) {
 void make_records(Rng& rng) {
   for (std::size_t kind = 0; kind < kRumorKinds; ++kind) {
     for (const char* which : {"_a", "_b"}) {
-      save_chosen("records/kind_" + std::to_string(kind + 1) + which, kind,
+      save_chosen("records/kind_" + std::to_string(kind + 1) + which, choice_of(static_cast<RumorKind>(kind + 1)),
                   test::random_content(static_cast<RumorKind>(kind + 1), rng));
     }
   }

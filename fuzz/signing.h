@@ -17,6 +17,7 @@ inline SignDomain domain_of(RumorKind kind) {
     case RumorKind::force_leave: return SignDomain::force_leave;
     case RumorKind::event: return SignDomain::event;
     case RumorKind::endorsement: return SignDomain::endorsement;
+    case RumorKind::features: return SignDomain::features;
     case RumorKind::body:
     case RumorKind::proof: break;
   }

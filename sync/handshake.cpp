@@ -1,6 +1,7 @@
 #include "sync/handshake.h"
 
 #include "base/duration_text.h"
+#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -21,10 +22,14 @@ bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& 
 
 }  // namespace
 
-StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf>& state, bool server,
-                         const ByteArray<32>& exporter, bool probe) {
+StreamMessage make_hello(
+    const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts>& state, bool server,
+    const ByteArray<32>& exporter, bool probe) {
   StreamMessage out;
   out.kind = StreamKind::hello;
+  // By this, a server of protocol 1 can tell its operator why the session ends.
+  if (has_all(cluster_features(state), kProtocol2)) out.hello.version_min = 2;
+  out.hello.features = kSupportedFeatures;
   out.hello.probe = probe;
   out.hello.credential = state.self->credential->record;
   for (const ByteVector& record : state.authorities.endorsements()) out.hello.endorsements.push_back(record);
@@ -32,10 +37,13 @@ StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdenti
   return out;
 }
 
-Result<SignedCredential, Refusal> check_hello(
-    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
-    const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
-  if (hello.version_min > limits::kVersion || hello.version_max < limits::kVersion) return Refusal::unknown_version;
+Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
+                                                          ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
+                                              const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
+  const Features supported = supported_features(hello.version_max, hello.features);
+  if (hello.version_min > limits::kVersion || !has_all(supported, cluster_features(state))) {
+    return Refusal::unknown_version;
+  }
   if (!is_signed_record(hello.credential)) return Refusal::malformed;
   auto credential = verify_credential(state.authorities, content_of(hello.credential), signature_of(hello.credential));
   if (!credential) {

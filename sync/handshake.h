@@ -11,14 +11,15 @@
 namespace quorumor {
 
 // This side's signed hello. `probe`: the session is only a probe.
-StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf>& state, bool server,
-                         const ByteArray<32>& exporter, bool probe = false);
-// Cheapest first: version, credential signature, validity (with the stated tolerance), proof. Requires: the hello came
-// in a first frame that opened under this cluster's id, and the caller has taken the endorsements in it.
+StreamMessage make_hello(
+    const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts>& state, bool server,
+    const ByteArray<32>& exporter, bool probe = false);
+// Cheapest first: version and features, credential signature, validity (with the stated tolerance), proof. Requires:
+// the hello came in a first frame that opened under this cluster's id, and the caller has taken the endorsements in it.
 // Ensures on success: a credential of one of our authorities, valid now, whose owner holds this TLS session.
-Result<SignedCredential, Refusal> check_hello(
-    const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
-    const Hello& hello, bool from_server, const ByteArray<32>& exporter);
+Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
+                                                          ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
+                                              const Hello& hello, bool from_server, const ByteArray<32>& exporter);
 
 // Appends this side's belief of the peer, which goes after this side's hello and before any record. Why: a peer that
 // can only be reached by streams has no other way to learn that it is suspected, or that it was forgotten. Appends

@@ -67,6 +67,7 @@ struct Sessions::Session {
   bool is_peer_told = false;                  // the peer has told all that this side lacks, as far as it knows
   std::size_t turns = 0;                      // the peer's, that are over
   NodeId peer{};                              // set once has_met(turn)
+  Features peer_features = 0;                 // likewise
   std::size_t records = 0;                    // records and digests taken from the peer
   std::size_t forged = 0;                     // of those, records with a bad signature
   std::size_t old_keys = 0;                   // and those that do not verify and name a former key (signed_by.h)

@@ -2,6 +2,7 @@
 #include "defense/quota/budgets.h"
 #include "epochs/rotation/epoch_rules.h"
 #include "epochs/rotation/provisional.h"
+#include "node/parts/cluster_features.h"
 #include "sync/foreign_exchange.h"
 #include "sync/handshake.h"
 #include "sync/session.h"
@@ -96,11 +97,24 @@ void append_claim(const Needs<ReadsRing, ReadsTable>& state, const NodeId& clien
   append_stream_message(claim, out);
 }
 
+// A frame of a reserved kind, and a frame with a reserved rumor.
+void append_reserved(ByteVector& out) {
+  StreamMessage message;
+  message.kind = StreamKind::rumors;
+  message.is_unknown = true;
+  append_stream_message(message, out);
+  message.is_unknown = false;
+  message.rumors.push_back({kReservedRumor, as_bytes("reserved"), {}});
+  append_stream_message(message, out);
+}
+
 }  // namespace
 
 // Both members' claims are told in any case, so the trees leave them out: a claim is often new since the last sync, and
 // its owner may not know its own past.
 void Sessions::begin_part(Session& session) {
+  intake_.adapt_own_claim();  // the keyring may have come in this very call
+  if (may_send_reserved(s_, session.peer_features)) append_reserved(session.out);
   append_belief(s_, session.peer, session.out);
   OwnPart& part = session.part.emplace();
   const auto& all = s_.table.all();

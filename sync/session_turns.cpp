@@ -1,4 +1,5 @@
 // What a session compares, and whose turn it is (reconciliation.h).
+#include "node/parts/cluster_features.h"
 #include "sync/session.h"
 
 #include <algorithm>
@@ -11,6 +12,21 @@ Reconciliation& Sessions::differences(Session& session) {
     session.differences.emplace(DigestTree(leaves_of(s_.table, session.tree_key, s_.id(), session.peer)));
   }
   return *session.differences;
+}
+
+// Counts what the decoder has skipped. It costs the peer only its share of kRecordsMax. False: the session has ended.
+bool Sessions::skip_unknown(Session& session) {
+  const std::size_t frames = message_.is_unknown ? 1 : 0;
+  s_.counters.unknown_stream_frames += frames;
+  s_.counters.unknown_rumors += message_.skipped;
+  session.records += frames + message_.skipped;
+  if (session.records > kRecordsMax) return refuse(session, Refusal::malformed), false;
+  return true;
+}
+
+// A feature may have been switched on since the peer's hello.
+bool Sessions::is_peer_too_old(const Session& session) const noexcept {
+  return !has_all(session.peer_features, cluster_features(s_));
 }
 
 bool Sessions::on_tree(Session& session) {

@@ -121,6 +121,10 @@ bool Sessions::on_frame(Session& session, Bytes frame) {
     frame = *plain;
   }
   if (!decode_stream_message(frame, message_)) return refuse(session, Refusal::malformed), false;
+  if (has_met(session.turn)) {
+    if (!skip_unknown(session)) return false;
+    if (message_.is_unknown) return true;
+  }
   const bool is_hello = message_.kind == StreamKind::hello;
   if (is_hello && session.inbound && message_.hello.probe) session.purpose = Purpose::probe;  // as its client says
   const auto next = next_turn(session.turn, session.side(), step_of(message_.kind));
@@ -162,7 +166,10 @@ void Sessions::on_belief(Session& session, const Belief& belief) {
 // What this side does of itself, once the driver has sent what it was given.
 bool Sessions::proceed(Session& session) {
   if (session.draining) return true;
-  if (session.turn == Turn::telling) send_next_chunk(session);
+  if (session.turn == Turn::telling) {
+    if (is_peer_too_old(session)) return refuse(session, Refusal::unknown_version), false;
+    send_next_chunk(session);
+  }
   if (session.turn != Turn::closing || session.draining) return true;
   return finish(session, true, std::nullopt), false;
 }
@@ -191,6 +198,7 @@ bool Sessions::meet(Session& session, const Hello& hello) {
   const NodeId& peer = credential.value().credential.id;
   if (session.inbound && !admits(session, peer)) return refuse(session, Refusal::busy), false;
   session.peer = peer;
+  session.peer_features = supported_features(hello.version_max, hello.features);
   return true;
 }
 

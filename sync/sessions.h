@@ -45,7 +45,7 @@ class Sessions {
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
                                 UsesRing, UsesTable, UsesContacts, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue,
                                 UsesCounters, ReadsJoined, ReadsSilent, UsesSyncs, UsesGrafts, UsesPace,
-                                UsesProvisional, UsesForeign, UsesOutputs, UsesEffects, UsesOldKey>;
+                                UsesProvisional, UsesForeign, UsesOutputs, UsesEffects, UsesOldKey, ReadsSoftware>;
 
   Sessions(const Needs& needs, Reaper& reaper, Intake& intake, FrameIntake& frames);
   ~Sessions();
@@ -74,6 +74,8 @@ class Sessions {
   struct Session;
   void on_data(Session& session, Bytes data);
   bool on_frame(Session& session, Bytes frame);
+  bool skip_unknown(Session& session);
+  bool is_peer_too_old(const Session& session) const noexcept;
   bool apply(Session& session);
   void on_belief(Session& session, const Belief& belief);
   bool on_dismissal(Session& session);

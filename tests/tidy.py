@@ -32,7 +32,7 @@ ARROWS = {
     "node/joining": ["membership/detect"],
     "node/core": ["epochs/keymaster", "node/joining", "defense/certificate"],
     "node/disk": ["node/core"],
-    "node/driver": ["node/disk"],
+    "node/driver": ["node/disk", "quorumor"],
     "node/handlers": ["node/driver"],
     "node/admin": ["node/handlers", "quorumor"],
     "node/embed": ["node/admin"],

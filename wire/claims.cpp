@@ -1,12 +1,16 @@
 #include "wire/claims.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
+#include "wire/fields.h"
+
+#include <algorithm>
 
 namespace quorumor {
 namespace {
 
 constexpr std::uint8_t kLeavingFlag = 1;
+constexpr std::uint8_t kFeaturesField = 1;
+constexpr std::uint8_t kReleaseField = 2;
 
 // Where the family says v6 the address must be one: Endpoint folds a mapped IPv4 address into v4, and what
 // decodes to the same value must not have two encodings.
@@ -68,13 +72,46 @@ Result<Core, ClaimError> decode_core(Bytes content) noexcept {
   return core;
 }
 
+bool is_valid_release(std::string_view text) noexcept {
+  return !text.empty() && text.size() <= limits::kRelease &&
+         std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
+}
+
+std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
+  if (fields.size() > limits::kBodyFields) return std::nullopt;
+  BodyFields out;
+  const auto skipped = read_fields(fields, [&out](std::uint8_t tag, Bytes value) {
+    if (tag == kFeaturesField) {
+      Reader in(value);
+      out.features = in.u32();
+      return in.finish() ? FieldReading::known : FieldReading::bad_value;
+    }
+    if (tag != kReleaseField) return FieldReading::unknown;
+    out.release = as_text(value);
+    return is_valid_release(out.release) ? FieldReading::known : FieldReading::bad_value;
+  });
+  if (!skipped) return std::nullopt;
+  out.skipped = *skipped;
+  return out;
+}
+
+ByteVector encode_body_fields(Features features, std::string_view release) {
+  ByteArray<sizeof(Features)> bits;
+  store_le(bits.data(), features);
+  ByteVector out;
+  append_field(out, kFeaturesField, bits);
+  if (is_valid_release(release)) append_field(out, kReleaseField, as_bytes(release));
+  return out;
+}
+
 bool is_valid(const Body& body) noexcept {
   if (body.protocol_min < 1 || body.protocol_min > body.protocol_max) return false;
   if (body.endpoints.empty() || body.endpoints.size() > limits::kEndpoints) return false;
   for (const Endpoint& endpoint : body.endpoints) {
     if (endpoint.is_unusable()) return false;
   }
-  return body.metadata.size() <= limits::kMetadata;
+  if (body.protocol_max < 2 && !body.fields.empty()) return false;
+  return body.metadata.size() <= limits::kMetadata && decode_body_fields(body.fields).has_value();
 }
 
 ByteVector encode_body(const Body& body) {
@@ -88,6 +125,7 @@ ByteVector encode_body(const Body& body) {
   out.u8(static_cast<std::uint8_t>(body.endpoints.size()));
   for (const Endpoint& endpoint : body.endpoints) write_endpoint(out, endpoint);
   out.bytes16(body.metadata);
+  out.raw(body.fields);
   QUORUMOR_ASSERT(!out.failed());
   return to_vector(out.finish());
 }
@@ -110,8 +148,10 @@ Result<Body, ClaimError> decode_body(Bytes content) {
     body.endpoints.push_back(endpoint);
   }
   const Bytes metadata = in.bytes16();
-  if (!in.finish()) return ClaimError::malformed;
+  const Bytes fields = body.protocol_max >= 2 ? in.raw(in.left()) : Bytes{};
+  if (!in.finish() || !decode_body_fields(fields)) return ClaimError::malformed;
   if (metadata.size() > limits::kMetadata) return ClaimError::bad_value;
+  body.fields = to_vector(fields);
   body.metadata = to_vector(metadata);
   if (!is_valid(body)) return ClaimError::bad_value;
   return body;

@@ -5,7 +5,9 @@
 // Core content:  version u8 = 1 | id 16 | serial u64 | generation u64 | incarnation u64 | session key 32
 //                | flags u8 (bit 0: leaving; others refused) | next event u64 | body digest 32
 // Body content:  version u8 = 1 | id 16 | protocol min u8 | protocol max u8 | endpoint count u8
-//                | {family u8 (4 or 6) | address 4 or 16 | port u16} ... | metadata bytes16
+//                | {family u8 (4 or 6) | address 4 or 16 | port u16} ... | metadata bytes16 | fields (wire/fields.h)
+// Body fields:   1: features u32 | 2: release, printable ASCII without spaces
+// Protocol 1 refuses a body with fields, so members add them only once the cluster has switched on kProtocol2.
 #pragma once
 
 #include "base/endpoint.h"
@@ -14,7 +16,7 @@
 #include "crypto/cluster.h"
 #include "crypto/exchange.h"
 #include "crypto/hash.h"
-#include "wire/limits.h"
+#include "wire/features.h"
 
 #include <optional>
 #include <vector>
@@ -50,12 +52,24 @@ struct Core {
 
 struct Body {
   NodeId id{};
-  std::uint8_t protocol_min = limits::kVersion;
+  std::uint8_t protocol_min = limits::kVersionMin;
   std::uint8_t protocol_max = limits::kVersion;
   std::vector<Endpoint> endpoints;  // 1 to 4, usable ones (Endpoint::is_unusable)
   ByteVector metadata;              // at most 512 bytes
+  ByteVector fields{};              // encoded, with those that this release does not know; none in protocol 1
   friend bool operator==(const Body&, const Body&) = default;
 };
+
+struct BodyFields {
+  Features features = 0;
+  std::string_view release;  // empty: not stated
+  std::size_t skipped = 0;   // fields that this release does not know
+};
+// Empty if the fields are not valid. `release` points into them.
+std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept;
+// Leaves out a release that is not valid.
+ByteVector encode_body_fields(Features features, std::string_view release);
+bool is_valid_release(std::string_view text) noexcept;
 
 // malformed: the bytes do not have the layout. bad_value: they do, with a value that no honest member sends.
 enum class ClaimError : std::uint8_t { malformed, bad_value };

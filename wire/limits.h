@@ -13,7 +13,9 @@ namespace quorumor::limits {
 
 // --- protocol ------------------------------------------------------------------------------------------------
 
-inline constexpr std::uint8_t kVersion = 1;  // highest and lowest supported version
+// The protocol versions that this release speaks (docs/protocol/versions.md).
+inline constexpr std::uint8_t kVersionMin = 1;
+inline constexpr std::uint8_t kVersion = 2;
 
 // One datagram, bytes. IPv6's minimum MTU of 1280 less its headers, with room for tunnels.
 inline constexpr std::size_t kDatagram = 1200;
@@ -37,6 +39,9 @@ inline constexpr std::size_t kUnprovenIntroduction = 800;
 inline constexpr std::size_t kEndpoints = 4;         // in a body
 inline constexpr std::size_t kMetadata = 512;        // bytes, in a body
 inline constexpr std::size_t kBody = 1000;           // bytes, a whole body
+inline constexpr std::size_t kBodyFields = 384;      // bytes of extension fields, in a body
+inline constexpr std::size_t kOrderFields = 128;     // the same, in a feature order
+inline constexpr std::size_t kRelease = 64;          // characters, in a body
 inline constexpr std::size_t kAccusedSubjects = 24;  // under one signature
 inline constexpr std::size_t kAccusationEpochs = 4;
 inline constexpr std::size_t kEventPayload = 512;      // bytes, piggybacked
@@ -64,6 +69,7 @@ inline constexpr int kNesting = 6;
 inline constexpr std::size_t kReplayWindow = 2048;  // counters, per peer and epoch
 
 static_assert(kPlain > kBody + 100, "a body must fit a datagram beside a ping's own words");
+static_assert(20 + kEndpoints * 19 + 2 + kMetadata + kBodyFields <= kBody, "the longest parts must fit a body");
 static_assert(kAnswer + 200 < kPlain, "an answer must fit a datagram");
 static_assert(kCredentialContentMax + kSignature + 200 < kPlain, "a credential must fit a datagram");
 static_assert(kAnnouncementContentMax + kSignature + 200 < kPlain, "an announcement must fit a datagram");

@@ -7,6 +7,9 @@
 // a coordinate where the kind has none, a record longer than its kind can be. The contents of records are not checked
 // here (wire/claims.h, wire/records.h, crypto/).
 //
+// It skips what a later release may add: a rumor or a want of an unknown kind is left out, and a message of an unknown
+// kind becomes an empty want, so that its header and rumors still count.
+//
 // Views: spans in a Message point into the buffer that it was decoded from, and are valid as long as that buffer.
 // Neither direction allocates.
 #pragma once
@@ -92,6 +95,8 @@ struct Message {
   std::uint32_t next_event = 0;    // the low half of the sequence that the sender's own next event will have
   std::uint8_t event_summary = 0;  // in acks: a hash of the sender's live events; 0: none
   boost::container::static_vector<Rumor, limits::kRumors> rumors;
+  bool is_unknown = false;   // decoded: of an unknown kind. To encode: an empty want goes as a reserved kind
+  std::uint8_t skipped = 0;  // decoded: rumors and wants of unknown kinds
 
   // For some kinds only; not touched for the others.
   NodeId peer{};            // relay: for whom; relayed: from whom; hint: the subject

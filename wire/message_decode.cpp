@@ -23,6 +23,10 @@ bool read_wants(capnp::List<schema::Want>::Reader from, Message& to) {
   for (const schema::Want::Reader want : from) {
     WantItem item;
     item.kind = static_cast<RumorKind>(want.getKind());
+    if (is_unknown(item.kind)) {
+      ++to.skipped;
+      continue;
+    }
     store_le<std::uint64_t>(item.id.data(), want.getIdLow());
     store_le<std::uint64_t>(item.id.data() + 8, want.getIdHigh());
     item.coordinate = want.getCoordinate();
@@ -46,7 +50,7 @@ bool read_answer(schema::Answer::Reader from, Message& to) {
   return to.has_sound_answer();
 }
 
-// The schema numbers the union in the order of MessageKind; a tag that we do not know is refused.
+// The schema numbers the union in the order of MessageKind.
 bool read_kind(schema::Message::Reader from, Message& to) {
   switch (from.which()) {
     case schema::Message::PING: to.kind = MessageKind::ping; return true;
@@ -63,7 +67,9 @@ bool read_kind(schema::Message::Reader from, Message& to) {
     case schema::Message::EPOCH_KEY: to.kind = MessageKind::epoch_key; return read_epoch_key(from.getEpochKey(), to);
     case schema::Message::ANSWER: to.kind = MessageKind::answer; return read_answer(from.getAnswer(), to);
   }
-  return false;
+  to.kind = MessageKind::want;
+  to.is_unknown = true;
+  return true;
 }
 
 bool read_rumors(capnp::List<schema::Rumor>::Reader from, Message& to) {
@@ -71,7 +77,11 @@ bool read_rumors(capnp::List<schema::Rumor>::Reader from, Message& to) {
   for (const schema::Rumor::Reader each : from) {
     Rumor rumor;
     if (!segment::read_rumor(each, rumor)) return false;
-    to.rumors.push_back(rumor);
+    if (is_unknown(rumor.kind)) {
+      ++to.skipped;
+    } else {
+      to.rumors.push_back(rumor);
+    }
   }
   return true;
 }

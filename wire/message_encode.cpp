@@ -10,6 +10,8 @@ using segment::padded;
 using segment::struct_size;
 using segment::to_data;
 
+constexpr std::size_t kMessageTagOffset = 50;  // as `capnp compile -ocapnp` shows it
+
 void write_relay(const Message& from, schema::Relay::Builder to) {
   to.setPeer(to_data(from.peer));
   to.setSealed(to_data(from.sealed));
@@ -34,6 +36,7 @@ void write_wants(const Message& from, schema::Message::Builder to) {
 }
 
 void write_kind(const Message& from, schema::Message::Builder to) {
+  if (from.is_unknown) return segment::set_reserved_member(to, kMessageTagOffset);
   switch (from.kind) {
     case MessageKind::ping: return to.setPing();
     case MessageKind::ack: return to.setAck();
@@ -61,6 +64,7 @@ void write_kind(const Message& from, schema::Message::Builder to) {
 }
 
 std::size_t kind_size(const Message& message) noexcept {
+  if (message.is_unknown) return 0;
   switch (message.kind) {
     case MessageKind::ping:
     case MessageKind::ack:
@@ -78,6 +82,7 @@ std::size_t kind_size(const Message& message) noexcept {
 }
 
 bool has_sound_parts(const Message& m) noexcept {
+  if (m.is_unknown) return m.kind == MessageKind::want && m.wants.empty();
   switch (m.kind) {
     case MessageKind::relay:
     case MessageKind::relayed: return m.sealed.size() > limits::kShortOverhead && m.sealed.size() <= limits::kDatagram;
@@ -95,6 +100,7 @@ bool has_sound_parts(const Message& m) noexcept {
 bool is_sound(const Message& m) noexcept {
   return m.newest_epoch.value != 0 && m.belief.state <= MemberState::evicted && has_sound_parts(m) &&
          std::all_of(m.rumors.begin(), m.rumors.end(), [](const Rumor& rumor) {
+           if (rumor.kind == kReservedRumor) return true;
            const bool may_have_payload =
                rumor.kind == RumorKind::event && rumor.payload.size() <= limits::kEventPayload;
            return is_valid(rumor.kind) && is_record_size(rumor.kind, rumor.record.size()) &&

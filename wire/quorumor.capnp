@@ -124,6 +124,7 @@ struct Hello {  # the first frame of each side, sealed: wire/first_frame.h
   probe @4 :Bool;        # only a probe of the peer: hellos, and the server's belief of the client
   endorsements @5 :List(Data);  # content || signature, at most 4: a credential of a standby authority needs them
   wantsAll @6 :Bool;     # this client knows no member but itself: the server tells it every member at once
+  features @7 :UInt32;   # that the sender supports (wire/features.h); uses former padding
 }
 
 struct Ring {

@@ -1,7 +1,7 @@
 #include "wire/records.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
+#include "wire/fields.h"
 
 #include <algorithm>
 
@@ -143,6 +143,41 @@ Result<ForceLeave, RecordError> decode_force_leave(Bytes content) {
   if (!in.finish()) return RecordError::malformed;
   if (version != kRecordVersion || !is_valid(f)) return RecordError::bad_value;
   return f;
+}
+
+// --- feature order ---------------------------------------------------------------------------------------------
+
+std::optional<std::size_t> skipped_fields(const FeatureOrder& o) noexcept {
+  if (o.fields.size() > limits::kOrderFields) return std::nullopt;
+  return read_fields(o.fields, [](std::uint8_t, Bytes) { return FieldReading::unknown; });
+}
+
+bool is_valid(const FeatureOrder& o) noexcept {
+  return o.features != 0 && is_valid_time(o.at) && skipped_fields(o).has_value();
+}
+
+ByteVector encode_feature_order(const FeatureOrder& o) {
+  QUORUMOR_ASSERT(is_valid(o));
+  ByteArray<kFeatureOrderContentMax> buffer;
+  Writer out(buffer);
+  out.u8(kRecordVersion);
+  out.u32(o.features);
+  out.i64(unix_millis(o.at));
+  out.raw(o.fields);
+  return finish(out);
+}
+
+Result<FeatureOrder, RecordError> decode_feature_order(Bytes content) {
+  if (!content_size(RumorKind::features).contains(content.size())) return RecordError::malformed;
+  Reader in(content);
+  FeatureOrder o;
+  const std::uint8_t version = in.u8();
+  o.features = in.u32();
+  o.at = wall_from_millis(in.i64());
+  o.fields = to_vector(in.raw(in.left()));
+  if (!skipped_fields(o)) return RecordError::malformed;
+  if (version != kRecordVersion || !is_valid(o)) return RecordError::bad_value;
+  return o;
 }
 
 // --- event -----------------------------------------------------------------------------------------------------

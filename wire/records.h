@@ -7,6 +7,8 @@
 // Revocation   version u8 = 1 | id 16 | serial u64 | time i64 ms | reason str8          (signed by the authority)
 // ForceLeave   version u8 = 1 | id 16 | generation u64 | time i64 ms                    (signed by the authority)
 // Endorsement  version u8 = 1 | key 32 | time i64 ms       (signed by an authority; crypto/authorities.h)
+// FeatureOrder version u8 = 1 | features u32 (not 0) | time i64 ms | fields (wire/fields.h; none is defined yet)
+//              (signed by an authority)
 // Event        version u8 = 1 | origin 16 | serial u64 | generation u64 | sequence u64 | time i64 ms | ttl u32 ms
 //              | policy u8 | name str8 (valid name) | payload length u16 | payload digest 32
 // Proof        kind u8 (core, event or announcement) | two of: {bytes16 content || signature}, the lesser content first
@@ -29,7 +31,7 @@
 
 namespace quorumor {
 
-enum class RumorKind : std::uint8_t {  // wire values, in order of dependency except the last
+enum class RumorKind : std::uint8_t {  // wire values, in order of dependency except the last two
   credential = 1,
   core = 2,
   body = 3,
@@ -39,17 +41,24 @@ enum class RumorKind : std::uint8_t {  // wire values, in order of dependency ex
   force_leave = 7,
   proof = 8,
   event = 9,
-  endorsement = 10  // added last; depends on nothing (place_in_datagram)
+  endorsement = 10,  // depends on nothing (place_in_datagram)
+  features = 11      // protocol 2; depends on endorsements alone
 };
 
-inline constexpr unsigned kRumorKinds = 10;
+inline constexpr unsigned kRumorKinds = 11;
+// Never assigned. The simulator sends it, to keep the skipping of unknown kinds tested.
+inline constexpr RumorKind kReservedRumor{0xff};
+// A kind of a later release: receivers skip it.
+constexpr bool is_unknown(RumorKind kind) noexcept { return static_cast<unsigned>(kind) > kRumorKinds; }
 constexpr bool is_valid(RumorKind kind) noexcept {
   return static_cast<unsigned>(kind) >= 1 && static_cast<unsigned>(kind) <= kRumorKinds;
 }
 // The order of the kinds in one datagram: a record that is needed to judge another comes before it. So endorsements
-// come first, because a standby authority's signature is not accepted without them.
+// come first, because a standby authority's signature is not accepted without them. Feature orders follow, because
+// a body with fields is not accepted without one.
 constexpr unsigned place_in_datagram(RumorKind kind) noexcept {
-  return kind == RumorKind::endorsement ? 0 : static_cast<unsigned>(kind);
+  if (kind == RumorKind::endorsement) return 0;
+  return kind == RumorKind::features ? 1 : 1 + static_cast<unsigned>(kind);
 }
 // A body is checked by its core's digest; a proof contains signed records. All other kinds end in a signature.
 constexpr bool is_signed(RumorKind kind) noexcept { return kind != RumorKind::body && kind != RumorKind::proof; }
@@ -58,6 +67,8 @@ inline constexpr std::size_t kAccusationContentMax =
     1 + 16 + 8 + 8 + 1 + 8 * limits::kAccusationEpochs + 1 + 32 * limits::kAccusedSubjects;
 inline constexpr std::size_t kRevocationContentMax = 1 + 16 + 8 + 8 + 1 + limits::kRevocationReason;
 inline constexpr std::size_t kForceLeaveContent = 1 + 16 + 8 + 8;
+inline constexpr std::size_t kFeatureOrderContentMin = 1 + 4 + 8;
+inline constexpr std::size_t kFeatureOrderContentMax = kFeatureOrderContentMin + limits::kOrderFields;
 inline constexpr std::size_t kEventContentMax = 1 + 16 + 8 + 8 + 8 + 8 + 4 + 1 + 1 + kNameMax + 2 + 32;
 inline constexpr std::size_t kProofContentMax =
     1 + 2 * (2 + kEventContentMax + limits::kSignature) + 2 + kCredentialContentMax + limits::kSignature;
@@ -82,6 +93,7 @@ constexpr SizeRange content_size(RumorKind kind) noexcept {
     case RumorKind::proof: return {1, kProofContentMax};
     case RumorKind::event: return {1, kEventContentMax};
     case RumorKind::endorsement: return {kEndorsementContent, kEndorsementContent};
+    case RumorKind::features: return {kFeatureOrderContentMin, kFeatureOrderContentMax};
   }
   return {1, 0};
 }
@@ -130,6 +142,16 @@ struct ForceLeave {
   friend bool operator==(const ForceLeave&, const ForceLeave&) = default;
 };
 
+// Switches features on for the whole cluster. Orders add up: none switches a feature off.
+struct FeatureOrder {
+  Features features = 0;
+  WallTime at;
+  ByteVector fields{};  // encoded
+  friend bool operator==(const FeatureOrder&, const FeatureOrder&) = default;
+};
+// The number of the order's fields, none of which this release knows. Empty if they are not valid.
+std::optional<std::size_t> skipped_fields(const FeatureOrder& o) noexcept;
+
 enum class EventPolicy : std::uint8_t {  // wire values
   origin_signed = 1,
   corroborated = 2,
@@ -163,6 +185,7 @@ struct Proof {
 bool is_valid(const Accusation& a) noexcept;
 bool is_valid(const Revocation& r) noexcept;
 bool is_valid(const ForceLeave& f) noexcept;
+bool is_valid(const FeatureOrder& o) noexcept;
 bool is_valid(const EventHeader& e) noexcept;
 bool is_valid(const Proof& p) noexcept;
 bool is_valid_reason(std::string_view text) noexcept;
@@ -171,11 +194,13 @@ bool is_valid_reason(std::string_view text) noexcept;
 ByteVector encode_accusation(const Accusation& a);
 ByteVector encode_revocation(const Revocation& r);
 ByteVector encode_force_leave(const ForceLeave& f);
+ByteVector encode_feature_order(const FeatureOrder& o);
 ByteVector encode_event(const EventHeader& e);
 ByteVector encode_proof(const Proof& p);
 Result<Accusation, RecordError> decode_accusation(Bytes content);
 Result<Revocation, RecordError> decode_revocation(Bytes content);
 Result<ForceLeave, RecordError> decode_force_leave(Bytes content);
+Result<FeatureOrder, RecordError> decode_feature_order(Bytes content);
 Result<EventHeader, RecordError> decode_event(Bytes content);
 Result<Proof, RecordError> decode_proof(Bytes content);
 

@@ -13,6 +13,7 @@ static_assert(kRumorListOverhead == kWord, "a list of structs begins with one ta
 
 bool read_rumor(schema::Rumor::Reader from, Rumor& to) {
   to.kind = static_cast<RumorKind>(from.getKind());
+  if (is_unknown(to.kind)) return true;
   to.record = from_data(from.getRecord());
   to.payload = from_data(from.getPayload());
   if (!is_valid(to.kind) || !is_record_size(to.kind, to.record.size())) return false;

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "wire/message.h"
 
+#include <capnp/any.h>
 #include <capnp/message.h>
 #include <kj/exception.h>
 #include <exception>
@@ -94,8 +95,15 @@ MutableBytes write_datagram(std::size_t size, MutableBytes out, Fill&& fill) noe
   return out.first(size);
 }
 
+// Gives a struct's union a member that no release has. `offset`: of the union's tag in the data section, in bytes.
+template <class Builder>
+void set_reserved_member(Builder root, std::size_t offset) {
+  auto data = capnp::AnyStruct::Builder(kj::mv(root)).getDataSection();
+  data[offset] = data[offset + 1] = 0xff;
+}
+
 // Rumors have one format in datagrams and on streams. read_rumor returns false for a kind, size or payload out of
-// bounds.
+// bounds. Of an unknown kind it reads only the kind.
 bool read_rumor(schema::Rumor::Reader from, Rumor& to);
 void write_rumors(std::span<const Rumor> from, capnp::List<schema::Rumor>::Builder to);
 std::size_t rumors_size(std::span<const Rumor> rumors) noexcept;  // the list's tag included; 0 for none

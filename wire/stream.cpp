@@ -13,12 +13,15 @@ using segment::padded;
 using segment::struct_size;
 using segment::to_data;
 
+constexpr std::size_t kStreamTagOffset = 0;
+
 // --- reading ---------------------------------------------------------------------------------------------------
 
 bool read_hello(schema::Hello::Reader from, Hello& to) {
   to.version_min = from.getVersionMin();
   to.version_max = from.getVersionMax();
   to.credential = from_data(from.getCredential());
+  to.features = from.getFeatures();
   to.probe = from.getProbe();
   to.wants_all = from.getWantsAll();
   const auto endorsements = from.getEndorsements();
@@ -58,13 +61,17 @@ bool read_ring(schema::Ring::Reader from, RingView& to) {
   return true;
 }
 
-bool read_rumors(capnp::List<schema::Rumor>::Reader from, std::vector<Rumor>& to) {
+bool read_rumors(capnp::List<schema::Rumor>::Reader from, StreamMessage& to) {
   if (from.size() > limits::kStreamRumors) return false;
-  to.reserve(from.size());
+  to.rumors.reserve(from.size());
   for (const schema::Rumor::Reader each : from) {
     Rumor rumor;
     if (!segment::read_rumor(each, rumor)) return false;
-    to.push_back(rumor);
+    if (is_unknown(rumor.kind)) {
+      ++to.skipped;
+    } else {
+      to.rumors.push_back(rumor);
+    }
   }
   return true;
 }
@@ -107,13 +114,15 @@ bool read_stream_message(schema::StreamMessage::Reader from, StreamMessage& to) 
   switch (from.which()) {
     case schema::StreamMessage::HELLO: to.kind = StreamKind::hello; return read_hello(from.getHello(), to.hello);
     case schema::StreamMessage::RING: to.kind = StreamKind::ring; return read_ring(from.getRing(), to.ring);
-    case schema::StreamMessage::RUMORS: to.kind = StreamKind::rumors; return read_rumors(from.getRumors(), to.rumors);
+    case schema::StreamMessage::RUMORS: to.kind = StreamKind::rumors; return read_rumors(from.getRumors(), to);
     case schema::StreamMessage::DONE: to.kind = StreamKind::done; return true;
     case schema::StreamMessage::BELIEF: to.kind = StreamKind::belief; return read_belief(from.getBelief(), to.belief);
     case schema::StreamMessage::TREE: to.kind = StreamKind::tree; return read_tree(from.getTree(), to.tree);
     case schema::StreamMessage::OVER: to.kind = StreamKind::over; return true;
   }
-  return false;
+  to.kind = StreamKind::rumors;
+  to.is_unknown = true;
+  return true;
 }
 
 void clear(StreamMessage& message) noexcept {
@@ -121,6 +130,8 @@ void clear(StreamMessage& message) noexcept {
   message.hello = Hello{};
   message.ring = RingView{};
   message.belief = Belief{};
+  message.is_unknown = false;
+  message.skipped = 0;
   message.tree.clear();
   message.rumors.clear();  // keeps its memory, for the next one
 }
@@ -132,6 +143,7 @@ void write_hello(const Hello& from, schema::Hello::Builder to) {
   to.setVersionMax(from.version_max);
   to.setCredential(to_data(from.credential));
   to.setProof(to_data(from.proof));
+  to.setFeatures(from.features);
   to.setProbe(from.probe);
   to.setWantsAll(from.wants_all);
   if (from.endorsements.empty()) return;
@@ -186,6 +198,7 @@ void write_tree(const TreeView& from, schema::Tree::Builder to) {
 }
 
 void write_stream_message(const StreamMessage& from, schema::StreamMessage::Builder to) {
+  if (from.is_unknown) return segment::set_reserved_member(to, kStreamTagOffset);
   switch (from.kind) {
     case StreamKind::hello: return write_hello(from.hello, to.initHello());
     case StreamKind::ring: return write_ring(from.ring, to.initRing());
@@ -242,6 +255,7 @@ Result<void, DecodeError> decode_stream_message(Bytes plain, StreamMessage& out)
 
 std::size_t stream_message_size(const StreamMessage& message) noexcept {
   const std::size_t root = segment::kWord + struct_size<schema::StreamMessage>();
+  if (message.is_unknown) return root;
   switch (message.kind) {
     case StreamKind::hello:
       return root + struct_size<schema::Hello>() + padded(message.hello.credential.size()) +

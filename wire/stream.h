@@ -27,7 +27,7 @@ enum class Refusal : std::uint8_t {  // wire values
 };
 
 struct Hello {
-  std::uint8_t version_min = limits::kVersion;
+  std::uint8_t version_min = limits::kVersionMin;
   std::uint8_t version_max = limits::kVersion;
   Bytes credential;  // content || signature
   Signature proof{};
@@ -35,6 +35,7 @@ struct Hello {
   bool wants_all = false;  // this client knows no member but itself: the server tells it every member at once
   // content || signature each, in an order in which each is signed by the root or one before it.
   boost::container::static_vector<Bytes, kEndorsedMax> endorsements{};
+  Features features = 0;  // as stated; see supported_features
 };
 struct RingEntryView {
   Bytes announcement;  // content || signature
@@ -81,6 +82,9 @@ struct StreamMessage {
   Belief belief;
   TreeView tree;
   std::vector<Rumor> rumors;  // at most limits::kStreamRumors; may be none
+  // Decoded: a message of an unknown kind, which reads as no rumors. To encode: no rumors go as a reserved kind.
+  bool is_unknown = false;
+  std::size_t skipped = 0;  // decoded: rumors of unknown kinds, which are left out
 };
 
 // As decode_message, with room for limits::kStreamMessage bytes. Views point into `plain`. Allocates only

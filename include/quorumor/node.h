@@ -55,6 +55,8 @@ struct NodeOptions {
   // Notices as release ca616dc gave them: `kind` has hyphens (`leave-done`), and `reason` ends with " (ENDPOINT)" if
   // there is an endpoint.
   bool hyphenated_notices = false;
+  // With `bootstrap`: the protocol version that every member must speak. 1 also admits nodes of release f2065456.
+  unsigned protocol = 2;
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -75,6 +77,9 @@ struct MemberInfo {
   // Stop using this member: it is dead, or it does not answer this node's own probes. Needs no quorum, so `state` may
   // still be alive, suspect or unreachable.
   bool failed = false;
+  unsigned protocol = 0;                // the highest protocol version that it speaks; 0: not known yet
+  std::string release{};                // empty until the cluster has switched on protocol-2
+  std::vector<std::string> features{};  // that it supports, such as "protocol-2"
 };
 
 // A change or a problem that this node reports. `kind` is the word that `quorumor events` prints and that the admin API

@@ -86,7 +86,7 @@ bool Relayer::accept(Member& relay, const Endpoint& relay_from, const Message& m
     probes_.on_ack(*sender, inner_.sequence, false);
     return true;
   }
-  if (inner_.kind != MessageKind::ping) return false;
+  if (inner_.kind != MessageKind::ping) return inner_.is_unknown;
   const Bytes ack = sender_.seal_bare(*sender, sender_.blank(MessageKind::ack, inner_.sequence), sealed_,
                                       answer != WayBack::Answer::nothing);
   if (ack.empty()) return false;

@@ -1,6 +1,7 @@
 #include "membership/intake/frame_intake.h"
 
 #include "membership/spread/rumor_queue.h"
+#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -15,12 +16,15 @@ Result<FrameIntake::Opened, DropReason> FrameIntake::open(const Result<FrameHead
   const Links::Peer peer{s_.contacts[*sender].link, sender->id(), sender->core->whole().session_key};
   BOOST_OUTCOME_TRY(const auto opened, s_.links.open(envelope, peer, frame, buffer));
   if (peer.link == Links::kNone) s_.contacts.own(*sender).link = opened.link;
+  if (is_too_old(s_, *sender)) return ++s_.counters.frames_too_old, DropReason::unexpected;
   return Opened{sender, opened.under, opened.plain, opened.is_newest};
 }
 
 // A frame that somebody has held back says nothing about whether its sender still lives.
 WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, const std::optional<Endpoint>& from) {
   Member& sender = *frame.sender;
+  s_.counters.unknown_messages += message.is_unknown ? 1 : 0;
+  s_.counters.unknown_rumors += message.skipped;
   note_sender(frame, message);
   if (frame.is_newest) intake_.on_heard(sender);
   // Rumors first: an accusation of this node among them is refuted in the very answer.

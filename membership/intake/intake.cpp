@@ -4,6 +4,7 @@
 #include "membership/state/signed_by.h"
 #include "membership/table/precedence.h"
 #include "membership/table/renewal.h"
+#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -44,6 +45,7 @@ IntakeResult Intake::judge(const Rumor& rumor) {
     case RumorKind::revocation:
     case RumorKind::endorsement:
     case RumorKind::force_leave:
+    case RumorKind::features:
     case RumorKind::proof: return revocations_.take(rumor);
   }
   return IntakeResult::refused;
@@ -237,6 +239,8 @@ IntakeResult Intake::body(const Rumor& rumor) {
   }
   auto decoded = decode_body(rumor.record);
   if (!decoded || member == s_.self) return IntakeResult::refused;
+  // Members of protocol 1 would refuse fields. If this node only lacks the order, it asks for the body again later.
+  if (!decoded.value().fields.empty() && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   const auto& endpoints = decoded.value().endpoints;
   const auto& proven = s_.contacts[*member].proven;
   if (proven && std::find(endpoints.begin(), endpoints.end(), *proven) == endpoints.end()) {
@@ -246,6 +250,7 @@ IntakeResult Intake::body(const Rumor& rumor) {
   member->body = HeldBody(to_vector(rumor.record), std::move(decoded.value()));
   s_.snapshot_dirty = true;
   if (restoring_) return IntakeResult::accepted;
+  s_.counters.unknown_fields += member->body->fields().skipped;
   if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);
   if (update) s_.event(Event::Kind::member_updated, *member, "new endpoints or metadata", endpoint_of(s_, *member));
   return IntakeResult::accepted;

@@ -22,7 +22,7 @@ class Intake {
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsAddresses, UsesTable,
                                 UsesContacts, UsesMuting, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesHealth,
                                 UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, ReadsSilent, UsesSnapshot,
-                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey>;
+                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, ReadsRing>;
 
   Intake(const Needs& needs, SelfClaim& self, OwnRenewal& renewal, Transitions& transitions, Revocations& revocations,
          Events& events, Epochs& epochs, LateClaims& late)
@@ -46,6 +46,7 @@ class Intake {
   void accuse(const Accusation& accusation, const ByteVector& record);
   // Handles a belief about this node that an authenticated frame or stream of `peer` states (way_back.h).
   WayBack::Answer on_belief(const Member& peer, const Belief& belief, bool acks = false);
+  void adapt_own_claim() { self_.adapt(); }
   void on_heard(Member& member) { transitions_.on_heard(member); }
   // The other end of a stream has authenticated as `peer`: counts as hearing a frame of it now.
   void on_stream_of(const NodeId& peer);

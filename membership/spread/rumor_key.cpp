@@ -39,6 +39,12 @@ RumorKey key_of(const Endorsement& endorsement) noexcept {
   return key;
 }
 
+RumorKey key_of(const FeatureOrder& order) noexcept {
+  RumorKey key{RumorKind::features, {}, {}};
+  store_le(key.tag.data(), order.features);
+  return key;
+}
+
 std::optional<RumorKey> key_of_claim(const Rumor& claim) noexcept {
   RumorKey key{claim.kind, {}, {}};
   if (claim.record.size() < 1 + key.about.size()) return std::nullopt;

@@ -8,6 +8,7 @@
 //   revocation                            one per record: announcements name each by its digest
 //   event                                 one per coordinate of its origin
 //   announcement                          one per record, about no subject
+//   feature order                         one per set of features, about no subject
 //   endorsement                           one per key, about no subject
 #pragma once
 
@@ -32,6 +33,7 @@ RumorKey key_of(const EventHeader& event) noexcept;
 RumorKey key_of(const Revocation& revocation, const Digest& digest) noexcept;  // revocation_digest
 RumorKey announcement_key(const Digest& announcement) noexcept;
 RumorKey key_of(const Endorsement& endorsement) noexcept;
+RumorKey key_of(const FeatureOrder& order) noexcept;
 // Of a claim as it was received, whose subject's id lies behind the version; nullopt if it is too short.
 std::optional<RumorKey> key_of_claim(const Rumor& claim) noexcept;
 

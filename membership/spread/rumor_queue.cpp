@@ -18,7 +18,7 @@ constexpr std::size_t kWaitingPassedMax = 16;
 
 constexpr bool is_said_by_subject(RumorKind kind) noexcept {
   return kind != RumorKind::accusation && kind != RumorKind::revocation && kind != RumorKind::force_leave &&
-         kind != RumorKind::endorsement;
+         kind != RumorKind::endorsement && kind != RumorKind::features;
 }
 
 static_assert(2 * limits::kPlain <= RumorQueue::kCreditMax, "a rumor must be affordable beside the greatest reserve");
@@ -31,6 +31,7 @@ RumorQueue::Class RumorQueue::class_of(RumorKind kind, Purpose purpose) noexcept
     case RumorKind::revocation:
     case RumorKind::force_leave:
     case RumorKind::endorsement:
+    case RumorKind::features:
     case RumorKind::announcement: return Class::orders;
     case RumorKind::accusation: return Class::accusations;
     case RumorKind::core: return purpose == Purpose::refutation ? Class::accusations : Class::claims;
@@ -55,6 +56,7 @@ std::size_t RumorQueue::urgency(RumorKind kind, Purpose purpose) noexcept {
     case RumorKind::force_leave: return 7;
     case RumorKind::revocation:
     case RumorKind::endorsement:
+    case RumorKind::features:
     case RumorKind::proof: return 8;
   }
   return 0;

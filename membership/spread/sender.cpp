@@ -2,6 +2,7 @@
 
 #include "membership/spread/rumor_queue.h"
 #include "membership/table/suspicion.h"
+#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 
@@ -11,6 +12,8 @@ namespace {
 
 // Of an accusation inside a sealed ping that a relay carries: both envelopes must fit one datagram.
 constexpr std::size_t kCarriedAccusationMost = 800;
+// In the simulator, one in this many datagrams has reserved kinds.
+constexpr std::uint64_t kReservedEvery = 7;
 
 }  // namespace
 
@@ -95,6 +98,17 @@ bool Sender::add_rumors(Member& to, Message& message, std::size_t budget, const 
   return true;
 }
 
+// Adds a reserved rumor if it fits `budget`, the room for all rumors, and gives mere gossip a reserved kind of message.
+void Sender::add_reserved(const Member& to, Message& message, std::size_t budget) const {
+  if (!to.body || !may_send_reserved(s_, to.body->features) || s_.counters.datagrams_out % kReservedEvery != 0) return;
+  message.is_unknown = message.kind == MessageKind::want && message.wants.empty();
+  const Rumor reserved{kReservedRumor, as_bytes("reserved"), {}};
+  std::size_t size = kRumorListOverhead + rumor_size(reserved);
+  for (const Rumor& rumor : message.rumors) size += rumor_size(rumor);
+  if (size > budget || message.rumors.size() == message.rumors.capacity()) return;
+  message.rumors.insert(message.rumors.begin(), reserved);
+}
+
 // Its size; 0 if it does not fit.
 std::size_t Sender::write_introduction(Member& to, const Keyring::Entry& entry, bool reply, MutableBytes out) {
   Introduction introduction;
@@ -142,10 +156,12 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const std::size_t most = used > 0 ? with_introduction : most_to(to, *address, false);
   if (used + bare > most) return false;
   Options rumors = options;
-  rumors.gossip = options.gossip && s_.contacts[to].proven == address;
+  rumors.gossip = options.gossip && s_.contacts[to].proven == address && !is_too_old(s_, to);
   if (!add_rumors(to, message, most - used - bare, rumors)) return false;
+  if (s_.contacts[to].proven == address) add_reserved(to, message, most - used - bare);
 
   const Bytes plain = encode(message);
+  message.is_unknown = false;  // callers may fill the message again
   if (plain.empty()) return false;
   const MutableBytes sealed = s_.links.seal(link, *entry, plain, space.subspan(used));
   if (sealed.empty()) return false;
@@ -179,7 +195,7 @@ Bytes Sender::seal_bare(Member& to, Message& message, MutableBytes out, bool wit
 }
 
 bool Sender::gossip(Member& to) {
-  if (s_.queue.empty() || !s_.contacts[to].proven) return false;
+  if (s_.queue.empty() || !s_.contacts[to].proven || is_too_old(s_, to)) return false;
   Message& message = blank(MessageKind::want);
   const std::size_t fixed = limits::kShortOverhead + message_size(message);
   s_.queue.take(limits::kDatagram - fixed, retransmit_limit(s_.config.retransmit_mult, s_.live), to.id(),

@@ -18,7 +18,7 @@ class Sender {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesPublicRng, ReadsRing,
                                 ReadsTable, UsesContacts, ReadsVerdicts, UsesQueue, ReadsAblation, UsesCounters,
-                                ReadsNextEvent, ReadsSilent, ReadsLive, UsesLinks, UsesOutputs>;
+                                ReadsNextEvent, ReadsSilent, ReadsLive, UsesLinks, UsesOutputs, ReadsSoftware>;
 
   explicit Sender(const Needs& needs) : s_(needs) {}
 
@@ -78,6 +78,7 @@ class Sender {
   const Keyring::Entry* entry_for(const Member& to) const noexcept;
   void fill_header(Member& to, Message& message);
   bool add_rumors(Member& to, Message& message, std::size_t budget, const Options& options);
+  void add_reserved(const Member& to, Message& message, std::size_t budget) const;
   std::size_t write_introduction(Member& to, const Keyring::Entry& entry, bool reply, MutableBytes out);
 
   // Empty if the receiver would refuse the message. That should never happen, so it is counted.

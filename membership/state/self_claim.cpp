@@ -2,6 +2,8 @@
 
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
+#include "node/parts/cluster_features.h"
+#include "wire/fields.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,10 +11,17 @@
 namespace quorumor {
 
 void SelfClaim::begin() {
-  rebuild(Incarnation{1}, false);
+  rebuild(Incarnation{s_.ring.newest_with_key() != nullptr ? 1U : 0U}, false);
   s_.table.set_state(*s_.self, MemberState::alive, s_.now);
   s_.policy->on_state(s_.id(), MemberState::alive);
   announce();
+}
+
+void SelfClaim::adapt() {
+  if (s_.leaving || s_.silent || s_.ring.newest_with_key() == nullptr) return;
+  const bool has_fields = s_.self->body->fields_size != 0;
+  const bool is_first = s_.self->core->core.at.incarnation == Incarnation{0};
+  if (is_first || has_fields != has_all(cluster_features(s_), kProtocol2)) advance();
 }
 
 void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
@@ -20,6 +29,10 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.id = s_.id();
   body.endpoints = s_.advertise;
   body.metadata = s_.metadata;
+  if (has_all(cluster_features(s_), kProtocol2)) {
+    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release);
+    if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
+  }
   const ByteVector body_record = encode_body(body);
 
   Core core;

@@ -11,15 +11,19 @@ namespace quorumor {
 
 class SelfClaim {
  public:
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, UsesGeneration, UsesMetadata, ReadsSelf, ReadsAddresses,
-                      UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth, UsesPolicy, UsesCounters,
-                      ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot, UsesLinks, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, UsesGeneration, UsesMetadata, ReadsSelf,
+                                ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth, UsesPolicy,
+                                UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
+                                UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware>;
 
   explicit SelfClaim(const Needs& needs) : s_(needs) {}
 
   // The first claim of this boot. Ensures: self has a core and a body, and is Alive.
   void begin();
+  // Issues a new claim if the body does not suit the cluster's features. A node without a keyring does not know them
+  // yet: its claim has incarnation 0, and the keyring replaces it by the first real one.
+  void adapt();
+  void on_ring() { adapt(); }
   // Issues the same claim under the next incarnation, and queues it for gossip. At the end of the range the generation
   // rises instead: an incarnation never wraps, and a node that could not raise it could refute nothing any more.
   void advance(RumorQueue::Purpose purpose = RumorQueue::Purpose::news);

@@ -1,6 +1,7 @@
 #include "membership/table/held.h"
 
 #include "base/assert.h"
+#include "base/codec.h"
 
 #include <algorithm>
 
@@ -48,6 +49,21 @@ HeldCore::HeldCore(Bytes bytes) {
   core = {parsed.at, parsed.next_event, parsed.leaving};
   digest_ = core_digest(content());
   leaf_ = leaf_of(parsed.id, digest_);
+}
+
+HeldBody::HeldBody(ByteVector bytes, Body parsed)
+    : record(std::move(bytes)),
+      endpoints(std::move(parsed.endpoints)),
+      metadata_size(static_cast<std::uint16_t>(parsed.metadata.size())),
+      fields_size(static_cast<std::uint16_t>(parsed.fields.size())) {
+  endpoints.shrink_to_fit();
+  features = supported_features(parsed.protocol_max, fields().features);
+}
+
+std::uint8_t HeldBody::protocol() const noexcept {
+  Reader in(record);
+  in.raw(1 + sizeof(NodeId) + 1);  // version, id, protocol min
+  return in.u8();
 }
 
 Core HeldCore::whole() const {

@@ -54,16 +54,19 @@ struct HeldCore {
 };
 
 struct HeldBody {
-  HeldBody(ByteVector bytes, Body parsed)
-      : record(std::move(bytes)), endpoints(std::move(parsed.endpoints)), metadata_size(parsed.metadata.size()) {
-    endpoints.shrink_to_fit();
-  }
+  HeldBody(ByteVector bytes, Body parsed);
 
   ByteVector record;
   std::vector<Endpoint> endpoints;
-  std::size_t metadata_size = 0;
+  std::uint16_t metadata_size = 0, fields_size = 0;
+  Features features = 0;  // that the member supports
 
-  Bytes metadata() const noexcept { return Bytes(record).last(metadata_size); }  // the layout ends with it
+  // The layout ends with the metadata and the fields.
+  Bytes metadata() const noexcept { return Bytes(record).last(metadata_size + fields_size).first(metadata_size); }
+  BodyFields fields() const noexcept {
+    return decode_body_fields(Bytes(record).last(fields_size)).value_or(BodyFields{});
+  }
+  std::uint8_t protocol() const noexcept;  // the highest version that the member speaks
 };
 
 }  // namespace quorumor

@@ -33,6 +33,12 @@ Digest conviction_leaf(const Conviction& c) noexcept {
 // for ever. That a member was copied again spreads by gossip alone.
 Digest copy_leaf(const Copied& c) noexcept { return leaf(RumorKind::proof, hash("quorumor copied", {c.id})); }
 
+Digest features_leaf(Features features) noexcept {
+  ByteArray<sizeof(Features)> bits;
+  store_le(bits.data(), features);
+  return leaf(RumorKind::features, hash("quorumor features", {bits}));
+}
+
 }  // namespace
 
 Verdicts::Fit Verdicts::judge(const Revocation& revocation, const Digest& digest) const noexcept {
@@ -111,6 +117,14 @@ void Verdicts::add(const Copied& c, ByteVector proof) {
   sum_.add(copy_leaf(c));
 }
 
+void Verdicts::add(const FeatureOrder& order, ByteVector record) {
+  QUORUMOR_ASSERT(judge(order) == Fit::news);
+  if (features_ != 0) sum_.remove(features_leaf(features_));
+  features_ |= order.features;
+  sum_.add(features_leaf(features_));
+  feature_orders_.push_back(std::move(record));
+}
+
 void Verdicts::note_credential(const NodeId& id, const PublicKey& key, Serial serial) noexcept {
   const auto held = convicted_.find(id);
   if (held == convicted_.end()) return;
@@ -171,7 +185,9 @@ Rumor Verdicts::at(std::size_t number) const noexcept {
   if (number < force_leaves_.size()) return {RumorKind::force_leave, force_leaves_[number].record, {}};
   number -= force_leaves_.size();
   if (number < convictions_.size()) return {RumorKind::proof, convictions_[number].proof, {}};
-  return {RumorKind::proof, copies_[number - convictions_.size()].proof, {}};
+  number -= convictions_.size();
+  if (number < copies_.size()) return {RumorKind::proof, copies_[number].proof, {}};
+  return {RumorKind::features, feature_orders_[number - copies_.size()], {}};
 }
 
 Rumor Verdicts::revocation_of(const NodeId& id) const noexcept {

@@ -12,6 +12,7 @@
 //   generation is kept. It evicts nobody: the member ranks again once it has a later generation (standing.h).
 // * Endorsements of standby authorities (crypto/authorities.h) are held elsewhere; here they count in the sum, so that
 //   two members that differ in them sync. All full sets count alike: neither member could take what the other holds.
+// * A feature order is kept if it adds a feature. The sum covers the features, not the orders, which may differ.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of
 //   the revocation first will never know their core, and must agree with nodes that do.
@@ -55,6 +56,7 @@ class Verdicts {
   static constexpr std::size_t kConvictionsMax = kLinksMax;
   static constexpr std::size_t kForceLeavesMax = kLinksMax;
   static constexpr std::size_t kCopiesMax = kLinksMax;
+  static constexpr std::size_t kFeatureOrdersMax = 8 * sizeof(Features);  // each adds a bit
   enum class Fit : std::uint8_t { news, known, full };
 
   // What adding the record would do. A revocation of serial 0, or a force-leave of generation 0, has no effect: known.
@@ -62,11 +64,15 @@ class Verdicts {
   Fit judge(const ForceLeave& force_leave) const noexcept;
   Fit judge(const Conviction& conviction) const noexcept;
   Fit judge(const Copied& copied) const noexcept;
+  Fit judge(const FeatureOrder& order) const noexcept {
+    return has_all(features_, order.features) ? Fit::known : Fit::news;
+  }
   // Requires: judged as news, and verified; `record` is its content || signature, `digest` revocation_digest(content).
   void add(const Revocation& revocation, const Digest& digest, ByteVector record);
   void add(const ForceLeave& force_leave, ByteVector record);
   void add(const Conviction& conviction, ByteVector proof);
   void add(const Copied& copied, ByteVector proof);
+  void add(const FeatureOrder& order, ByteVector record);
   // Call for each verified credential: if its key is convicted, its serial is out as well.
   void note_credential(const NodeId& id, const PublicKey& key, Serial serial) noexcept;
 
@@ -84,11 +90,13 @@ class Verdicts {
   Generation copied_through(const NodeId& id) const noexcept;  // 0: never
   bool knows(const Digest& revocation) const noexcept;
 
-  // All verdicts, by number: revocations, force-leaves, proofs, copies. A force-leave may change places when another is
-  // added.
+  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders. A force-leave may change places
+  // when another is added.
   std::size_t size() const noexcept {
-    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size();
+    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size();
   }
+  std::size_t force_leaves() const noexcept { return force_leaves_.size(); }
+  Features features() const noexcept { return features_; }  // that orders have switched on
   std::size_t revocations() const noexcept { return revocations_.size(); }
   std::size_t convictions() const noexcept { return convictions_.size(); }
   std::size_t copies() const noexcept { return copies_.size(); }
@@ -139,6 +147,8 @@ class Verdicts {
   std::vector<HeldForceLeave> force_leaves_;
   std::vector<HeldConviction> convictions_;
   std::vector<HeldCopy> copies_;
+  std::vector<ByteVector> feature_orders_;
+  Features features_ = 0;
   // The authority chooses the ids and signs what the digests are made of: nobody else can make either collide. Never
   // iterated.
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> by_digest_;  // its first 16 bytes: in revocations_

@@ -170,6 +170,17 @@ AdminAnswer order(const Context& c) {
   return when_done(c, [&](AdminHandler::Done done) { c.handler.when_verdicts_stored(std::move(done)); });
 }
 
+AdminAnswer enable(const Context& c) {
+  if (!c.query.empty() && c.query != "force=true") return admin_error(400, "the only query is ?force=true");
+  const auto given = parse_order(c.body);
+  if (given && c.query.empty()) {
+    if (const auto supported = c.handler.check_members_support(given.value().record); !supported) {
+      return refused(supported.error());
+    }
+  }
+  return order<&AdminHandler::enable>(c);
+}
+
 AdminAnswer renew(const Context& c) {
   if (const auto empty = parse_empty(c.body); !empty) return admin_error(400, empty.error().message);
   auto renewed = c.handler.renew();
@@ -275,6 +286,9 @@ constexpr Path kPaths[] = {
     {"/v1/keys/adopt", "POST", false, adopt},
     // Publishes a forced leave. Same body as `/v1/revoke`.
     {"/v1/force-leave", "POST", false, order<&AdminHandler::force_leave>},
+    // Publishes a feature order. Same body as `/v1/revoke`. Answers 409 and names the live members that are too old,
+    // unless `?force=true` is given.
+    {"/v1/enable", "POST", true, enable},
 };
 
 }  // namespace
@@ -306,7 +320,7 @@ AdminAnswer answer_admin(AdminHandler& handler, const EventRing& events, const A
                      "/v1/events, /v1/log, "
                      "/v1/history, /v1/event, /v1/query, /v1/why, /v1/audit, /v1/keys, /v1/keys/rotate, "
                      "/v1/keys/retire, /v1/keys/adopt, /v1/join, /v1/leave, "
-                     "/v1/tags, /v1/revoke, /v1/force-leave, /v1/forget and /v1/renew");
+                     "/v1/tags, /v1/revoke, /v1/force-leave, /v1/enable, /v1/forget and /v1/renew");
 }
 
 }  // namespace quorumor

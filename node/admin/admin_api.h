@@ -16,6 +16,7 @@
 //   POST /v1/revoke {"record": "hex"}   POST /v1/force-leave {"record": "hex"}   (a verdict of the authority,
 //                                       orders_json.h;
 //        from a standby authority also with "endorsements": ["hex", ...])
+//   POST /v1/enable[?force=true]   (a feature order, with the same body)
 //   POST /v1/tags {"set": {"KEY": "VALUE", ...}, "delete": ["KEY", ...]}   (the status has this node's tags)
 //   POST /v1/renew                       (takes the credential that `quorumor node renew` has put into NODEDIR)
 //   POST /v1/event {"name": "...", "payload": "...", "payload_encoding": "text" or "base64", "ttl_ms": N}
@@ -63,6 +64,8 @@ class AdminHandler {
   // Failures as above; the record is content || signature.
   virtual Fallible<void> revoke(Bytes record) = 0;
   virtual Fallible<void> force_leave(Bytes record) = 0;
+  virtual Fallible<void> enable(Bytes record) = 0;
+  virtual Fallible<void> check_members_support(Bytes record) = 0;  // features_json.h
   // Endorsements of standby authorities; at most kEndorsedMax, possibly none.
   virtual Fallible<void> endorse(const std::vector<ByteVector>& records) = 0;
   // These two wait for the disk. They call `done` once, perhaps before they return.

@@ -3,7 +3,9 @@
 #include "defense/quorum/committee.h"
 #include "membership/table/precedence.h"
 #include "node/admin/address.h"
+#include "node/admin/counters_json.h"
 #include "node/admin/expiry_watch.h"
+#include "node/admin/features_json.h"
 #include "node/admin/json_body.h"
 #include "node/admin/json_values.h"
 #include "node/admin/tags_json.h"
@@ -32,82 +34,6 @@ json::string u64(std::uint64_t value) { return json_u64(value); }
 json::array endpoints_json(const std::vector<Endpoint>& endpoints) {
   json::array out;
   for (const Endpoint& e : endpoints) out.push_back(text(e.to_string()));
-  return out;
-}
-
-json::object messages_json(const std::array<std::uint64_t, kMessageKinds>& counts) {
-  json::object out;
-  for (std::size_t i = 0; i < kMessageKinds; ++i) out[kMessageNames[i]] = u64(counts[i]);
-  return out;
-}
-
-json::object counters_json(const Counters& c) {
-  json::object dropped;
-  for (std::size_t i = 0; i < kDropReasons; ++i) dropped[to_string(static_cast<DropReason>(i))] = u64(c.dropped[i]);
-  json::object out;
-  out["datagrams_in"] = u64(c.datagrams_in);
-  out["datagrams_out"] = u64(c.datagrams_out);
-  out["bytes_in"] = u64(c.bytes_in);
-  out["bytes_out"] = u64(c.bytes_out);
-  out["gossip_bytes_out"] = u64(c.gossip_bytes_out);
-  out["dropped"] = std::move(dropped);
-  out["messages_in"] = messages_json(c.messages_in);
-  out["messages_out"] = messages_json(c.messages_out);
-  out["introductions_in"] = u64(c.introductions_in);
-  out["introductions_out"] = u64(c.introductions_out);
-  out["rumors_known"] = u64(c.rumors_known);
-  out["rumors_accepted"] = u64(c.rumors_accepted);
-  out["rumors_bad_signature"] = u64(c.rumors_bad_signature);
-  out["rumors_orphaned"] = u64(c.rumors_orphaned);
-  out["rumors_lapsed"] = u64(c.rumors_lapsed);
-  out["rumors_refused"] = u64(c.rumors_refused);
-  out["members_refused"] = u64(c.members_refused);
-  out["members_forgotten"] = u64(c.members_forgotten);
-  out["conflicts"] = u64(c.conflicts);
-  out["signature_checks"] = u64(c.signature_checks);
-  out["announcements_accepted"] = u64(c.announcements_accepted);
-  out["chains_left"] = u64(c.chains_left);
-  json::object announcements_refused;
-  for (std::size_t i = 0; i < kAnnouncementRefusals; ++i) {
-    announcements_refused[to_string(static_cast<AnnouncementRefusal>(i))] = u64(c.announcements_refused[i]);
-  }
-  out["announcements_refused"] = std::move(announcements_refused);
-  out["keys_requested"] = u64(c.keys_requested);
-  out["keys_taken"] = u64(c.keys_taken);
-  out["keys_given"] = u64(c.keys_given);
-  out["keys_refused"] = u64(c.keys_refused);
-  out["rotations"] = u64(c.rotations);
-  out["retirements"] = u64(c.retirements);
-  out["epochs_retired"] = u64(c.epochs_retired);
-  out["epochs_wiped"] = u64(c.epochs_wiped);
-  out["probes"] = u64(c.probes);
-  out["probes_failed"] = u64(c.probes_failed);
-  out["hints_in"] = u64(c.hints_in);
-  out["hints_out"] = u64(c.hints_out);
-  out["verifications"] = u64(c.verifications);
-  out["accusations_signed"] = u64(c.accusations_signed);
-  out["last_probes"] = u64(c.last_probes);
-  out["last_looks"] = u64(c.last_probes);  // the name in release ca616dc
-  out["wants_for_accusations"] = u64(c.wants_for_accusations);
-  out["nacks_sent"] = u64(c.nacks_sent);
-  out["relays_declined"] = u64(c.relays_declined);
-  out["last_probes_extended"] = u64(c.last_probes_extended);
-  out["frames_of_evicted"] = u64(c.frames_of_evicted);
-  out["messages_unsound"] = u64(c.messages_unsound);
-  out["verdicts_over_limit"] = u64(c.verdicts_over_limit);
-  out["gaps"] = u64(c.gaps);
-  out["refutations"] = u64(c.refutations);
-  out["streams_in"] = u64(c.streams_in);
-  out["streams_out"] = u64(c.streams_out);
-  out["streams_refused"] = u64(c.streams_refused);
-  out["syncs"] = u64(c.syncs);
-  out["events_sent"] = u64(c.events_sent);
-  out["events_delivered"] = u64(c.events_delivered);
-  out["events_out_of_time"] = u64(c.events_out_of_time);
-  out["events_too_old"] = u64(c.events_too_old);
-  out["events_over_quota"] = u64(c.events_over_quota);
-  out["events_wanted"] = u64(c.events_wanted);
-  out["events_recovered"] = u64(c.events_recovered);
   return out;
 }
 
@@ -266,6 +192,7 @@ void MembersJson::add(const MemberView& member) {
   out["heard_ms"] = member.heard ? json::value(to_ms(*member.heard)) : json::value(nullptr);
   out["phi"] = json_hundredths(member.phi);
   out["round_trip_us"] = member.round_trip ? json::value(to_us(*member.round_trip)) : json::value(nullptr);
+  add_version(out, member);
   if (out_.size() > 1) out_ += ',';
   out_ += json::serialize(out);
 }
@@ -322,6 +249,7 @@ std::string status_json(const StatusView& view) {
   out["view"] = stats.view;
   out["observers"] = observers_json(stats.quorum, view.beta_ppm);
   out["counters"] = counters_json(stats.counters);
+  add_protocol(out, stats);
   out["driver"] = driver_json(view.driver, view.open_streams);
   out["disk"] = disk_json(view.disk);
   out["handlers"] = handlers_json(view.handlers);

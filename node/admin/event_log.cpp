@@ -73,7 +73,8 @@ std::string describe(Refusal refusal, const Subject& self) {
       return "it knows no authority that signed this node's credential; ask your authority for one that it knows: " +
              renew;
     case Refusal::unknown_version:
-      return "no protocol version in common; run releases of quorumor on both that overlap";
+      return "no protocol version in common: its cluster may need a feature that this release lacks; upgrade the older "
+             "of the two nodes";
     case Refusal::busy: return "it is busy; trying again";
     case Refusal::bad_proof:
       return "it does not accept our proof of identity; the credential in " + self.directory +
@@ -100,7 +101,8 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
     case Refusal::revoked:
       return "its credential is revoked or replaced; take it off the list of seeds, or give it a new credential";
     case Refusal::unknown_version:
-      return "no protocol version in common; run releases of quorumor on both that overlap";
+      return "no protocol version in common: it may lack a feature that this cluster has switched on (see `quorumor "
+             "status`); upgrade the older of the two nodes";
     case Refusal::bad_proof:
       return "it does not hold the key of the credential that it shows; somebody may have copied it; check the address";
     case Refusal::unknown_authority:

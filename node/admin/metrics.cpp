@@ -51,6 +51,12 @@ constexpr CounterRow<Counters> kCounters[] = {
     {"retirements", &Counters::retirements, "Retirements that this node announced."},
     {"epochs_retired", &Counters::epochs_retired, "Retirements that this node obeyed."},
     {"epochs_wiped", &Counters::epochs_wiped, "Epoch keys wiped after their retirement."},
+    {"unknown_rumors", &Counters::unknown_rumors, "Rumors of a later release that were skipped."},
+    {"unknown_messages", &Counters::unknown_messages, "Messages of a later release that were skipped."},
+    {"unknown_stream_frames", &Counters::unknown_stream_frames, "Stream frames of a later release that were skipped."},
+    {"unknown_fields", &Counters::unknown_fields, "Record fields of a later release that were skipped."},
+    {"frames_too_old", &Counters::frames_too_old,
+     "Frames dropped because their sender lacks a feature of the cluster."},
     {"conflicts", &Counters::conflicts, "Conflicting claims of one member."},
     {"signature_checks", &Counters::signature_checks, "Signatures verified."},
     {"probes", &Counters::probes, "Members probed."},
@@ -173,6 +179,7 @@ std::string metrics_text(const StatusView& view) {
   out.single("members_lapsed", "Members that no longer count for the quorum: long gone, or never heard.",
              view.stats.lapsed);
   out.single("members_failed", "Members that are dead, or do not answer this node's probes.", view.stats.failed);
+  out.single("members_old_protocol", "Live members that do not speak protocol 2.", view.stats.protocol_1_members);
   out.single("keymasters_alive", "Keymasters that are alive and not failed, this node included.",
              view.stats.keymasters);
   out.single("floors", "Tombstones of forgotten members.", view.stats.floors);

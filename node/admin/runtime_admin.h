@@ -5,6 +5,7 @@
 #pragma once
 
 #include "node/admin/admin_server.h"
+#include "node/admin/features_json.h"
 #include "node/admin/seed_news.h"
 #include "node/admin/syncs_json.h"
 #include "node/driver/clock.h"
@@ -66,6 +67,10 @@ class RuntimeAdmin final : private AdminHandler {
   Fallible<void> forget(std::string_view member) override { return runtime_.forget(member); }
   Fallible<void> revoke(Bytes record) override { return runtime_.revoke(record); }
   Fallible<void> force_leave(Bytes record) override { return runtime_.force_leave(record); }
+  Fallible<void> enable(Bytes record) override { return runtime_.enable(record); }
+  Fallible<void> check_members_support(Bytes record) override {
+    return quorumor::check_members_support(runtime_.core(), record);
+  }
   Fallible<void> endorse(const std::vector<ByteVector>& records) override { return runtime_.endorse(records); }
   void when_verdicts_stored(Done done) override { runtime_.when_verdicts_stored(std::move(done)); }
   void change_tags(const TagChanges& changes, Done done) override { runtime_.change_tags(changes, std::move(done)); }

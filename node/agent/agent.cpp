@@ -139,6 +139,7 @@ Fallible<void> Agent::start() {
   const std::size_t descriptors = settings_.config.streams_max + kDescriptorsBeside;
   BOOST_OUTCOME_TRY(harden_process(descriptors));
   RuntimeOptions options = runtime_options(settings_, options_.bootstrap);
+  options.release = options_.release;
   if (!settings_.asn_database.empty()) {
     BOOST_OUTCOME_TRY(options.system_of, open_system_database(settings_.asn_database));
   }

@@ -19,6 +19,7 @@ struct AgentOptions {
   bool bootstrap = false;
   // Reads the configuration file again, with the same flags; empty: there is no file.
   std::function<Result<AgentSettings, Problems>()> reread;
+  std::string release{};  // RuntimeOptions::release
 };
 
 // Runs until a signal (SIGINT, SIGTERM and SIGQUIT leave the cluster first; a second signal ends the process at once),

@@ -98,6 +98,9 @@ constexpr Setting kClusterSettings[] = {
      "The shortest time between two rotations of the cluster's key. Longer keeps a stolen keymaster from rotating all "
      "the time; shorter lets one eviction follow another sooner. A rotation may double or halve the value, up to 24h. "
      "It never falls below 1m, or below its value at bootstrap if that is less than 1m."},
+    {kBootstrap, "protocol", Setting::Cluster::protocol,
+     "The protocol version that every member must speak. 1 also admits nodes of release f2065456, until the authority "
+     "switches on protocol-2."},
 };
 // The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap).
 static_assert(std::size(kClusterSettings) + 1 == field_count<ClusterParameters>(),
@@ -192,6 +195,7 @@ std::string cluster_text(Setting::Cluster member, const ClusterParameters& p) {
     case Setting::Cluster::suite: return toml_quote(suite_text(p.suite));
     case Setting::Cluster::defense: return p.defense ? "true" : "false";
     case Setting::Cluster::path_attacker: return p.path_attacker ? "true" : "false";
+    case Setting::Cluster::protocol: return has_all(p.features, kProtocol2) ? "2" : "1";
     case Setting::Cluster::epoch_interval_min: break;
   }
   return toml_quote(to_text(std::chrono::seconds(p.min_interval_s)));
@@ -217,6 +221,7 @@ std::string Setting::takes() const {
   if (cluster == nullptr && key_ == "passphrase_credential") return "a name";
   if (cluster == nullptr) return key_ == "advertise" ? "an address" : "a path";
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
+  if (*cluster == Cluster::protocol) return "1 or 2";
   if (*cluster == Cluster::epsilon) return "a power of ten from 1e-2 to 1e-18";
   if (*cluster == Cluster::defense || *cluster == Cluster::path_attacker) return "true or false";
   return "a duration from " + to_text(kEpochIntervalLeast) + " to " + to_text(kEpochIntervalMost);
@@ -297,13 +302,20 @@ Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
 
 Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const {
   const Cluster member = std::get<Cluster>(member_);
-  const bool is_number = member == Cluster::beta || member == Cluster::epsilon;
+  const bool is_number = member == Cluster::beta || member == Cluster::epsilon || member == Cluster::protocol;
   const bool is_unitless = member == Cluster::epoch_interval_min && value.kind == Kind::number;
   const bool is_flag = member == Cluster::defense || member == Cluster::path_attacker;
   const Kind kind = is_number ? Kind::number : is_flag ? Kind::flag : Kind::text;
   if (value.kind != kind && !is_unitless) return what + ": " + *mistyped(value);
   if (member == Cluster::defense) out.defense = value.flag;
   if (member == Cluster::path_attacker) out.path_attacker = value.flag;
+  if (member == Cluster::protocol) {
+    const auto version = whole_number(value.text);
+    if (!version || *version < limits::kVersionMin || *version > limits::kVersion) {
+      return what + ": " + quoted(value.text) + " is not " + takes();
+    }
+    out.features = initial_features(static_cast<unsigned>(*version));
+  }
   if (member == Cluster::beta) {
     const auto ppm = parse_beta(value.text, what);
     if (!ppm) return ppm.error().message;

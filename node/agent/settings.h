@@ -7,6 +7,7 @@
 #include "node/handlers/handler.h"
 #include "node/parts/config_keys.h"
 #include "node/toml/toml_document.h"
+#include "wire/features.h"
 #include "wire/tags.h"
 
 #include <optional>
@@ -26,7 +27,7 @@ struct AgentSettings {
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (node/driver/event_rules.h)
   Config config;
-  ClusterParameters parameters;  // used with --bootstrap only
+  ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
   // Not in the table below, for their tables have no fixed keys, or come more than once.
   Tags tags;
   std::vector<Handler> handlers;  // handler_settings.h
@@ -35,7 +36,7 @@ struct AgentSettings {
 class Setting {
  public:
   // The members of ClusterParameters.
-  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min };
+  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol };
   using Member =
       std::variant<const ConfigKey*, std::string AgentSettings::*, std::vector<std::string> AgentSettings::*, Cluster>;
 

@@ -81,6 +81,14 @@ std::string disk_line(const json::object& disk) {
          ": " + text(last, "message");
 }
 
+std::string protocol_line(const json::object& protocol) {
+  const bool has_features = !inner_array(protocol, "features").empty();
+  const std::string out = text(protocol, "min") + " to " + text(protocol, "max") +
+                          "; features switched on: " + (has_features ? list(protocol, "features") : "none");
+  if (number(protocol, "members_protocol_1") == 0) return out;
+  return out + "; members that speak only 1: " + text(protocol, "members_protocol_1");
+}
+
 std::string members_line(const json::object& counts, std::int64_t failed) {
   const std::string out = nonzero(counts);
   return out.empty() ? "none" : failed == 0 ? out : out + "; " + std::to_string(failed) + " of them failed";
@@ -178,6 +186,7 @@ std::string status_text(const json::object& s) {
       {"agent",
        "version " + text(s, "version") + ", pid " + text(s, "pid") + ", up " + format_age(number(s, "uptime_ms"))},
   };
+  if (s.contains("protocol")) lines.push_back({"protocol", protocol_line(inner(s, "protocol"))});
   if (number(s, "view") > 0) {
     lines.push_back({"view", "probes in turn, and gossips to, " + text(s, "view") + " of the members (view_max)"});
   }

@@ -24,7 +24,9 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   for (const auto& [key, texts_given] : lists) {
     if (!texts_given.empty()) out.push_back(given_by_flag("", key, {TomlValue::Kind::texts, {}, false, texts_given}));
   }
-  const std::pair<const char*, const std::string&> numbers[] = {{"beta", o.beta}, {"epsilon", o.epsilon}};
+  const std::pair<const char*, const std::string&> numbers[] = {{"beta", o.beta},
+                                                                {"epsilon", o.epsilon},
+                                                                {"protocol", o.protocol}};
   for (const auto& [key, text] : numbers) {
     if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::number, text, false, {}}));
   }
@@ -42,7 +44,7 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   return out;
 }
 
-int run(const AgentFlags& o) {
+int run(const AgentFlags& o, const std::string& release) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
   const std::vector<std::string> missing = missing_settings(loaded.value().settings);
@@ -55,7 +57,7 @@ int run(const AgentFlags& o) {
                                         : o.config + ": " + key + " is not set; set it there, or give " + flag);
   }
   if (!problems.empty()) return report_all(problems);
-  AgentOptions options{loaded.value().settings, o.bootstrap, {}};
+  AgentOptions options{loaded.value().settings, o.bootstrap, {}, release};
   if (!o.config.empty()) {
     options.reread = [&o]() -> Result<AgentSettings, Problems> {
       BOOST_OUTCOME_TRY(auto again, load_agent(o));
@@ -74,6 +76,10 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
     return Problems{
         "--beta, --epsilon, --suite, --defense and --path-attacker apply to the whole cluster; give them with "
         "--bootstrap only"};
+  }
+  if (!o.protocol.empty() && !o.bootstrap) {
+    return Problems{
+        "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
   BOOST_OUTCOME_TRY(auto effective, load_settings(o.config, given_flags(o)));
   const char* const directory = std::getenv(kDirectoryVariable);
@@ -119,6 +125,8 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--path-attacker", o.path_attacker,
                 "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
       ->check(CLI::IsMember({"on", "off"}));
+  c->add_option("--protocol", o.protocol, "With --bootstrap: 2, or 1 to admit nodes of release f2065456 too (2)")
+      ->check(not_empty);
   c->add_option("--passphrase-file", o.passphrase_file,
                 "File with the passphrase of a sealed identity and ring ('-': standard input)")
       ->check(not_empty);
@@ -127,7 +135,7 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
       ->check(not_empty);
 }
 
-void add_agent_command(CLI::App& app, Chosen& chosen) {
+void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release) {
   auto* c = app.add_subcommand("agent", "Run the agent until Ctrl-C or `quorumor leave`");
   auto o = std::make_shared<AgentFlags>();
   add_path(c, "--config", o->config, "TOML configuration file; flags override it. See `quorumor config example`");
@@ -141,7 +149,7 @@ void add_agent_command(CLI::App& app, Chosen& chosen) {
       "used elsewhere.\n"
       "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers and new join "
       "addresses.");
-  c->callback([o, &chosen] { chosen = [o] { return run(*o); }; });
+  c->callback([o, &chosen, release] { chosen = [o, release] { return run(*o, release); }; });
 }
 
 }  // namespace quorumor

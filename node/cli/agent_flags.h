@@ -12,7 +12,7 @@ struct AgentFlags {
   std::vector<std::string> bind, join;
   bool bootstrap = false;
   std::string preset, log, log_level;
-  std::string beta, epsilon, suite, defense, path_attacker;
+  std::string beta, epsilon, suite, defense, path_attacker, protocol;
   std::string passphrase_file, passphrase_credential;
 };
 

@@ -35,7 +35,7 @@ void add_commands(CLI::App& app, quorumor::Chosen& chosen) {
   app.set_version_flag("--version", std::string("quorumor ") + quorumor::kVersionText);
   app.set_help_all_flag("--help-all", "Help for every subcommand");
   app.require_subcommand(0, 1);
-  quorumor::add_agent_command(app, chosen);
+  quorumor::add_agent_command(app, chosen, std::string(quorumor::kVersionText) + "+" + quorumor::build_commit());
   quorumor::add_config_command(app, chosen);
   quorumor::add_member_commands(app, chosen);
   quorumor::add_client_commands(app, chosen);
@@ -58,8 +58,9 @@ void add_commands(CLI::App& app, quorumor::Chosen& chosen) {
 // Scripts read the first line, which is the same as the output of --version.
 int print_version(bool as_json) {
   using quorumor::limits::kVersion;
+  using quorumor::limits::kVersionMin;
   std::string text = std::string("quorumor ") + quorumor::kVersionText + "\ncommit: " + quorumor::build_commit() +
-                     "\nprotocol: " + std::to_string(kVersion) + " to " + std::to_string(kVersion) + "\n";
+                     "\nprotocol: " + std::to_string(kVersionMin) + " to " + std::to_string(kVersion) + "\n";
   boost::json::object libraries;
   for (const auto& [name, version] : quorumor::library_versions()) {
     text += name + ": " + version + "\n";
@@ -68,7 +69,7 @@ int print_version(bool as_json) {
   return quorumor::print_answer(as_json, text,
                                 {{"version", quorumor::kVersionText},
                                  {"commit", quorumor::build_commit()},
-                                 {"protocol_min", kVersion},
+                                 {"protocol_min", kVersionMin},
                                  {"protocol_max", kVersion},
                                  {"libraries", std::move(libraries)}});
 }
@@ -112,7 +113,7 @@ void group_commands(CLI::App& app) {
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send events and queries", {"event", "query"}},
-      {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave"}},
+      {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave", "enable"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);

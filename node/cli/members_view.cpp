@@ -36,14 +36,15 @@ Row row_of(const json::object& m, bool in_detail, bool with_flags) {
           text(m, "generation"),
           text(m, "incarnation"),
           format_age(number(m, "since_ms"))};
-  if (in_detail) out.insert(out.end(), {text(m, "id"), tags_line(inner(m, "tags"))});
+  if (in_detail)
+    out.insert(out.end(), {text(m, "id"), tags_line(inner(m, "tags")), text(m, "protocol"), text(m, "release")});
   if (with_flags) out.emplace_back(is_true(m, "failed") ? "failed" : "-");
   return out;
 }
 
 Row header(bool in_detail, bool with_flags) {
   Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
-  if (in_detail) out.insert(out.end(), {"ID", "TAGS"});
+  if (in_detail) out.insert(out.end(), {"ID", "TAGS", "PROTOCOL", "RELEASE"});
   if (with_flags) out.emplace_back("FLAGS");
   return out;
 }

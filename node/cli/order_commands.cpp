@@ -2,6 +2,7 @@
 #include "node/cli/admin_client.h"
 #include "node/cli/embedded_node.h"
 #include "node/cli/json_fields.h"
+#include "node/cli/members_view.h"
 #include "node/cli/rotation.h"
 #include "node/disk/state_directory.h"
 #include "node/tool/answer.h"
@@ -11,6 +12,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -18,21 +21,32 @@ namespace json = boost::json;
 
 struct OrderOptions {
   std::string dir, file;
-  bool json = false;
+  bool json = false, force = false;
 };
+
+struct OrderWords {
+  const char* noun;
+  const char* command;    // that signs the order under `quorumor authority`, and that publishes it
+  const char* arguments;  // of the command that signs it
+};
+
+OrderWords words_of(RumorKind kind) noexcept {
+  if (kind == RumorKind::features) return {"a feature order", "enable", "FEATURE"};
+  if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME"};
+  return {"a forced leave", "force-leave", "NAME"};
+}
 
 // The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
 Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
-    return fail("there is no file " + o.file + "; give the order that `quorumor authority " +
-                (wanted == RumorKind::revocation ? "revoke" : "force-leave") + " NAME --out FILE` wrote");
+    return fail("there is no file " + o.file + "; give the order that `quorumor authority " + words_of(wanted).command +
+                " " + words_of(wanted).arguments + " --out FILE` wrote");
   }
   BOOST_OUTCOME_TRY(const auto record, read_record(o.file));
   if (record.kind() != wanted) {
-    const bool is_revocation = record.kind() == RumorKind::revocation;
-    return fail(o.file + " is " + (is_revocation ? "a revocation" : "a forced leave") + "; pass it to `quorumor " +
-                (is_revocation ? "revoke`" : "force-leave`"));
+    const OrderWords given = words_of(record.kind());
+    return fail(o.file + " is " + given.noun + "; pass it to `quorumor " + given.command + "`");
   }
   BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
   BOOST_OUTCOME_TRY(const auto status, parse_json(body));
@@ -106,6 +120,36 @@ Fallible<int> force_leave(const OrderOptions& o) {
   return report(o, record, "counts as left here, and every member will hear of it.\n");
 }
 
+// The members that lack one of the features, whatever their state: those that are gone are refused when they return.
+Fallible<json::array> members_without(const OrderOptions& o, const std::vector<std::string>& features) {
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
+  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
+  json::array out;
+  for (const json::value& value : members) {
+    if (!value.is_object() || text(value.get_object(), "state") == "evicted") continue;
+    const json::array& held = inner_array(value.get_object(), "features");
+    const auto is_held = [&held](const std::string& name) {
+      return std::any_of(held.begin(), held.end(), [&name](const json::value& one) { return text_of(one) == name; });
+    };
+    if (!std::all_of(features.begin(), features.end(), is_held)) out.emplace_back(text(value.get_object(), "name"));
+  }
+  return out;
+}
+
+Fallible<int> enable(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::features));
+  const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
+  BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
+  BOOST_OUTCOME_TRYV(hand_in(o, record, o.force ? "/v1/enable?force=true" : "/v1/enable"));
+  json::object out;
+  out["accepted"] = true;
+  out["features"] = json::array(features.begin(), features.end());
+  out["too_old"] = std::move(too_old);
+  std::string said = "Switched on " + list(out, "features") + " here, and every member will hear of it.\n";
+  if (!inner_array(out, "too_old").empty()) said += "Refused until they are upgraded: " + list(out, "too_old") + "\n";
+  return print_answer(o.json, said, out);
+}
+
 // A running agent that refuses a credential, and still uses another, goes on with that one at its next start too.
 Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>& before, const std::string& refused) {
   const auto body = ask_agent(o.dir, "GET", "/v1/status");
@@ -140,11 +184,12 @@ Fallible<int> renew(const OrderOptions& o) {
   return print_answer(o.json, "Installed serial " + serial + " in " + o.dir + ", and its agent uses it.\n", out);
 }
 
-void add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
+OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
   auto o = std::make_shared<OrderOptions>();
   add_node_directory(c, o->dir, "The running node's directory")->required();
   add_path(c, "FILE", o->file, file)->required();
   add_node_common(c, o, chosen, run);
+  return *o;  // the command's callback owns it
 }
 
 }  // namespace
@@ -154,6 +199,9 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
             "The order from `quorumor authority revoke --out`", revoke);
   add_order(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"), chosen,
             "The order from `quorumor authority force-leave --out`", force_leave);
+  auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
+  OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
+  c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
   add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
             chosen, "The bundle from `quorumor authority admit --renew NAME --out`", renew);
 }

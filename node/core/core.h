@@ -16,6 +16,7 @@
 #include "node/parts/authority_errors.h"
 #include "node/parts/config.h"
 #include "node/parts/output.h"
+#include "node/parts/software.h"
 #include "node/parts/stats.h"
 
 #include <deque>
@@ -64,6 +65,7 @@ struct CoreOptions {
   Groups::SystemOf system_of;           // may be empty: addresses are not grouped by autonomous system
   ByteVector metadata;                  // at most limits::kMetadata
   ByteArray<32> entropy{};              // all randomness comes from this
+  Software software{};
 };
 
 class NodeCore {
@@ -131,6 +133,8 @@ class NodeCore {
   // verdict is in force all the same; it is written and spread as soon as possible.
   Result<std::span<const Output>, VerdictError> revoke(Instant now, Bytes record);
   Result<std::span<const Output>, VerdictError> force_leave(Instant now, Bytes record);
+  // The same for a feature order. Members that lack one of its features are refused from then on.
+  Result<std::span<const Output>, VerdictError> enable(Instant now, Bytes record);
   // Endorsements of standby authorities of this cluster, in any order: each is held, persisted and spread like a
   // verdict. Records signed by these standbys are accepted afterwards.
   Result<std::span<const Output>, VerdictError> endorse(Instant now, std::span<const ByteVector> records);

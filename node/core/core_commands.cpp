@@ -147,6 +147,10 @@ Result<std::span<const Output>, VerdictError> NodeCore::force_leave(Instant now,
   return impl_->bring(now, RumorKind::force_leave, record);
 }
 
+Result<std::span<const Output>, VerdictError> NodeCore::enable(Instant now, Bytes record) {
+  return impl_->bring(now, RumorKind::features, record);
+}
+
 Result<std::span<const Output>, VerdictError> NodeCore::endorse(Instant now, std::span<const ByteVector> records) {
   impl_->begin(now);
   if (const auto error = impl_->revocations.endorse(records)) return *error;

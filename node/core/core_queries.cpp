@@ -4,6 +4,7 @@
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
 #include "node/core/impl.h"
+#include "node/parts/cluster_features.h"
 
 namespace quorumor {
 
@@ -23,6 +24,7 @@ Stats NodeCore::stats() const {
     out.unconfirmed += m->state == MemberState::alive && !m->lapsed && !m->met ? 1 : 0;
     out.failed += m->is_failed() ? 1 : 0;
     out.failed_alive += m->is_failed() && m->state == MemberState::alive && !m->lapsed && m->met ? 1 : 0;
+    out.protocol_1_members += m->is_live() && m->body && !has_all(m->body->features, kProtocol2) ? 1 : 0;
     out.keymasters += m->counts() && !m->is_failed() && m->credential->credential.is_keymaster ? 1 : 0;
   }
   out.hindrance = impl_->transitions.hindrance();
@@ -43,7 +45,8 @@ Stats NodeCore::stats() const {
   out.not_after = s.self->credential->credential.not_after;
   out.revocations = s.verdicts.revocations();
   out.proofs = s.verdicts.convictions();
-  out.force_leaves = s.verdicts.size() - out.revocations - out.proofs - s.verdicts.copies();
+  out.force_leaves = s.verdicts.force_leaves();
+  out.features = cluster_features(s);
   out.address_conflicts = impl_->probes.conflicts().list();
   for (const ForeignChains::Chain& c : s.foreign.all()) out.foreign_chains += c.told ? 1 : 0;
   return out;
@@ -63,6 +66,9 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     if (m->body) {
       v.endpoints = &m->body->endpoints;
       v.metadata = m->body->metadata();
+      v.protocol = m->body->protocol();
+      v.features = m->body->features;
+      v.release = m == impl_->state.self ? impl_->state.software.release : m->body->fields().release;
     }
     const Contact& contact = impl_->state.contacts[*m];
     const RoundTrips& trips = impl_->probes.round_trips(*m);

@@ -15,6 +15,7 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       generation(options.generation),
       advertise(std::move(options.advertise)),
       metadata(std::move(options.metadata)),
+      software(std::move(options.software)),
       config(settings),
       public_rng(options.entropy, "public"),
       secret_rng(options.entropy, "secret"),

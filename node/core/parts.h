@@ -24,6 +24,7 @@ struct NodeParts {
   Generation generation;
   std::vector<Endpoint> advertise;
   ByteVector metadata;
+  Software software;
   Config config;
 
   Drbg public_rng;

@@ -1,5 +1,7 @@
 #include "node/core/receiver.h"
 
+#include "node/parts/cluster_features.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -60,6 +62,11 @@ Receiver::Introduced Receiver::accept_introduction(const Endpoint& from, const E
   const auto core = decode_core(Rumor{RumorKind::core, introduction.core, {}}.content());
   if (!core) return drop(DropReason::malformed), out;
   const NodeId& id = core.value().id;
+  // A member that is too old must not refute its accusers by introductions. An upgraded member has another body.
+  const Member* const known = s_.table.find(id);
+  if (known != nullptr && is_too_old(s_, *known) && core.value().body_digest == known->core->whole().body_digest) {
+    return drop(DropReason::unexpected), out;
+  }
   const auto source = from.is_loopback() ? std::nullopt : std::optional(network_of(from));
   if (!holds(introduction, id) && !introductions_.allows(s_.now, source, kIntroductionMost))
     return drop(DropReason::over_limit), out;
@@ -147,7 +154,7 @@ bool Receiver::may_ping(const Member& member) {
 
 void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, const Message& message) {
   Member& member = *frame.sender;
-  ++s_.counters.messages_in[static_cast<std::size_t>(message.kind)];
+  if (!message.is_unknown) ++s_.counters.messages_in[static_cast<std::size_t>(message.kind)];
   const WayBack::Answer answer = frames_.take(frame, message, from);
   const bool is_ping = message.kind == MessageKind::ping;
   if (is_ping && !may_ping(member)) return drop(DropReason::over_limit);

@@ -5,3 +5,4 @@ quorumor_room(node/driver
     udp_sockets.cpp
   LINKS quorumor_node_disk Boost::headers OpenSSL::SSL OpenSSL::Crypto Threads::Threads
   PRIVATE_LINKS Cares::cares)
+target_include_directories(quorumor_node_driver PRIVATE ${PROJECT_SOURCE_DIR}/include)

@@ -4,6 +4,7 @@
 #include "node/driver/core_answers.h"
 #include "node/driver/event_name.h"
 #include "node/driver/own_queries.h"
+#include "quorumor/version.h"
 
 #include <algorithm>
 
@@ -52,6 +53,7 @@ Fallible<void> Runtime::Impl::open(const RuntimeOptions& options, Boot& booted) 
       },
       say, [this](const HostPort& name, auto then) { lookup.ask(name, std::move(then)); }, SeedResolver::Times{});
 
+  booted.core.software.release = options.release.empty() ? kVersionText : options.release;
   booted.core.advertise = advertised;
   booted.core.networks = options.networks;
   booted.core.system_of = options.system_of;

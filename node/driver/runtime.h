@@ -32,7 +32,8 @@ struct RuntimeOptions {
   Config config;
   PassphraseSource passphrase;  // for a sealed directory
   EventRules events;
-  Tags tags;  // under the changes that are kept in the directory (own_tags.h)
+  Tags tags;              // under the changes that are kept in the directory (own_tags.h)
+  std::string release{};  // stated to other members; empty: the library's version
 };
 
 class Runtime {
@@ -69,6 +70,7 @@ class Runtime {
   // NodeCore. The failure is one line; nothing has changed then, unless the line says so. Do not call from a sink.
   Fallible<void> revoke(Bytes record);
   Fallible<void> force_leave(Bytes record);
+  Fallible<void> enable(Bytes record);
   Fallible<void> endorse(const std::vector<ByteVector>& records);  // may be empty
   Fallible<void> renew();
   // `done` is called once, on the loop's thread, perhaps before the function returns.

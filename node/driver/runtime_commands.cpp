@@ -179,6 +179,9 @@ Fallible<void> Runtime::revoke(Bytes record) {
 Fallible<void> Runtime::force_leave(Bytes record) {
   return impl_->command(kInForce, [&](Instant now) { return impl_->core->force_leave(now, record); });
 }
+Fallible<void> Runtime::enable(Bytes record) {
+  return impl_->command(kInForce, [&](Instant now) { return impl_->core->enable(now, record); });
+}
 Fallible<void> Runtime::endorse(const std::vector<ByteVector>& records) {
   return impl_->command(kInForce, [&](Instant now) { return impl_->core->endorse(now, records); });
 }

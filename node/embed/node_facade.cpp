@@ -213,6 +213,10 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.advertise = options.advertise;
   out.join = options.join;
   out.bootstrap = options.bootstrap;
+  if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
+    throw Error("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
+  }
+  out.parameters.features = initial_features(options.protocol);
   out.tags = options.tags;
   switch (options.preset) {
     case NodeOptions::Preset::lan: out.config = Config::lan(); break;

@@ -39,6 +39,9 @@ MemberInfo to_info(const MemberView& view) {
   out.tags = decode_tags(view.metadata);
   out.self = view.self;
   out.failed = view.failed;
+  out.protocol = view.protocol;
+  out.release = view.release;
+  out.features = feature_names(view.features);
   if (view.endpoints == nullptr) return out;
   for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
   return out;

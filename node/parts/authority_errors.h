@@ -5,7 +5,7 @@
 
 namespace quorumor {
 
-enum class VerdictError : std::uint8_t {  // of revoke and force_leave
+enum class VerdictError : std::uint8_t {  // of revoke, force_leave and enable
   malformed,                              // not a record of this kind, or one without effect
   wrong_signature,                        // not by this cluster's authority
   own,                                    // the record is about this node, which could not spread it any more

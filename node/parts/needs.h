@@ -25,6 +25,7 @@
 #include "node/parts/contacts.h"
 #include "node/parts/effects.h"
 #include "node/parts/outputs.h"
+#include "node/parts/software.h"
 #include "node/parts/stats.h"
 
 #include <boost/container/static_vector.hpp>
@@ -67,6 +68,7 @@ QUORUMOR_PART(Identity, SigningKey, identity);
 QUORUMOR_PART(Draws, DrawChain, draws);  // this node's own, for the epochs that it begins
 QUORUMOR_PART(Generation, Generation, generation);
 QUORUMOR_PART(Metadata, ByteVector, metadata);
+QUORUMOR_PART(Software, Software, software);
 QUORUMOR_PART(Config, Config, config);
 QUORUMOR_PART(PublicRng, Drbg, public_rng);  // for values that may be visible on the wire
 QUORUMOR_PART(SecretRng, Drbg, secret_rng);  // for values that must stay secret

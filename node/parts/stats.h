@@ -45,7 +45,10 @@ struct Counters {
   std::uint64_t members_forgotten = 0;  // gone for long enough, or by command
   std::uint64_t conflicts = 0;          // two different cores at one coordinate
   std::uint64_t signature_checks = 0;
-  std::uint64_t frames_of_evicted = 0;    // opened, then refused
+  std::uint64_t frames_of_evicted = 0;  // opened, then refused
+  std::uint64_t frames_too_old = 0;     // opened, then refused: the sender lacks a feature that is switched on
+  // Skipped, because they are of a later release.
+  std::uint64_t unknown_rumors = 0, unknown_messages = 0, unknown_stream_frames = 0, unknown_fields = 0;
   std::uint64_t verdicts_over_limit = 0;  // revocations and force-leaves refused for lack of room
   std::uint64_t probes = 0, probes_failed = 0;
   std::uint64_t refutations = 0;
@@ -123,6 +126,8 @@ struct Stats {
   std::size_t proofs = 0;                          // held: members whose key has signed what no honest member signs
   std::vector<AddressConflict> address_conflicts;  // at most AddressConflicts::kMost
   std::size_t foreign_chains = 0;  // chains of epochs that do not meet this node's (epochs/rotation/foreign_chains.h)
+  Features features = 0;           // switched on in the cluster
+  std::size_t protocol_1_members = 0;  // Alive or Suspect, and of a release without protocol 2
 };
 
 // What a member uses of this node, by Channel. Valid until the next call into the core.
@@ -144,6 +149,9 @@ struct MemberView {
   const std::vector<Endpoint>* endpoints = nullptr;  // nullptr: body unknown
   std::optional<Endpoint> proven;                    // the one of them at which it has answered this node
   Bytes metadata;
+  std::uint8_t protocol = 0;  // the highest version that it speaks; 0: body unknown
+  Features features = 0;      // that it supports
+  std::string_view release;   // empty: not stated
   AnswerPath answers = AnswerPath::none;
   std::optional<Duration> heard;        // how long ago its last frame came
   double phi = 0;                       // how unusual its present silence is (round_trips.h)

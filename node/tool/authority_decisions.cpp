@@ -128,8 +128,7 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   return out;
 }
 
-AuthorityRecord AuthorityDirectory::sign(const SigningKey& key,
-                                         const std::variant<Revocation, ForceLeave>& what) const {
+AuthorityRecord AuthorityDirectory::sign(const SigningKey& key, const OrderContent& what) const {
   return sign_record(key, authorities_, label_, what);
 }
 

@@ -93,7 +93,7 @@ class AuthorityDirectory {
                           WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
   // authority's.
-  AuthorityRecord sign(const SigningKey& key, const std::variant<Revocation, ForceLeave>& what) const;
+  AuthorityRecord sign(const SigningKey& key, const OrderContent& what) const;
   // The first three files in one, consistent with each other; as secret as the key that it contains.
   Fallible<WipedBytes> backup() const;
 

@@ -14,6 +14,7 @@ namespace json = boost::json;
 
 struct VerdictOptions {
   std::string authority, member, reason, out, passphrase_file;
+  std::vector<std::string> features;
   std::uint64_t generation = 0;
   bool json = false, anew = false;
 };
@@ -78,8 +79,44 @@ Fallible<int> force_leave(const VerdictOptions& o) {
                       out);
 }
 
-void add_places(CLI::App* c, VerdictOptions& o) {
+Fallible<Features> parse_features(const std::vector<std::string>& names) {
+  Features out = 0;
+  for (const std::string& name : names) {
+    const auto feature = parse_feature(name);
+    if (!feature) {
+      std::string known;
+      for (const std::string& each : feature_names(kSupportedFeatures)) known += (known.empty() ? "" : ", ") + each;
+      return misuse("there is no feature '" + name + "'; this release has: " + known);
+    }
+    out |= *feature;
+  }
+  return out;
+}
+
+Fallible<int> enable(const VerdictOptions& o) {
+  BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  const FeatureOrder order{features, wall_from_seconds(unix_seconds(wall_now()))};
+  if (!is_valid(order)) return fail("the clock is outside 1970 to 2200; set the clock");
+  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, encode_record(authority.sign(key, order)), Privacy::open));
+  json::object out;
+  out["features"] = to_array(feature_names(features));
+  out["order"] = o.out;
+  return print_answer(o.json,
+                      "Wrote " + o.out +
+                          " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
+                          "undone:\n  quorumor enable " +
+                          shell_word(o.out) + " --dir NODEDIR\n",
+                      out);
+}
+
+void add_member(CLI::App* c, VerdictOptions& o) {
   c->add_option("NAME", o.member, "The member's name, or its id")->required();
+}
+
+void add_places(CLI::App* c, VerdictOptions& o) {
   add_path(c, "--authority", o.authority, "The authority's directory")->required();
   add_path(c, "--out", o.out, "Where to write the signed order")->required();
   add_path(c, "--passphrase-file", o.passphrase_file, "File with the passphrase of a sealed key ('-': standard input)");
@@ -98,6 +135,7 @@ Fallible<void> check_order_place(const std::string& path) {
 void add_authority_orders(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
   auto o = std::make_shared<VerdictOptions>();
+  add_member(c, *o);
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   c->add_flag("--anew", o->anew,
@@ -108,6 +146,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
 
   c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");
   o = std::make_shared<VerdictOptions>();
+  add_member(c, *o);
   add_places(c, *o);
   c->add_option("--generation", o->generation, "Its generation, as `quorumor members --json` shows it")
       ->required()
@@ -116,6 +155,13 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
       "Example:\n  quorumor authority force-leave n2 --generation 117653645279101907 --authority ~/authority "
       "--out n2.left");
   add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(force_leave(options)); });
+
+  c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
+  o = std::make_shared<VerdictOptions>();
+  c->add_option("FEATURE", o->features, "The features to switch on: protocol-2")->required();
+  add_places(c, *o);
+  c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
+  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(enable(options)); });
 }
 
 }  // namespace quorumor

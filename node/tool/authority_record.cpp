@@ -10,17 +10,35 @@ constexpr std::string_view kMagic = "QRECD1";
 constexpr std::string_view kMagicEndorsed = "QRECD2";
 
 SignDomain domain_of(RumorKind kind) noexcept {
+  if (kind == RumorKind::features) return SignDomain::features;
   return kind == RumorKind::revocation ? SignDomain::revocation : SignDomain::force_leave;
 }
 
+ByteVector encode_content(const OrderContent& what) {
+  if (const auto* revocation = std::get_if<Revocation>(&what)) return encode_revocation(*revocation);
+  if (const auto* leave = std::get_if<ForceLeave>(&what)) return encode_force_leave(*leave);
+  return encode_feature_order(std::get<FeatureOrder>(what));
+}
+
 template <class Decoded>
-bool take(Decoded decoded, std::variant<Revocation, ForceLeave>& out) {
+bool take(Decoded decoded, OrderContent& out) {
   if (!decoded) return false;
   out = std::move(decoded).value();
   return true;
 }
 
 }  // namespace
+
+RumorKind AuthorityRecord::kind() const noexcept {
+  if (std::holds_alternative<Revocation>(what)) return RumorKind::revocation;
+  return std::holds_alternative<ForceLeave>(what) ? RumorKind::force_leave : RumorKind::features;
+}
+
+NodeId AuthorityRecord::id() const noexcept {
+  if (const auto* revocation = std::get_if<Revocation>(&what)) return revocation->id;
+  const auto* leave = std::get_if<ForceLeave>(&what);
+  return leave != nullptr ? leave->id : NodeId{};
+}
 
 ByteVector AuthorityRecord::rumor() const {
   ByteVector out(content.size() + signature.size());
@@ -30,21 +48,19 @@ ByteVector AuthorityRecord::rumor() const {
   return out;
 }
 
-AuthorityRecord sign_record(const SigningKey& authority, const std::string& label,
-                            const std::variant<Revocation, ForceLeave>& what) {
+AuthorityRecord sign_record(const SigningKey& authority, const std::string& label, const OrderContent& what) {
   const PublicKey& root = authority.public_key();
   return sign_record(authority, Authorities(root, make_cluster_id(root, label)), label, what);
 }
 
 AuthorityRecord sign_record(const SigningKey& by, const Authorities& authorities, const std::string& label,
-                            const std::variant<Revocation, ForceLeave>& what) {
+                            const OrderContent& what) {
   AuthorityRecord out;
   out.authority = authorities.root();
   out.label = label;
   out.endorsements = authorities.endorsements();
   out.what = what;
-  const auto* revocation = std::get_if<Revocation>(&what);
-  out.content = revocation != nullptr ? encode_revocation(*revocation) : encode_force_leave(std::get<ForceLeave>(what));
+  out.content = encode_content(what);
   out.signature = by.sign(domain_of(out.kind()), out.cluster(), out.content);
   return out;
 }
@@ -66,7 +82,7 @@ ByteVector encode_record(const AuthorityRecord& record) {
 Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   const Failure not_one = fail(file +
                                " is damaged or not an authority's order; give the file that `quorumor authority revoke "
-                               "--out FILE` or `force-leave --out FILE` wrote");
+                               "--out FILE`, `force-leave --out FILE` or `enable --out FILE` wrote");
   const Failure forged = fail(
       file + " is not signed by the authority that it names: damaged or forged; have the authority write it again");
   Reader r(bytes);
@@ -86,7 +102,8 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   if (!r.finish()) return not_one;
   const auto is_of = [kind](RumorKind wanted) { return kind == static_cast<std::uint8_t>(wanted); };
   const bool is_known = (is_of(RumorKind::revocation) && take(decode_revocation(out.content), out.what)) ||
-                        (is_of(RumorKind::force_leave) && take(decode_force_leave(out.content), out.what));
+                        (is_of(RumorKind::force_leave) && take(decode_force_leave(out.content), out.what)) ||
+                        (is_of(RumorKind::features) && take(decode_feature_order(out.content), out.what));
   if (!is_known) return not_one;
   if (!authorities.verify(domain_of(out.kind()), out.content, out.signature)) return forged;
   return out;

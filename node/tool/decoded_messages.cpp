@@ -89,7 +89,8 @@ void add_own_fields(json::object& out, const Message& m) {
 json::object message_json(const Message& m) {
   json::object out;
   out["format"] = "message";
-  out["message"] = kDecodedMessages[static_cast<std::size_t>(m.kind)];
+  out["message"] = m.is_unknown ? "unknown" : kDecodedMessages[static_cast<std::size_t>(m.kind)];
+  if (m.skipped != 0) out["unknown_rumors"] = m.skipped;
   out["sequence"] = std::to_string(m.sequence.value);
   add_own_fields(out, m);
   out["newest_epoch"] = std::to_string(m.newest_epoch.value);
@@ -118,7 +119,8 @@ json::object ring_view_json(const RingView& ring) {
 
 json::object stream_message_json(const StreamMessage& m) {
   json::object out;
-  out["message"] = kDecodedStreams[static_cast<std::size_t>(m.kind)];
+  out["message"] = m.is_unknown ? "unknown" : kDecodedStreams[static_cast<std::size_t>(m.kind)];
+  if (m.skipped != 0) out["unknown_rumors"] = m.skipped;
   if (m.kind == StreamKind::hello) {
     out["protocol"] = std::to_string(m.hello.version_min) + " to " + std::to_string(m.hello.version_max);
     out["probe"] = m.hello.probe;

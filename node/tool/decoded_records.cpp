@@ -46,6 +46,11 @@ json::object decoded_fields(const Core& c) {
   return out;
 }
 
+json::array feature_list(Features features) {
+  const std::vector<std::string> names = feature_names(features);
+  return json::array(names.begin(), names.end());
+}
+
 json::object decoded_fields(const Body& b) {
   json::object out;
   out["id"] = to_hex(b.id);
@@ -54,6 +59,11 @@ json::object decoded_fields(const Body& b) {
   for (const Endpoint& e : b.endpoints) endpoints.push_back(json::string(e.to_string()));
   out["endpoints"] = std::move(endpoints);
   out["metadata"] = text_or_hex(b.metadata);
+  if (b.fields.empty()) return out;
+  const BodyFields fields = decode_body_fields(b.fields).value_or(BodyFields{});
+  out["features"] = feature_list(fields.features);
+  out["release"] = std::string(fields.release);
+  out["unknown_fields"] = fields.skipped;
   return out;
 }
 
@@ -99,6 +109,7 @@ json::object decoded_fields(const Announcement& a) {
   out["beta_ppm"] = a.parameters.beta_ppm;
   out["epsilon"] = "1e-" + std::to_string(a.parameters.epsilon_exponent);
   out["min_interval_s"] = a.parameters.min_interval_s;
+  if (a.parameters.features != 0) out["features"] = feature_list(a.parameters.features);
   json::array revocations;
   for (const Digest& digest : a.revocations) revocations.push_back(json::string(to_hex(digest)));
   out["revocations"] = std::move(revocations);
@@ -119,6 +130,14 @@ json::object decoded_fields(const ForceLeave& f) {
   out["id"] = to_hex(f.id);
   out["generation"] = number(f.generation);
   out["at"] = format_time(f.at);
+  return out;
+}
+
+json::object decoded_fields(const FeatureOrder& o) {
+  json::object out;
+  out["features"] = feature_list(o.features);
+  out["at"] = format_time(o.at);
+  out["unknown_fields"] = skipped_fields(o).value_or(0);
   return out;
 }
 
@@ -174,9 +193,10 @@ std::optional<json::object> fields_if(const Decoded& decoded) {
   return decoded_fields(decoded.value());
 }
 
-constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",   "core",       "body",        "accusation",
-                                                              "announcement", "revocation", "force-leave", "proof",
-                                                              "event",        "endorsement"};
+constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "core",         "body",
+                                                              "accusation",  "announcement", "revocation",
+                                                              "force-leave", "proof",        "event",
+                                                              "endorsement", "feature-order"};
 
 }  // namespace
 
@@ -202,6 +222,7 @@ std::optional<json::object> decoded_record(RumorKind kind, Bytes content) {
     case RumorKind::proof: return fields_if(decode_proof(content));
     case RumorKind::event: return fields_if(decode_event(content));
     case RumorKind::endorsement: return fields_if(decode_endorsement(content));
+    case RumorKind::features: return fields_if(decode_feature_order(content));
   }
   return std::nullopt;
 }

@@ -126,6 +126,7 @@ void Run::form() {
     parameters.path_attacker = false;
   }
   world_.set_parameters(parameters);
+  world_.set_reserved_kinds(c.reserved_kinds);
   world_.set_shared_secret(c.shared_secret);
   world_.set_keep_snapshots(c.nodes <= 200);
   world_.network().set_everywhere(scenario_.network);

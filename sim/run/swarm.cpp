@@ -296,6 +296,9 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   c.zones = draw.between(1, std::min<std::size_t>(4, c.nodes));
   c.parameters.suite = draw.chance(30) ? Suite::aes256_gcm : Suite::chacha20_poly1305;
   if (draw.chance(25)) c.links_active = draw.between(1, std::max<std::uint64_t>(2, c.nodes / 2));
+  Draws versions(seed, "swarm versions");
+  c.parameters.features = initial_features(versions.chance(70) ? 2 : 1);
+  c.reserved_kinds = versions.chance(70);
   s.network = draw_network(draw);
   s.warm_up = draw.between(1s, 5s);
   s.duration = draw.between(30s, std::max<Duration>(31s, options.duration_most));

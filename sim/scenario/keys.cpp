@@ -164,6 +164,17 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
+    {"cluster", "wire_protocol", "1 or 2",
+     "The protocol version that the cluster starts with, as `quorumor agent --bootstrap --protocol` sets it (1).",
+     [](Scenario& s, unsigned, V v) {
+       unsigned protocol = 1;
+       Complaint wrong = number(v, limits::kVersionMin, limits::kVersion, protocol);
+       s.cluster.parameters.features = initial_features(protocol);
+       return wrong;
+     }},
+    {"cluster", "reserved_kinds", "true or false",
+     "Whether members add rumors, messages, stream frames and record fields of reserved kinds, which others must skip.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.reserved_kinds); }},
     {"cluster", "beta", "a share", "The share of lying members that the quorum is computed for; at most 33.3333%.",
      [](Scenario& s, unsigned, V v) { return read_rate(v, 333'333, s.cluster.parameters.beta_ppm); }},
     {"cluster", "path_attacker", "true or false",

@@ -67,6 +67,7 @@ struct ClusterPart {
   std::size_t keymasters = 1;                 // how many have that role, from n0 on; n0 bootstraps
   std::size_t zones = 1;                      // members are assigned to them in turn; each has a /16 of its own
   bool shared_secret = false;                 // members admit themselves by a passphrase: identities are free
+  bool reserved_kinds = false;                // members add reserved kinds to some messages, which the others must skip
   std::size_t links_active = 0;               // how many peers' keys each holds at once; 0: as many as there are
   Duration t_fail = std::chrono::seconds(5);  // heartbeat
   Duration t_cleanup = std::chrono::seconds(10);

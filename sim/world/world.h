@@ -51,6 +51,7 @@ class World {
   void set_wall_offset_now(Index node, Duration offset);  // a running node reacts as the daemon does (resume_watch.h)
   void set_parameters(const ClusterParameters& parameters) { parameters_ = parameters; }  // of later bootstraps
   void set_shared_secret(bool on) { shared_secret_ = on; }     // machines added later admit themselves by a passphrase
+  void set_reserved_kinds(bool on) { reserved_kinds_ = on; }   // nodes started later send some (software.h)
   void set_roles(Index node, std::vector<std::string> roles);  // a new credential; requires: it does not run
   const SignedCredential& credential(Index node) const;
   void set_credential(Index node, SignedCredential credential);  // on its disk: its core learns by NodeCore::renew
@@ -236,7 +237,7 @@ class World {
   std::function<void(Index, const Transmit&)> tap_;
   Handed delivery_, delivered_;
   Endpoint handed_from_;
-  bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false;
+  bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false, reserved_kinds_ = false;
   std::vector<Captured> captured_;
   std::vector<Recorded> events_;
   std::function<void(const Recorded&)> listener_;

@@ -74,7 +74,7 @@ TEST_CASE("golden vectors: a first epoch, a second, a retirement; content, signa
   REQUIRE(decoded.value().revocations.size() == kAnnouncedRevocationsMax);
   a.revocations = decoded.value().revocations;
   a.predecessor = check("second", a);
-  CHECK(v.at("second_content").size() == kAnnouncementContentMax);
+  CHECK(v.at("second_content").size() == kAnnouncementContentMax - sizeof a.parameters.features);
 
   a.kind = AnnouncementKind::retire;
   a.epoch = Epoch{1};

@@ -62,6 +62,7 @@ TEST_CASE("the largest ring fits its limit exactly") {
   Announcement a;
   a.epoch = Epoch{7};
   a.revocations.resize(kAnnouncedRevocationsMax);
+  a.parameters.features = 1;
   a.parameters.min_interval_s = a.parameters.interval_floor_s = 1;
   const auto keymaster = test::test_key("keymaster");
   const ByteVector signer(kSignerBytesMax);

@@ -221,7 +221,7 @@ TEST_CASE("rumor queue: a member is told nothing about itself but what others sa
     push(queue, 2, 100, static_cast<RumorKind>(kind));
     const auto k = static_cast<RumorKind>(kind);
     const bool of_others = k == RumorKind::accusation || k == RumorKind::revocation || k == RumorKind::force_leave ||
-                           k == RumorKind::endorsement;
+                           k == RumorKind::endorsement || k == RumorKind::features;
     CHECK(take(queue, kWide, kManyTimes, id_of(1)) == (of_others ? Told{1, 2} : Told{2}));
     CHECK(take(queue) == Told{1, 2});  // 1 was told less often, or is longer
   }

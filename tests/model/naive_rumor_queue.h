@@ -100,6 +100,7 @@ class NaiveRumorQueue {
     return a.size() != b.size() ? a.size() > b.size() : a.pushed > b.pushed;
   }
   static int order_of(const Item& item) {
+    if (item.key.kind == RumorKind::features) return 0;
     return item.key.kind == RumorKind::endorsement ? -1 : static_cast<int>(item.key.kind);
   }
   static int class_of(const Item& item) {
@@ -113,7 +114,7 @@ class NaiveRumorQueue {
                                                           RumorKind::accusation,  RumorKind::announcement,
                                                           RumorKind::force_leave, RumorKind::revocation};
     if (item.refutes()) return 9;  // 2 a kind, and between accusations and announcements
-    const bool is_greatest = item.key.kind == RumorKind::proof || item.key.kind == RumorKind::endorsement;
+    const bool is_greatest = item.key.kind == RumorKind::proof || item.key.kind >= RumorKind::endorsement;
     const RumorKind kind = is_greatest ? RumorKind::revocation : item.key.kind;
     const auto at = std::find(kLeastUrgentFirst.begin(), kLeastUrgentFirst.end(), kind);
     return static_cast<std::size_t>(at - kLeastUrgentFirst.begin()) * 2;
@@ -151,7 +152,7 @@ class NaiveRumorQueue {
   bool is_open(const Item& item, int c, const NodeId& receiver) const {
     const RumorKind kind = item.key.kind;
     const bool of_others = kind == RumorKind::accusation || kind == RumorKind::revocation ||
-                           kind == RumorKind::force_leave || kind == RumorKind::endorsement;
+                           kind == RumorKind::force_leave || kind >= RumorKind::endorsement;
     const bool its_own = item.key.about == receiver && !of_others;
     return class_of(item) == c && !its_own && !item.in_hand;
   }

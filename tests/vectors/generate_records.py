@@ -66,6 +66,19 @@ def body():
     return VERSION + ID + bytes([1, 3, 2]) + v4 + v6 + bytes16(b"role=web")
 
 
+def field(tag, value):
+    return bytes([tag]) + bytes16(value)
+
+
+def body_with_fields():
+    plain = VERSION + ID + bytes([1, 2, 1]) + bytes([4, 192, 0, 2, 7]) + u16(7947) + bytes16(b"role=web")
+    return plain + field(1, u32(0x80000001)) + field(2, b"1.2.3+abc") + field(0x7f, b"later")
+
+
+def feature_order():
+    return VERSION + u32(1) + i64(TIME)
+
+
 def accusation():
     epochs = bytes([2]) + u64(5) + u64(6)
     subjects = bytes([2]) + run(0x20, 16) + u64(1) + u64(2) + run(0x30, 16) + u64(3) + u64(4)
@@ -102,6 +115,9 @@ def text():
         ("force_leave", force_leave()),
         ("event", event()),
         ("proof", proof()),
+        ("body_with_fields", body_with_fields()),
+        ("feature_order", feature_order()),
+        ("feature_order_with_field", feature_order() + field(5, b"later")),
     ]
     lines = ["# The layouts of wire/claims.h and wire/records.h. Written by generate_records.py; do not edit.",
              "# The proof is of the two cores above, under signatures of 64 bytes aa and 64 bytes 55; its credential is",

@@ -241,3 +241,19 @@ TEST_CASE("the endorsements of an order are taken with it, and none where there 
   CHECK(handler.revoked == ByteVector{std::byte{0xab}});
   CHECK(handler.endorsed.empty());
 }
+
+TEST_CASE("a feature order is refused while members are too old, unless it is forced") {
+  FakeHandler handler;
+  const EventRing ring;
+  const auto post = [&](std::string_view target) {
+    return answer_admin(handler, ring, {"POST", target, R"({"record":"ab"})"}).status;
+  };
+  handler.too_old = fail("too old: n2");
+  CHECK(post("/v1/enable") == 409);
+  CHECK(post("/v1/enable?force=false") == 400);
+  CHECK(handler.enabled.empty());
+  CHECK(post("/v1/enable?force=true") == 202);
+  CHECK(handler.enabled == ByteVector{std::byte{0xab}});
+  handler.too_old.reset();
+  CHECK(post("/v1/enable") == 202);
+}

@@ -63,7 +63,8 @@ TEST_CASE("a member has every key, its u64 values as strings") {
   CHECK(parsed(std::move(out).finish()) == parsed(R"([{
     "id": "abababababababababababababababab", "name": "n1", "state": "suspect",
     "generation": "18446744073709551615", "incarnation": "3", "endpoints": ["127.0.0.1:7947", "10.0.0.1:80"],
-    "zone": "z1", "roles": ["keymaster"], "tags": {"role": "web"}, "self": true, "lapsed": false, "failed": false, "since_ms": 2500, "answers": null, "heard_ms": null, "phi": 1.23, "round_trip_us": 1234}])"));
+    "zone": "z1", "roles": ["keymaster"], "tags": {"role": "web"}, "self": true, "lapsed": false, "failed": false, "since_ms": 2500, "answers": null, "heard_ms": null, "phi": 1.23, "round_trip_us": 1234,
+    "protocol": null, "release": "", "features": []}])"));
 }
 
 TEST_CASE("whoever claims to be alive and was not heard is unconfirmed, and any other state is what it is") {

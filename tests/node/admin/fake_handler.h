@@ -53,6 +53,8 @@ struct FakeHandler final : AdminHandler {
 
   Fallible<void> revoke(Bytes record) override { return take(revoked, record); }
   Fallible<void> force_leave(Bytes record) override { return take(forced, record); }
+  Fallible<void> enable(Bytes record) override { return take(enabled, record); }
+  Fallible<void> check_members_support(Bytes) override { return too_old ? Fallible<void>(*too_old) : success(); }
   Fallible<void> endorse(const std::vector<ByteVector>& records) override {
     endorsed = records;
     return success();
@@ -102,7 +104,8 @@ struct FakeHandler final : AdminHandler {
   bool is_disk_slow = false;
   std::vector<Done> waiting;  // for the slow disk
   const LogRing* log_ring = nullptr;
-  ByteVector revoked, forced;
+  ByteVector revoked, forced, enabled;
+  std::optional<Failure> too_old;
   std::vector<ByteVector> endorsed;
   std::optional<RotateOptions> rotated;
   Epoch retired;

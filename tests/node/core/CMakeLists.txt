@@ -23,3 +23,4 @@ quorumor_test(node_views SOURCES ../../bench/fixture.cpp detector_lab.cpp full_t
 quorumor_test(node_long_life MEMO SOURCES long_life_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_events_once MEMO SOURCES events_once_test.cpp LINKS quorumor_sim_world)
 quorumor_test(node_failed MEMO SOURCES failed_test.cpp shrink_test.cpp LINKS quorumor_sim_world)
+quorumor_test(node_features MEMO SOURCES ../../bench/fixture.cpp detector_lab.cpp features_test.cpp LINKS quorumor_sim_world)

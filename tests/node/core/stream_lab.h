@@ -11,7 +11,8 @@ struct StreamLab : DetectorLab {
   static constexpr std::size_t kPeer = 2;
   StreamId id = 0;
   bool drains = true;
-  std::vector<StreamKind> told;  // by the node
+  std::uint8_t version = limits::kVersion;  // the highest that the peer speaks
+  std::vector<StreamKind> told;             // by the node
   std::optional<Refusal> refusal;
   bool closed = false;
   std::vector<StreamId> ended;  // by the node, this stream or an earlier one
@@ -50,6 +51,7 @@ struct StreamLab : DetectorLab {
     const Person& peer = f.person(kPeer);
     StreamMessage hello;
     hello.kind = StreamKind::hello;
+    hello.hello.version_max = version;
     hello.hello.credential = peer.credential_record;
     hello.hello.probe = greeting == Greeting::probe;
     hello.hello.wants_all = greeting == Greeting::wants_all;

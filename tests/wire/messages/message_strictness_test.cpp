@@ -185,13 +185,15 @@ RawSegment raw_message(std::uint64_t tag) {
   return raw;
 }
 
-TEST_CASE("kinds by number: 0 to 8 and no others") {
+TEST_CASE("kinds by number: 0 to 9 are known, and others are skipped") {
   for (const std::uint64_t tag : {0U, 1U, 2U, 6U}) CHECK_FALSE(message_error(raw_message(tag).bytes()));
   // The others have a struct, and an absent one is as wrong as an empty one.
-  for (const std::uint64_t tag : {3U, 4U, 5U, 7U, 8U})
+  for (const std::uint64_t tag : {3U, 4U, 5U, 7U, 8U, 9U})
     CHECK(message_error(raw_message(tag).bytes()) == DecodeError::bad_value);
-  for (const std::uint64_t tag : {9U, 10U, 255U, 256U, 65535U}) {
-    CHECK(message_error(raw_message(tag).bytes()) == DecodeError::bad_value);
+  for (const std::uint64_t tag : {10U, 255U, 256U, 65535U}) {
+    Message out;
+    CHECK(decode_message(raw_message(tag).bytes(), out));
+    CHECK(out.is_unknown);
   }
 }
 
@@ -273,7 +275,7 @@ TEST_CASE("pointers of the wrong kind") {
   list_as_struct.add_bytes(kUnionPointer, as_bytes("not a hint"));
   CHECK(message_error(list_as_struct.bytes()) == DecodeError::malformed);
   RawSegment bytes_as_rumors = raw_message(0);
-  bytes_as_rumors.add_bytes(kRumorsPointer, as_bytes("no rumors"));
+  bytes_as_rumors.add_bytes(kRumorsPointer, as_bytes("\2\2\2"));  // each byte reads as a core without a record
   CHECK(message_error(bytes_as_rumors.bytes()));
 }
 

@@ -24,7 +24,7 @@ struct RawSegment {
   }
   void add_bytes(std::size_t pointer, Bytes bytes) {
     const std::size_t target = add((bytes.size() + 7) / 8);
-    std::memcpy(&words[target], bytes.data(), bytes.size());
+    if (!bytes.empty()) std::memcpy(&words[target], bytes.data(), bytes.size());
     point_to_list(pointer, target, 2, bytes.size());
   }
   // A list of structs; returns the index of its first element.

@@ -197,6 +197,8 @@ inline ByteVector random_content(RumorKind kind, Rng& rng) {
     case RumorKind::proof: return encode_proof(random_proof(rng));
     case RumorKind::event: return encode_event(random_event(rng));
     case RumorKind::endorsement: return encode_endorsement(random_endorsement(rng));
+    case RumorKind::features:
+      return encode_feature_order({static_cast<Features>(between(rng, 1, 255)), random_endorsement(rng).at});
   }
   return {};
 }
@@ -221,6 +223,7 @@ std::optional<ByteVector> reencoded(RumorKind kind, Bytes content, Refused refus
     case RumorKind::force_leave: return again(decode_force_leave(content), encode_force_leave);
     case RumorKind::proof: return again(decode_proof(content), encode_proof);
     case RumorKind::event: return again(decode_event(content), encode_event);
+    case RumorKind::features: return again(decode_feature_order(content), encode_feature_order);
     case RumorKind::endorsement: {
       const auto decoded = decode_endorsement(content);
       return decoded ? std::optional(encode_endorsement(*decoded)) : std::nullopt;

@@ -372,7 +372,7 @@ TEST_CASE("sizes that can be refused unread") {
       {RumorKind::endorsement, 41 + 64, true},
       {RumorKind::endorsement, 40 + 64, false},
       {RumorKind::endorsement, 42 + 64, false},
-      {static_cast<RumorKind>(11), 100, false},
+      {static_cast<RumorKind>(kRumorKinds + 1), 100, false},
   };
   for (const Row& row : kRows) {
     CAPTURE(static_cast<int>(row.kind));

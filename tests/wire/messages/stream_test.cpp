@@ -279,7 +279,7 @@ TEST_CASE("kinds by number, 512 rumors, and absent fields") {
   for (std::uint64_t tag = 7; tag < 10; ++tag) {
     RawSegment raw;
     raw.words[raw.add_root(1, 1)] = tag;
-    CHECK(stream_error(raw.bytes()) == DecodeError::bad_value);
+    CHECK_FALSE(stream_error(raw.bytes()));  // unknown, and skipped
   }
   const auto rumors = [](std::size_t count) {
     RawSegment raw;

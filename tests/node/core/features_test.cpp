@@ -1,0 +1,212 @@
+// Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/upgrade.py does the
+// same with the real old release.
+#include "sim/world/authority.h"
+#include "stream_lab.h"
+#include "support.h"
+#include "wire/fields.h"
+
+using namespace quorumor;
+using quorumor::sim::World;
+using quorumor::test::form_cluster;
+
+namespace {
+
+ByteVector signed_order(const World& world, Features features, SignDomain domain = SignDomain::features) {
+  const ByteVector content = encode_feature_order({features, world.wall_of(0)});
+  return join_record(content, world.authority().sign(domain, world.cluster(), content));
+}
+
+std::optional<VerdictError> enable(World& world, World::Index by, const ByteVector& order) {
+  return sim::bring(world, by, [&](NodeCore& core) { return core.enable(world.now(), order); });
+}
+
+bool has_protocol_2(const World& world, World::Index node) { return world.peek(node).stats().features == kProtocol2; }
+
+std::uint64_t total(const World& world, std::uint64_t Counters::*counter) {
+  std::uint64_t sum = 0;
+  for (World::Index i = 0; i < world.size(); ++i) sum += world.peek(i).stats().counters.*counter;
+  return sum;
+}
+
+// True if every node lists every member with this release.
+bool all_state(const World& world, std::string_view release) {
+  bool all = true;
+  for (World::Index i = 0; i < world.size(); ++i) {
+    world.peek(i).for_each_member([&](const MemberView& m) { all = all && (m.self || m.release == release); });
+  }
+  return all;
+}
+
+// The node signs its next claim over a changed body, as a node of another release would.
+void change_body(World& world, World::Index node, const std::function<void(Body&)>& change) {
+  world.act(node, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    NodeParts& s = impl.state;
+    impl.begin(world.now());
+    Body body = decode_body(s.self->body->record).value();
+    change(body);
+    const ByteVector record = encode_body(body);
+    Core claim = s.self->core->whole();
+    claim.at.incarnation = claim.at.incarnation.next().value();
+    claim.body_digest = body_digest(record);
+    const auto content = encode_core(claim);
+    s.table.set_core(*s.self, HeldCore(join_record(content, s.identity.sign(SignDomain::core, s.cluster, content))));
+    s.self->body = HeldBody(record, body);
+    s.queue.push({RumorKind::core, s.id(), {}}, {RumorKind::core, s.self->core->record, {}});
+    s.queue.push({RumorKind::body, s.id(), {}}, {RumorKind::body, record, {}});
+    return impl.end();
+  });
+  world.run_for(2s);
+}
+
+const Member& held_by(const World& world, World::Index reader, World::Index subject) {
+  return *CoreAccess::impl(world.peek(reader)).state.table.find(world.id(subject));
+}
+
+}  // namespace
+
+TEST_CASE("a new cluster starts with its features, and a rotation keeps them") {
+  World world(1);
+  world.set_parameters({.min_interval_s = 1, .features = kProtocol2});
+  form_cluster(world, 5);
+  CHECK(all_state(world, "simulated"));
+  REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.rotate(world.now()); }));
+  world.run_for(5s);
+  for (World::Index i = 0; i < world.size(); ++i) {
+    CHECK(world.peek(i).stats().epoch == Epoch{2});
+    CHECK(has_protocol_2(world, i));
+    CHECK(world.peek(i).stats().incarnation == Incarnation{1});
+  }
+}
+
+TEST_CASE("an order spreads, is stored, and reaches returning members and newcomers") {
+  World world(2);
+  form_cluster(world, 6);
+  world.run_for(30s);
+  CHECK_FALSE(has_protocol_2(world, 0));  // although every member speaks it
+  CHECK(all_state(world, ""));
+  world.crash(5);
+  REQUIRE_FALSE(enable(world, 1, signed_order(world, kProtocol2)));
+  world.run_for(2s);
+  for (World::Index i = 0; i < 5; ++i) CHECK(has_protocol_2(world, i));
+
+  world.restart(2);
+  CHECK(has_protocol_2(world, 2));  // before it has heard anybody
+  world.start(5);
+  world.start(world.add(test::spec("newcomer", {3})));
+  REQUIRE(world.run_until([&] { return world.all_alive() && all_state(world, "simulated"); }, 20s));
+  CHECK(has_protocol_2(world, 5));
+  CHECK(has_protocol_2(world, 6));
+  world.run_for(40s);
+  const std::uint64_t syncs = total(world, &Counters::syncs);
+  world.run_for(70s);
+  CHECK(total(world, &Counters::syncs) == syncs);
+}
+
+TEST_CASE("a member that missed all gossip of an order gets it by a sync") {
+  World world(3);
+  world.set_parameters({.features = kProtocol2});  // so the order changes no claim
+  form_cluster(world, 4);
+  world.run_for(30s);
+  const ByteVector order = signed_order(world, kProtocol2);
+  world.act(0, [&](NodeCore& core) {
+    auto& impl = CoreAccess::impl(core);
+    impl.begin(world.now());
+    impl.state.verdicts.add(decode_feature_order(content_of(order)).value(), order);
+    return impl.end();
+  });
+  CHECK(world.run_until([&] { return world.peek(3).verdicts().features() == kProtocol2; }, 60s));
+}
+
+TEST_CASE("only the authority switches a feature on") {
+  World world(4);
+  form_cluster(world, 3);
+  const ByteVector content = encode_feature_order({kProtocol2, world.wall_of(0)});
+  const SigningKey& keymaster = CoreAccess::impl(world.peek(0)).state.identity;
+  const ByteVector by_keymaster = join_record(content, keymaster.sign(SignDomain::features, world.cluster(), content));
+  for (const ByteVector& order : {by_keymaster, signed_order(world, kProtocol2, SignDomain::revocation)}) {
+    CHECK(enable(world, 1, order) == VerdictError::wrong_signature);
+    CHECK(test::offer(world, 1, RumorKind::features, order) == IntakeResult::forged);
+  }
+  CHECK_FALSE(has_protocol_2(world, 1));
+}
+
+TEST_CASE("a member that states protocol 1 does not hold an order back, and is not sent it by gossip") {
+  World world(5);
+  form_cluster(world, 5);
+  world.run_for(30s);
+  change_body(world, 4, [](Body& body) { body.protocol_max = 1; });
+  CHECK(world.peek(0).stats().protocol_1_members == 1);
+  REQUIRE_FALSE(enable(world, 0, signed_order(world, kProtocol2)));
+  world.run_for(1500ms);
+  for (World::Index i = 0; i < 4; ++i) CHECK(has_protocol_2(world, i));
+  CHECK_FALSE(has_protocol_2(world, 4));
+  CHECK(total(world, &Counters::frames_too_old) > 0);
+}
+
+TEST_CASE("a body with fields is held only once protocol 2 is on, and keeps its unknown fields") {
+  for (const Features features : {Features{0}, kProtocol2}) {
+    World world(6);
+    world.set_parameters({.features = features});
+    form_cluster(world, 3);
+    change_body(world, 2, [](Body& body) {
+      body.metadata = to_vector(as_bytes("metadata"));
+      append_field(body.fields, 9, as_bytes("later"));
+    });
+    const Member& held = held_by(world, 0, 2);
+    REQUIRE(static_cast<bool>(held.body) == (features != 0));
+    if (!held.body) continue;
+    CHECK(held.body->record == held_by(world, 2, 2).body->record);
+    CHECK(as_text(held.body->metadata()) == "metadata");
+    CHECK(world.peek(0).stats().counters.unknown_fields == 1);
+  }
+}
+
+TEST_CASE("reserved kinds are counted, and cost their senders nothing") {
+  World world(7);
+  world.set_parameters({.features = kProtocol2});
+  world.set_reserved_kinds(true);
+  form_cluster(world, 8);
+  world.run_for(30s);
+  CHECK(world.all_alive());
+  for (const auto counter : {&Counters::unknown_rumors, &Counters::unknown_messages, &Counters::unknown_stream_frames,
+                             &Counters::unknown_fields}) {
+    CHECK(total(world, counter) > 0);
+  }
+  for (const auto counter :
+       {&Counters::rumors_refused, &Counters::streams_refused, &Counters::messages_unsound, &Counters::probes_failed}) {
+    CHECK(total(world, counter) == 0);
+  }
+  for (World::Index i = 0; i < world.size(); ++i) {
+    CHECK(test::dropped(world.peek(i).stats(), DropReason::malformed) == 0);
+  }
+}
+
+TEST_CASE("an unknown stream frame is skipped only after the hello") {
+  StreamMessage unknown;
+  unknown.is_unknown = true;
+  test::StreamLab lab(4);
+  lab.accept();
+  lab.greet();
+  lab.say(unknown);
+  CHECK_FALSE(lab.closed);
+  CHECK(lab.counters().unknown_stream_frames == 1);
+  lab.accept();
+  lab.say_first(unknown);
+  CHECK(lab.refusal == Refusal::malformed);
+}
+
+TEST_CASE("a session with a peer of protocol 1 ends when the feature is switched on, and no other begins") {
+  test::StreamLab lab(4);
+  lab.version = 1;
+  lab.accept();
+  lab.greet();
+  REQUIRE_FALSE(lab.closed);
+  lab.impl.state.verdicts.add(FeatureOrder{kProtocol2, {}}, ByteVector(kFeatureOrderContentMin + limits::kSignature));
+  lab.say(StreamKind::done);
+  CHECK(lab.refusal == Refusal::unknown_version);
+  lab.accept();
+  lab.greet();
+  CHECK(lab.refusal == Refusal::unknown_version);
+  CHECK(lab.told.empty());
+}

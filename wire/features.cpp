@@ -1,0 +1,30 @@
+#include "wire/features.h"
+
+#include <array>
+#include <limits>
+
+namespace quorumor {
+namespace {
+
+constexpr std::array<std::string_view, 1> kFeatureNames = {"protocol-2"};  // by bit number
+static_assert(kSupportedFeatures == (Features{1} << kFeatureNames.size()) - 1, "each supported feature has a name");
+
+}  // namespace
+
+std::vector<std::string> feature_names(Features features) {
+  std::vector<std::string> out;
+  for (std::size_t bit = 0; bit < std::numeric_limits<Features>::digits; ++bit) {
+    if (!has_all(features, Features{1} << bit)) continue;
+    out.push_back(bit < kFeatureNames.size() ? std::string(kFeatureNames[bit]) : "bit-" + std::to_string(bit));
+  }
+  return out;
+}
+
+std::optional<Features> parse_feature(std::string_view name) {
+  for (std::size_t bit = 0; bit < kFeatureNames.size(); ++bit) {
+    if (kFeatureNames[bit] == name) return Features{1} << bit;
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,34 @@
+// Features that all members of a cluster must support (docs/protocol/versions.md). Each member states the features that
+// it supports. A cluster has a feature switched on if its first epoch says so, or by an order of the authority; nothing
+// that members state switches one on or keeps it off. A node refuses peers that lack a feature which is switched on.
+#pragma once
+
+#include "wire/limits.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+using Features = std::uint32_t;  // one bit for each feature; a released bit never changes its meaning
+
+// Every member speaks protocol 2: it skips what it does not know, and accepts bodies with extension fields.
+inline constexpr Features kProtocol2 = 1U << 0;
+inline constexpr Features kSupportedFeatures = kProtocol2;
+
+// The features of a member that speaks protocols up to `protocol_max` and states `stated`.
+constexpr Features supported_features(std::uint8_t protocol_max, Features stated) noexcept {
+  return protocol_max >= 2 ? stated | kProtocol2 : 0;
+}
+// The features that a new cluster of this protocol version starts with.
+constexpr Features initial_features(unsigned protocol) noexcept { return protocol >= 2 ? kProtocol2 : 0; }
+constexpr bool has_all(Features held, Features required) noexcept { return (required & ~held) == 0; }
+
+// One name for each bit that is set: "protocol-2", or "bit-N" for a feature of a later release.
+std::vector<std::string> feature_names(Features features);
+// Empty unless this release supports a feature of that name.
+std::optional<Features> parse_feature(std::string_view name);
+
+}  // namespace quorumor
