@@ -166,6 +166,10 @@ Fallible<void> Agent::start() {
   note(LogLevel::info, "start",
        "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
            runtime_->label() + " listens on " + where);
+  if (options_.bootstrap && has_all(runtime_->core().stats().features, kProtocol2)) {
+    note(LogLevel::info, "note",
+         "this cluster has the feature protocol-2 on, so nodes of release f2065456 cannot join");
+  }
   BOOST_OUTCOME_TRYV(handlers_->resume(options.events));
   arm_expiry_timer();
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;

@@ -145,7 +145,11 @@ Fallible<std::string> AdminClient::request(std::string_view method, const std::s
 }
 
 Failure AdminClient::refusal() {
-  const std::string line = "the agent refused: " + error_of(response_.body());
+  const std::string error = error_of(response_.body());
+  if (response_.status() == 404 && error.starts_with("no such path")) {
+    return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
+  }
+  const std::string line = "the agent refused: " + error;
   return response_.status() == 400 ? misuse(line) : fail(line);
 }
 

@@ -132,7 +132,7 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--zone", m->zone, "Only members of this zone");
   auto* const failed = c->add_flag("--failed", m->failed, "Only failed members: dead, or not answering this node");
   c->add_flag("--not-failed", m->not_failed, "Leave out failed members")->excludes(failed);
-  c->add_flag("--detailed", m->detailed, "Show ids and tags too");
+  c->add_flag("--detailed", m->detailed, "Show ids, tags, protocol versions and releases too");
   c->add_flag("--watch", m->watch, "Refresh every two seconds and show changes, until Ctrl-C");
 
   const auto f =

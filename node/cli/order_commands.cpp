@@ -52,8 +52,11 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   BOOST_OUTCOME_TRY(const auto status, parse_json(body));
   const bool is_object = status.is_object();
   if (is_object && text(status.get_object(), "cluster") != to_hex(record.cluster())) {
-    return fail(o.file + " is for another cluster ('" + record.label + "') than that of the agent in " + o.dir +
-                "; use a node of that cluster");
+    constexpr std::size_t kShown = 16;  // digits of a cluster's id
+    return fail(o.file + " is for another cluster ('" + record.label + "', " +
+                to_hex(record.cluster()).substr(0, kShown) + ") than that of the agent in " + o.dir + " ('" +
+                text(status.get_object(), "label") + "', " + text(status.get_object(), "cluster").substr(0, kShown) +
+                "); check --authority or the shared secret, or use a node of that cluster");
   }
   return record;
 }
@@ -120,6 +123,13 @@ Fallible<int> force_leave(const OrderOptions& o) {
   return report(o, record, "counts as left here, and every member will hear of it.\n");
 }
 
+bool lists_all(const json::object& of, const std::vector<std::string>& features) {
+  const json::array& held = inner_array(of, "features");
+  return std::all_of(features.begin(), features.end(), [&held](const std::string& name) {
+    return std::any_of(held.begin(), held.end(), [&name](const json::value& one) { return text_of(one) == name; });
+  });
+}
+
 // The members that lack one of the features, whatever their state: those that are gone are refused when they return.
 Fallible<json::array> members_without(const OrderOptions& o, const std::vector<std::string>& features) {
   BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
@@ -127,11 +137,7 @@ Fallible<json::array> members_without(const OrderOptions& o, const std::vector<s
   json::array out;
   for (const json::value& value : members) {
     if (!value.is_object() || text(value.get_object(), "state") == "evicted") continue;
-    const json::array& held = inner_array(value.get_object(), "features");
-    const auto is_held = [&held](const std::string& name) {
-      return std::any_of(held.begin(), held.end(), [&name](const json::value& one) { return text_of(one) == name; });
-    };
-    if (!std::all_of(features.begin(), features.end(), is_held)) out.emplace_back(text(value.get_object(), "name"));
+    if (!lists_all(value.get_object(), features)) out.emplace_back(text(value.get_object(), "name"));
   }
   return out;
 }
@@ -140,13 +146,19 @@ Fallible<int> enable(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::features));
   const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
   BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
+  BOOST_OUTCOME_TRY(const auto status, parse_json(body));
+  const bool was_on = status.is_object() && lists_all(inner(status.get_object(), "protocol"), features);
   BOOST_OUTCOME_TRYV(hand_in(o, record, o.force ? "/v1/enable?force=true" : "/v1/enable"));
   json::object out;
   out["accepted"] = true;
   out["features"] = json::array(features.begin(), features.end());
   out["too_old"] = std::move(too_old);
-  std::string said = "Switched on " + list(out, "features") + " here, and every member will hear of it.\n";
-  if (!inner_array(out, "too_old").empty()) said += "Refused until they are upgraded: " + list(out, "too_old") + "\n";
+  std::string said = was_on ? "Already on: " + list(out, "features") + ".\n"
+                            : "Switched on " + list(out, "features") + " here, and every member will hear of it.\n";
+  if (!inner_array(out, "too_old").empty()) {
+    said += "These members cannot rejoin until they are upgraded: " + list(out, "too_old") + "\n";
+  }
   return print_answer(o.json, said, out);
 }
 

@@ -78,6 +78,7 @@ Fallible<void> Runtime::Impl::begin(const RuntimeOptions& options, Boot& booted)
   for (const HostPort& name : booted.named_seeds) resolver->add(name);
   for (const std::string& line : booted.notes) note(line);
   if (const std::string problem = tags.problem(); !problem.empty()) tell_error(problem);
+  features_told = core->verdicts().features();
   started = true;
   return success();
 }
@@ -109,6 +110,14 @@ void Runtime::Impl::carry_out(std::span<const Output> outputs) {
       hold_back(output);
     else
       std::visit([this](const auto& one) { carry_out_one(one); }, output);
+  }
+  if (started && !closed) watch_for_features();
+}
+
+void Runtime::Impl::watch_for_features() {
+  const Features held = core->verdicts().features();
+  for (const std::string& name : feature_names(held & ~std::exchange(features_told, held))) {
+    note("the authority has switched on the feature " + name + "; nodes that lack it are refused");
   }
 }
 

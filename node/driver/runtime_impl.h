@@ -65,6 +65,7 @@ struct Runtime::Impl {
   void on_timer();
   void watch_for_clones();
   void watch_for_floods();
+  void watch_for_features();
   void join(const std::vector<std::string>& texts);
   Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                            EventPolicy policy = EventPolicy::origin_signed);
@@ -109,6 +110,7 @@ struct Runtime::Impl {
   std::optional<Instant> armed;
   Instant wall_due{};
   std::uint64_t clones_told = 0;
+  Features features_told = 0;  // of the orders held
   FloodWatch floods;
   ResumeWatch resumes;
   EventRules event_rules;

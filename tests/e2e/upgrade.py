@@ -222,6 +222,7 @@ def switch_on(c):
     c.wait_until_formed()
     refused = c.call("n2", "enable", order)
     assert refused.returncode == 1 and "n10 (protocol 1), straggler (protocol 1);" in refused.stderr, refused
+    assert "is older than this command" in c.using(c.new).call("enable", order, "--dir", c.place.path("n10")).stderr
     upgrade(c, "n10")
     assert not any(has_feature(c, name) for name in c.running)
 
@@ -231,6 +232,7 @@ def switch_on(c):
     assert json.loads(c.run("n2", "enable", order, "--force", "--json"))["too_old"] == ["straggler"]
     wait(lambda: all(has_feature(c, name) for name in c.running), 30, "all to have the order")
     c.wait_until_dead("straggler")
+    assert all("switched on the feature protocol-2" in c.place.log(name) for name in c.running)
     wait(lambda: REFUSAL in c.place.log("straggler"), 60, "the running old member to log why it is cut off")
     assert c.total("dropped", "malformed", among=["straggler"]) == 0, "an old node was sent the order"
     c.stop("straggler")
@@ -244,7 +246,7 @@ def switch_on(c):
     c.wait_until_formed()
     release = c.status("n1")["version"]
     wait(lambda: all(member["release"].startswith(release) for member in c.place.states("n1").values()), 30)
-    c.run("n5", "enable", order)  # again, and without --force
+    assert c.run("n5", "enable", order) == "Already on: protocol-2.\n"
     c.send_events()
     c.wait_for_events()
     c.check_queries()
