@@ -36,8 +36,10 @@ Fallible<boost::json::object> ask_why(const std::string& dir, const std::string&
 
 Fallible<int> exit_if_joined(const std::string& dir, const boost::json::object& status) {
   if (is_true(status, "joined")) return 0;
-  return fail("this node has not joined a cluster; the lines 'seed' of `quorumor status --dir " + shell_word(dir) +
-              "` say why");
+  return fail(
+      "this node has not joined a cluster; the agent's log says why, and so do the 'seed' lines of `quorumor "
+      "status --dir " +
+      shell_word(dir) + "` if it has join addresses");
 }
 
 }  // namespace quorumor

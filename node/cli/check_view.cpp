@@ -44,6 +44,9 @@ CheckResult suspects_of(const json::object& status, std::int64_t most) {
 
 CheckResult keymasters_of(const json::object& status) {
   if (!status.contains("keymasters_alive")) return {"keymasters", true, "this agent does not report them"};
+  if (const auto* problem = status.if_contains("rotation_problem"); problem != nullptr && problem->is_string()) {
+    return {"keymasters", false, text(status, "rotation_problem")};
+  }
   const std::int64_t alive = number(status, "keymasters_alive");
   return {"keymasters", alive > 0,
           alive > 0 ? counted(alive, "keymaster is", "keymasters are") + " alive" : kNoKeymaster};

@@ -95,7 +95,7 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
   const Credential& wanted = bundle.credential.credential;
   if (wanted.identity != key) {
     return fail("this bundle is for another node ('" + wanted.name + "'), not for the identity in " + path_.string() +
-                "; have the authority admit this one: `quorumor node show --dir " + shell_word(path_) +
+                "; have the authority admit this one: `quorumor node show --json --dir " + shell_word(path_) +
                 "` prints its request");
   }
   const fs::path file = path_ / kCredential;

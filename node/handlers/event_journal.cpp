@@ -29,7 +29,7 @@ EventJournal::EventJournal(std::filesystem::path file, const SigningKey& identit
     : file_(std::move(file)), key_(pending_key(identity)) {}
 
 Fallible<PendingFile> EventJournal::load(std::string& note) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(file_, kFileBytesMost, Privacy::secret));
+  BOOST_OUTCOME_TRY(auto bytes, read_file(file_, kFileBytesMost, Privacy::secret));
   if (!bytes) return PendingFile{};
   std::optional<PendingFile> stored = decode_pending(key_, *bytes);
   if (!stored) {
@@ -53,7 +53,17 @@ Fallible<PendingFile> EventJournal::load(std::string& note) {
     stored->runs.emplace(number, std::move(run));
   }
   is_dirty_ = true;
+  as_loaded_ = std::move(*bytes);
   return std::move(*stored);
+}
+
+Fallible<std::filesystem::path> EventJournal::end_load(bool has_dropped) {
+  const ByteVector bytes = std::exchange(as_loaded_, {});
+  if (!has_dropped || bytes.empty()) return std::filesystem::path{};
+  std::filesystem::path copy = file_;
+  copy += ".dropped";
+  BOOST_OUTCOME_TRYV(write_file_atomically(copy, bytes, Privacy::secret));
+  return copy;
 }
 
 bool EventJournal::is_repeat(const Event& event) const {

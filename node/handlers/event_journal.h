@@ -32,6 +32,9 @@ class EventJournal {
   // Reads the file and returns its handlers and their unfinished runs. A damaged file is set aside and a torn end is
   // skipped; `note` then says so. Fails if the file cannot be read. Requires: called once, before any change.
   Fallible<PendingFile> load(std::string& note);
+  // Ends the start. If it dropped loaded runs, perhaps because of a wrong configuration, the file as it was loaded is
+  // kept under the name that this returns. Otherwise the name is empty.
+  Fallible<std::filesystem::path> end_load(bool has_dropped);
   // True if the loaded file had this event, whether its runs were done or not.
   bool is_repeat(const Event& event) const;
 
@@ -56,6 +59,7 @@ class EventJournal {
 
   const std::filesystem::path file_;
   const AeadKey key_;
+  ByteVector as_loaded_;      // the file, between `load` and `end_load`
   std::mutex write_mutex_;    // held during a write, and taken before `mutex_`
   mutable std::mutex mutex_;  // guards the members below; never held during a write
   ByteVector handlers_;

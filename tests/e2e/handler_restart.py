@@ -114,12 +114,23 @@ def check_refused(trial):
     print("ok    a stored event does not bypass a new rule")
 
 
+def check_wrong_configuration(trial):
+    """Continues check_refused, whose start dropped the run of "second"."""
+    pending = pathlib.Path(trial.place.path("n2"), "pending")
+    pending.with_name("pending.dropped").rename(pending)
+    trial.configuration.write_text(trial.configuration.read_text().split("\n", 1)[1])
+    seen = trial.restart()
+    assert seen == ["first", "second", "last"], seen
+    print("ok    runs that a start has dropped can be restored")
+
+
 def main():
     trial = Trial(Place(sys.argv[1]))
     check_stop(trial)
     check_crash(trial, is_recorded=False)
     check_crash(trial, is_recorded=True)
     check_refused(trial)
+    check_wrong_configuration(trial)
 
 
 if __name__ == "__main__":

@@ -68,6 +68,8 @@ TEST_CASE("check: each fault has its line, and each limit its option") {
       {"", [&](Told& t) { set(t.status, "counts", R"({"suspect": 1, "unreachable": 1})"), t.limits.suspects = 2; }},
       {"health ", [&](Told& t) { set(t.status, "health", "4"); }},
       {"address ", [&](Told& t) { set(t.status, "often_accused", "true"); }},
+      {"keymasters ", [&](Told& t) { t.status["keymasters_alive"] = 1, t.status["rotation_problem"] = "no draws"; }},
+      {"", [&](Told& t) { t.status["keymasters_alive"] = 1, t.status["rotation_problem"] = nullptr; }},
       {"epoch ", [&](Told& t) { t.keys.clear(); }},
       {"epoch ", [&](Told& t) { t.limits.epoch_age = 59s; }},
       {"", [&](Told& t) { t.limits.epoch_age = 60s; }},
