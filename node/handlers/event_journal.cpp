@@ -81,13 +81,17 @@ void EventJournal::set_handlers(const PendingHandlers& handlers) {
   if (is_dirty_ || !runs_.empty()) flush_soon();
 }
 
-std::optional<std::uint64_t> EventJournal::add(std::uint64_t handler, const Event& event) {
+std::optional<std::uint64_t> EventJournal::add(const std::vector<std::uint64_t>& handlers, const Event& event) {
   const std::lock_guard lock{mutex_};
-  ByteVector record = encode_pending_run(next_number_, handler, event);
-  if (is_closed_ || run_bytes_ + record.size() > kBytesMost) return std::nullopt;
-  append(record);
-  insert(next_number_, std::move(record));
-  return next_number_++;
+  const std::size_t bytes = handlers.size() * encode_pending_run(0, 0, event).size();
+  if (is_closed_ || run_bytes_ + bytes > kBytesMost) return std::nullopt;
+  const std::uint64_t first = next_number_;
+  for (const std::uint64_t handler : handlers) {
+    ByteVector record = encode_pending_run(next_number_, handler, event);
+    append(record);
+    insert(next_number_++, std::move(record));
+  }
+  return first;
 }
 
 void EventJournal::remove(std::uint64_t number) {

@@ -39,8 +39,9 @@ class EventJournal {
   bool is_repeat(const Event& event) const;
 
   void set_handlers(const PendingHandlers& handlers);
-  // Returns the run's number, or nothing if the journal is full or closed.
-  std::optional<std::uint64_t> add(std::uint64_t handler, const Event& event);
+  // Adds a run for each handler, and returns the first of their consecutive numbers, or nothing if the journal is full
+  // or closed. The runs reach the disk together, because after a crash `is_repeat` answers for all handlers.
+  std::optional<std::uint64_t> add(const std::vector<std::uint64_t>& handlers, const Event& event);
   void remove(std::uint64_t number);
   std::size_t size() const;
 

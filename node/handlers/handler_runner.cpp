@@ -64,7 +64,7 @@ struct HandlerRunner::Shared {
     if (number) journal->remove(*std::exchange(number, std::nullopt));
   }
   void configure(std::vector<Handler> handlers);
-  bool enqueue(Lane& lane, const Occasion& occasion) const;
+  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const;
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake, 1)); }
@@ -284,15 +284,22 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
   notify();  // the turn may have passed to another handler
 }
 
-// Returns false if there is no room. Requires: `mutex` is held.
-bool HandlerRunner::Shared::enqueue(Lane& lane, const Occasion& occasion) const {
+// Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
+void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const {
   const Event::Kind kind = occasion.event.kind;
-  if (lane.queue.size() >= (kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting)) return false;
-  const bool is_stored = journal && kind == Event::Kind::user_event;
-  const auto number = is_stored ? journal->add(lane.id, occasion.event) : std::nullopt;
-  if (is_stored && !number) return false;
-  lane.queue.push_back({occasion.event, occasion.own_environment, nullptr, number});
-  return true;
+  const std::size_t most = kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting;
+  std::erase_if(takers, [most](const Lane* lane) { return lane->queue.size() >= most; });
+  std::optional<std::uint64_t> number;
+  if (journal && kind == Event::Kind::user_event && !takers.empty()) {
+    std::vector<std::uint64_t> ids;
+    for (const Lane* const lane : takers) ids.push_back(lane->id);
+    number = journal->add(ids, occasion.event);
+    if (!number) takers.clear();
+  }
+  for (Lane* const lane : takers) {
+    lane->queue.push_back({occasion.event, occasion.own_environment, nullptr, number});
+    if (number) ++*number;
+  }
 }
 
 HandlerRunner::HandlerRunner(Tell tell) : shared_(std::make_unique<Shared>(std::move(tell))) {}
@@ -348,7 +355,7 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   }
   const std::size_t wanted = takers.size();
   if (!occasion.is_about_member) {
-    std::erase_if(takers, [&](Lane* lane) { return !shared_->enqueue(*lane, occasion); });
+    shared_->enqueue(takers, occasion);
     if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
       const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event, QueryAnswer(wanted)});
       for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room

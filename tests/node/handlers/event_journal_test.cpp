@@ -106,10 +106,10 @@ TEST_CASE("journal: unfinished runs return in order, with all that a handler see
   Event signed_by_two = event(2);
   signed_by_two.needs_quorum = true;
   signed_by_two.signers = {"n1", std::string(64, 'x')};
-  const auto first = disk.journal.add(1, event(1));
-  disk.journal.add(1, signed_by_two);
+  const auto first = disk.journal.add({1}, event(1));
+  disk.journal.add({1}, signed_by_two);
   disk.crash();  // later changes are appended
-  disk.journal.add(1, event(3));
+  disk.journal.add({1}, event(3));
   disk.journal.remove(first.value());
   const Opened next(disk.crash());
   CHECK(next.note.empty());
@@ -124,9 +124,9 @@ TEST_CASE("journal: unfinished runs return in order, with all that a handler see
 
 TEST_CASE("journal: a torn end costs only its own write, and later writes are readable") {
   Disk disk;
-  disk.journal.add(1, event(1));
+  disk.journal.add({1}, event(1));
   const std::size_t first = fs::file_size(disk.crash());
-  disk.journal.add(1, event(2));
+  disk.journal.add({1}, event(2));
   const fs::path copy = disk.crash();
   const std::string whole = test::slurp(copy);
   for (std::size_t size = first + 1; size < whole.size(); size += 23) {
@@ -135,7 +135,7 @@ TEST_CASE("journal: a torn end costs only its own write, and later writes are re
       Opened next(copy);
       CHECK(next.payloads() == Payloads{"1"});
       test::check_message(next.note, {"torn", copy.string()});
-      next.journal.add(1, event(3));
+      next.journal.add({1}, event(3));
       REQUIRE(next.journal.close().has_value());
     }
     CHECK(Opened(copy).payloads() == Payloads{"1", "3"});
@@ -144,7 +144,7 @@ TEST_CASE("journal: a torn end costs only its own write, and later writes are re
 
 TEST_CASE("journal: a damaged file, or that of another node, is set aside") {
   Disk disk;
-  disk.journal.add(1, event(1));
+  disk.journal.add({1}, event(1));
   for (const bool is_foreign : {false, true}) {
     const fs::path copy = disk.crash();
     std::string bytes = test::slurp(copy);
@@ -161,9 +161,9 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
   Disk disk;
   Event agreed = event(3);
   agreed.needs_quorum = true;
-  const auto done = disk.journal.add(1, event(1));
-  disk.journal.add(1, event(2));
-  disk.journal.add(1, agreed);
+  const auto done = disk.journal.add({1}, event(1));
+  disk.journal.add({1}, event(2));
+  disk.journal.add({1}, agreed);
   disk.crash();
   disk.journal.remove(done.value());
   const Opened next(disk.crash());
@@ -181,25 +181,25 @@ TEST_CASE("journal: events that the core delivers again after a crash are recogn
 
 TEST_CASE("journal: the file stays small, and is deleted with its last run") {
   Disk disk;
-  const auto kept = disk.journal.add(1, event(0));
+  const auto kept = disk.journal.add({1}, event(0));
   Event large = event(1);
   large.payload.resize(limits::kEventPayload);
-  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add(1, large).value());
+  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, large).value());
   CHECK(fs::file_size(disk.crash()) < 2 * EventJournal::kObsoleteBytesLeast);
   CHECK(Opened(disk.crash()).payloads() == Payloads{"0"});
   disk.journal.remove(kept.value());
   CHECK(disk.journal.close().has_value());
-  CHECK_FALSE(disk.journal.add(1, large));
+  CHECK_FALSE(disk.journal.add({1}, large));
   CHECK_FALSE(fs::exists(disk.file));
 }
 
 TEST_CASE("journal: a full disk fails the flush and loses nothing") {
   Disk disk;
-  disk.journal.add(1, event(1));
+  disk.journal.add({1}, event(1));
   disk.crash();
   {
     const test::FileSizeLimit full(fs::file_size(disk.file) + 10);
-    disk.journal.add(1, event(2));
+    disk.journal.add({1}, event(2));
     test::check_message(test::message_of(disk.journal.flush()), {"cannot write", disk.file.string()});
   }
   CHECK(Opened(disk.crash()).payloads() == Payloads{"1", "2"});
@@ -274,4 +274,26 @@ TEST_CASE("journal: it follows a reload, and holds neither queries nor member ev
   Process next(node.file, {node.handler({"user"}, "a")});
   next.runner.finish(30s);
   CHECK(node.log("a") == "2\n");
+}
+
+TEST_CASE("journal: a torn file has all runs of an event, or none") {
+  Disk disk;
+  PendingHandlers handlers;
+  std::vector<std::uint64_t> ids;
+  for (std::uint64_t id = 1; id <= 8; ++id) {
+    handlers[id] = {{id, id}, "sh"};
+    ids.push_back(id);
+  }
+  disk.journal.set_handlers(handlers);
+  constexpr std::uint64_t kEvents = 20;
+  for (std::uint64_t i = 0; i < kEvents; ++i) {
+    REQUIRE(disk.journal.add(ids, event(i)));
+    REQUIRE(disk.journal.flush().has_value());
+  }
+  const fs::path copy = disk.crash();
+  CHECK(Opened(copy).stored.runs.size() == kEvents * ids.size());
+  while (fs::exists(copy) && fs::file_size(copy) > 100) {
+    fs::resize_file(copy, fs::file_size(copy) - 100);
+    CHECK(Opened(copy).stored.runs.size() % ids.size() == 0);
+  }
 }
