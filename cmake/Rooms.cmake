@@ -64,6 +64,9 @@ function(quorumor_program name)
   target_link_libraries(${name} PRIVATE ${PROGRAM_LINKS})
   # spdlog's package names the shared libfmt, which the programs do not use.
   target_link_options(${name} PRIVATE LINKER:--as-needed)
+  if(QUORUMOR_SANITIZE)  # as a COLD room
+    quorumor_unoptimised(${name})
+  endif()
   if(QUORUMOR_STATIC)
     target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
   endif()
