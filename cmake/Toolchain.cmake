@@ -11,8 +11,7 @@ endif()
 find_program(QUORUMOR_CCACHE ccache)
 if(QUORUMOR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Paths below the source directory are hashed as relative paths, so checkouts share one cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=include_file_mtime,include_file_ctime ${QUORUMOR_CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${QUORUMOR_CCACHE})
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
 

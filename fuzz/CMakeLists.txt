@@ -77,6 +77,7 @@ if(QUORUMOR_TESTS)
   add_test(NAME fuzz_reasons COMMAND replay --reasons ${fuzz_decoders})
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME fuzz_campaign COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py)
+  set_tests_properties(fuzz_campaign PROPERTIES LABELS slow)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.

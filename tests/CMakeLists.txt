@@ -17,14 +17,18 @@ target_link_libraries(quorumor_test_main PUBLIC doctest::doctest quorumor_flags 
 
 # quorumor_test(<name> SOURCES ... LINKS ... [LABELS ...] [HOT] [MEMO] [COUNTS_MEMORY])
 # HOT: it computes for long, in its own code or in what the compiler takes from headers. Others are not optimised, which
-# would take longer than they run; what they test is.
-# MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). It is `slow`.
+# would take longer than they run; what they test is. It is `slow`.
+# MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). Sanitizers make the
+# rest so slow that optimising pays there. It is `slow`.
 # COUNTS_MEMORY: it asks support/allocations.h.
 function(quorumor_test name)
   cmake_parse_arguments(TEST "HOT;MEMO;COUNTS_MEMORY" "" "SOURCES;LINKS;LABELS" ${ARGN})
   if(TEST_MEMO)
     list(APPEND TEST_SOURCES ${PROJECT_SOURCE_DIR}/tests/support/memo_on.cpp)
     list(APPEND TEST_LINKS quorumor_sim_memo)
+    list(APPEND TEST_LABELS slow)
+  endif()
+  if(TEST_HOT)
     list(APPEND TEST_LABELS slow)
   endif()
   if(TEST_COUNTS_MEMORY)
@@ -35,7 +39,7 @@ function(quorumor_test name)
   add_executable(test_${name} ${TEST_SOURCES})
   set_target_properties(test_${name} PROPERTIES QUORUMOR_UNFUZZED ON)
   quorumor_together(test_${name})
-  if(NOT TEST_HOT)
+  if(NOT TEST_HOT AND NOT (TEST_MEMO AND QUORUMOR_SANITIZE))
     quorumor_unoptimised(test_${name})
   endif()
   target_link_libraries(test_${name} PRIVATE quorumor_test_main ${TEST_LINKS})

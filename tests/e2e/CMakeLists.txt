@@ -8,6 +8,9 @@ endfunction()
 # These two run most commands in little time, so they run under sanitizers too.
 quorumor_e2e(cli_offline $<TARGET_FILE:quorumor>)
 quorumor_e2e(from_serf $<TARGET_FILE:quorumor>)
+if(QUORUMOR_SANITIZE)
+  set_tests_properties(e2e_cli_offline PROPERTIES LABELS full)
+endif()
 
 # The others need the program as users run it: optimised and without sanitizers.
 if(NOT QUORUMOR_SANITIZE)

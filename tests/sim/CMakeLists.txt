@@ -2,7 +2,7 @@ quorumor_test(sim SOURCES faults_test.cpp formed_test.cpp liar_test.cpp network_
   world_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_falls SOURCES falls_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_rounds SOURCES rounds_test.cpp LINKS quorumor_sim_rounds)
-quorumor_test(sim_sampling SOURCES peer_views_test.cpp LINKS quorumor_sim_sampling)
+quorumor_test(sim_sampling SOURCES peer_views_test.cpp LINKS quorumor_sim_sampling LABELS slow)
 quorumor_test(sim_scenario SOURCES scenario_file_test.cpp LINKS quorumor_sim_scenario)
 quorumor_test(sim_watch MEMO SOURCES block_test.cpp broken_claims_test.cpp broken_test.cpp honest_test.cpp measure_test.cpp LINKS quorumor_sim_measure)
 quorumor_test(sim_adversary MEMO
@@ -18,9 +18,9 @@ function(quorumor_sim_test name timeout labels)
 endfunction()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(sim $<TARGET_FILE:quorumor-sim>)
-quorumor_sim_test(sim_cli 600 "" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/cli_test.py ${sim})
+quorumor_sim_test(sim_cli 600 slow Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/cli_test.py ${sim})
 quorumor_sim_test(sim_attack_book 60 "" Python3::Interpreter ${PROJECT_SOURCE_DIR}/scripts/lib/attacks.py check ${sim})
-quorumor_sim_test(sim_swarm_small 300 "" ${sim} swarm --seeds 6)
+quorumor_sim_test(sim_swarm_small 300 slow ${sim} swarm --seeds 6)
 quorumor_sim_test(sim_scenarios 900 "full;release" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${sim}
   ${PROJECT_SOURCE_DIR}/sim/scenarios)
 # A sample of scripts/siege; without the defense it must find members that are wrongly declared dead.

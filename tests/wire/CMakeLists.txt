@@ -1,5 +1,5 @@
 file(GLOB frames CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/frames/*.cpp)
-quorumor_test(wire_frames COUNTS_MEMORY SOURCES ${frames} LINKS quorumor_wire)
+quorumor_test(wire_frames COUNTS_MEMORY SOURCES ${frames} LINKS quorumor_wire LABELS slow)
 file(GLOB messages CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/messages/*.cpp)
 quorumor_test(wire_messages COUNTS_MEMORY SOURCES ${messages} LINKS quorumor_wire)
 
