@@ -137,7 +137,10 @@ IntakeResult Revocations::force_leave(const Rumor& rumor) {
 IntakeResult Revocations::hold_feature_order(const FeatureOrder& order, const Rumor& rumor) {
   if (s_.verdicts.judge(order) == Verdicts::Fit::known) return IntakeResult::known;
   const IntakeResult checked = check(SignDomain::features, rumor);
-  if (checked == IntakeResult::accepted) s_.verdicts.add(order, to_vector(rumor.record));
+  if (checked != IntakeResult::accepted) return checked;
+  s_.verdicts.add(order, to_vector(rumor.record));
+  // This release cannot take part in the cluster any more. The driver tells the operator.
+  if (!has_all(kSupportedFeatures, order.features)) s_.silent = true;
   return checked;
 }
 
@@ -277,7 +280,7 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
   } else if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(rumor.content());
-    if (!decoded) return VerdictError::malformed;
+    if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
     key = key_of(decoded.value());
     domain = SignDomain::features;
   } else {

@@ -20,6 +20,13 @@ bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& 
   return kept.empty() || decode_credential(content_of(kept)).value().identity != shown.identity;
 }
 
+// The features that a peer's hello must have. An order always binds. This node's epochs may be the wrong chain, so a
+// client still listens to a server that lacks their features: it may show the right one (ring_exchange.h). The session
+// ends before the client's own turn unless the chain has changed (Sessions::is_peer_too_old).
+Features required_features(const Needs<ReadsRing, ReadsVerdicts>& state, bool listens) noexcept {
+  return listens ? state.verdicts.features() : cluster_features(state);
+}
+
 }  // namespace
 
 StreamMessage make_hello(
@@ -28,7 +35,7 @@ StreamMessage make_hello(
   StreamMessage out;
   out.kind = StreamKind::hello;
   // By this, a server of protocol 1 can tell its operator why the session ends.
-  if (has_all(cluster_features(state), kProtocol2)) out.hello.version_min = 2;
+  if (has_all(required_features(state, !server && !probe), kProtocol2)) out.hello.version_min = 2;
   out.hello.features = kSupportedFeatures;
   out.hello.probe = probe;
   out.hello.credential = state.self->credential->record;
@@ -41,7 +48,8 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
                                                           ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
                                               const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
   const Features supported = supported_features(hello.version_max, hello.features);
-  if (hello.version_min > limits::kVersion || !has_all(supported, cluster_features(state))) {
+  if (hello.version_min > limits::kVersion ||
+      !has_all(supported, required_features(state, from_server && !hello.probe))) {
     return Refusal::unknown_version;
   }
   if (!is_signed_record(hello.credential)) return Refusal::malformed;

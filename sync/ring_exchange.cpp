@@ -7,6 +7,7 @@
 #include "epochs/rotation/keys.h"
 #include "epochs/rotation/provisional.h"
 #include "membership/spread/rumor_queue.h"
+#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 #include <utility>
@@ -260,7 +261,7 @@ bool begin_from(const RingTaking& state, const RingView& theirs, const NodeId& g
   return true;
 }
 
-// An operator has named the chain: it takes the place of this node's own.
+// The giver's chain takes the place of this node's own, for example because an operator has named it.
 bool adopt_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   Keyring fresh(state.cluster);
   if (!accept_entries(state, fresh, theirs, {giver, true})) return false;
@@ -283,6 +284,22 @@ bool shows_outlaw(const RingTaking& state, const RingView& theirs) {
     const auto a = decode_announcement(content);
     return a && is_outlaw(state, theirs, a.value(), announcement_digest(content));
   });
+}
+
+// True if this node has just bootstrapped, no member uses its epoch, and the giver's chain lacks one of its features:
+// a keymaster of an existing cluster has lost its ring and was started with --bootstrap. Two first epochs merge only if
+// their features are equal, and the giver's cluster must not gain a feature from a keymaster.
+bool has_bootstrapped_by_mistake(const RingTaking& state, const RingView& theirs) {
+  const Announcement& own = state.ring.newest()->announcement.announcement;
+  if (own.epoch != Epoch{1} || own.signer != state.id()) return false;
+  if (state.provisional.is_on(Provisional::kVouchers, state.now)) return false;  // the ring is from the disk
+  const auto lacks_feature = [&own](const RingEntryView& entry) {
+    const auto a = decode_announcement(content_of(entry.announcement));
+    return a && !has_all(a.value().parameters.features, own.parameters.features);
+  };
+  const auto uses_own = [&state](const Member* m) { return state.contacts[*m].used != EntryName{}; };
+  return !theirs.entries.empty() && std::all_of(theirs.entries.begin(), theirs.entries.end(), lacks_feature) &&
+         std::none_of(state.table.all().begin(), state.table.all().end(), uses_own) && !shows_outlaw(state, theirs);
 }
 
 // Others confirm what one member's word began, or contradict it; what three contradict does not outlive that.
@@ -325,6 +342,13 @@ bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& 
   }
   if (state.foreign.wants(links_of(theirs), state.now)) return adopt_ring(state, theirs, giver);
   const Line before = line_of(state.ring);
+  if (has_bootstrapped_by_mistake(state, theirs)) {
+    if (!adopt_ring(state, theirs, giver)) return false;
+    if (meet(before, line_of(state.ring))) return true;  // no key was given
+    state.provisional.start_over(state.now);             // on one member's word, like a joiner's ring
+    state.provisional.vouch(giver, state.now);
+    return true;
+  }
   if (!accept_entries(state, state.ring, theirs, {giver})) return false;
   note_foreign(state, theirs, giver);
   const Line after = line_of(state.ring);

@@ -43,6 +43,10 @@ StreamMessage make_ring(const RingGiving& state, std::vector<ByteVector>& storag
     const Keyring::Entry* const newest = state.ring.newest_with_key();
     if (newest != nullptr && it->epoch() < newest->epoch()) chosen.push_back(&*it);
   }
+  // An epoch of a chain that this node has left may state features, which members of protocol 1 cannot decode.
+  std::erase_if(chosen, [held = epoch_features(state.ring)](const Keyring::Entry* entry) {
+    return !has_all(held, entry->announcement.announcement.parameters.features & kSupportedFeatures);
+  });
   std::sort(chosen.begin(), chosen.end(), [](const auto* a, const auto* b) { return a->stands_before(*b); });
   bool may_know = true;
   for (const Keyring::Entry* entry : chosen) {

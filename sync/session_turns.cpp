@@ -24,7 +24,7 @@ bool Sessions::skip_unknown(Session& session) {
   return true;
 }
 
-// A feature may have been switched on since the peer's hello.
+// A feature may have been switched on since the peer's hello, and a client accepts some hellos only to listen.
 bool Sessions::is_peer_too_old(const Session& session) const noexcept {
   return !has_all(session.peer_features, cluster_features(s_));
 }

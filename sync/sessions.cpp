@@ -226,7 +226,7 @@ void Sessions::answer_hello(Session& session, const Hello& hello) {
   session.deadline = s_.now + s_.config.sync_deadline;
   s_.floors.readmit(session.peer);
   intake_.take({RumorKind::credential, hello.credential, {}});
-  intake_.on_stream_of(session.peer);
+  if (!is_peer_too_old(session)) intake_.on_stream_of(session.peer);
   if (!session.inbound) return;
   session.tells_all = hello.wants_all;
   append_hello(session, hello.probe);

@@ -137,6 +137,10 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   }
   Member* member = s_.table.find(offered.id);
   if (is_below_floor(offered, member)) return IntakeResult::known;
+  // A forgotten member may be too old for an order, and an introduction states no version: it must return by a stream.
+  const bool is_own_word = sender != nullptr && *sender == offered.id;
+  const bool must_prove_version = is_own_word && s_.verdicts.features() != 0 && s_.floors.find(offered.id) != nullptr;
+  if (must_prove_version && !s_.floors.is_readmitted(offered.id)) return IntakeResult::known;
   if (member == nullptr && admit_returned(offered)) member = s_.table.find(offered.id);
   if (member == nullptr) return orphan(RumorKind::credential, offered.id);
 
@@ -153,9 +157,7 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   using Urgency = LateClaims::Urgency;
   const bool is_limited = member->core && member != s_.self && !restoring_;
   const bool is_doubted = !member->is_live() || !member->evidence().witnesses().empty();
-  const Urgency urgency = is_doubted                                   ? Urgency::ends_doubt
-                          : sender != nullptr && *sender == offered.id ? Urgency::by_origin
-                                                                       : Urgency::none;
+  const Urgency urgency = is_doubted ? Urgency::ends_doubt : is_own_word ? Urgency::by_origin : Urgency::none;
   if (is_limited && !late_.admits(*member, urgency)) return IntakeResult::known;
   // One under a lesser serial than that in force counts while none under a greater is held, if the key is the same.
   const Serial serial = offered.at.serial;

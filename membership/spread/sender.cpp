@@ -150,13 +150,16 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const std::size_t bare = limits::kShortOverhead + message_size(message);
   const std::size_t with_introduction = most_to(to, *address, true);
   std::size_t used = 0;
-  if (options.introduce && bare < with_introduction) {
+  // A member that is too old could not read the body of this node's new claim, and would lose this node's address.
+  const bool is_refused = is_too_old(s_, to);
+  if (options.introduce && !is_refused && bare < with_introduction) {
     used = write_introduction(to, *entry, options.reply, space.first(with_introduction - bare));
   }
   const std::size_t most = used > 0 ? with_introduction : most_to(to, *address, false);
   if (used + bare > most) return false;
   Options rumors = options;
-  rumors.gossip = options.gossip && s_.contacts[to].proven == address && !is_too_old(s_, to);
+  rumors.gossip = options.gossip && s_.contacts[to].proven == address && !is_refused;
+  rumors.with_own_core = options.with_own_core && !is_refused;
   if (!add_rumors(to, message, most - used - bare, rumors)) return false;
   if (s_.contacts[to].proven == address) add_reserved(to, message, most - used - bare);
 
@@ -183,7 +186,7 @@ Bytes Sender::seal_bare(Member& to, Message& message, MutableBytes out, bool wit
   // What cannot wait, also by this way: whoever believes an old claim of ours hears of the present one, and a member
   // that is accused of that.
   std::size_t most = kCarriedAccusationMost;
-  if (with_own_core) {
+  if (with_own_core && !is_too_old(s_, to)) {
     message.rumors.push_back({RumorKind::core, s_.self->core->record, {}});
     most -= rumor_size(message.rumors.back());
   }

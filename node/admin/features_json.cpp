@@ -53,7 +53,8 @@ void add_protocol(json::object& status, const Stats& stats) {
 Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   if (!is_record_size(RumorKind::features, order.size())) return success();
   const auto decoded = decode_feature_order(content_of(order));
-  if (!decoded) return success();
+  // `enable` itself refuses these orders, and --force would not help.
+  if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return success();
   const Stats stats = core.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();

@@ -146,7 +146,12 @@ Fallible<void> Agent::start() {
   BOOST_OUTCOME_TRYV(admin_socket_path(options.directory));  // before a cluster is started
   const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
-  const auto on_error = [this](const std::string& line) { note(LogLevel::error, "error", line); };
+  const auto on_error = [this](const std::string& line) {
+    const bool is_too_old = runtime_ && !has_all(kSupportedFeatures, runtime_->core().verdicts().features());
+    if (!is_too_old) return note(LogLevel::error, "error", line);
+    log_.write_last(LogLevel::error, "error", line);
+    end(kFailed);
+  };
   BOOST_OUTCOME_TRY(auto runtime, Runtime::start(loop_, options, on_change, on_note, on_error));
   runtime_ = std::move(runtime);
   handlers_ = std::make_unique<Handlers>(loop_, *runtime_, directory_, settings_.handlers,

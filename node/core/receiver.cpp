@@ -62,11 +62,9 @@ Receiver::Introduced Receiver::accept_introduction(const Endpoint& from, const E
   const auto core = decode_core(Rumor{RumorKind::core, introduction.core, {}}.content());
   if (!core) return drop(DropReason::malformed), out;
   const NodeId& id = core.value().id;
-  // A member that is too old must not refute its accusers by introductions. An upgraded member has another body.
+  // A member that is too old must not refute its accusers by introductions. Once upgraded, it returns by a stream.
   const Member* const known = s_.table.find(id);
-  if (known != nullptr && is_too_old(s_, *known) && core.value().body_digest == known->core->whole().body_digest) {
-    return drop(DropReason::unexpected), out;
-  }
+  if (known != nullptr && is_too_old(s_, *known)) return drop(DropReason::unexpected), out;
   const auto source = from.is_loopback() ? std::nullopt : std::optional(network_of(from));
   if (!holds(introduction, id) && !introductions_.allows(s_.now, source, kIntroductionMost))
     return drop(DropReason::over_limit), out;

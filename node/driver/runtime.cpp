@@ -68,8 +68,18 @@ Fallible<void> Runtime::Impl::open(const RuntimeOptions& options, Boot& booted) 
   return success();
 }
 
+Fallible<void> check_supported(std::string_view needed_by, Features features) {
+  std::string names;
+  for (const std::string& name : feature_names(features & ~kSupportedFeatures)) {
+    names += (names.empty() ? "" : ", ") + name;
+  }
+  if (names.empty()) return success();
+  return fail(std::string(needed_by) + " needs a feature that this release lacks (" + names + "); upgrade this node");
+}
+
 Fallible<void> Runtime::Impl::begin(const RuntimeOptions& options, Boot& booted) {
   call([&](Instant now) { return core->start(now); });
+  BOOST_OUTCOME_TRYV(check_supported("this cluster", core->verdicts().features()));
   if (booted.bootstrap && !closed) {
     call([&](Instant now) { return core->bootstrap(now, options.parameters); });
   }
@@ -116,7 +126,13 @@ void Runtime::Impl::carry_out(std::span<const Output> outputs) {
 
 void Runtime::Impl::watch_for_features() {
   const Features held = core->verdicts().features();
-  for (const std::string& name : feature_names(held & ~std::exchange(features_told, held))) {
+  const Features added = held & ~std::exchange(features_told, held);
+  if (added == 0) return;
+  if (const auto supported = check_supported("this cluster", added); !supported) {
+    // Not rate-limited: the agent stops on this error.
+    return on_error ? on_error(supported.error().message) : note(supported.error().message);
+  }
+  for (const std::string& name : feature_names(added)) {
     note("the authority has switched on the feature " + name + "; nodes that lack it are refused");
   }
 }

@@ -180,6 +180,10 @@ Fallible<void> Runtime::force_leave(Bytes record) {
   return impl_->command(kInForce, [&](Instant now) { return impl_->core->force_leave(now, record); });
 }
 Fallible<void> Runtime::enable(Bytes record) {
+  if (is_record_size(RumorKind::features, record.size())) {
+    const auto order = decode_feature_order(content_of(record));
+    BOOST_OUTCOME_TRYV(check_supported("the order", order ? order.value().features : 0));
+  }
   return impl_->command(kInForce, [&](Instant now) { return impl_->core->enable(now, record); });
 }
 Fallible<void> Runtime::endorse(const std::vector<ByteVector>& records) {

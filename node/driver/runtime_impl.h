@@ -24,6 +24,9 @@
 
 namespace quorumor {
 
+// Fails unless this release supports all these features. `needed_by` is the subject of the message.
+Fallible<void> check_supported(std::string_view needed_by, Features features);
+
 struct Runtime::Impl {
   Impl(boost::asio::io_context& the_loop, Clock the_clock, Boot&& booted, EventSink event, NoteSink note,
        ErrorSink error)

@@ -6,9 +6,15 @@
 
 namespace quorumor {
 
+// Any keymaster can sign a first epoch, so an unsupported feature in one is ignored: it would make this node refuse all
+// members. If the cluster does need that feature, its members refuse this node.
+inline Features epoch_features(const Keyring& ring) noexcept {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  return newest != nullptr ? newest->announcement.announcement.parameters.features & kSupportedFeatures : 0;
+}
+
 inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  const Keyring::Entry* const newest = own.ring.newest_with_key();
-  return own.verdicts.features() | (newest != nullptr ? newest->announcement.announcement.parameters.features : 0);
+  return own.verdicts.features() | epoch_features(own.ring);
 }
 
 // True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and

@@ -162,9 +162,8 @@ def check_versions(c):
 
 def rotate(c, keymaster):
     step(f"a rotation by {keymaster}")
-    time.sleep(1)  # epoch_interval_min
     epoch = str(int(c.status(keymaster)["epoch"]) + 1)
-    c.run(keymaster, "keys", "rotate")
+    wait(lambda: c.call(keymaster, "keys", "rotate").returncode == 0, 10, "epoch_interval_min to pass")
     wait(lambda: all(c.status(name).get("epoch") == epoch for name in c.running), 30, f"all to hold epoch {epoch}")
 
 

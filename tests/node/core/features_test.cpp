@@ -11,6 +11,8 @@ using quorumor::test::form_cluster;
 
 namespace {
 
+constexpr Features kOfLaterRelease = Features{1} << 31;
+
 ByteVector signed_order(const World& world, Features features, SignDomain domain = SignDomain::features) {
   const ByteVector content = encode_feature_order({features, world.wall_of(0)});
   return join_record(content, world.authority().sign(domain, world.cluster(), content));
@@ -209,4 +211,112 @@ TEST_CASE("a session with a peer of protocol 1 ends when the feature is switched
   lab.greet();
   CHECK(lab.refusal == Refusal::unknown_version);
   CHECK(lab.told.empty());
+}
+
+TEST_CASE("an order for an unsupported feature is not published, and silences a node that receives it") {
+  World world(8);
+  form_cluster(world, 3);
+  const ByteVector order = signed_order(world, kProtocol2 | kOfLaterRelease);
+  CHECK(enable(world, 0, order) == VerdictError::malformed);
+  CHECK(world.peek(0).verdicts().features() == 0);
+  CHECK(test::offer(world, 1, RumorKind::features, order) == IntakeResult::accepted);
+  CHECK(CoreAccess::impl(world.peek(1)).state.silent);
+  world.run_for(2s);
+  world.restart(1);
+  CHECK(CoreAccess::impl(world.peek(1)).state.silent);
+}
+
+TEST_CASE("an unsupported feature in an epoch makes no node refuse another") {
+  World world(9);
+  world.set_parameters({.features = kProtocol2 | kOfLaterRelease});
+  world.start(world.add(test::spec("first", {})), true);
+  world.start(world.add(test::spec("second", {0})));
+  world.run_for(20s);
+  CHECK(world.all_alive());
+  CHECK(has_protocol_2(world, 1));
+}
+
+TEST_CASE("a client listens to a server that lacks a feature of its epochs, and tells it nothing") {
+  test::StreamLab lab(4);
+  lab.version = 1;
+  auto& newest = const_cast<Keyring::Entry&>(*lab.impl.state.ring.newest_with_key());
+  newest.announcement.announcement.parameters.features = kProtocol2;
+  lab.accept();
+  lab.greet();
+  CHECK(lab.refusal == Refusal::unknown_version);
+
+  lab.dial(Sessions::Purpose::sync);
+  lab.greet();
+  REQUIRE_FALSE(lab.closed);
+  lab.say(StreamKind::done);
+  CHECK(lab.closed);
+  CHECK(lab.told == std::vector{StreamKind::hello});
+}
+
+TEST_CASE("a first epoch with features gives way to a chain without them, unless another member uses it") {
+  for (const bool is_used : {false, true}) {
+    CAPTURE(is_used);
+    World world(10);
+    form_cluster(world, 3);
+    world.crash(0);
+    world.wipe_disk(0);
+    world.move(0, 1);
+    world.set_parameters({.features = kProtocol2});
+    world.start(0, true);
+    if (is_used) world.start(world.add(test::spec("newcomer", {0})));
+    world.run_for(5s);
+    world.join(0, {world.endpoint(1)});
+    world.run_for(10s);
+    CHECK(has_protocol_2(world, 0) == is_used);
+    CHECK_FALSE(has_protocol_2(world, 1));
+    if (is_used) continue;
+    CHECK(world.all_alive());
+    world.run_for(40s);
+    const std::uint64_t syncs = total(world, &Counters::syncs);
+    world.run_for(70s);
+    CHECK(total(world, &Counters::syncs) == syncs);
+  }
+}
+
+TEST_CASE("a member that is too old gets no new claims, and cannot return without a stream") {
+  World world(11);
+  form_cluster(world, 4);
+  world.run_for(30s);
+  change_body(world, 3, [](Body& body) { body.protocol_max = 1; });
+  // Its hellos state protocol 2, so refuse its streams as the others would refuse those of an old release.
+  std::vector<Output> kept;
+  for (World::Index i = 0; i < world.size(); ++i) {
+    world.add_meddler(i, [&kept](NodeCore&, std::span<const Output> outputs) -> std::span<const Output> {
+      kept.assign(outputs.begin(), outputs.end());
+      std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+      return kept;
+    });
+  }
+  for (World::Index i = 0; i < 3; ++i) REQUIRE_FALSE(enable(world, i, signed_order(world, kProtocol2)));
+
+  SUBCASE("it keeps the addresses of the others") {
+    world.run_for(60s);
+    for (World::Index i = 0; i < 3; ++i) CHECK(static_cast<bool>(held_by(world, 3, i).body));
+  }
+  SUBCASE("its introductions bring no new claim, also after it was forgotten") {
+    world.set_reachable([](World::Index from, World::Index to) { return from != 3 && to != 3; });
+    REQUIRE(world.run_until([&] { return world.all_see(MemberState::dead, 3); }, 120s));
+    const std::string name = world.spec(3).name;
+    REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.forget(world.now(), name); }));
+    change_body(world, 3, [](Body& body) { body.metadata = to_vector(as_bytes("changed")); });
+    world.set_reachable([](World::Index, World::Index) { return true; });
+    world.act(3, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      Sender::Options options;
+      options.introduce = true;
+      for (const World::Index to : {0U, 1U}) {
+        REQUIRE(impl.sender.send(*impl.state.table.find(world.id(to)), impl.sender.blank(MessageKind::ping), options));
+      }
+      return impl.end();
+    });
+    world.run_for(1s);
+    CHECK(world.state_of(3, 0) == MemberState::unknown);
+    CHECK(world.state_of(3, 1) == MemberState::dead);
+  }
 }
