@@ -14,9 +14,11 @@ constexpr std::size_t kTokenBytes = 32 + 32 + 64 + kTokenChecksumBytes;
 constexpr ClusterId kNoCluster{};
 
 ByteVector content_of(const Request& request) {
-  ByteVector out = to_vector(request.key);
-  if (request.tip) out.insert(out.end(), request.tip->begin(), request.tip->end());
-  return out;
+  ByteArray<64> out;
+  Writer w(out);
+  w.raw(request.key);
+  if (request.tip) w.raw(*request.tip);
+  return to_vector(w.finish());
 }
 
 ByteArray<kTokenChecksumBytes> checksum(const Request& request, const Signature& signature) {

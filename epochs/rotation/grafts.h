@@ -45,8 +45,12 @@ class Grafts {
   // kAgreeing.
   bool agree(const Digest& announcement, const NodeId& giver, std::size_t needed, Instant now) {
     if (note(announcement, giver, now) < needed) return false;
-    erase_if([&](const Candidate& c) { return c.digest == announcement; });
+    settle(announcement);
     return true;
+  }
+  // The ring holds this announcement, however it got there, so no further witnesses are sought.
+  void settle(const Digest& announcement) {
+    erase_if([&](const Candidate& c) { return c.digest == announcement; });
   }
   // Gossip has brought this announcement: starts to look for members that hold it.
   void seek(const Digest& announcement, Instant now) { candidate(announcement, now); }

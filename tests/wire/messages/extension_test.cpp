@@ -6,6 +6,7 @@
 #include "message_samples.h"
 #include "raw_segment.h"
 #include "record_samples.h"
+#include "spoiling.h"
 #include "support/vectors.h"
 #include "wire/message_unchecked.h"
 
