@@ -304,6 +304,13 @@ bool has_bootstrapped_by_mistake(const RingTaking& state, const RingView& theirs
          std::none_of(state.table.all().begin(), state.table.all().end(), uses_own) && !shows_outlaw(state, theirs);
 }
 
+// The candidate (grafts.h) for members that still hold an epoch which this node presumes retired.
+Digest floor_question(const Keyring& ring) {
+  ByteArray<8> number;
+  store_le<std::uint64_t>(number.data(), ring.presumed_floor().value);
+  return hash("quorumor presumed floor", {number});
+}
+
 // Others confirm what one member's word began, or contradict it; what three contradict does not outlive that.
 bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   const Line shown = line_of(theirs);
@@ -321,10 +328,7 @@ bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& g
     const auto decoded = decode_announcement(content_of(entry.announcement));
     return decoded && theirs.floor < decoded.value().epoch && decoded.value().epoch <= presumed;
   });
-  ByteArray<8> number;
-  store_le<std::uint64_t>(number.data(), presumed.value);
-  const Digest question = hash("quorumor presumed floor", {number});
-  if (holds_presumed && agree_on(state, theirs, giver, question, Grafts::kAgreeing)) {
+  if (holds_presumed && agree_on(state, theirs, giver, floor_question(state.ring), Grafts::kAgreeing)) {
     state.ring.stop_presuming();
     return accept_entries(state, state.ring, theirs, {giver});  // some may never have been shown
   }
@@ -357,7 +361,10 @@ bool accept_ring(const RingTaking& state, const RingView& theirs, const NodeId& 
   const bool has_left = !meet(before, after);
   // So few are known that fewer than three were enough: more may become known, and contradict them.
   if (has_left && needed_to_graft(state) < Grafts::kAgreeing) state.provisional.start_over(state.now);
-  if (!state.provisional.is_on(state.table.size() - 1, state.now)) return true;
+  if (!state.provisional.is_on(state.table.size() - 1, state.now)) {
+    state.grafts.settle(floor_question(state.ring));  // only `reconsider` counts its witnesses
+    return true;
+  }
   if ((has_left || !state.joined) && meet(line_of(theirs), after)) state.ring.presume_retired(theirs.floor);
   return reconsider(state, theirs, giver);
 }
