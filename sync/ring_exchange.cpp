@@ -186,13 +186,11 @@ bool accept_entries(const RingTaking& state, Keyring& ring, const RingView& thei
     const bool is_old = is_before(ring, a.epoch);
     const auto held = taking.take(entry, *announcement);
     if (held && !giver.is_believed && !is_old) note_taken(state, *announcement);
-    const bool is_held = held || held.error() == RingError::known;
-    if (is_held && &ring == &state.ring) state.grafts.settle(announcement->digest());
     EpochKey key;
     key.key = Secret<32>::copy_of(std::span<const std::byte, 32>(entry.key.data(), 32));
     const auto set = ring.set_key(a.epoch, std::move(key));
     // Of a fork that is not held, this is another key than that of the branch that is.
-    if (!set && set.error() == RingError::wrong_key && is_held) return false;
+    if (!set && set.error() == RingError::wrong_key && (held || held.error() == RingError::known)) return false;
   }
   return true;
 }
