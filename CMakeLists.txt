@@ -21,9 +21,8 @@ include(Toolchain)
 include(Dependencies)
 include(Rooms)
 
-foreach(room base crypto wire membership defense authority events epochs sync node sim)
-  add_subdirectory(${room})
-endforeach()
+# The layers, lowest first. A folder may include only its own layer and those before it.
+quorumor_layers(base crypto wire membership defense services pki node agent cli sim)
 
 if(QUORUMOR_TESTS)
   enable_testing()

@@ -1,3 +1,1 @@
-quorumor_room(base
-  SOURCES address_range.cpp assert.cpp bytes.cpp duration_text.cpp endpoint.cpp utf8.cpp
-  LINKS Boost::headers)
+quorumor_room(base LINKS Boost::headers)

@@ -1,5 +1,5 @@
 // The byte types of the project: spans of std::byte to read and to write, fixed arrays for keys, digests and ids;
-// little-endian loads and stores; hex. Secrets do not belong here: they live in crypto/secret.h.
+// little-endian loads and stores; hex. Secrets do not belong here: they live in crypto/primitives/secret.h.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // A random number generator, passed as an argument. The core holds two: one whose output may appear on the wire
 // (nonces), and one whose output must stay secret (which member to contact next). They are separate streams, so that
-// the first reveals nothing about the second (crypto/drbg.h derives both from one boot seed).
+// the first reveals nothing about the second (crypto/primitives/drbg.h derives both from one boot seed).
 // No std distribution is used anywhere: their results differ between standard libraries, and a trace must not.
 #pragma once
 

@@ -1,4 +1,7 @@
-# quorumor_room(<dir> [COLD] [NAME <target suffix>] [SOURCES ...] [LINKS ...] [PRIVATE_LINKS ...])
+# quorumor_room(<dir> [COLD] [NAME <target suffix>] [FOLDERS ...] [SOURCES ...] [LINKS ...] [PRIVATE_LINKS ...])
+#
+# A room consists of the files under <dir>, or under its FOLDERS alone, and of further SOURCES. A main.cpp is left out,
+# and so is a folder with a CMakeLists.txt of its own.
 #
 # COLD: the room's code runs seldom. It is optimised less, and with sanitizers not at all: that takes most of the
 # compiler's time.
@@ -16,12 +19,42 @@ function(quorumor_together target)
   endif()
 endfunction()
 
+# Appends the source files under <folder> to <list>.
+function(quorumor_sources list folder)
+  file(GLOB_RECURSE found CONFIGURE_DEPENDS RELATIVE ${folder} ${folder}/*.cpp)
+  file(GLOB others RELATIVE ${folder} ${folder}/*/CMakeLists.txt)
+  list(TRANSFORM others REPLACE CMakeLists.txt "")
+  foreach(other IN LISTS others ITEMS main.cpp)
+    list(FILTER found EXCLUDE REGEX "^${other}")
+  endforeach()
+  list(TRANSFORM found PREPEND ${folder}/)
+  set(${list} ${${list}} ${found} PARENT_SCOPE)
+endfunction()
+
+# Adds every CMakeLists.txt under the given top-level folders.
+function(quorumor_layers)
+  foreach(layer IN LISTS ARGN)
+    file(GLOB_RECURSE lists CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${layer}/CMakeLists.txt)
+    foreach(list IN LISTS lists)
+      get_filename_component(folder ${list} DIRECTORY)
+      add_subdirectory(${folder})
+    endforeach()
+  endforeach()
+endfunction()
+
 function(quorumor_room dir)
-  cmake_parse_arguments(ROOM "COLD" "NAME" "SOURCES;LINKS;PRIVATE_LINKS" ${ARGN})
+  cmake_parse_arguments(ROOM "COLD" "NAME" "FOLDERS;SOURCES;LINKS;PRIVATE_LINKS" ${ARGN})
   if(NOT ROOM_NAME)
     string(REPLACE "/" "_" ROOM_NAME ${dir})
   endif()
   set(stage ${CMAKE_BINARY_DIR}/rooms/${ROOM_NAME})
+  set(folders ${dir})
+  if(ROOM_FOLDERS OR FOLDERS IN_LIST ROOM_KEYWORDS_MISSING_VALUES)
+    list(TRANSFORM ROOM_FOLDERS PREPEND ${dir}/ OUTPUT_VARIABLE folders)
+  endif()
+  foreach(folder IN LISTS folders)
+    quorumor_sources(ROOM_SOURCES ${PROJECT_SOURCE_DIR}/${folder})
+  endforeach()
   get_filename_component(parent ${stage}/${dir} DIRECTORY)
   file(MAKE_DIRECTORY ${parent})
   file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${dir} ${stage}/${dir} SYMBOLIC)

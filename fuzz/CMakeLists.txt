@@ -8,24 +8,24 @@ set(fuzz_targets
   "message|quorumor_wire"
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
-  "records|quorumor_defense_proof|quorumor_events"
-  "models|quorumor_membership_spread|quorumor_defense_quorum|quorumor_sync"
-  "files|quorumor_node_tool"
-  "pending|quorumor_node_handlers"
-  "texts|quorumor_node_agent|quorumor_sim_run"
-  "admin|quorumor_node_cli"
-  "decode|quorumor_node_tool"
+  "records|quorumor_defense_proof|quorumor_services_events"
+  "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
+  "files|quorumor_cli_offline"
+  "pending|quorumor_agent_handlers"
+  "texts|quorumor_agent|quorumor_sim_run"
+  "admin|quorumor_cli"
+  "decode|quorumor_cli_offline"
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")
 
 set(fuzz_decoders envelope message introduction stream records files texts decode insider)
 
-add_library(quorumor_fuzz STATIC message_mutator.cpp stream_mutator.cpp)
-target_include_directories(quorumor_fuzz PUBLIC ${PROJECT_SOURCE_DIR}/tests)
+add_library(quorumor_fuzz STATIC support/message_mutator.cpp support/stream_mutator.cpp)
+target_include_directories(quorumor_fuzz PUBLIC support ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(quorumor_fuzz PUBLIC quorumor_wire)
 
-add_library(fuzz_replaying OBJECT replay_main.cpp)
-add_library(fuzz_engine OBJECT EXCLUDE_FROM_ALL engine.cpp)
+add_library(fuzz_replaying OBJECT support/replay_main.cpp)
+add_library(fuzz_engine OBJECT EXCLUDE_FROM_ALL support/engine.cpp)
 target_link_libraries(fuzz_replaying PUBLIC quorumor_fuzz)
 target_link_libraries(fuzz_engine PUBLIC quorumor_fuzz)
 set_target_properties(fuzz_replaying fuzz_engine PROPERTIES QUORUMOR_UNFUZZED ON)
@@ -81,9 +81,8 @@ if(QUORUMOR_TESTS)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
-add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cpp seeds_authority.cpp seeds_certificates.cpp seeds_core.cpp seeds_damaged.cpp
-  seeds_files.cpp seeds_insider.cpp seeds_mistakes.cpp seeds_operators.cpp seeds_records.cpp
-  seeds_refused.cpp seeds_streams.cpp seeds_wire.cpp)
+quorumor_sources(seed_sources ${CMAKE_CURRENT_SOURCE_DIR}/seeds)
+add_executable(make_seeds EXCLUDE_FROM_ALL ${seed_sources})
 quorumor_unoptimised(make_seeds)
 target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.

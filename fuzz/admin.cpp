@@ -1,10 +1,10 @@
 // What a client writes to the admin socket, whole and in two pieces, through the real session (Beast's parser, the
 // API, JSON bodies). Whatever it was, the answer is HTTP that this project's own client understands. Then the same
 // bytes as an answer, which the client must survive.
-#include "../tests/node/admin/fake_handler.h"
+#include "node/api/fake_handler.h"
 
-#include "node/admin/admin_session.h"
-#include "node/cli/http_response.h"
+#include "cli/client/http_response.h"
+#include "node/api/admin_session.h"
 #include "target.h"
 #include "text_mutator.h"
 

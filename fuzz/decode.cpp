@@ -3,8 +3,8 @@
 // ring that it is given, nor from a ring, a message or a stream in the input.
 #include "../tests/wire/messages/message_samples.h"
 
+#include "cli/inspect/decoded.h"
 #include "envelope_keys.h"
-#include "node/tool/decoded.h"
 #include "reasons.h"
 #include "target.h"
 

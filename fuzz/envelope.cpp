@@ -12,7 +12,7 @@
 
 #include "../tests/support/open_frame.h"
 
-#include "crypto/aead_software.h"
+#include "crypto/primitives/aead_software.h"
 #include "envelope_keys.h"
 #include "reasons.h"
 #include "sim/memo/memo.h"

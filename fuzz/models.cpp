@@ -2,9 +2,9 @@
 // rumor queue, '3' the pen, '5' the digest tree, '6' the quorum, '7' the draws of members, '8' the file of members; and
 // '4' the links of a keymaster's draws. The input is a list of operations.
 #include "base/codec.h"
-#include "crypto/draw_chain.h"
-#include "crypto/drbg.h"
-#include "defense/quota/gcra.h"
+#include "base/gcra.h"
+#include "crypto/keys/draw_chain.h"
+#include "crypto/primitives/drbg.h"
 #include "defense/sampling/draw.h"
 #include "defense/sampling/draw_by_network.h"
 #include "input.h"
@@ -15,7 +15,7 @@
 #include "model/policy_model.h"
 #include "model/replay_window_model.h"
 #include "model/rumor_queue_model.h"
-#include "sync/trees.h"
+#include "services/sync/trees.h"
 #include "target.h"
 #include "wire/replay_window.h"
 

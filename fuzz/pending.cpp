@@ -1,8 +1,8 @@
 // The file of events that wait for handlers. The input is read as a file, and then as the records of a frame that the
 // target encrypts, because mutations never pass the authentication tag.
-#include "crypto/drbg.h"
-#include "node/handlers/occasion.h"
-#include "node/handlers/pending_file.h"
+#include "agent/handlers/occasion.h"
+#include "agent/handlers/pending_file.h"
+#include "crypto/primitives/drbg.h"
 #include "target.h"
 
 using namespace quorumor;

@@ -1,16 +1,17 @@
 // The signed contents that rumors carry, of every kind: '0' credential, '1' core ... (wire/records.h). What is accepted
 // has a size that its kind may have, and exactly one encoding: a second one would be a second signed form of the same
 // statement. What is signed verifies, and not under another signature. A proof's parts, if they convict anybody, make
-// the same proof again. ':' is a query's payload, which says who is asked (events/selection.h); ';' a feature order.
+// the same proof again. ':' is a query's payload, which says who is asked (services/events/selection.h); ';' a feature
+// order.
 #include "../tests/wire/messages/record_samples.h"
 
 #include "authority.h"
 #include "defense/proof/equivocation.h"
-#include "events/selection.h"
 #include "input.h"
 #include "list_mutator.h"
 #include "reasons.h"
 #include "record_choice.h"
+#include "services/events/selection.h"
 #include "target.h"
 #include "wire/tags.h"
 

@@ -2,13 +2,13 @@
 // address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses, '6' a node's file of
 // tags. Nothing of them is trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that
 // means the same.
-#include "crypto/authority.h"
+#include "agent/config_text.h"
+#include "agent/handler_settings.h"
+#include "crypto/identity/authority.h"
 #include "input.h"
-#include "node/agent/config_text.h"
-#include "node/agent/handler_settings.h"
-#include "node/disk/host_port.h"
-#include "node/driver/srv_reply.h"
-#include "node/driver/tags_file.h"
+#include "node/io/dns/srv_reply.h"
+#include "node/io/runtime/tags_file.h"
+#include "node/io/store/host_port.h"
 #include "reasons.h"
 #include "sim/adversary/adversary.h"
 #include "sim/run/runner.h"

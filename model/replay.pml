@@ -6,7 +6,7 @@
  * wiped is rotation.pml's matter: here the ring drops one at any moment, and never takes it back, for the retired
  * floor is persisted.)
  *
- * Counters are one source a process, as in crypto/counter.h: a link made anew starts above the highest value that its
+ * Counters are one source a process, as in crypto/primitives/counter.h: a link made anew starts above the highest value that its
  * process used with anybody. The receiver's side is wire/links.h: a window a peer and epoch, marks that outlive it, a
  * table of marks with room for GRAVES, a new session key when that overflows.
  *

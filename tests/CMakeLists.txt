@@ -15,7 +15,14 @@ target_compile_definitions(quorumor_test_main PRIVATE QUORUMOR_SOURCE_DIR="${PRO
 quorumor_unoptimised(quorumor_test_main)
 target_link_libraries(quorumor_test_main PUBLIC doctest::doctest quorumor_flags quorumor_base)
 
-# quorumor_test(<name> SOURCES ... LINKS ... [LABELS ...] [HOT] [MEMO] [COUNTS_MEMORY])
+# Nodes and small clusters for tests of the protocol.
+add_library(quorumor_test_labs STATIC support/labs/detector_lab.cpp support/labs/fixture.cpp)
+set_target_properties(quorumor_test_labs PROPERTIES QUORUMOR_UNFUZZED ON)
+quorumor_together(quorumor_test_labs)
+target_link_libraries(quorumor_test_labs PUBLIC quorumor_test_main quorumor_sim_world)
+
+# quorumor_test(<name> [SOURCES ...] LINKS ... [LABELS ...] [HOT] [MEMO] [COUNTS_MEMORY])
+# Without SOURCES: all source files of the folder.
 # HOT: it computes for long, in its own code or in what the compiler takes from headers. Others are not optimised, which
 # would take longer than they run; what they test is. It is `slow`.
 # MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). Sanitizers make the
@@ -23,6 +30,9 @@ target_link_libraries(quorumor_test_main PUBLIC doctest::doctest quorumor_flags 
 # COUNTS_MEMORY: it asks support/allocations.h.
 function(quorumor_test name)
   cmake_parse_arguments(TEST "HOT;MEMO;COUNTS_MEMORY" "" "SOURCES;LINKS;LABELS" ${ARGN})
+  if(NOT TEST_SOURCES)
+    file(GLOB TEST_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
+  endif()
   if(TEST_MEMO)
     list(APPEND TEST_SOURCES ${PROJECT_SOURCE_DIR}/tests/support/memo_on.cpp)
     list(APPEND TEST_LINKS quorumor_sim_memo)
@@ -51,7 +61,7 @@ function(quorumor_test name)
   set_tests_properties(${name} PROPERTIES LABELS "${TEST_LABELS}" TIMEOUT 900 PROCESSORS 2)
 endfunction()
 
-foreach(room base crypto wire membership defense sync node sim scenarios e2e compat)
+foreach(room base crypto wire membership defense services pki node agent cli sim scenarios e2e compat)
   add_subdirectory(${room})
 endforeach()
 foreach(folder e2e compat)

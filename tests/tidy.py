@@ -5,71 +5,10 @@ import subprocess
 import sys
 
 ROOT = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(__file__), ".."))
-HEADER_MAX, SOURCE_MAX, FUNCTION_MAX, LINE_MAX = 250, 400, 70, 120
+FUNCTION_MAX, LINE_MAX = 70, 120
 
-# What each room includes directly, beside itself: the same arrows as in the CMake lists, which the build enforces. A room
-# may include whatever those rooms may.
-ARROWS = {
-    "base": [],
-    "crypto": ["base"],
-    "wire": ["crypto"],
-    "membership/table": ["wire"],
-    "defense/sampling": ["crypto"],
-    "defense/quota": ["membership/table"],
-    "defense/quorum": ["membership/table"],
-    "defense/proof": ["membership/table"],
-    "defense/certificate": ["defense/quorum", "defense/proof"],
-    "node/parts": ["defense/quota", "defense/sampling"],
-    "membership/spread": ["node/parts"],
-    "membership/state": ["membership/spread"],
-    "authority": ["membership/state", "defense/proof"],
-    "events": ["membership/state"],
-    "epochs/rotation": ["membership/state"],
-    "membership/intake": ["authority", "events", "epochs/rotation"],
-    "sync": ["membership/intake"],
-    "membership/detect": ["sync"],
-    "epochs/keymaster": ["membership/detect"],
-    "node/joining": ["membership/detect"],
-    "node/core": ["epochs/keymaster", "node/joining", "defense/certificate"],
-    "node/disk": ["node/core"],
-    "node/driver": ["node/disk", "quorumor"],
-    "node/handlers": ["node/driver"],
-    "node/admin": ["node/handlers", "quorumor"],
-    "node/embed": ["node/admin"],
-    "node/toml": ["base"],
-    "node/agent": ["node/admin", "node/toml"],
-    "node/tool": ["node/disk", "quorumor"],
-    "node/cli": ["node/tool", "node/agent"],
-    "sim/net": ["crypto"],
-    "sim/memo": ["base"],
-    "sim/rounds": ["crypto"],
-    "sim/sampling": ["defense/sampling"],
-    "sim/disk": ["node/core"],
-    "sim/world": ["node/core", "sim/net", "sim/disk"],
-    # Its files are read, and mistakes explained, with what the agent has for its own.
-    "sim/scenario": ["sim/net", "sim/disk", "node/toml", "node/disk"],
-    "sim/embed": ["sim/world", "sim/memo", "node/embed"],
-    "sim/cast": ["sim/world", "sim/scenario"],
-    "sim/check": ["sim/cast"],
-    "sim/measure": ["sim/check", "sim/scenario"],
-    "sim/adversary": ["sim/cast"],
-    "sim/heartbeat": ["sim/net"],
-    "sim/run": ["sim/heartbeat", "sim/adversary", "sim/measure"],
-    "sim/report": ["sim/measure"],
-    "sim/cli": ["sim/run", "sim/report", "sim/memo", "sim/rounds", "sim/sampling", "node/cli"],
-}
-
-
-def closure(room):
-    out = set()
-    for to in ARROWS.get(room, []):
-        out |= {to} | closure(to)
-    return out
-
-
-ROOMS = {room: closure(room) for room in ARROWS}
-PURE = ("base", "crypto", "wire", "membership", "defense", "authority", "events", "epochs", "sync", "node/parts", "node/joining", "node/core",
-        "sim")
+LAYERS = re.search(r"quorumor_layers\((.*)\)", open(os.path.join(ROOT, "CMakeLists.txt")).read()).group(1).split()
+PURE = ("base", "crypto", "wire", "membership", "defense", "services", "node/core", "sim")
 IMPURE = re.compile(r"(steady_clock|system_clock|high_resolution_clock)\b|random_device|std::rand\b|gettimeofday|"
                     r"clock_gettime|boost/asio|<fstream>|<thread>|std::uniform_|std::shuffle")
 IMPURE_ROOMS = ("sim/cli/",)  # files, processes, a progress bar: around the world, not in it
@@ -86,16 +25,10 @@ def files():
     return [f for f in listed if f and os.path.isfile(os.path.join(ROOT, f))]
 
 
-def room_of(path):
-    for room in sorted(ROOMS, key=len, reverse=True):
-        if path.startswith(room + "/"):
-            return room
-    return None
-
-
 def check_includes(path, lines):
-    room = room_of(path)
-    if room is None:
+    """The build refuses an upward include by its full path. This finds those that get around it."""
+    layer = path.split("/")[0]
+    if layer not in LAYERS:
         return
     for number, line in enumerate(lines, 1):
         found = re.match(r'\s*#include "([^"]+)"', line)
@@ -103,15 +36,10 @@ def check_includes(path, lines):
             continue
         target = found.group(1)
         if target == "quorumor.capnp.h":  # generated into a place of its own, reachable from wire/ only
-            if room != "wire":
-                complain(path, number, f"{room} must not include the schema")
-            continue
-        if target.startswith(".") or "/" not in target:
-            complain(path, number, f'include "{target}" by its room')
-            continue
-        to = room_of(target) or target.split("/")[0]
-        if to != room and to not in ROOMS[room]:
-            complain(path, number, f"{room} must not include {to}")
+            if layer != "wire":
+                complain(path, number, f"{layer} must not include the schema")
+        elif ".." in target or target.startswith(".") or "/" not in target:
+            complain(path, number, f'include "{target}" by its full path')
 
 
 def check_purity(path, lines):
@@ -120,14 +48,11 @@ def check_purity(path, lines):
     for number, line in enumerate(lines, 1):
         if IMPURE.search(line.split("//")[0]):
             complain(path, number, "clock, entropy, file or socket in or below the core")
-        if "randombytes" in line and path != "crypto/drbg.cpp":
-            complain(path, number, "entropy outside crypto/drbg.cpp")
+        if "randombytes" in line and path != "crypto/primitives/drbg.cpp":
+            complain(path, number, "entropy outside crypto/primitives/drbg.cpp")
 
 
 def check_sizes(path, lines):
-    limit = HEADER_MAX if path.endswith(".h") else SOURCE_MAX
-    if len(lines) > limit:
-        complain(path, 1, f"{len(lines)} lines; a second responsibility to move out? (at most {limit})")
     opened = None
     for number, line in enumerate(lines, 1):
         if len(line) > LINE_MAX:

@@ -10,8 +10,4 @@ target_include_directories(quorumor_schema SYSTEM PUBLIC $<BUILD_INTERFACE:${CAP
 target_link_libraries(quorumor_schema PUBLIC CapnProto::capnp)
 set_property(GLOBAL APPEND PROPERTY QUORUMOR_ROOM_TARGETS quorumor_schema)
 
-quorumor_room(wire
-  SOURCES claims.cpp features.cpp first_frame.cpp frame.cpp introduction.cpp links.cpp message_decode.cpp message_encode.cpp
-    records.cpp replay_window.cpp segment.cpp strangers.cpp stream.cpp tags.cpp
-  LINKS quorumor_crypto
-  PRIVATE_LINKS quorumor_schema)
+quorumor_room(wire LINKS quorumor_crypto PRIVATE_LINKS quorumor_schema)

@@ -13,9 +13,9 @@
 #include "base/endpoint.h"
 #include "base/result.h"
 #include "base/strong.h"
-#include "crypto/cluster.h"
-#include "crypto/exchange.h"
-#include "crypto/hash.h"
+#include "crypto/identity/cluster.h"
+#include "crypto/primitives/exchange.h"
+#include "crypto/primitives/hash.h"
 #include "wire/features.h"
 
 #include <optional>

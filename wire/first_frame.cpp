@@ -1,7 +1,7 @@
 #include "wire/first_frame.h"
 
 #include "base/assert.h"
-#include "crypto/hash.h"
+#include "crypto/primitives/hash.h"
 
 namespace quorumor {
 namespace {

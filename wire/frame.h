@@ -23,8 +23,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "crypto/aead.h"
-#include "crypto/epoch.h"
+#include "crypto/keys/epoch.h"
+#include "crypto/primitives/aead.h"
 #include "wire/limits.h"
 
 namespace quorumor {

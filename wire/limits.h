@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/names.h"
-#include "crypto/announcement.h"
-#include "crypto/credential.h"
+#include "crypto/identity/credential.h"
+#include "crypto/keys/announcement.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -26,10 +26,10 @@
 // Not thread-safe; owned by the core. seal and open allocate only when they derive keys or open a window.
 #pragma once
 
-#include "crypto/counter.h"
-#include "crypto/exchange.h"
-#include "crypto/keyring.h"
-#include "crypto/session.h"
+#include "crypto/keys/keyring.h"
+#include "crypto/keys/session.h"
+#include "crypto/primitives/counter.h"
+#include "crypto/primitives/exchange.h"
 #include "wire/frame.h"
 #include "wire/replay_window.h"
 #include "wire/strangers.h"

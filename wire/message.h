@@ -37,7 +37,7 @@ enum class MessageKind : std::uint8_t {
 };
 inline constexpr std::size_t kMessageKinds = 10;
 
-// What a member tells whoever has sent a query (events/queries.h). Wire values.
+// What a member tells whoever has sent a query (services/events/queries.h). Wire values.
 enum class AnswerStatus : std::uint8_t {
   received = 1,  // no handler here answers it
   working = 2,   // a handler has begun; what it says follows

@@ -93,7 +93,7 @@ struct StreamMessage {
 }
 
 # Where two members differ in what they know of others: digests of branches of the tree over all members' ids
-# (sync/digest_tree.h).
+# (services/sync/digest_tree.h).
 struct Tree {
   branches @0 :List(Branch);
   digests @1 :List(UInt64);  # of what is below each branch, one branch after the other

@@ -6,15 +6,15 @@
 //              (ascending by id, distinct, never the accuser)
 // Revocation   version u8 = 1 | id 16 | serial u64 | time i64 ms | reason str8          (signed by the authority)
 // ForceLeave   version u8 = 1 | id 16 | generation u64 | time i64 ms                    (signed by the authority)
-// Endorsement  version u8 = 1 | key 32 | time i64 ms       (signed by an authority; crypto/authorities.h)
+// Endorsement  version u8 = 1 | key 32 | time i64 ms       (signed by an authority; crypto/identity/authorities.h)
 // FeatureOrder version u8 = 1 | features u32 (not 0) | time i64 ms | fields (wire/fields.h; none is defined yet)
 //              (signed by an authority)
 // Event        version u8 = 1 | origin 16 | serial u64 | generation u64 | sequence u64 | time i64 ms | ttl u32 ms
 //              | policy u8 | name str8 (valid name) | payload length u16 | payload digest 32
 // Proof        kind u8 (core, event or announcement) | two of: {bytes16 content || signature}, the lesser content first
 //              | credential bytes16 content || signature   (unsigned: it proves itself, to all who know the authority)
-//              An announcement is there by its statement (crypto/announcement.h). It may convict by itself: then the
-//              second is empty.
+//              An announcement is there by its statement (crypto/keys/announcement.h). It may convict by itself: then
+//              the second is empty.
 //
 // Times lie between 1970 and kRecordTimeMax, so that no sum with a ttl, and no conversion to nanoseconds, can overflow,
 // whatever a member signs. Here a proof is two different byte strings of the right sizes; whether they contradict each
@@ -155,7 +155,7 @@ std::optional<std::size_t> skipped_fields(const FeatureOrder& o) noexcept;
 enum class EventPolicy : std::uint8_t {  // wire values
   origin_signed = 1,
   corroborated = 2,
-  question = 3  // a query: its payload begins with who is asked (events/selection.h)
+  question = 3  // a query: its payload begins with who is asked (services/events/selection.h)
 };
 
 struct EventHeader {

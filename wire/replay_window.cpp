@@ -1,7 +1,7 @@
 #include "wire/replay_window.h"
 
 #include "base/assert.h"
-#include "crypto/counter.h"
+#include "crypto/primitives/counter.h"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 // Not thread-safe.
 #pragma once
 
-#include "crypto/exchange.h"
+#include "crypto/primitives/exchange.h"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <vector>

@@ -49,9 +49,9 @@ struct RingView {
   bool provisional = false;                          // fewer than three members have shown its sender the chain
 };
 
-// What the sender holds below some branches of the tree over all members' ids (sync/digest_tree.h), the members that it
-// asks for, and the events that it need not be told. Decoding ensures that the counts match, and that a prefix has no
-// digit beyond its own.
+// What the sender holds below some branches of the tree over all members' ids (services/sync/digest_tree.h), the
+// members that it asks for, and the events that it need not be told. Decoding ensures that the counts match, and that a
+// prefix has no digit beyond its own.
 struct TreeView {
   static constexpr std::size_t kEventsMost = 512;  // in one message; a longer list takes several
   struct Branch {

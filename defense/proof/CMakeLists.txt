@@ -1,2 +1,2 @@
 # What convicts a member by its own signatures.
-quorumor_room(defense/proof SOURCES equivocation.cpp LINKS quorumor_membership_table)
+quorumor_room(defense/proof LINKS quorumor_membership_table)

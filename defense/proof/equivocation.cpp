@@ -1,6 +1,6 @@
 #include "defense/proof/equivocation.h"
 
-#include "crypto/record.h"
+#include "crypto/identity/record.h"
 
 #include <algorithm>
 

@@ -9,13 +9,13 @@
 //  * two different events of one origin with one generation and sequence;
 //  * two different announcements of one signer with one generation, kind and epoch number.
 // An honest process signs no such pair: every claim raises its incarnation, every event its sequence, and a keymaster
-// that could sign a number again takes a later generation first (epochs/rotation/own_announcements.h). A generation is
+// that could sign a number again takes a later generation first (services/keys/own_announcements.h). A generation is
 // on disk before its first use. Two session keys are two processes: a copy that runs by accident is alarming, not a
 // lie. So two cores of one generation with different session keys, whatever their incarnations, prove that the member
 // was copied, and convict nobody.
 //
 // An announcement convicts alone if it does not show the link that the credential demands for its hour
-// (crypto/draw_chain.h). It must name this very credential.
+// (crypto/keys/draw_chain.h). It must name this very credential.
 //
 // Pure.
 #pragma once

@@ -1,7 +1,7 @@
 // The observers of each subject under one epoch's seed: the members of the population ranked by rendezvous hashing,
 // lowest H(seed, subject, member) first. Every reader computes the same order from the same membership. No message
-// carries the order, and no member can choose it: seeds follow from the epoch number (crypto/announcement.h), and the
-// authority assigns the ids.
+// carries the order, and no member can choose it: seeds follow from the epoch number (crypto/keys/announcement.h), and
+// the authority assigns the ids.
 //
 //   key(subject)   = the first 16 bytes of BLAKE2b keyed with the seed, "quorumor observers", subject
 //   value(member)  = SipHash-2-4 under that key of the member's id; ties by id
@@ -17,7 +17,7 @@
 // used ranking is dropped. Steady state allocates nothing. Not thread-safe. The population must outlive this.
 #pragma once
 
-#include "crypto/hash.h"
+#include "crypto/primitives/hash.h"
 #include "defense/quorum/population.h"
 
 #include <boost/unordered/unordered_flat_map.hpp>

@@ -12,7 +12,7 @@
 // journal. Not thread-safe.
 #pragma once
 
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 #include "membership/table/id_hash.h"
 #include "wire/message.h"
 

@@ -14,11 +14,11 @@
 //    were dead or unreachable for long lapse, so that they do not use up the 2m (membership/state/standing.h).
 //
 // Epochs: all entries of the ring, with or without key, so that members agree before the last one has the key. Each
-// announcement shows a link of its signer's chain, and the seed follows from that (crypto/draw_chain.h). While an epoch
-// has no key, its parameters apply only where they are stricter than those of the newest epoch with a key, and that
-// epoch determines the quorum that is shown and the observers that are hinted: a keymaster that announces an epoch and
-// withholds its key must not weaken anything. Accusations of different draws are never added up: the bound holds for
-// each draw.
+// announcement shows a link of its signer's chain, and the seed follows from that (crypto/keys/draw_chain.h). While an
+// epoch has no key, its parameters apply only where they are stricter than those of the newest epoch with a key, and
+// that epoch determines the quorum that is shown and the observers that are hinted: a keymaster that announces an epoch
+// and withholds its key must not weaken anything. Accusations of different draws are never added up: the bound holds
+// for each draw.
 //
 // Forks: two announcements of one epoch number are two draws, unless one keymaster made both within one hour.
 // Accusations name numbers, so an accuser counts under each draw of that number under which it ranks, and k must agree

@@ -10,8 +10,8 @@
 #pragma once
 
 #include "base/endpoint.h"
-#include "crypto/hash.h"
-#include "defense/quota/gcra.h"
+#include "base/gcra.h"
+#include "crypto/primitives/hash.h"
 
 #include <algorithm>
 #include <optional>

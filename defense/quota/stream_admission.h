@@ -1,7 +1,7 @@
 // Decides which inbound connections get a TLS handshake. Why: a handshake costs this node 0.7 ms and 70 KB, and costs a
 // stranger one SYN, so strangers get a bounded share (PROTOCOL section 7).
 //
-// node/driver/handshake_budget.h limits handshakes per second; this file limits simultaneous streams.
+// node/io/tls/handshake_budget.h limits handshakes per second; this file limits simultaneous streams.
 // A stream is *unproven* from accept until its peer has authenticated: a credential of this cluster, and the proof that
 // its owner holds this TLS session. A refused stream stays unproven until it closes, which happens at once.
 //  * Inbound streams take at most three quarters of all streams: a flood must not keep this node from dialling out.

@@ -17,7 +17,7 @@
 
 #include "base/address_range.h"
 #include "base/assert.h"
-#include "crypto/hash.h"
+#include "crypto/primitives/hash.h"
 
 #include <algorithm>
 #include <array>

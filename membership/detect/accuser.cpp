@@ -1,6 +1,6 @@
 #include "membership/detect/accuser.h"
 
-#include "defense/quota/budgets.h"
+#include "membership/parts/budgets.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>

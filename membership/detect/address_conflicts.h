@@ -13,7 +13,7 @@
 // was last seen.
 #pragma once
 
-#include "node/parts/needs.h"
+#include "membership/parts/needs.h"
 
 namespace quorumor {
 

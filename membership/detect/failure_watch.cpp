@@ -1,6 +1,6 @@
 #include "membership/detect/failure_watch.h"
 
-#include "node/parts/sampler.h"
+#include "membership/parts/sampler.h"
 
 #include <algorithm>
 #include <utility>
@@ -141,7 +141,7 @@ void FailureWatch::sweep() {
 void FailureWatch::recall() {
   std::size_t left = kRecalls;
   for (const bool lapsed : {false, true}) {
-    const auto drawn = s_.sampler.draw<kRecalls>(s_.table.all(), left, [&](const Member& m) {
+    const auto drawn = s_.sampler.draw(s_.table.all(), left, [&](const Member& m) {
       return m.is_failed() && m.lapsed == lapsed && s_.now >= recall_at_[m] && endpoint_of(s_, m);
     });
     for (Member* const member : drawn) {

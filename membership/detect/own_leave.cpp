@@ -1,6 +1,6 @@
 #include "membership/detect/own_leave.h"
 
-#include "node/parts/sampler.h"
+#include "membership/parts/sampler.h"
 
 #include <algorithm>
 
@@ -29,7 +29,7 @@ void OwnLeave::on_timer() {
   }
   if (s_.now < ping_at_) return;
   ping_at_ = s_.now + kPingAgain;
-  const auto hearers = s_.sampler.draw<kAcksEnough>(s_.table.all(), kAcksEnough, [this](const Member& m) {
+  const auto hearers = s_.sampler.draw(s_.table.all(), kAcksEnough, [this](const Member& m) {
     return &m != s_.self && m.is_live() && endpoint_of(s_, m);
   });
   Sender::Options options;

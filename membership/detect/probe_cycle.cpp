@@ -1,6 +1,6 @@
 #include "membership/detect/probe_cycle.h"
 
-#include "node/parts/sampler.h"
+#include "membership/parts/sampler.h"
 
 #include <algorithm>
 

@@ -4,9 +4,9 @@
 // and a member without a body cannot be reached, and a newcomer's claim. watch.h acts on the results of probes.
 #pragma once
 
-#include "events/events.h"
 #include "membership/detect/probes.h"
 #include "membership/state/transitions.h"
+#include "services/events/events.h"
 
 #include <deque>
 

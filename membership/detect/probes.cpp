@@ -1,7 +1,7 @@
 #include "membership/detect/probes.h"
 
+#include "membership/parts/sampler.h"
 #include "membership/state/local_health.h"
-#include "node/parts/sampler.h"
 
 #include <algorithm>
 #include <bit>
@@ -150,7 +150,7 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
 // Spread over networks: the path that failed may be that of a whole network.
 void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   const std::size_t count = std::min<std::size_t>(more, probe.asked.capacity() - probe.asked.size());
-  const auto relays = s_.sampler.draw_spread<kSpreadPool>(s_.table.all(), count, [&](const Member& m) {
+  const auto relays = s_.sampler.draw_spread(s_.table.all(), count, [&](const Member& m) {
     return may_relay(m, target) &&
            std::none_of(probe.asked.begin(), probe.asked.end(), [&](const Asked& a) { return a.relay == m.id(); });
   });
@@ -288,8 +288,8 @@ void Probes::probe_again(Member& target, Flight& probe) {
   ++probe.pings;
   if (!probe.extended) return;
   if (!probe.stream_tried) try_stream(probe);
-  const auto relays = s_.sampler.draw_spread<kRelaysAgain>(s_.table.all(), kRelaysAgain,
-                                                           [&](const Member& m) { return may_relay(m, target); });
+  const auto relays =
+      s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) { return may_relay(m, target); });
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 

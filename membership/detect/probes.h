@@ -33,7 +33,7 @@
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"
 #include "membership/table/round_trips.h"
-#include "sync/sessions.h"
+#include "services/sync/sessions.h"
 
 #include <algorithm>
 #include <vector>

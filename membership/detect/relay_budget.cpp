@@ -1,6 +1,6 @@
 #include "membership/detect/relay_budget.h"
 
-#include "defense/quota/budgets.h"
+#include "membership/parts/budgets.h"
 
 #include <algorithm>
 #include <tuple>

@@ -21,7 +21,7 @@
 // most pairs. Cost: O(log kServedMost) to find, O(kServedMost) to insert. Allocates until the table is full.
 #pragma once
 
-#include "defense/quota/gcra.h"
+#include "base/gcra.h"
 #include "membership/table/per_member.h"
 
 #include <vector>

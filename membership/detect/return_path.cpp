@@ -1,6 +1,6 @@
 #include "membership/detect/return_path.h"
 
-#include "crypto/hash.h"
+#include "crypto/primitives/hash.h"
 
 namespace quorumor {
 

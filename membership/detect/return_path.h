@@ -15,7 +15,7 @@
 
 #include "base/endpoint.h"
 #include "base/strong.h"
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 
 #include <optional>
 

@@ -1,4 +1,2 @@
 # Rumors in.
-quorumor_room(membership/intake
-  SOURCES frame_intake.cpp intake.cpp intake_accusations.cpp intake_past.cpp late_claims.cpp rankings.cpp
-  LINKS quorumor_authority quorumor_events quorumor_epochs_rotation)
+quorumor_room(membership/intake LINKS quorumor_services_revocation quorumor_services_events quorumor_services_keys)

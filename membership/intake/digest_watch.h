@@ -1,6 +1,6 @@
 // Notices when other members' digests differ from this node's for a while, which a sync then settles
-// (node/joining/joiner.h). A member that shows another digest may have news, lack some, or lie; the partner of the sync
-// is drawn at random, so nobody gets syncs by showing differences.
+// (services/joining/joiner.h). A member that shows another digest may have news, lack some, or lie; the partner of the
+// sync is drawn at random, so nobody gets syncs by showing differences.
 //
 // After the sync the member that showed the difference first starts no further one here for a sync_interval. Why: a
 // member that always shows another digest would cause syncs with everybody, although they find nothing. If its
@@ -9,7 +9,7 @@
 // A liar can also show a member that member's own digest, and so hide what it has left out: as long as somebody agrees,
 // there is no lasting difference. So only members that this node itself has chosen to probe can agree, and only once a
 // probe: a liar cannot agree more often than its share of the members. And members that this node has asked for a
-// second look (node/joining/second_look.h) count for themselves. Each of them causes one sync in a sync_interval at
+// second look (services/joining/second_look.h) count for themselves. Each of them causes one sync in a sync_interval at
 // most.
 #pragma once
 

@@ -1,7 +1,7 @@
 #include "membership/intake/frame_intake.h"
 
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
-#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 

@@ -6,11 +6,11 @@
 // that record is held, whatever its source.
 #pragma once
 
-#include "epochs/rotation/key_exchange.h"
 #include "membership/intake/digest_watch.h"
 #include "membership/intake/intake.h"
 #include "membership/spread/pen.h"
 #include "membership/state/reaper.h"
+#include "services/keys/key_exchange.h"
 
 namespace quorumor {
 

@@ -1,10 +1,10 @@
 #include "membership/intake/intake.h"
 
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/precedence.h"
 #include "membership/table/renewal.h"
-#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 

@@ -3,17 +3,17 @@
 // that would change nothing is dropped unverified.
 #pragma once
 
-#include "authority/revocations.h"
-#include "epochs/rotation/epochs.h"
-#include "events/events.h"
 #include "membership/intake/late_claims.h"
 #include "membership/intake/rankings.h"
+#include "membership/parts/intake_result.h"
 #include "membership/state/own_renewal.h"
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
 #include "membership/state/way_back.h"
 #include "membership/table/snapshot.h"
-#include "node/parts/intake_result.h"
+#include "services/events/events.h"
+#include "services/keys/epochs.h"
+#include "services/revocation/revocations.h"
 
 namespace quorumor {
 

@@ -1,6 +1,6 @@
 #include "membership/intake/late_claims.h"
 
-#include "node/parts/sampler.h"
+#include "membership/parts/sampler.h"
 
 #include <algorithm>
 

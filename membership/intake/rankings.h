@@ -19,9 +19,9 @@
 // accusation is dropped. Its sender and other members send it again. Not thread-safe.
 #pragma once
 
+#include "membership/parts/needs.h"
 #include "membership/spread/rumor_key.h"
 #include "membership/table/id_hash.h"
-#include "node/parts/needs.h"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <memory>

@@ -1,9 +1,9 @@
-// A limit in bytes per second that holds for any window of one second: a bucket (defense/quota/gcra.h) from which an
+// A limit in bytes per second that holds for any window of one second: a bucket (base/gcra.h) from which an
 // eighth of the allowance may be spent at once, and which is refilled at seven eighths per second. The caller asks for
 // a whole datagram, and then reports its actual size. Pure; rounds against the caller.
 #pragma once
 
-#include "defense/quota/gcra.h"
+#include "base/gcra.h"
 #include "wire/limits.h"
 
 namespace quorumor {

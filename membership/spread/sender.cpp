@@ -1,8 +1,8 @@
 #include "membership/spread/sender.h"
 
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/table/suspicion.h"
-#include "node/parts/cluster_features.h"
 
 #include <algorithm>
 

@@ -8,7 +8,7 @@
 // A message that does not fit is not sent. An introduction that does not fit is left out, and the message goes alone.
 #pragma once
 
-#include "node/parts/needs.h"
+#include "membership/parts/needs.h"
 
 #include <array>
 

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 #include "membership/table/snapshot.h"
 
 #include <map>

@@ -1,6 +1,6 @@
 #include "membership/state/causes.h"
 
-#include "crypto/record.h"
+#include "crypto/identity/record.h"
 
 #include <algorithm>
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 
 #include <algorithm>
 #include <array>
@@ -22,7 +22,7 @@ class LocalHealth {
   void apply(int delta) noexcept {
     if (!fixed_) score_ = std::clamp(score_ + std::clamp(delta, -100, 100), 0, kWorst);
   }
-  // Fixes the score at 0: plain SWIM, for experiments (node/parts/ablation.h).
+  // Fixes the score at 0: plain SWIM, for experiments (membership/parts/ablation.h).
   void fix() noexcept {
     score_ = 0;
     fixed_ = true;

@@ -7,9 +7,9 @@
 // changes; other members send the credential again.
 #pragma once
 
+#include "membership/parts/authority_errors.h"
+#include "membership/parts/intake_result.h"
 #include "membership/state/self_claim.h"
-#include "node/parts/authority_errors.h"
-#include "node/parts/intake_result.h"
 
 namespace quorumor {
 

@@ -8,10 +8,10 @@
 //    clock. Else the digests of all would differ at every death for as long as its detection took, and cause syncs.
 //  * A newcomer has its own times. It follows the others: a peer's digest that is its own, but for one member that is
 //    gone here too (or for all of them), says that the peer omits that one.
-//  * Where two members differ after all, a sync settles it (sync/sessions.h): who has not met the member alive, or no
-//    longer holds it for alive, agrees with the peer that omits it. Who does hold it for alive objects: then the
-//    other counts it again, and its time begins anew. So a member that a broken path hides from one node alone is not
-//    forgotten there.
+//  * Where two members differ after all, a sync settles it (services/sync/sessions.h): who has not met the member
+//    alive, or no longer holds it for alive, agrees with the peer that omits it. Who does hold it for alive objects:
+//    then the other counts it again, and its time begins anew. So a member that a broken path hides from one node alone
+//    is not forgotten there.
 //  * Forgotten: who has been gone for `reap_after`, or for `reap_left_after` if it has left or is evicted. Its newest
 //    claim is kept as a floor (membership/table/floors.h). This node itself is never forgotten.
 //
@@ -22,8 +22,8 @@
 // hashes.
 #pragma once
 
+#include "membership/parts/needs.h"
 #include "membership/table/snapshot.h"
-#include "node/parts/needs.h"
 
 namespace quorumor {
 

@@ -1,5 +1,5 @@
 // A newer credential of this node, in the form in which it is handed to the disk (Persist::What::credential). The file
-// on disk is a bundle (crypto/authority.h); this has the parts of it that change.
+// on disk is a bundle (crypto/identity/authority.h); this has the parts of it that change.
 //
 // Layout: credential bytes16 | endorsement bytes16 ..., each content || signature; the endorsements are of standby
 // authorities that may have signed the credential, in an order in which each is signed by the root or one before it.

@@ -1,8 +1,8 @@
 #include "membership/state/self_claim.h"
 
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
-#include "node/parts/cluster_features.h"
 #include "wire/fields.h"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 // table like every other claim; it changes when the node refutes, leaves, or changes its own data.
 #pragma once
 
+#include "membership/parts/needs.h"
 #include "membership/spread/rumor_queue.h"
-#include "node/parts/needs.h"
 
 #include <array>
 

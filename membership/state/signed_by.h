@@ -8,8 +8,8 @@
 // dropped unread until the next call of the core (in a stream, until the next record: there, records are bounded).
 #pragma once
 
-#include "node/parts/intake_result.h"
-#include "node/parts/needs.h"
+#include "membership/parts/intake_result.h"
+#include "membership/parts/needs.h"
 
 namespace quorumor {
 

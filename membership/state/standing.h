@@ -22,9 +22,9 @@
 // when a dead one lapses sooner; once a period, the members that are due.
 #pragma once
 
+#include "membership/parts/needs.h"
 #include "membership/state/absences.h"
 #include "membership/state/probe_schedule.h"
-#include "node/parts/needs.h"
 
 #include <queue>
 

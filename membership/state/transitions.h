@@ -12,11 +12,11 @@
 // (membership/detect/failure_watch.h). It ends with a frame from the member; a dead member also needs a newer claim.
 #pragma once
 
+#include "membership/parts/hindrance.h"
 #include "membership/state/causes.h"
 #include "membership/state/doubt.h"
 #include "membership/state/standing.h"
 #include "membership/table/precedence.h"
-#include "node/parts/hindrance.h"
 
 #include <algorithm>
 #include <queue>

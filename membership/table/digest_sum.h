@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "crypto/hash.h"
+#include "crypto/primitives/hash.h"
 
 #include <array>
 

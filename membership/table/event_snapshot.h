@@ -47,7 +47,7 @@ struct EventSnapshot {
     ByteVector record, payload;  // verified again before use
     friend bool operator==(const Own&, const Own&) = default;
   };
-  // A quorum event that was delivered (events/quorum_events.h).
+  // A quorum event that was delivered (services/events/quorum_events.h).
   struct Agreed {
     Digest content{};
     WallTime ends;

@@ -1,7 +1,7 @@
 #include "membership/table/floors.h"
 
-#include "crypto/credential.h"
-#include "crypto/record.h"
+#include "crypto/identity/credential.h"
+#include "crypto/identity/record.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 // fields that are seldom needed are decoded again.
 #pragma once
 
-#include "crypto/credential.h"
+#include "crypto/identity/credential.h"
 #include "wire/claims.h"
 
 #include <string_view>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 
 namespace quorumor {
 

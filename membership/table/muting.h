@@ -5,7 +5,7 @@
 #pragma once
 
 #include "base/time.h"
-#include "crypto/cluster.h"
+#include "crypto/identity/cluster.h"
 
 #include <vector>
 

@@ -7,7 +7,7 @@
 // the core.
 #pragma once
 
-#include "crypto/keyring.h"
+#include "crypto/keys/keyring.h"
 #include "membership/table/evidence.h"
 #include "wire/message.h"
 

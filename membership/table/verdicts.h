@@ -3,15 +3,16 @@
 // because a verdict may arrive before its member, and must outlive it. Pure; callers verify first.
 //
 // * Every distinct revocation is kept, also one that a greater serial has superseded: announcements name revocations by
-//   digest (crypto/announcement.h), and a later joiner must be able to show that it holds them. Only the greatest
+//   digest (crypto/keys/announcement.h), and a later joiner must be able to show that it holds them. Only the greatest
 //   serial of an id has an effect.
 // * Of an id's force-leaves only the greatest generation is kept: nothing names the others.
 // * Of an id's proofs the one with the latest credential is kept. The proof convicts the identity key: every
 //   credential of the id with that key is out, whatever its serial (`note_credential`); one with another key pardons.
 // * Of an id's copies (two processes of one generation, told apart by their session keys) the one with the greatest
 //   generation is kept. It evicts nobody: the member ranks again once it has a later generation (standing.h).
-// * Endorsements of standby authorities (crypto/authorities.h) are held elsewhere; here they count in the sum, so that
-//   two members that differ in them sync. All full sets count alike: neither member could take what the other holds.
+// * Endorsements of standby authorities (crypto/identity/authorities.h) are held elsewhere; here they count in the sum,
+//   so that two members that differ in them sync. All full sets count alike: neither member could take what the other
+//   holds.
 // * A feature order is kept if it adds a feature. The sum covers the features, not the orders, which may differ.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of

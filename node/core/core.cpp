@@ -1,6 +1,6 @@
 #include "membership/table/floor_record.h"
 #include "node/core/impl.h"
-#include "node/joining/own_clock.h"
+#include "services/joining/own_clock.h"
 
 #include <algorithm>
 #include <utility>

@@ -6,18 +6,18 @@
 // Receiving is one function (receiver.cpp): parse -> open -> decode -> authorize -> apply.
 #pragma once
 
-#include "authority/verdict_file.h"
 #include "base/address_range.h"
-#include "crypto/keyring.h"
+#include "crypto/keys/keyring.h"
 #include "defense/sampling/groups.h"
-#include "epochs/rotation/keys.h"
-#include "events/selection.h"
+#include "membership/parts/authority_errors.h"
+#include "membership/parts/config.h"
+#include "membership/parts/output.h"
+#include "membership/parts/software.h"
+#include "membership/parts/stats.h"
 #include "membership/table/snapshot.h"
-#include "node/parts/authority_errors.h"
-#include "node/parts/config.h"
-#include "node/parts/output.h"
-#include "node/parts/software.h"
-#include "node/parts/stats.h"
+#include "services/events/selection.h"
+#include "services/keys/keys.h"
+#include "services/revocation/verdict_file.h"
 
 #include <deque>
 #include <functional>
@@ -30,7 +30,7 @@
 namespace quorumor {
 
 struct Explanation;  // explanation.h
-struct SyncReport;   // sync/session_log.h
+struct SyncReport;   // services/sync/session_log.h
 
 // Why no sync with a member has begun.
 enum class NoSync : std::uint8_t { ending, not_joined, itself, unknown, evicted, no_address, busy };
@@ -51,9 +51,10 @@ struct CoreOptions {
   PublicKey authority{};                 // the root authority, from which `cluster` is derived
   std::vector<ByteVector> endorsements;  // of standby authorities, from the credential's bundle; verified
   SigningKey identity;
-  std::uint32_t draw_links = kDrawLinks;  // of this node's chain (crypto/draw_chain.h)
+  std::uint32_t draw_links = kDrawLinks;  // of this node's chain (crypto/keys/draw_chain.h)
   SignedCredential credential;
-  std::uint32_t members_told = 0;  // by the authority, when it admitted this node (crypto/introducers.h); 0: none
+  std::uint32_t members_told =
+      0;  // by the authority, when it admitted this node (crypto/identity/introducers.h); 0: none
   WallTime members_told_at;
   Generation generation;                // already on disk; greater than any used before
   std::optional<Keyring> ring;          // from disk; empty for a new node
@@ -99,7 +100,7 @@ class NodeCore {
   std::span<const Output> bootstrap(Instant now, const ClusterParameters& parameters);
   std::span<const Output> join(Instant now, std::span<const Endpoint> endpoints);  // adds seeds
   // Replaces the seeds that come from names: `endpoints` is what all names resolve to now, with a fair share for each
-  // name; `news` is what is new (node/driver/seed_resolver.h).
+  // name; `news` is what is new (node/io/dns/seed_resolver.h).
   std::span<const Output> join_by_names(Instant now, std::span<const Endpoint> endpoints,
                                         std::span<const Endpoint> news);
   std::span<const Output> leave(Instant now);  // ends in Event::left
@@ -118,11 +119,12 @@ class NodeCore {
   Result<std::span<const Output>, KeysError> adopt_chain(Instant now, std::uint64_t name);
   // Sends an event from this node to the application of every member, its own included (Event::user_event). With
   // EventPolicy::corroborated it is delivered once a quorum has sent the same name and payload
-  // (events/quorum_events.h). On error nothing is sent.
+  // (services/events/quorum_events.h). On error nothing is sent.
   Result<std::span<const Output>, BroadcastError> broadcast(Instant now, std::string_view name, Bytes payload,
                                                             std::chrono::milliseconds ttl,
                                                             EventPolicy policy = EventPolicy::origin_signed);
-  // Asks members (events/queries.h); answers arrive as QueryNews, perhaps in this very call. On error nothing is sent.
+  // Asks members (services/events/queries.h); answers arrive as QueryNews, perhaps in this very call. On error nothing
+  // is sent.
   Result<std::span<const Output>, BroadcastError> ask(Instant now, const Question& question);
   // What this node answers to a query that it was told of (Event::query); `received` or `working` first, and after
   // `working` once more. At most limits::kAnswer bytes are sent.

@@ -1,7 +1,7 @@
 // Commands from an operator or an embedding program.
-#include "epochs/rotation/foreign_chains.h"
-#include "epochs/rotation/provisional.h"
 #include "node/core/impl.h"
+#include "services/keys/foreign_chains.h"
+#include "services/keys/provisional.h"
 
 #include <algorithm>
 

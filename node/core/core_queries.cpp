@@ -1,10 +1,10 @@
 // Queries of the core, and names for its values. Nothing here changes state.
-#include "epochs/keymaster/keys_view.h"
-#include "epochs/rotation/foreign_chains.h"
+#include "membership/parts/cluster_features.h"
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
 #include "node/core/impl.h"
-#include "node/parts/cluster_features.h"
+#include "services/keys/foreign_chains.h"
+#include "services/keys/keymaster/keys_view.h"
 
 namespace quorumor {
 

@@ -1,4 +1,4 @@
-// Dispatches each effect that a machine has posted (node/parts/effects.h) to the machines that act on it.
+// Dispatches each effect that a machine has posted (membership/parts/effects.h) to the machines that act on it.
 #include "node/core/impl.h"
 
 namespace quorumor {

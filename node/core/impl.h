@@ -3,18 +3,18 @@
 // CoreAccess, because a lying member can change its own node at will. Nothing else includes this.
 #pragma once
 
-#include "authority/revocations.h"
-#include "epochs/keymaster/keymaster.h"
-#include "events/queries.h"
 #include "membership/spread/gossiper.h"
 #include "membership/state/reaper.h"
 #include "node/core/member_writer.h"
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
 #include "node/core/registry.h"
-#include "node/joining/joiner.h"
-#include "node/joining/roll_call.h"
-#include "node/joining/second_look.h"
+#include "services/events/queries.h"
+#include "services/joining/joiner.h"
+#include "services/joining/roll_call.h"
+#include "services/joining/second_look.h"
+#include "services/keys/keymaster/keymaster.h"
+#include "services/revocation/revocations.h"
 
 namespace quorumor {
 

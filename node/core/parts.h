@@ -2,15 +2,16 @@
 // No machine includes this.
 #pragma once
 
-#include "epochs/rotation/epoch_pace.h"
-#include "epochs/rotation/foreign_chains.h"
-#include "epochs/rotation/grafts.h"
-#include "epochs/rotation/provisional.h"
+#include "defense/quota/member_quotas.h"
+#include "defense/sampling/member_sampler.h"
+#include "membership/parts/needs.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
 #include "node/core/core.h"
-#include "node/parts/needs.h"
-#include "node/parts/sampler.h"
+#include "services/keys/epoch_pace.h"
+#include "services/keys/foreign_chains.h"
+#include "services/keys/grafts.h"
+#include "services/keys/provisional.h"
 
 namespace quorumor {
 
@@ -34,7 +35,7 @@ struct NodeParts {
   MemberTable table;
   Contacts contacts{table};
   PerMember<Muting> muting{table};
-  Quotas quotas{table, config.probe_interval, live};
+  MemberQuotas quotas{table, config.probe_interval, live};
   Floors floors;
   Verdicts verdicts;
   RumorQueue queue;
@@ -65,7 +66,7 @@ struct NodeParts {
   EpochPace pace;
   Provisional provisional;
   ForeignChains foreign;
-  Sampler sampler{*this};
+  MemberSampler sampler{*this};
 
   NodeId id() const noexcept { return self->id(); }
   WallTime wall_now() const noexcept { return ReadsClock(*this).wall_now(); }

@@ -1,6 +1,6 @@
 #include "node/core/receiver.h"
 
-#include "node/parts/cluster_features.h"
+#include "membership/parts/cluster_features.h"
 
 #include <algorithm>
 

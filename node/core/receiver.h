@@ -2,12 +2,13 @@
 // next, and nothing is applied before all of them have passed. A datagram that fails is counted and dropped.
 #pragma once
 
+#include "defense/quota/member_quotas.h"
 #include "defense/quota/source_shares.h"
-#include "events/queries.h"
 #include "membership/detect/own_leave.h"
 #include "membership/detect/relayer.h"
 #include "membership/detect/watch.h"
 #include "membership/table/per_member.h"
+#include "services/events/queries.h"
 
 namespace quorumor {
 
@@ -17,7 +18,8 @@ class Receiver {
   // Signature checks of introductions, by the network that they come from: whoever has an epoch's key can forge them,
   // and nobody is proven to have sent one. What is refused arrives by gossip or a sync.
   static constexpr SourceShares::Rates kIntroductions{{200, 1s, 400}, {100, 1s, 200}};
-  static constexpr std::uint32_t kIntroductionMost = Quotas::kChecksOfOne + 1;  // the credential's, and the core's
+  static constexpr std::uint32_t kIntroductionMost =
+      MemberQuotas::kChecksOfOne + 1;  // the credential's, and the core's
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesPublicRng, ReadsRing, UsesLinks, UsesTable, UsesContacts,
                                 ReadsVerdicts, UsesQuotas, UsesPolicy, UsesCounters, ReadsConfig, ReadsSilent>;

@@ -1,3 +1,1 @@
-quorumor_room(node/embed COLD
-  SOURCES library_words.cpp node_facade.cpp told.cpp
-  LINKS quorumor_node_admin)
+quorumor_room(node/embed COLD LINKS quorumor_node_api)

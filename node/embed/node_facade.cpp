@@ -2,15 +2,15 @@
 //
 // What the thread needs is shared with it (Body), so that a Node may be destroyed from its own callback: the thread
 // then ends by itself.
-#include "node/admin/admin_socket.h"
-#include "node/admin/runtime_admin.h"
-#include "node/driver/blocked_signals.h"
-#include "node/driver/boot.h"
-#include "node/driver/clock.h"
-#include "node/driver/note_limiter.h"
-#include "node/driver/runtime.h"
+#include "node/api/admin_socket.h"
+#include "node/api/runtime_admin.h"
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
+#include "node/io/blocked_signals.h"
+#include "node/io/clock.h"
+#include "node/io/runtime/boot.h"
+#include "node/io/runtime/note_limiter.h"
+#include "node/io/runtime/runtime.h"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>

@@ -1,7 +1,7 @@
 #include "node/embed/told.h"
 
 #include "membership/table/precedence.h"
-#include "node/driver/event_name.h"
+#include "node/io/runtime/event_name.h"
 #include "wire/tags.h"
 
 #include <algorithm>

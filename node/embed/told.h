@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/core/core.h"
-#include "node/driver/driver_counters.h"
+#include "node/io/driver_counters.h"
 #include "quorumor/node.h"
 
 namespace quorumor {

@@ -8,8 +8,8 @@ import subprocess
 from fuzz_runs import ROOT, build, grown_folders
 
 FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
-ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/[^/]*$|/schema/"
-CORE_ROOMS = re.compile(r"(node/(?:core|joining|parts)|(?:membership|defense|epochs)/\w+|authority|events|sync|wire|crypto|base)/")
+ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/)?[^/]*$|/schema/"
+CORE_ROOMS = re.compile(r"(node/core|(?:membership|defense|services)/\w+|wire|crypto|base)/")
 
 
 def replay(names, seeds_only):

@@ -14,8 +14,8 @@ import subprocess
 import tempfile
 
 SUFFIXES = (".cpp", ".h")
-COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-isystem", "build/asan/wire/schema",
-           "-DSPDLOG_FMT_EXTERNAL", "-Wno-pragma-once-outside-header"]
+COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-Ifuzz/support",
+           "-isystem", "build/asan/wire/schema", "-DSPDLOG_FMT_EXTERNAL", "-Wno-pragma-once-outside-header"]
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "quorumor" / "lint"
 
 

@@ -201,13 +201,13 @@ def fields(value: object, depth: int = 2) -> str:
 
 def routes() -> list[tuple[str, str, str]]:
     """Method, path and comment of each row of the server's routing table."""
-    source = (ROOT / "node/admin/admin_api.cpp").read_text().partition("kPaths[] = {")[2].partition("\n};")[0]
+    source = (ROOT / "node/api/admin_api.cpp").read_text().partition("kPaths[] = {")[2].partition("\n};")[0]
     found = re.findall(r'((?:^ *//.*\n)*)^ *\{"(/[^"]*)",\s*"(\w+)"', source, re.M)
     return [(method, path, " ".join(comment.replace("//", " ").split())) for comment, path, method in found]
 
 
 def notices() -> str:
-    names = re.findall(r'case Event::Kind::\w+: return "(\w+)"', (ROOT / "node/driver/event_name.cpp").read_text())
+    names = re.findall(r'case Event::Kind::\w+: return "(\w+)"', (ROOT / "node/io/runtime/event_name.cpp").read_text())
     if set(names) != set(NOTICES):
         sys.exit(f"reference.py: update scripts/lib/reference_notices.py for {sorted(set(names) ^ set(NOTICES))}")
     return table(["Notice", "Meaning"], [[f"`{name}`", text] for name, text in NOTICES.items()])
@@ -220,7 +220,7 @@ def http_api(node: Path) -> str:
     history = json.loads(get(node, "/v1/history"))
     shapes = {"/v1/members": answer("/v1/members"), "/v1/status": answer("/v1/status"), "/v1/keys": answer("/v1/keys"),
               "/v1/why": answer("/v1/why?name=n1"), "/v1/events": history["events"], "/v1/log": history["log"]}
-    return page("HTTP API", "node/admin/admin_api.cpp and a running agent", [
+    return page("HTTP API", "node/api/admin_api.cpp and a running agent", [
         "The agent serves HTTP/1.1 on the Unix socket `agent.sock` in the node's directory. The socket has mode 0600, "
         "which is the only access control.",
         "```sh\ncurl --unix-socket NODEDIR/agent.sock http://localhost/v1/members\n"

@@ -8,7 +8,7 @@
 // generator. Not thread-safe.
 #pragma once
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "sim/cast/cast.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/world.h"

@@ -1,6 +1,6 @@
 // Members that show proofs against others. They hold genuine claims of everybody, and have keys of their own: what they
 // lack is one signature of the three.
-#include "crypto/record.h"
+#include "crypto/identity/record.h"
 #include "sim/adversary/families.h"
 
 namespace quorumor::sim {

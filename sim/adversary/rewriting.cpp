@@ -1,6 +1,6 @@
 #include "sim/adversary/rewriting.h"
 
-#include "crypto/credential.h"
+#include "crypto/identity/credential.h"
 
 namespace quorumor::sim {
 

@@ -2,7 +2,7 @@
 // ids; it has no credential and no session secret. It may read introductions, and offer them again (readings()); it
 // tries to open members' frames and to forge some, with all keys that it can derive, and must not get anywhere
 // (successes()).
-#include "crypto/session.h"
+#include "crypto/keys/session.h"
 #include "sim/adversary/families.h"
 #include "sim/adversary/wiretap.h"
 

@@ -16,7 +16,7 @@
 //     by streams;
 //   * the two hold no epoch's key in common, so that the one cannot read the other;
 //   * the subject has moved its incarnation without an accusation, and its next such move is not due (way_back.h:
-//     10 min at most; tests/node/core/way_back_test.cpp holds it to that).
+//     10 min at most; tests/membership/state/way_back_test.cpp holds it to that).
 // Bound: one entry for each pair of a reader and a member that it doubts.
 #include "membership/table/suspicion.h"
 #include "sim/check/parts.h"

@@ -11,10 +11,6 @@ foreach(file ${scenarios})
 endforeach()
 configure_file(built_in.cpp.in ${CMAKE_CURRENT_BINARY_DIR}/built_in.cpp @ONLY)
 
-quorumor_room(sim/cli COLD
-  SOURCES asked_scenario.cpp library.cpp list_commands.cpp output.cpp pool.cpp progress.cpp replay_command.cpp rounds_command.cpp
-    run_command.cpp sampling_command.cpp summary_view.cpp swarm_command.cpp sweep_command.cpp trace_file.cpp
-    ${CMAKE_CURRENT_BINARY_DIR}/built_in.cpp
-  LINKS quorumor_sim_run quorumor_sim_report quorumor_node_cli quorumor_sim_memo quorumor_sim_rounds quorumor_sim_sampling
-    Threads::Threads)
+quorumor_room(sim/cli COLD SOURCES ${CMAKE_CURRENT_BINARY_DIR}/built_in.cpp LINKS quorumor_sim_run quorumor_sim_report
+  quorumor_cli quorumor_sim_memo quorumor_sim_rounds quorumor_sim_sampling Threads::Threads)
 quorumor_program(quorumor-sim SOURCES main.cpp LINKS quorumor_sim_cli)

@@ -2,7 +2,7 @@
 // what it returns: 0 all passed, 1 something did not pass, 2 wrong command or scenario.
 #pragma once
 
-#include "node/tool/commands.h"
+#include "cli/common/commands.h"
 #include "sim/report/result_set.h"
 
 #include <string>

@@ -1,7 +1,7 @@
 #include "sim/cli/library.h"
 
-#include "node/disk/file.h"
-#include "node/disk/suggest.h"
+#include "base/suggest.h"
+#include "pki/files/file.h"
 #include "sim/run/runner.h"
 
 #include <filesystem>

@@ -1,7 +1,7 @@
 // Built-in scenarios (sim/scenarios/*.toml), and scenarios from files.
 #pragma once
 
-#include "node/disk/failure.h"
+#include "base/failure.h"
 #include "sim/scenario/scenario_file.h"
 
 #include <span>

@@ -1,6 +1,6 @@
 // list, show, keys: what there is to run and to write.
-#include "node/parts/config_keys.h"
-#include "node/tool/table.h"
+#include "cli/common/table.h"
+#include "membership/parts/config_keys.h"
 #include "sim/adversary/adversary.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/library.h"

@@ -1,7 +1,7 @@
 // quorumor-sim's entry: parses, names mistakes, runs the one command that was chosen.
-#include "crypto/secret.h"
-#include "node/cli/manual_commands.h"
-#include "node/tool/mistakes.h"
+#include "cli/common/mistakes.h"
+#include "cli/manual/manual_commands.h"
+#include "crypto/primitives/secret.h"
 #include "quorumor/version.h"
 #include "sim/cli/commands.h"
 

@@ -1,4 +1,4 @@
-#include "node/disk/file.h"
+#include "pki/files/file.h"
 #include "sim/cli/commands.h"
 #include "sim/memo/memo.h"
 #include "sim/report/json.h"

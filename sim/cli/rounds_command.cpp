@@ -1,6 +1,6 @@
 // rounds: push, pull and push-pull in synchronous rounds, the textbook's model, over some sizes.
-#include "node/disk/file.h"
-#include "node/tool/table.h"
+#include "cli/common/table.h"
+#include "pki/files/file.h"
 #include "sim/cli/commands.h"
 #include "sim/rounds/rounds.h"
 

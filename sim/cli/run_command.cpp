@@ -1,5 +1,5 @@
 // run: one scenario, once or with many seeds.
-#include "node/tool/path_option.h"
+#include "cli/common/path_option.h"
 #include "sim/cli/asked_scenario.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/progress.h"

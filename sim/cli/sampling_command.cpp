@@ -1,8 +1,8 @@
 // sampling: what attackers get of members' partial views, in the setting of Basalt's paper.
+#include "cli/common/table.h"
+#include "membership/parts/config.h"
 #include "membership/table/suspicion.h"
-#include "node/disk/file.h"
-#include "node/parts/config.h"
-#include "node/tool/table.h"
+#include "pki/files/file.h"
 #include "sim/cli/commands.h"
 #include "sim/sampling/peer_views.h"
 

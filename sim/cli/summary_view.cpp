@@ -1,6 +1,6 @@
 #include "sim/cli/summary_view.h"
 
-#include "node/tool/table.h"
+#include "cli/common/table.h"
 #include "sim/run/expectations.h"
 #include "sim/scenario/figures.h"
 

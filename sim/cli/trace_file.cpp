@@ -1,6 +1,6 @@
 #include "sim/cli/trace_file.h"
 
-#include "node/disk/file.h"
+#include "pki/files/file.h"
 #include "sim/cli/library.h"
 #include "sim/cli/pool.h"
 #include "sim/run/swarm.h"

@@ -1,7 +1,7 @@
 // Traces (world/trace.h) as files: written during a run, read whole for a replay.
 #pragma once
 
-#include "node/disk/failure.h"
+#include "base/failure.h"
 #include "sim/run/runner.h"
 #include "sim/scenario/scenario_file.h"
 #include "sim/world/trace.h"

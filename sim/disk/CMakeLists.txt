@@ -1,3 +1,1 @@
-quorumor_room(sim/disk
-  SOURCES disk.cpp
-  LINKS quorumor_node_core)
+quorumor_room(sim/disk LINKS quorumor_node_core)

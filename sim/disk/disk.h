@@ -1,4 +1,4 @@
-// A machine's disk as the daemon uses it (node/disk/file.h): one file per kind, each replaced as a whole: a temporary
+// A machine's disk as the daemon uses it (pki/files/file.h): one file per kind, each replaced as a whole: a temporary
 // file, fsync, rename, fsync of the folder. Whenever a process ends, a restart finds the old file or the new one, and
 // perhaps a torn temporary file, which it removes. Only changes of the member list are appended to the file
 // (membership/table/member_log.h): one of them can be torn at the file's end.
@@ -8,7 +8,7 @@
 // disk that lies about fsync is not modelled: no order of writes helps against it.)
 #pragma once
 
-#include "node/parts/output.h"
+#include "membership/parts/output.h"
 
 #include <array>
 #include <utility>

@@ -1,6 +1,6 @@
 // Changes a script of quorumor/fuzz.h so that it stays a script. The engine changes the bytes of one step at a time:
 // it knows which values the program has compared them with.
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "quorumor/fuzz.h"
 #include "sim/embed/steps.h"
 #include "wire/limits.h"

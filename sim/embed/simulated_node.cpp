@@ -1,11 +1,11 @@
 #include "sim/embed/simulated_node.h"
 
-#include "node/driver/boot.h"
-#include "node/driver/core_answers.h"
-#include "node/driver/event_name.h"
-#include "node/driver/own_tags.h"
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
+#include "node/io/runtime/boot.h"
+#include "node/io/runtime/core_answers.h"
+#include "node/io/runtime/event_name.h"
+#include "node/io/runtime/own_tags.h"
 #include "sim/world/authority.h"
 
 namespace quorumor::fuzz {

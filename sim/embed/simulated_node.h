@@ -3,7 +3,7 @@
 // fuzzer they are findings. Not thread-safe.
 #pragma once
 
-#include "node/driver/event_rules.h"
+#include "node/io/runtime/event_rules.h"
 #include "quorumor/node.h"
 #include "sim/world/world.h"
 

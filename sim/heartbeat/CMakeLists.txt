@@ -1,3 +1,1 @@
-quorumor_room(sim/heartbeat
-  SOURCES heartbeat.cpp
-  LINKS quorumor_sim_net)
+quorumor_room(sim/heartbeat LINKS quorumor_sim_net)

@@ -8,7 +8,7 @@
 // loses its part of the list. The only fault is a crash. Memory: 16 bytes for each ordered pair. Deterministic.
 #pragma once
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "sim/net/network_model.h"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The cores' own counters under their names, for sums over many processes.
 #pragma once
 
-#include "node/parts/stats.h"
+#include "membership/parts/stats.h"
 
 #include <cstdint>
 #include <map>

@@ -1,3 +1,1 @@
-quorumor_room(sim/net
-  SOURCES latency.cpp network_model.cpp
-  LINKS quorumor_crypto)
+quorumor_room(sim/net LINKS quorumor_crypto)

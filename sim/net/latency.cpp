@@ -1,5 +1,5 @@
 // Latencies drawn in integers: a table of quantiles, interpolated, so that no compiler's mathematics shows in a trace.
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "sim/net/network_model.h"
 #include "sim/net/quantiles.h"
 

@@ -1,6 +1,6 @@
 #include "sim/net/network_model.h"
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 #include <algorithm>
 

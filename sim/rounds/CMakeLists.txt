@@ -1,3 +1,1 @@
-quorumor_room(sim/rounds
-  SOURCES rounds.cpp
-  LINKS quorumor_crypto)
+quorumor_room(sim/rounds LINKS quorumor_crypto)

@@ -1,6 +1,6 @@
 #include "sim/rounds/rounds.h"
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 #include <vector>
 

@@ -1,7 +1,7 @@
 // Resolves Picks to the members of a world, with the caller's generator.
 #pragma once
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "sim/cast/cast.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/world.h"

@@ -1,7 +1,7 @@
 // The swarm's random draws: a generator for each kind of fault, so that one fault does not change another's draws.
 #pragma once
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "sim/scenario/scenario.h"
 
 #include <string>

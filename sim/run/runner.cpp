@@ -4,7 +4,7 @@
 #include "sim/run/heartbeat_run.h"
 #include "sim/run/run_parts.h"
 
-#include "node/disk/suggest.h"
+#include "base/suggest.h"
 
 #include <algorithm>
 

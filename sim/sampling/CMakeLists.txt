@@ -1,3 +1,1 @@
-quorumor_room(sim/sampling
-  SOURCES peer_views.cpp view_gossip.cpp
-  LINKS quorumor_defense_sampling)
+quorumor_room(sim/sampling LINKS quorumor_defense_sampling)

@@ -1,6 +1,6 @@
 #include "sim/sampling/peer_views.h"
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "defense/sampling/basalt.h"
 
 #include <algorithm>

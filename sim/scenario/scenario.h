@@ -3,8 +3,8 @@
 // the run's seed.
 #pragma once
 
-#include "crypto/announcement.h"
-#include "node/parts/config.h"
+#include "crypto/keys/announcement.h"
+#include "membership/parts/config.h"
 #include "sim/disk/disk.h"
 #include "sim/net/network_model.h"
 

@@ -1,7 +1,7 @@
 #include "sim/scenario/scenario_file.h"
 
-#include "node/disk/suggest.h"
-#include "node/parts/config_keys.h"
+#include "base/suggest.h"
+#include "membership/parts/config_keys.h"
 #include "sim/scenario/figures.h"
 #include "sim/scenario/keys.h"
 

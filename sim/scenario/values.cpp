@@ -1,7 +1,7 @@
 #include "sim/scenario/values.h"
 
 #include "base/duration_text.h"
-#include "node/disk/suggest.h"
+#include "base/suggest.h"
 
 #include <charconv>
 #include <cmath>

@@ -2,7 +2,7 @@
 // and what is allowed, or nothing if it was taken. Nothing is clamped.
 #pragma once
 
-#include "node/toml/toml_document.h"
+#include "agent/toml/toml_document.h"
 #include "sim/scenario/scenario.h"
 
 #include <span>

@@ -8,7 +8,7 @@
 namespace quorumor::sim {
 namespace {
 
-constexpr Duration kWriteRetry = 10s;  // as the daemon's (node/driver/persister.h)
+constexpr Duration kWriteRetry = 10s;  // as the daemon's (node/io/runtime/persister.h)
 
 }  // namespace
 

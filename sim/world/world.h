@@ -9,7 +9,7 @@
 // Not thread-safe. Memory grows with what is in flight, with the recorded events, and with n * n bytes of views.
 #pragma once
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "node/core/core.h"
 #include "sim/disk/disk.h"
 #include "sim/net/network_model.h"
@@ -31,7 +31,7 @@ class World {
   // The most datagrams that wait for a stopped or blocked process, and the most that wait to leave a blocked one; later
   // ones are lost. Linux's default buffer of 212,992 bytes holds this many of 208 bytes; a kernel counts its own
   // overhead too, but grants twice the size to a process that asks for more, as the daemon does
-  // (node/driver/udp_socket.h).
+  // (node/io/udp/udp_socket.h).
   static constexpr std::size_t kSocketBuffer = 212'992 / 208;
   static constexpr std::uint32_t kAll = kAllPpm;
   static constexpr Index kNobody = NetworkModel::kNobody;  // no machine of this world

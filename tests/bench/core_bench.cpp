@@ -1,7 +1,7 @@
 // The core's hot paths, on whole datagrams through the public face: what a member costs its peers.
-#include "bench/fixture.h"
 #include "node/core/impl.h"
 #include "sim/world/world.h"
+#include "support/labs/fixture.h"
 
 #include <benchmark/benchmark.h>
 #include <chrono>

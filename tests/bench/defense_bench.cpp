@@ -3,7 +3,7 @@
 #include <benchmark/benchmark.h>
 
 #include "defense/quorum/quorum_policy.h"
-#include "defense/quota/quotas.h"
+#include "defense/quota/member_quotas.h"
 
 namespace quorumor {
 namespace {
@@ -119,7 +119,7 @@ void budgets_of_a_ping(benchmark::State& state) {
   }
   const Duration period = 1s;
   const std::size_t live = 1000;
-  Quotas quotas(table, period, live);
+  MemberQuotas quotas(table, period, live);
   Instant now{100s};
   std::size_t next = 0;
   for (auto step : state) {

@@ -1,5 +1,5 @@
 // Frames against their floor, the bare AEAD calls, in one run.
-#include "bench/fixture.h"
+#include "support/labs/fixture.h"
 #include "support/open_frame.h"
 
 #include <benchmark/benchmark.h>

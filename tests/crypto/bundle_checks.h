@@ -1,7 +1,7 @@
 // What holds of every bundle, whoever issued it.
 #pragma once
 
-#include "crypto/authority.h"
+#include "crypto/identity/authority.h"
 #include "helpers.h"
 
 namespace quorumor::test {

@@ -8,8 +8,8 @@
 #include <csignal>
 #include <string>
 
-#include "crypto/drbg.h"
-#include "crypto/sign.h"
+#include "crypto/primitives/drbg.h"
+#include "crypto/primitives/sign.h"
 #include "support/vectors.h"
 
 namespace quorumor::test {

@@ -1,7 +1,7 @@
 // Announcements of release ca616dc: how they decode, and that they cannot downgrade a ring. tests/compat/ has the bytes
 // of the real program.
 #include "base/codec.h"
-#include "keyring_fixture.h"
+#include "crypto/keys/keyring_fixture.h"
 
 namespace quorumor {
 namespace {

@@ -8,3 +8,5 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME committees COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/committee_check.py
                                  $<TARGET_FILE:committee_table>)
 set_tests_properties(committees PROPERTIES LABELS slow)
+
+add_subdirectory(sampling)

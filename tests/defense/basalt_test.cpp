@@ -1,6 +1,6 @@
 // The view against a naive model (tests/model), and whom it prefers.
 #include "defense/sampling/basalt.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "defense/sampling/draw_by_network.h"
 
 #include <doctest/doctest.h>

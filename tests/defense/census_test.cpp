@@ -1,4 +1,4 @@
-#include "defense/sampling/census.h"
+#include "membership/parts/census.h"
 
 #include <doctest/doctest.h>
 

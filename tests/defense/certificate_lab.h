@@ -2,7 +2,7 @@
 // for those alone whose signatures the file needs.
 #pragma once
 
-#include "crypto/record.h"
+#include "crypto/identity/record.h"
 #include "defense/certificate/check.h"
 #include "defense/quorum/committee.h"
 #include "defense/quorum/observers.h"

@@ -1,6 +1,6 @@
 // Who is drawn, and how often: a member that is drawn more often than others could control what a node hears.
 #include "defense/sampling/draw.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 // Which two signed contents contradict each other, and whom they convict.
 #include "defense/proof/equivocation.h"
 
-#include "crypto/drbg.h"
-#include "crypto/record.h"
+#include "crypto/identity/record.h"
+#include "crypto/primitives/drbg.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Which members share a place, and that a draw is spread over such groups without favouring any member.
 #include "defense/sampling/groups.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "defense/sampling/draw.h"
 
 #include <doctest/doctest.h>

@@ -1,6 +1,6 @@
-#include "defense/quota/quotas.h"
+#include "defense/quota/member_quotas.h"
 
-#include "defense/quota/budgets.h"
+#include "membership/parts/budgets.h"
 
 #include <doctest/doctest.h>
 
@@ -12,7 +12,7 @@ struct QuotasLab {
   MemberTable table;
   Duration period = 1s;
   std::size_t live = 8;
-  Quotas quotas{table, period, live};
+  MemberQuotas quotas{table, period, live};
   Instant now{100s};
   std::uint64_t last = 0;
 
@@ -125,10 +125,10 @@ TEST_CASE("quotas: signature checks are free until half of the common budget is 
     lab.quotas.note_verified(lab.now, eager, 1);
     REQUIRE(++checks < 10'000);
   }
-  CHECK(checks == Quotas::kChecks.burst() / 2 + 1);  // far above its own share: nobody needed them
+  CHECK(checks == MemberQuotas::kChecks.burst() / 2 + 1);  // far above its own share: nobody needed them
   // Now each has a share of its own.
   CHECK(lab.quotas.may_verify(lab.now, quiet, false));
-  for (std::uint32_t i = 0; i <= budgets::kNews.burst() - Quotas::kChecksOfOne; ++i) {
+  for (std::uint32_t i = 0; i <= budgets::kNews.burst() - MemberQuotas::kChecksOfOne; ++i) {
     REQUIRE(lab.quotas.may_verify(lab.now, quiet, false));
     lab.quotas.note_verified(lab.now, quiet, 1);
   }
@@ -141,10 +141,10 @@ TEST_CASE("quotas: records that take several checks each get no more checks than
   std::uint32_t checks = 0;
   for (int i = 0; i < 10'000; ++i) {
     if (!lab.quotas.may_verify(lab.now, eager, true)) continue;
-    lab.quotas.note_verified(lab.now, eager, Quotas::kChecksOfOne);
-    checks += Quotas::kChecksOfOne;
+    lab.quotas.note_verified(lab.now, eager, MemberQuotas::kChecksOfOne);
+    checks += MemberQuotas::kChecksOfOne;
   }
-  CHECK(checks <= Quotas::kChecks.burst());
+  CHECK(checks <= MemberQuotas::kChecks.burst());
 }
 
 TEST_CASE("quotas: the last quarter of signature checks is for urgent records") {
@@ -158,13 +158,13 @@ TEST_CASE("quotas: the last quarter of signature checks is for urgent records") 
     }
   }
   const Member& last = lab.add();
-  CHECK(plain <= Quotas::kChecks.burst() * 3 / 4 + 1);
+  CHECK(plain <= MemberQuotas::kChecks.burst() * 3 / 4 + 1);
   while (lab.quotas.may_verify(lab.now, last, true)) {
     lab.quotas.note_verified(lab.now, last, 1);
     ++urgent;
   }
-  CHECK(plain + urgent >= Quotas::kChecks.burst() - Quotas::kChecksOfOne);
-  CHECK(urgent >= Quotas::kChecks.burst() / 4 - Quotas::kChecksOfOne);
+  CHECK(plain + urgent >= MemberQuotas::kChecks.burst() - MemberQuotas::kChecksOfOne);
+  CHECK(urgent >= MemberQuotas::kChecks.burst() / 4 - MemberQuotas::kChecksOfOne);
   lab.now += 1s;
   CHECK(lab.quotas.may_verify(lab.now, last, false));
 }

@@ -1,7 +1,7 @@
 // What the tests of this room share: rings with chosen parameters, and the numbered members of the policy's model.
 #pragma once
 
-#include "crypto/keyring_fixture.h"
+#include "crypto/keys/keyring_fixture.h"
 #include "model/policy_model.h"
 
 namespace quorumor::test {

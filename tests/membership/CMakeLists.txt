@@ -1,4 +1,4 @@
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-if(sources)
-  quorumor_test(membership HOT COUNTS_MEMORY SOURCES ${sources} LINKS quorumor_membership_state)
-endif()
+quorumor_test(membership HOT COUNTS_MEMORY LINKS quorumor_membership_state)
+foreach(folder detect intake spread state)
+  add_subdirectory(${folder})
+endforeach()

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 namespace quorumor::test {
 

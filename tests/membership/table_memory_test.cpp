@@ -1,7 +1,7 @@
 // What ten thousand members cost in the table: under 10 MB, all records and indexes included; and what they cost in a
 // further table of the same process, which shares the records: a simulated cluster has n of those. Counted are the
 // blocks that the allocator hands out, rounding included (mallinfo2).
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "membership/table/member_table.h"
 
 #include <doctest/doctest.h>

@@ -2,7 +2,7 @@
 #include "membership/table/verdicts.h"
 
 #include "base/codec.h"
-#include "crypto/announcement.h"
+#include "crypto/keys/announcement.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-// A token bucket, done naively, beside defense/quota/gcra.h.
+// A token bucket, done naively, beside base/gcra.h.
 #pragma once
 
 #include "base/time.h"

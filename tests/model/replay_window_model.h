@@ -1,7 +1,7 @@
 // The replay window as its rule reads, kept in a set: slow, unbounded, and too simple to be wrong.
 #pragma once
 
-#include "crypto/counter.h"
+#include "crypto/primitives/counter.h"
 #include "wire/limits.h"
 
 #include <cstdint>

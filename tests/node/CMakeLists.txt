@@ -1,3 +1,3 @@
-foreach(room core disk driver handlers admin embed agent)
-  add_subdirectory(${room})
+foreach(folder api core embed io)
+  add_subdirectory(${folder})
 endforeach()

@@ -1,10 +1,10 @@
 // What the tests of adversaries share: a formed cluster, and one behaviour in it at a time.
 #pragma once
 
-#include "node/core/support.h"
 #include "sim/adversary/adversary.h"
 #include "sim/world/formed.h"
 #include "sim/world/liar.h"
+#include "support/labs/support.h"
 
 namespace quorumor::test {
 

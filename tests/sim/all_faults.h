@@ -2,8 +2,8 @@
 // golden hash that each compiler must meet.
 #pragma once
 
-#include "node/core/support.h"
 #include "sim/world/trace.h"
+#include "support/labs/support.h"
 
 namespace quorumor::test {
 

@@ -1,6 +1,6 @@
 // A blocked process: what it says and hears waits for the end of the block, in order and within bounds; its timers run.
-#include "node/core/support.h"
 #include "sim/watched.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 

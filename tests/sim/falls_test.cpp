@@ -1,6 +1,6 @@
 // Crashes in the middle of a call, and disks that fail, tear and lose.
-#include "node/core/support.h"
 #include "sim/disk/disk.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,6 +1,6 @@
 // The world under faults: streams over bad links, one-way cuts, attackers on the path, outsiders, clocks, addresses.
-#include "node/core/support.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 

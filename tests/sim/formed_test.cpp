@@ -1,7 +1,7 @@
 // A formed cluster must be what one that formed itself is: quiet, in agreement, and able to notice a crash.
 #include "sim/world/formed.h"
 
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 #include <malloc.h>
 

@@ -2,8 +2,8 @@
 // not about what stands against it, the defense is off: one accuser is enough then, and nobody is muted.
 #include "sim/world/liar.h"
 
-#include "node/core/support.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

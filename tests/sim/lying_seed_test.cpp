@@ -1,9 +1,9 @@
 // A joiner whose first seed lies about the draw of observers, the chain of epochs, what has retired, or who is revoked
 // ends with the ring and the verdicts that everybody has.
-#include "crypto/record.h"
-#include "node/core/rotation_lab.h"
+#include "crypto/identity/record.h"
 #include "sim/adversary/rewriting.h"
 #include "sim/world/authority.h"
+#include "support/labs/rotation_lab.h"
 
 #include <deque>
 

@@ -1,11 +1,11 @@
 // With the memo a run is the run without it: equal checks, equal secrets, and an equal trace.
 #include "sim/memo/memo.h"
 
-#include "crypto/drbg.h"
-#include "crypto/exchange.h"
-#include "crypto/sign.h"
-#include "node/core/support.h"
+#include "crypto/primitives/drbg.h"
+#include "crypto/primitives/exchange.h"
+#include "crypto/primitives/sign.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

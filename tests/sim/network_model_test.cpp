@@ -1,6 +1,6 @@
 // What the network model promises: layers, rates, distributions, schedules. No world.
 #include "sim/net/network_model.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 #include <doctest/doctest.h>
 

@@ -1,6 +1,6 @@
 // Basalt's published results, small: docs/EVIDENCE.md has them at the paper's size.
 #include "sim/sampling/peer_views.h"
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 
 #include <doctest/doctest.h>
 

@@ -1,11 +1,11 @@
 // A formed world under watch: what a runner does, in the few words that tests of checkers and measures need.
 #pragma once
 
-#include "node/core/support.h"
 #include "sim/cast/audience.h"
 #include "sim/check/checker.h"
 #include "sim/measure/measures.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 #include <map>
 

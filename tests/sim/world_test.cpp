@@ -1,7 +1,7 @@
 // The world itself: what it promises about time, order, wires, and about who sees whom.
 #include "node/core/impl.h"
-#include "node/core/support.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

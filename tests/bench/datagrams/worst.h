@@ -1,8 +1,8 @@
 // The node that is sent the worst, and what is worst.
 #pragma once
 
-#include "bench/fixture.h"
 #include "node/core/impl.h"
+#include "support/labs/fixture.h"
 
 #include <functional>
 #include <string>

@@ -2,7 +2,7 @@
 // Exit code: 0 all limits held, 1 one was missed, 2 a mistake on the command line.
 #include "bench/detect/detect.h"
 
-#include "crypto/secret.h"
+#include "crypto/primitives/secret.h"
 
 #include <chrono>
 #include <cstdio>

@@ -7,7 +7,7 @@
 // victim to probe, to relay and to tell, and carry forged claims, new claims of the flooder itself, and events. It
 // accuses nobody: what liars can do by that is no question of load. Prints how many datagrams it has sent.
 #include "node/core/impl.h"
-#include "node/driver/runtime.h"
+#include "node/io/runtime/runtime.h"
 #include "sim/world/signing.h"
 
 #include <boost/asio/post.hpp>

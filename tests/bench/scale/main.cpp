@@ -1,7 +1,7 @@
 // quorumor-scale: how large a cluster one core can simulate: the time to form it, the processor time of its steady
 // state, and the memory. Prints the trace's hash, so that two builds, or two modes, can be held against each other.
 // Exit code: 0 done, 2 a mistake on the command line.
-#include "crypto/secret.h"
+#include "crypto/primitives/secret.h"
 #include "sim/memo/memo.h"
 #include "sim/world/formed.h"
 

@@ -4,7 +4,7 @@
 // `differ` members are known to one of the two alone, half of them to each. "list" is what a member sends that tells
 // all it knows, as memberlist does every 30 s, in both directions.
 #define DOCTEST_CONFIG_IMPLEMENT
-#include "sync/sync_lab.h"
+#include "services/sync/sync_lab.h"
 
 #include <cstdio>
 #include <cstring>

@@ -1,7 +1,7 @@
 // Members with two addresses each, of which the first stops working for one member. A machine of the simulated world
 // has one address, so a tap carries the datagrams for the second addresses.
 #include "node/core/impl.h"
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 #include <set>
 

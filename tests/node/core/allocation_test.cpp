@@ -1,5 +1,5 @@
 // Steady state allocates nothing: pings, acks and their timers, counted by a global operator new.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 #include <deque>
 

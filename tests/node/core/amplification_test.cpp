@@ -1,7 +1,7 @@
 // An address that has proven nothing is sent little: whatever comes from there, three bytes for one over all that the
 // node answers, and no gossip. The attacker on the path has members' own datagrams, each new to the node, and forges
 // their source; the member that lies seals whatever it likes and claims an address that is not its own.
-#include "node/core/detector_lab.h"
+#include "support/labs/detector_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,8 +1,8 @@
 // What a node certifies of a member must convince a stranger, and must be what the node's own events said.
 #include "defense/certificate/check.h"
-#include "node/core/support.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // The main job in virtual time: a cluster forms, notices a crash, says goodbye, keeps quiet when nothing happens.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,5 +1,5 @@
 // Same seed, same trace, to the byte; another seed, another trace. Spurious timers change nothing.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

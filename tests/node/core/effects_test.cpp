@@ -1,5 +1,5 @@
 // What machines post for others to act on: in which order it is handled, and what has to wait.
-#include "node/core/detector_lab.h"
+#include "support/labs/detector_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,6 +1,6 @@
 // A member that leaves the table: nothing that machines held of it stays, and whoever gets its place starts clean.
-#include "node/core/detector_lab.h"
 #include "sim/world/formed.h"
+#include "support/labs/detector_lab.h"
 #include "support/open_frame.h"
 
 using namespace quorumor;

@@ -2,9 +2,9 @@
 #include "node/core/explanation.h"
 
 #include "node/core/impl.h"
-#include "node/core/support.h"
 #include "sim/world/formed.h"
 #include "sim/world/liar.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 #include <set>

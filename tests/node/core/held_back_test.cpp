@@ -1,5 +1,5 @@
 // Frames that somebody on the path has held back, and delivers later.
-#include "node/core/detector_lab.h"
+#include "support/labs/detector_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

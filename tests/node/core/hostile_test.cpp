@@ -1,5 +1,5 @@
 // Hostile bytes: replayed, flipped, redirected, random. Nothing changes but counters.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

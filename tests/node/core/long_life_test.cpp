@@ -1,8 +1,8 @@
 // What happens to a cluster over years: restored backups, stepped clocks, a full member table.
 #include "membership/table/floor_record.h"
-#include "node/core/support.h"
+#include "services/sync/handshake.h"
 #include "sim/world/authority.h"
-#include "sync/handshake.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,7 +1,7 @@
 // What a node writes of its member list: changes alone, and the whole when they have outgrown it. Whatever a crash
 // tears, a restart finds the list as it was a moment before.
-#include "node/core/support.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 

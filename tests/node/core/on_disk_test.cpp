@@ -1,7 +1,7 @@
 // What must be on disk before it is said: that it stands before all that is said, whatever it is, and that nothing has
 // changed where the disk refuses it.
-#include "node/core/on_disk_lab.h"
 #include "sim/world/authority.h"
+#include "support/labs/on_disk_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

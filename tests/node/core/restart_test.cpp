@@ -1,5 +1,5 @@
 // Coming back: with a disk, without one, all at once, and the cases where somebody else is us.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

@@ -1,7 +1,7 @@
 // With the defense off the same machines are SWIM + Lifeguard: the control arm of every experiment. One accuser is
 // enough, nobody is hinted, nobody probes for others' sake, and there is no last probe.
-#include "node/core/detector_lab.h"
 #include "sim/world/formed.h"
+#include "support/labs/detector_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

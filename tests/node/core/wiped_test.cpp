@@ -1,7 +1,7 @@
 // Seeds that have lost their disks, and whoever else has: of two that authenticate, the one that holds a ring gives it,
 // whichever of them dialled.
 #include "base/duration_text.h"
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

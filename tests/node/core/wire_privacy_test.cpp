@@ -1,5 +1,5 @@
 // What an observer of the wire sees: no name, id, key or address of anybody; beyond type and epoch tag, noise.
-#include "node/core/support.h"
+#include "support/labs/support.h"
 
 #include <algorithm>
 #include <array>

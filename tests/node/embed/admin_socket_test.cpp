@@ -1,6 +1,6 @@
 #include "embedded.h"
 
-#include "node/cli/admin_client.h"
+#include "cli/client/admin_client.h"
 
 using namespace quorumor;
 using test::Embedded;

@@ -3,7 +3,7 @@
 
 #include "quorumor/node.h"
 
-#include "node/driver/helpers.h"
+#include "node/io/helpers.h"
 
 #include <condition_variable>
 #include <mutex>

@@ -1,7 +1,7 @@
 #include "embedded.h"
 
-#include "node/driver/event_name.h"
 #include "node/embed/library_words.h"
+#include "node/io/runtime/event_name.h"
 
 #include <unistd.h>
 

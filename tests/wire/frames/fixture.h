@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "crypto/drbg.h"
+#include "crypto/primitives/drbg.h"
 #include "support/open_frame.h"
 #include "wire/links.h"
 

@@ -2,9 +2,9 @@
 // too.
 #pragma once
 
-#include "crypto/announcement.h"
-#include "crypto/credential.h"
-#include "crypto/drbg.h"
+#include "crypto/identity/credential.h"
+#include "crypto/keys/announcement.h"
+#include "crypto/primitives/drbg.h"
 #include "wire/records.h"
 
 namespace quorumor::test {

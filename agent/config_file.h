@@ -1,0 +1,42 @@
+// The agent's configuration file (TOML), and how it combines with presets and flags: a flag overrides the file, the
+// file overrides the preset. A file with any error is rejected as a whole. Each error (unknown or repeated keys, wrong
+// types, values out of range, values that contradict each other) is one line with file, line, key, and what is allowed.
+// Nothing is ignored or clamped. Why: a setting that silently has no effect would be noticed only during an outage.
+#pragma once
+
+#include "agent/settings.h"
+
+#include <filesystem>
+#include <map>
+
+namespace quorumor {
+
+inline constexpr std::size_t kConfigFileMax = 64 * 1024;  // bytes
+inline constexpr std::size_t kProblemsMax = 20;           // lines; one more line says how many are left out
+
+using Problems = std::vector<std::string>;  // never empty, one line each
+
+// A setting given by a file or a flag.
+struct GivenSetting {
+  std::string file;  // empty: a flag
+  TomlEntry entry;
+};
+
+struct EffectiveSettings {
+  AgentSettings settings;
+  // The source of each setting, by "key" or "table.key": "agent.toml:3", "--bind", "preset wan". Settings not listed
+  // are defaults.
+  std::map<std::string, std::string, std::less<>> origins;
+};
+
+// A regular file of at most kConfigFileMax bytes; symbolic links are followed.
+Result<std::vector<GivenSetting>, Problems> read_config_file(const std::filesystem::path& path);
+// The same for a text; `name` replaces the file name in messages.
+Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, const std::string& name);
+// The setting given by the flag for `key`: `--log-level` for log_level, without the table's name.
+GivenSetting given_by_flag(std::string_view table, std::string_view key, TomlValue value);
+// Both may be empty. On error: all problems, in the order of the file.
+Result<EffectiveSettings, Problems> resolve_settings(const std::vector<GivenSetting>& file,
+                                                     const std::vector<GivenSetting>& flags);
+
+}  // namespace quorumor

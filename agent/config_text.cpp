@@ -1,0 +1,150 @@
+#include "agent/config_text.h"
+
+#include "agent/handler_settings.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr std::size_t kColumns = 100;
+constexpr std::size_t kOriginColumn = 34;
+
+constexpr const char* kOpening =
+    "An example configuration file for `quorumor agent --config FILE`. Every key is here with its default, so your own "
+    "file needs only the keys that differ. `quorumor config check FILE` reports the mistakes in a file, and `quorumor "
+    "config show --config FILE` prints the settings in effect. Flags win over the file, and the file wins over the "
+    "preset. Changes take effect when the agent restarts; log_level, tags, handlers and additional addresses of join "
+    "also on SIGHUP.";
+constexpr const char* kCore =
+    "Failure detection and gossip. Nodes of one cluster should agree on these settings; a preset sets them all. A "
+    "duration is a whole number and a unit (ms, s, m or h) in quotes.";
+constexpr const char* kBootstrapOpening =
+    "What the whole cluster agrees on. Only `quorumor agent --bootstrap` uses this table, when it starts a new "
+    "cluster; other nodes learn the values when they join.";
+
+constexpr const char* kEventsOpening =
+    "Which members' events this node's application believes. Any member may sign an event of any name.";
+constexpr const char* kKeysOpening =
+    "How the node's secrets are stored on disk: plain (mode 0600 in a 0700 directory), or sealed with a passphrase. "
+    "This file never contains a secret.";
+
+constexpr const char* kTagsDoc =
+    "What this node says about itself to applications: keys and values of your choice, 512 bytes in all. `quorumor "
+    "members --tag role=web` finds members by them, and `quorumor tags` changes them while the agent runs. Such "
+    "changes win over this file. SIGHUP applies changes here.";
+constexpr const char* kTagsExample =
+    "#\n"
+    "# [tags]\n"
+    "# role = \"web\"\n";
+
+constexpr const char* kHandlerExample =
+    "#\n"
+    "# [[handler]]\n"
+    "# on = [\"member-failed\", \"user:deploy\"]\n"
+    "# command = [\"/usr/local/bin/notify\", \"--urgent\"]\n"
+    "# timeout = \"30s\"\n";
+
+// The text in lines that begin with "# " and end before kColumns.
+std::string commented(std::string_view text) {
+  std::string out;
+  std::string line = "#";
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find(' '));
+    if (line.size() + 1 + word.size() > kColumns) {
+      out += line + "\n";
+      line = "#";
+    }
+    line.append(" ").append(word);
+    text.remove_prefix(std::min(text.size(), word.size() + 1));
+  }
+  return out + line + "\n";
+}
+
+// A file's name may hold what a comment may not.
+std::string printable(std::string text) {
+  for (char& c : text) {
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
+  }
+  return text;
+}
+
+AgentSettings example_settings() {
+  AgentSettings out;
+  out.dir = "/var/lib/quorumor";
+  out.bind = {"0.0.0.0:7947"};
+  out.advertise = "192.0.2.7:7947";
+  out.join = {"192.0.2.1:7947", "192.0.2.2:7947"};
+  return out;
+}
+
+// "; preset wan: 5s, local: 200ms", for what the presets set.
+std::string presets_of(const Setting& setting, const AgentSettings& lan) {
+  std::string out;
+  for (const char* preset : {"wan", "local"}) {
+    AgentSettings other = lan;
+    other.config = config_of_preset(preset);
+    const std::string value = setting.text(other).value_or("");
+    if (value != setting.text(lan)) out += (out.empty() ? "; preset " : ", ") + std::string(preset) + ": " + value;
+  }
+  return out;
+}
+
+std::string capitalised(std::string text) {
+  if (text[0] == '"') return "One of " + text;
+  if (text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  return text;
+}
+
+}  // namespace
+
+std::string effective_text(const EffectiveSettings& effective) {
+  std::string out;
+  std::string_view table;
+  for (const Setting& setting : all_settings()) {
+    if (setting.table() != table) {
+      table = setting.table();
+      out += "\n[" + std::string(table) + "]\n";
+    }
+    const std::string key(setting.key());
+    const auto value = setting.text(effective.settings);
+    if (!value) {
+      out += "# " + key + " is not set\n";
+      continue;
+    }
+    std::string line = key + " = " + *value;
+    line.resize(std::max(kOriginColumn, line.size() + 1), ' ');
+    const auto origin = effective.origins.find(table.empty() ? key : std::string(table) + "." + key);
+    out += line + "# " + (origin == effective.origins.end() ? "default" : printable(origin->second)) + "\n";
+  }
+  if (!effective.settings.tags.empty()) out += "\n[tags]\n";
+  for (const auto& [key, value] : effective.settings.tags) out += toml_quote(key) + " = " + toml_quote(value) + "\n";
+  return out + handlers_text(effective.settings.handlers);
+}
+
+std::string example_text() {
+  const AgentSettings settings = example_settings();
+  std::string out = commented(kOpening);
+  std::string_view table;
+  bool in_core = false;
+  for (const Setting& setting : all_settings()) {
+    if (setting.is_core() && !in_core) {
+      in_core = true;
+      out += "\n\n" + commented(kCore);
+    }
+    if (setting.table() != table) {
+      table = setting.table();
+      const char* const opening = table == "keys"     ? kKeysOpening
+                                  : table == "events" ? kEventsOpening
+                                                      : kBootstrapOpening;
+      out += "\n\n" + commented(opening) + "[" + std::string(table) + "]\n";
+    }
+    out += "\n" + commented(setting.doc());
+    out += commented(capitalised(setting.takes()) + presets_of(setting, settings) + ".");
+    out += std::string(setting.key()) + " = " + setting.text(settings).value_or("") + "\n";
+  }
+  out += "\n\n" + commented(kTagsDoc) + kTagsExample;
+  return out + "\n\n" + commented(handlers_doc()) + kHandlerExample;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,117 @@
+#include "agent/handler_settings.h"
+
+#include "base/duration_text.h"
+#include "base/suggest.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+using Kind = TomlValue::Kind;
+constexpr const char* kShell = "/bin/sh";
+
+std::vector<std::string> texts_of(const TomlValue& value) {
+  return value.kind == Kind::text ? std::vector<std::string>{value.text} : value.texts;
+}
+
+bool is_text_or_texts(const TomlValue& value) { return value.kind == Kind::text || value.kind == Kind::texts; }
+
+std::string array_text(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + toml_quote(text);
+  return "[" + out + "]";
+}
+
+std::optional<std::string> read_timeout(const TomlValue& value, Duration& out) {
+  const auto read = value.kind == Kind::text ? parse_duration(value.text) : std::nullopt;
+  if (!read || *read < Handler::kTimeoutMin || *read > Handler::kTimeoutMax) {
+    return "takes a duration from 100ms to 1h, such as \"30s\"";
+  }
+  out = *read;
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> HandlerReader::set_on(Handler& handler, const TomlValue& value) {
+  if (!is_text_or_texts(value))
+    return "takes an event or an array of events, such as [\"member-failed\", \"user:deploy\"]";
+  handler.on.clear();
+  for (const std::string& text : texts_of(value)) {
+    const auto trigger = parse_trigger(text);
+    if (!trigger) return "'" + text + "': " + trigger.error().message;
+    handler.on.push_back(trigger.value());
+  }
+  return handler.on.empty() ? std::optional<std::string>("is empty; name an event") : std::nullopt;
+}
+
+std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& entry) {
+  Handler& handler = table.handler;
+  if (entry.key == "on") return set_on(handler, entry.value);
+  if (entry.key == "timeout") return read_timeout(entry.value, handler.timeout);
+  if (entry.key == "command" || entry.key == "shell") {
+    if (!handler.command.empty()) return "cannot be combined with command; set one of the two";
+    const bool is_shell = entry.key == "shell";
+    if (is_shell ? entry.value.kind != Kind::text : !is_text_or_texts(entry.value)) {
+      return is_shell ? "takes a line for /bin/sh" : "takes a program, or an array of the program and its arguments";
+    }
+    handler.command = texts_of(entry.value);
+    if (handler.command.empty() || handler.command.front().empty()) return "is empty; name a program";
+    if (is_shell) handler.command = {kShell, "-c", entry.value.text};
+    return std::nullopt;
+  }
+  const auto near = suggest(entry.key, {"on", "command", "shell", "timeout"});
+  return "unknown key" +
+         (near ? "; did you mean '" + *near + "'?" : std::string("; a handler has on, command (or shell) and timeout"));
+}
+
+void HandlerReader::add(const TomlEntry& entry) {
+  if (tables_.size() < entry.element) tables_.resize(entry.element);
+  Table& table = tables_[entry.element - 1];
+  if (table.place.empty()) table.place = place_(entry, entry.key_column);
+  if (entry.table.empty()) return;  // an empty table
+  if (const auto problem = set(table, entry)) {
+    table.is_wrong = true;
+    problems_.push_back(place_(entry, entry.value_column) + ": handler." + entry.key + ": " + *problem);
+  }
+}
+
+std::vector<Handler> HandlerReader::finish() {
+  std::vector<Handler> out;
+  for (Table& table : tables_) {
+    const std::string missing = table.handler.on.empty() ? "on, its events" : "command, the program to run";
+    if (!table.is_wrong && (table.handler.on.empty() || table.handler.command.empty())) {
+      problems_.push_back(table.place + ": this handler lacks " + missing);
+    }
+    out.push_back(std::move(table.handler));
+  }
+  if (out.size() > Handler::kMost) {
+    problems_.push_back(tables_[Handler::kMost].place + ": there are " + std::to_string(out.size()) +
+                        " handlers; an agent has " + std::to_string(Handler::kMost) + " at most");
+  }
+  return out;
+}
+
+std::string handlers_text(const std::vector<Handler>& handlers) {
+  std::string out;
+  for (const Handler& handler : handlers) {
+    std::vector<std::string> on;
+    for (const Trigger& trigger : handler.on) on.push_back(trigger.text());
+    out += "\n[[handler]]\non = " + array_text(on) + "\ncommand = " + array_text(handler.command) +
+           "\ntimeout = " + toml_quote(to_text(handler.timeout)) + "\n";
+  }
+  return out;
+}
+
+std::string_view handlers_doc() noexcept {
+  return "Programs that the agent runs when something happens, a [[handler]] for each, 16 at most; scripts that were "
+         "written for Serf run unchanged. docs/EVENTS.md describes what a program gets, and when events are dropped. "
+         "`on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * for all of "
+         "these, "
+         "quorum:NAME for events that no member can cause alone, or any word that `quorumor events` prints. `command`: "
+         "a program and its arguments; `shell` in its place: a line for "
+         "/bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. SIGHUP applies changes.";
+}
+
+}  // namespace quorumor

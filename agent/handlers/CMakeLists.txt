@@ -1,0 +1,1 @@
+quorumor_room(agent/handlers COLD LINKS quorumor_node_io)

@@ -1,0 +1,83 @@
+#include "agent/handlers/handler.h"
+
+#include "base/names.h"
+#include "base/suggest.h"
+#include "node/io/runtime/event_name.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr std::string_view kAll = "*";
+constexpr std::string_view kUser = "user";
+constexpr std::string_view kQuorum = "quorum";
+constexpr std::string_view kQuery = "query";
+constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "member-failed", "member-update",
+                                           "member-reap", kUser,          kQuery};
+
+std::vector<std::string> all_words() {
+  std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
+  out.emplace_back(kQuorum);
+  for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
+    out.emplace_back(event_name(static_cast<Event::Kind>(kind)));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string_view serf_word(const Event& event) noexcept {
+  switch (event.kind) {
+    case Event::Kind::joined:  // Serf tells a node's handlers of the node itself too
+    case Event::Kind::member_recovered:
+    case Event::Kind::member_alive: return kSerfWords[0];
+    case Event::Kind::left:
+    case Event::Kind::member_evicted:  // as a force-leave there: an operator's decision, no failure
+    case Event::Kind::member_left: return kSerfWords[1];
+    case Event::Kind::member_failed:
+    case Event::Kind::member_dead: return kSerfWords[2];
+    case Event::Kind::member_updated: return kSerfWords[3];
+    case Event::Kind::member_forgotten: return kSerfWords[4];
+    case Event::Kind::user_event: return kUser;
+    case Event::Kind::query: return kQuery;
+    default: return {};
+  }
+}
+
+bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
+  if (!topic.empty() && topic != event.topic) return false;
+  if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
+  if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
+  const std::string_view serf = serf_word(event);
+  return vocabulary != Vocabulary::own && !serf.empty() && (word == kAll || word == serf);
+}
+
+Fallible<Trigger> parse_trigger(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  Trigger out{std::string(text.substr(0, colon)), {}};
+  if (colon != std::string_view::npos) {
+    out.topic = text.substr(colon + 1);
+    if (out.word != kUser && out.word != kQuorum && out.word != kQuery) {
+      return misuse("only user events and queries have names: \"user:NAME\", \"quorum:NAME\" or \"query:NAME\"");
+    }
+    if (!is_valid_name(out.topic))
+      return misuse("a user event's name has 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+  }
+  if (out.word == kAll) return out;
+  const std::vector<std::string> words = all_words();
+  if (std::find(words.begin(), words.end(), out.word) != words.end()) return out;
+  const auto near = suggest(out.word, words);
+  return misuse(
+      "is no event" +
+      (near ? "; did you mean \"" + *near + "\"?"
+            : std::string("; use \"*\", member-join, member-leave, member-failed, "
+                          "member-update, member-reap, user:NAME, quorum:NAME, query:NAME, or a word of `quorumor "
+                          "events`")));
+}
+
+bool Handler::wants(const Event& event, Vocabulary vocabulary) const {
+  return std::any_of(on.begin(), on.end(), [&](const Trigger& trigger) { return trigger.matches(event, vocabulary); });
+}
+
+}  // namespace quorumor

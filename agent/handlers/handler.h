@@ -1,0 +1,50 @@
+// Programs that an agent runs when something happens: what an operator configures as [[handler]]. Serf's words for
+// events are accepted beside this program's own, so that handlers written for Serf run unchanged.
+#pragma once
+
+#include "base/failure.h"
+#include "membership/parts/output.h"
+#include "node/io/driver_counters.h"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+// Serf's word for the event: "member-join", "member-leave", "member-failed", "member-update", "member-reap", "user" or
+// "query"; empty if Serf has no such event.
+std::string_view serf_word(const Event& event) noexcept;
+
+// The triggers that an event can match. A notice about a member matches only its word of `quorumor events`, and a
+// change of the roster (member_roster.h) only Serf's word. A notice that coincides with a change matches both.
+enum class Vocabulary : std::uint8_t { own, serf, both };
+
+// What starts a handler.
+struct Trigger {
+  // "*" (whatever Serf has a word for), a word of Serf's, one that `quorumor events` prints, or "quorum": a user event
+  // that several members have signed, so that no member causes it alone.
+  std::string word;
+  std::string topic;  // "user:TOPIC", "quorum:TOPIC", "query:TOPIC": only those of this name; empty: all
+
+  bool matches(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
+  std::string text() const { return topic.empty() ? word : word + ":" + topic; }
+  bool operator==(const Trigger&) const = default;
+};
+// The failure is one line without the word itself.
+Fallible<Trigger> parse_trigger(std::string_view text);
+
+struct Handler {
+  static constexpr std::size_t kMost = 16;  // handlers of an agent, and so programs that run at a time
+  static constexpr Duration kTimeoutMin = 100ms, kTimeoutMax = 1h;
+
+  std::vector<Trigger> on;           // at least one
+  std::vector<std::string> command;  // the program, searched in PATH, and its arguments; no shell reads them
+  Duration timeout = 30s;            // then the program is killed with its process group
+
+  bool wants(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
+  bool operator==(const Handler&) const = default;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,398 @@
+#include "agent/handlers/handler_runner.h"
+
+#include "agent/handlers/child_process.h"
+#include "agent/handlers/lane.h"
+#include "base/duration_text.h"
+#include "node/io/blocked_signals.h"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <optional>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+std::string how_it_ended(int status, SteadyClock::duration took) {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(took);
+  const std::string after = " after " + std::to_string(ms.count()) + "ms";
+  if (WIFSIGNALED(status)) return "ended by signal " + std::to_string(WTERMSIG(status)) + after;
+  return (WEXITSTATUS(status) == 0 ? "done" : "exit code " + std::to_string(WEXITSTATUS(status))) + after;
+}
+
+}  // namespace
+
+struct HandlerRunner::Shared {
+  using Query = Lane::Query;  // guarded by `mutex`
+  using Job = Lane::Job;
+  struct Running {
+    std::shared_ptr<Lane> lane;
+    Duration timeout;
+    std::string what;  // "'notify' for member-failed"
+    ChildProcess process;
+    SteadyClock::time_point began, until;
+    bool timed_out = false;
+    ProgramOutput output = {};
+    std::shared_ptr<Query> query = {};
+  };
+
+  explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+  Shared(const Shared&) = delete;
+  Shared& operator=(const Shared&) = delete;
+  ~Shared() { ::close(wake); }
+
+  void start_thread();
+  void loop();
+  void start_what_waits();
+  Lane* member_turn();
+  void start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job);
+  void report(HandlerReport::End end, std::string text, Query* query, std::string output = {});
+  void release(Lane& lane);
+  void drop(Lane& lane, const char* why);
+  void forget(std::optional<std::uint64_t>& number) const {
+    if (number) journal->remove(*std::exchange(number, std::nullopt));
+  }
+  void configure(std::vector<Handler> handlers);
+  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const;
+  void wait_for_news();
+  bool look_after(Running& run);  // true: it has ended
+  void notify() const noexcept { static_cast<void>(!::eventfd_write(wake, 1)); }
+  bool is_idle() const {
+    const auto has_work = [](const auto& lane) { return !lane->queue.empty() || lane->member_run || lane->is_running; };
+    return members.empty() && std::none_of(lanes.begin(), lanes.end(), has_work);
+  }
+
+  const Tell tell;
+  const int wake;
+  mutable std::mutex mutex;  // guards what follows; held for short steps alone, never while a program is started
+  std::condition_variable idle;
+  Lanes lanes;
+  std::shared_ptr<EventJournal> journal;  // may be null
+  MemberQueue members;
+  bool is_member_running = false;
+  HandlerCounters counters;
+  std::thread thread;
+  bool stopping = false;
+
+  std::vector<Running> running;  // the thread's own
+};
+
+void HandlerRunner::Shared::start_thread() {
+  if (thread.joinable() || stopping) return;
+  const BlockedSignals blocked;
+  try {
+    thread = std::thread{[this] { loop(); }};
+  } catch (const std::system_error&) {
+    // No thread to be had: the next event tries again.
+  }
+}
+
+void HandlerRunner::Shared::loop() {
+  for (;;) {
+    {
+      const std::lock_guard lock{mutex};
+      if (stopping) break;
+    }
+    start_what_waits();
+    wait_for_news();
+    std::erase_if(running, [this](Running& run) { return look_after(run); });
+  }
+  for (const Running& run : running) {
+    const std::lock_guard lock{mutex};
+    report(HandlerReport::End::failed, run.what + ": killed, because the agent ends", run.query.get());
+  }
+  running.clear();  // which kills them
+}
+
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Query* query, std::string output) {
+  HandlerReport out{end, std::move(text)};
+  auto answer =
+      query != nullptr ? query->answer.on_end(end == HandlerReport::End::done, std::move(output)) : std::nullopt;
+  if (answer) {
+    out.query = query->event;
+    out.answer = std::move(*answer);
+  }
+  tell(out);
+}
+
+// The lane's program has ended, or did not start. Requires: `mutex` is held.
+void HandlerRunner::Shared::release(Lane& lane) {
+  lane.is_running = false;
+  forget(lane.running_number);
+  if (lane.ran_member_last) is_member_running = false;
+  notify();
+  idle.notify_all();
+}
+
+// Events that no program will be run for: one report names them, and whoever has sent a query gets an answer.
+// Requires: `mutex` is held, and the lane is not in `lanes`.
+void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
+  std::deque<Job> lost;
+  forget(lane.running_number);
+  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
+    forget(waiting.number);
+    lost.push_back(waiting.to_job());
+  }
+  if (lane.member_run) lost.push_back({*std::exchange(lane.member_run, std::nullopt)});
+  for (const MemberQueue::Batch& batch : members.batches()) {
+    const auto takes_it = [&batch](const auto& other) { return MemberQueue::is_for(other->handler, batch); };
+    auto run = MemberQueue::run_for(lane.handler, batch);
+    if (run && std::none_of(lanes.begin(), lanes.end(), takes_it)) lost.push_back({std::move(*run)});
+  }
+  if (lost.empty()) return;
+  std::string names;
+  for (const auto& [occasion, query] : lost) {
+    const std::string name = occasion.name() + (occasion.event.topic.empty() ? "" : ":" + occasion.event.topic);
+    if (names.size() < HandlerRunner::kOutputKept) names += (names.empty() ? "" : ", ") + name;
+    if (query)
+      report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
+  }
+  counters.dropped += lost.size();
+  tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
+                                        " waiting runs are dropped, because " + why + ": " + names});
+}
+
+// The lane that runs the next member event, if one may start. Requires: `mutex` is held.
+Lane* HandlerRunner::Shared::member_turn() {
+  while (!is_member_running) {
+    for (const auto& lane : lanes) {
+      if (lane->member_run) return lane->is_free_for_members() ? lane.get() : nullptr;
+    }
+    if (members.empty()) break;
+    // The batch stays in the queue, where it can grow, until its first handler is free.
+    const auto first = std::find_if(lanes.begin(), lanes.end(), [this](const auto& lane) {
+      return MemberQueue::is_for(lane->handler, members.batches().front());
+    });
+    if (first != lanes.end() && !(*first)->is_free_for_members()) break;
+    const MemberQueue::Batch batch = members.take();
+    for (const auto& lane : lanes) lane->member_run = MemberQueue::run_for(lane->handler, batch);
+  }
+  return nullptr;
+}
+
+void HandlerRunner::Shared::start_what_waits() {
+  struct Due {
+    std::shared_ptr<Lane> lane;
+    Handler handler;  // as it is now: `replace` may change the lane's
+    Job job;
+  };
+  std::vector<Due> due;
+  {
+    const std::lock_guard lock{mutex};
+    const Lane* const turn = member_turn();
+    for (const auto& lane : lanes) {
+      const bool has_turn = lane.get() == turn;
+      if (lane->is_running || (!has_turn && lane->queue.empty())) continue;
+      lane->is_running = true;
+      lane->ran_member_last = has_turn;
+      if (has_turn) {
+        is_member_running = true;
+        due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
+      } else {
+        due.push_back({lane, lane->handler, lane->queue.front().to_job()});
+        lane->running_number = lane->queue.front().number;
+        lane->queue.pop_front();
+      }
+    }
+    idle.notify_all();  // the last batches may have been for a handler that is gone
+  }
+  for (const Due& one : due) start_one(one.lane, one.handler, one.job);
+}
+
+void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const Handler& handler, const Job& job) {
+  std::string what = what_of(handler, job.occasion);
+  std::vector<std::string> environment = job.occasion.environment;
+  if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
+  auto process = ChildProcess::start(handler.command, environment, job.occasion.input);
+  const auto now = SteadyClock::now();
+  const std::lock_guard lock{mutex};
+  if (!process) {
+    ++counters.failures;
+    report(HandlerReport::End::failed, what + ": " + process.error().message, job.query.get());
+    return release(*lane);
+  }
+  ++counters.runs;
+  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout});
+  running.back().query = job.query;
+}
+
+void HandlerRunner::Shared::wait_for_news() {
+  std::vector<pollfd> watched{{wake, POLLIN, 0}};
+  std::optional<SteadyClock::time_point> until;
+  for (const Running& run : running) {
+    watched.push_back({run.process.has_ended(), POLLIN, 0});
+    if (!run.output.is_closed()) watched.push_back({run.process.output(), POLLIN, 0});
+    if (!run.timed_out) until = until ? std::min(*until, run.until) : run.until;
+  }
+  int timeout = -1;
+  if (until) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*until - SteadyClock::now()).count();
+    timeout = static_cast<int>(std::clamp<std::int64_t>(left, 0, 3'600'000));
+  }
+  ::poll(watched.data(), watched.size(), timeout);
+  eventfd_t ignored = 0;
+  static_cast<void>(!::eventfd_read(wake, &ignored));
+}
+
+bool HandlerRunner::Shared::look_after(Running& run) {
+  run.output.read_from(run.process.output());
+  const std::optional<int> status = run.process.reap();
+  if (!status) {
+    if (!run.timed_out && SteadyClock::now() >= run.until) {
+      run.timed_out = true;
+      run.process.kill_group();
+    }
+    return false;
+  }
+  run.output.read_from(run.process.output());  // what came between
+  const bool is_well = !run.timed_out && WIFEXITED(*status) && WEXITSTATUS(*status) == 0;
+  const std::string output = run.output.tail();
+  std::string text = run.what + ": " +
+                     (run.timed_out ? "killed after its time limit of " + to_text(run.timeout)
+                                    : how_it_ended(*status, SteadyClock::now() - run.began)) +
+                     (output.empty() ? "" : ": " + output);
+  if (const auto detached = run.output.is_closed() ? success() : run.process.detach_output(); !detached) {
+    text += "; its background job cannot write output: " + detached.error().message;
+  }
+  using End = HandlerReport::End;
+  const End end = is_well ? End::done : run.timed_out ? End::timed_out : End::failed;
+  const std::lock_guard lock{mutex};
+  report(end, std::move(text), run.query.get(), run.output.head());
+  counters.failures += is_well ? 0 : 1;
+  counters.timeouts += run.timed_out ? 1 : 0;
+  release(*run.lane);
+  return true;
+}
+
+// Requires: `mutex` is held.
+void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
+  const Lanes gone = inherit_lanes(lanes, std::move(handlers));
+  if (journal) journal->set_handlers(handlers_to_store(lanes));
+  for (const auto& lane : gone) drop(*lane, "the handler is no longer configured for them");
+  notify();  // the turn may have passed to another handler
+}
+
+// Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
+void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const {
+  const Event::Kind kind = occasion.event.kind;
+  const std::size_t most = kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting;
+  std::erase_if(takers, [most](const Lane* lane) { return lane->queue.size() >= most; });
+  std::optional<std::uint64_t> number;
+  if (journal && kind == Event::Kind::user_event && !takers.empty()) {
+    std::vector<std::uint64_t> ids;
+    for (const Lane* const lane : takers) ids.push_back(lane->id);
+    number = journal->add(ids, occasion.event);
+    if (!number) takers.clear();
+  }
+  for (Lane* const lane : takers) {
+    lane->queue.push_back({occasion.event, occasion.own_environment, nullptr, number});
+    if (number) ++*number;
+  }
+}
+
+HandlerRunner::HandlerRunner(Tell tell) : shared_(std::make_unique<Shared>(std::move(tell))) {}
+
+HandlerRunner::~HandlerRunner() { finish(Duration{}); }
+
+void HandlerRunner::replace(std::vector<Handler> handlers) {
+  const std::lock_guard lock{shared_->mutex};
+  shared_->configure(std::move(handlers));
+}
+
+void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own) {
+  const std::lock_guard lock{shared_->mutex};
+  std::vector<Handler> handlers;
+  for (const auto& lane : shared_->lanes) handlers.push_back(lane->handler);
+  shared_->journal = std::move(journal);
+  shared_->lanes = stored_lanes(std::move(stored), own);
+  shared_->configure(std::move(handlers));
+  if (!shared_->is_idle()) shared_->start_thread();
+}
+
+Fallible<std::size_t> HandlerRunner::suspend() {
+  std::unique_lock lock{shared_->mutex};
+  std::size_t kept = 0;
+  for (const auto& lane : shared_->lanes) {
+    shared_->forget(lane->running_number);
+    kept += std::erase_if(lane->queue, [](const Lane::Waiting& waiting) { return waiting.number.has_value(); });
+  }
+  const std::shared_ptr<EventJournal> journal = shared_->journal;
+  shared_->notify();  // member events may have the next turn now
+  lock.unlock();
+  const Fallible<void> closed = journal ? journal->close() : success();
+  if (!closed) return fail(std::to_string(kept) + " waiting runs may be lost: " + closed.error().message);
+  return kept;
+}
+
+bool HandlerRunner::is_wanted(const Event& event) const {
+  const std::lock_guard lock{shared_->mutex};
+  return std::any_of(shared_->lanes.begin(), shared_->lanes.end(),
+                     [&event](const auto& lane) { return lane->handler.wants(event); });
+}
+
+bool HandlerRunner::is_backed_up() const {
+  const std::lock_guard lock{shared_->mutex};
+  return shared_->members.is_backed_up();
+}
+
+bool HandlerRunner::offer(const Occasion& occasion) {
+  const std::lock_guard lock{shared_->mutex};
+  std::vector<Lane*> takers;
+  for (const auto& lane : shared_->lanes) {
+    if (lane->handler.wants(occasion.event, occasion.vocabulary)) takers.push_back(lane.get());
+  }
+  const std::size_t wanted = takers.size();
+  if (!occasion.is_about_member) {
+    shared_->enqueue(takers, occasion);
+    if (occasion.event.kind == Event::Kind::query && !takers.empty()) {
+      const auto query = std::make_shared<Lane::Query>(Lane::Query{occasion.event, QueryAnswer(wanted)});
+      for (std::size_t i = takers.size(); i < wanted; ++i) query->answer.on_end(false, {});  // these had no room
+      for (Lane* const lane : takers) lane->queue.back().query = query;
+    }
+  } else if (wanted > 0 && !shared_->members.add(occasion)) {
+    takers.clear();
+  }
+  shared_->counters.dropped += wanted - takers.size();
+  if (takers.empty()) return false;
+  shared_->start_thread();
+  shared_->notify();
+  return true;
+}
+
+HandlerCounters HandlerRunner::counters() const {
+  const std::lock_guard lock{shared_->mutex};
+  return shared_->counters;
+}
+
+void HandlerRunner::finish(Duration patience) {
+  std::unique_lock lock{shared_->mutex};
+  if (shared_->thread.joinable()) shared_->idle.wait_for(lock, patience, [this] { return shared_->is_idle(); });
+  shared_->stopping = true;
+  std::thread thread = std::move(shared_->thread);
+  lock.unlock();
+  shared_->notify();
+  static_cast<void>(suspend());  // a caller that wants the result has called it before
+  if (thread.joinable()) thread.join();
+  lock.lock();
+  for (const auto& lane : std::exchange(shared_->lanes, {})) shared_->drop(*lane, "the agent ends");
+  shared_->members = {};
+}
+
+bool HandlerRunner::is_idle() const {
+  const std::lock_guard lock{shared_->mutex};
+  return shared_->is_idle();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,66 @@
+// Runs handlers' programs on a thread of its own, so that nothing that a program does (hang, print without end, load
+// slowly) delays the node. Each handler runs one program at a time. Member events run in one sequence across all
+// handlers, in the order of the configuration. Other events wait only for their own handler.
+//
+// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each. Overflow is
+// dropped and counted. Of a program's output the last kOutputKept bytes are reported.
+#pragma once
+
+#include "agent/handlers/event_journal.h"
+#include "agent/handlers/member_queue.h"
+#include "agent/handlers/program_output.h"
+#include "agent/handlers/query_answer.h"
+
+#include <functional>
+#include <memory>
+
+namespace quorumor {
+
+struct HandlerReport {
+  enum class End { done, failed, timed_out } end = End::done;
+  std::string text;  // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
+  // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kAnswer by one
+  // byte, which tells the core to mark the answer as truncated.
+  std::optional<Event> query = {};
+  QueryAnswer::Said answer{AnswerStatus::failed, {}};
+};
+
+class HandlerRunner {
+ public:
+  static constexpr std::size_t kOutputKept = ProgramOutput::kTailKept;
+  static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
+  static constexpr std::size_t kWaitingBeforeQuery = 64;  // behind more, a query fails at once: its asker is waiting
+
+  // Called on the runner's thread, and by `replace` and `finish`; must not call this object.
+  using Tell = std::function<void(const HandlerReport&)>;
+
+  explicit HandlerRunner(Tell tell);
+  ~HandlerRunner();  // finishes without patience
+  HandlerRunner(const HandlerRunner&) = delete;
+  HandlerRunner& operator=(const HandlerRunner&) = delete;
+
+  // Handlers that stay, or have a successor (lane.h), keep their queues. Programs of those that go may end as they
+  // would have; what waits for them is dropped, and reported.
+  void replace(std::vector<Handler> handlers);
+  // Starts the runs that `journal` has loaded, and keeps user events in it from now on until their programs end.
+  // Requires: called after the first `replace` and before the first `offer`.
+  void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
+  // Leaves the waiting user events to the next process, closes the journal, and returns their number. Blocks for the
+  // last write. A run that has started counts as done: otherwise a handler that restarts the agent would do so forever.
+  Fallible<std::size_t> suspend();
+  // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
+  bool offer(const Occasion& occasion);
+  bool is_wanted(const Event& event) const;
+  bool is_backed_up() const;  // see MemberQueue
+  HandlerCounters counters() const;
+  bool is_idle() const;  // no program runs, and no event waits
+  // Waits until every program has ended and no event waits, for `patience` at most; then kills those that run. Reports
+  // all that was killed, or is neither run nor in the journal. Afterwards nothing is run.
+  void finish(Duration patience);
+
+ private:
+  struct Shared;
+  std::unique_ptr<Shared> shared_;
+};
+
+}  // namespace quorumor

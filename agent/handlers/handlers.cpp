@@ -1,0 +1,171 @@
+#include "agent/handlers/handlers.h"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace quorumor {
+namespace {
+
+// Long enough for events that come together to become one run; nobody waits for a handler that is so much later.
+constexpr Duration kGather = 100ms;
+// Not every change of the table has a notice: a member is met, or an address arrives, without one. So the roster is
+// also updated at this interval, and every kGather while it expects a join.
+constexpr Duration kRosterInterval = 1s;
+
+std::string absolute(const std::string& directory) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::absolute(directory, error);
+  return error ? directory : path.string();
+}
+
+bool wants_roster(const Handler& handler) {
+  using enum Event::Kind;
+  Event event;
+  for (const Event::Kind kind : {member_alive, member_updated, member_failed, member_left, member_forgotten}) {
+    event.kind = kind;
+    if (handler.wants(event, Vocabulary::serf)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory,
+                   std::vector<Handler> handlers, Tell tell)
+    : loop_(loop),
+      runtime_(runtime),
+      directory_(absolute(directory)),
+      tell_(std::move(tell)),
+      timer_(loop),
+      runner_([this](const HandlerReport& report) {
+        const std::lock_guard lock{mutex_};
+        reports_.push_back(report);
+        if (reports_.size() == 1) boost::asio::post(loop_, [this] { tell_reports(); });
+      }) {
+  set_handlers(std::move(handlers));
+}
+
+Fallible<void> Handlers::resume(const EventRules& rules) {
+  BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
+  journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
+  std::string note;
+  BOOST_OUTCOME_TRY(PendingFile stored, journal_->load(note));
+  runtime_.write_before_members([journal = journal_] { return journal->flush(); });
+  const auto tell = [this](HandlerReport::End end, const std::string& text) { tell_({end, "queue: " + text}); };
+  if (!note.empty()) tell(HandlerReport::End::failed, note);
+  const std::size_t refused = std::erase_if(stored.runs, [&](const auto& run) {
+    if (rules.admits(run.second.event)) return false;
+    journal_->remove(run.first);
+    return true;
+  });
+  if (refused > 0) {
+    tell(HandlerReport::End::failed,
+         std::to_string(refused) + " stored runs are dropped, because [events] refuses them");
+  }
+  if (!stored.runs.empty()) {
+    tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
+  }
+  runner_.resume(journal_, std::move(stored), environment());
+  BOOST_OUTCOME_TRY(const auto copy, journal_->end_load(refused > 0 || runner_.counters().dropped > 0));
+  if (!copy.empty()) {
+    tell(HandlerReport::End::failed, "the dropped runs are kept in " + copy.string() +
+                                         "; to run them, stop the agent, correct its configuration, and rename that "
+                                         "file to `pending`");
+  }
+  return success();
+}
+
+void Handlers::replace(std::vector<Handler> handlers) {
+  look(!runner_.is_backed_up());  // earlier changes belong to the old handlers
+  set_handlers(std::move(handlers));
+}
+
+void Handlers::set_handlers(std::vector<Handler> handlers) {
+  wants_roster_ = std::any_of(handlers.begin(), handlers.end(), wants_roster);
+  runner_.replace(std::move(handlers));
+  if (wants_roster_) look_within(kGather);
+}
+
+void Handlers::tell_reports() {
+  std::vector<HandlerReport> reports;
+  {
+    const std::lock_guard lock{mutex_};
+    reports.swap(reports_);
+  }
+  for (const HandlerReport& report : reports) {
+    tell_(report);
+    if (report.query) runtime_.answer(*report.query, report.answer.status, as_bytes(report.answer.text));
+  }
+}
+
+void Handlers::on_event(const Event& event) {
+  const bool is_wanted = runner_.is_wanted(event);
+  if (event.kind == Event::Kind::query) {
+    const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
+    const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
+    return runtime_.answer(event, is_wanted ? begun : AnswerStatus::received);
+  }
+  if (event.kind == Event::Kind::user_event && journal_->is_repeat(event)) return;
+  roster_.on_notice(event);
+  if (event.id == NodeId{} || event.kind == Event::Kind::user_event) {
+    if (is_wanted) offer(occasion_of(event, std::nullopt));
+    return;
+  }
+  if (is_wanted) news_.add(runtime_.now(), event);
+  if (is_wanted || wants_roster_) look_within(kGather);
+}
+
+const SharedEnvironment& Handlers::environment() {
+  std::vector<std::string> own = own_environment(runtime_.credential().name, runtime_.tags());
+  own.push_back("QUORUMOR_DIR=" + directory_);
+  if (!own_environment_ || *own_environment_ != own) {
+    own_environment_ = std::make_shared<const std::vector<std::string>>(std::move(own));
+  }
+  return own_environment_;
+}
+
+bool Handlers::offer(Occasion occasion) {
+  occasion.own_environment = environment();
+  return runner_.offer(occasion);
+}
+
+void Handlers::look_within(Duration pause) {
+  const auto at = boost::asio::steady_timer::clock_type::now() + pause;
+  if (has_ended_ || (is_armed_ && timer_.expiry() <= at)) return;
+  is_armed_ = true;
+  timer_.expires_at(at);
+  timer_.async_wait([this](boost::system::error_code error) {
+    if (error || has_ended_) return;
+    is_armed_ = false;
+    look(wants_roster_ && !runner_.is_backed_up());
+    if (!news_.empty()) look_within(kGather);
+    if (wants_roster_) look_within(roster_.expects_join() ? kGather : kRosterInterval);
+  });
+}
+
+void Handlers::look(bool updates_roster) {
+  const auto table = [this](const MemberRoster::Visit& visit) { runtime_.core().for_each_member(visit); };
+  MemberNews::Known known;
+  if (!news_.empty()) {
+    table([&](const MemberView& m) {
+      if (m.endpoints != nullptr && !m.endpoints->empty() && news_.is_about(m.id)) known[m.id] = handler_member(m);
+    });
+  }
+  const auto changes = updates_roster ? roster_.update(table) : std::vector<MemberRoster::Change>{};
+  for (Occasion& occasion : merge_news(news_.take(runtime_.now(), known), changes)) offer(std::move(occasion));
+}
+
+void Handlers::flush() {
+  has_ended_ = true;
+  timer_.cancel();
+  look(wants_roster_);
+}
+
+void Handlers::finish() {
+  runner_.finish(Duration{});
+  tell_reports();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,65 @@
+// The handlers of a running agent: hears every event of the node, finds out where its member is, and has the programs
+// run that want it. Nothing here blocks the loop while the node runs.
+#pragma once
+
+#include "agent/handlers/handler_runner.h"
+#include "agent/handlers/member_news.h"
+#include "node/io/runtime/runtime.h"
+
+#include <boost/asio/steady_timer.hpp>
+
+#include <mutex>
+
+namespace quorumor {
+
+class Handlers {
+ public:
+  using Tell = std::function<void(const HandlerReport&)>;  // called on the loop's thread
+
+  // Requires: loop and runtime outlive this object. `directory` is NODEDIR.
+  Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
+           Tell tell);
+
+  // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
+  // disk. Requires: called once, before the first event.
+  Fallible<void> resume(const EventRules& rules);
+  // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
+  Fallible<std::size_t> suspend() { return runner_.suspend(); }
+
+  // Answers queries too: with what a handler prints, or that none wants the query.
+  void on_event(const Event& event);
+  // As in Serf, a new handler sees later changes only: it gets no member-join for the present members.
+  void replace(std::vector<Handler> handlers);
+  HandlerCounters counters() const { return runner_.counters(); }
+  // The node has ended: its last events go to their handlers, without waiting for others.
+  void flush();
+  bool is_idle() const { return runner_.is_idle(); }
+  // Kills the programs that still run, and reports them and the events that no program was run for.
+  void finish();
+
+ private:
+  void set_handlers(std::vector<Handler> handlers);
+  void look(bool updates_roster);
+  void look_within(Duration pause);
+  bool offer(Occasion occasion);  // as HandlerRunner::offer
+  const SharedEnvironment& environment();
+  void tell_reports();
+
+  boost::asio::io_context& loop_;
+  Runtime& runtime_;
+  std::string directory_;
+  Tell tell_;
+  SharedEnvironment own_environment_;
+  std::shared_ptr<EventJournal> journal_;
+  MemberNews news_;
+  MemberRoster roster_;
+  bool wants_roster_ = false;  // a handler has one of Serf's member events as its trigger
+  boost::asio::steady_timer timer_;
+  bool is_armed_ = false;
+  bool has_ended_ = false;
+  std::mutex mutex_;
+  std::vector<HandlerReport> reports_;  // from the runner's thread; guarded by mutex_
+  HandlerRunner runner_;                // last: its thread uses what stands above
+};
+
+}  // namespace quorumor

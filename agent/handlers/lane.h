@@ -1,0 +1,62 @@
+// One handler with the runs that wait for it, and the rule by which a new configuration inherits those runs. The same
+// rule applies after SIGHUP and after a restart.
+#pragma once
+
+#include "agent/handlers/occasion.h"
+#include "agent/handlers/pending_file.h"
+#include "agent/handlers/query_answer.h"
+
+#include <deque>
+
+namespace quorumor {
+
+struct Lane {
+  struct Query {
+    Event event;
+    QueryAnswer answer;
+  };
+  struct Job {
+    Occasion occasion;
+    std::shared_ptr<Query> query = {};  // shared by the jobs of one query
+  };
+  // A job in the queue. Its variables and input are made when it starts, which keeps a long queue small.
+  struct Waiting {
+    Event event;
+    SharedEnvironment own_environment;
+    std::shared_ptr<Query> query = {};
+    std::optional<std::uint64_t> number = {};  // in the journal
+
+    Job to_job() const {
+      Job out{occasion_of(event, std::nullopt), query};
+      out.occasion.own_environment = own_environment;
+      return out;
+    }
+  };
+
+  std::uint64_t id = 0;  // in the journal
+  HandlerKey key;
+  Handler handler;
+  std::deque<Waiting> queue;                    // events that are not about members
+  std::optional<Occasion> member_run;           // its part of the current batch of member events
+  std::optional<std::uint64_t> running_number;  // of the running program's event in the journal
+  bool is_running = false;
+  bool ran_member_last = false;  // member events and others take turns, so neither starves
+
+  bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
+};
+using Lanes = std::vector<std::shared_ptr<Lane>>;
+
+// Replaces `lanes` with one lane for each handler. A handler inherits the lane with the same triggers and command,
+// otherwise one with the same triggers, otherwise one with the same command. So an edit loses no event that the handler
+// still wants, and the edited handler never runs at the same time as its predecessor.
+// Returns lanes with the runs that no handler has inherited.
+Lanes inherit_lanes(Lanes& lanes, std::vector<Handler> handlers);
+
+// Lanes with the runs of a loaded journal. They have no command to run: pass them to `inherit_lanes`.
+Lanes stored_lanes(PendingFile&& stored, const SharedEnvironment& own_environment);
+PendingHandlers handlers_to_store(const Lanes& lanes);
+
+std::string name_of(const Handler& handler);                            // "'notify'"
+std::string what_of(const Handler& handler, const Occasion& occasion);  // "'notify' for member-failed"
+
+}  // namespace quorumor

@@ -1,0 +1,65 @@
+// Derives Serf's member events from the member table. The roster remembers, for each member name, what handlers were
+// last told, and reports only differences. So the events of a name always follow this sequence, whichever notices the
+// core emits and however many ids share the name:
+//
+//   join, update*, (failed | leave), then join again or reap
+//
+//  * A name is up if this process has met one of its ids, and that id has not failed, left or been evicted. A claim
+//    from a sync or from the stored member list is not enough: that member may be long dead.
+//  * Of several ids, the newest process stands for the name. If it is down, an older one that is up and was heard
+//    after it takes over.
+//  * An update is a change of tags. A new address is a leave and a join, because Serf never updates an address and its
+//    scripts do not expect that.
+//  * A name is reaped when the table has no id with that name.
+//
+// The roster holds at most one entry for each name in the table. An update costs O(n log n).
+#pragma once
+
+#include "agent/handlers/occasion.h"
+#include "membership/parts/stats.h"
+
+#include <functional>
+#include <map>
+
+namespace quorumor {
+
+class MemberRoster {
+ public:
+  struct Change {
+    Event::Kind kind;  // member_alive, _updated, _failed, _left or _forgotten; see serf_word
+    HandlerMember member;
+    std::string reason = {};
+  };
+  using Visit = std::function<void(const MemberView&)>;
+  using Table = std::function<void(const Visit&)>;  // visits every member
+
+  // Takes from a notice what the table may not show at the next update.
+  void on_notice(const Event& notice);
+  // The changes since the last update. Departures come first, so a new member can take over an address.
+  std::vector<Change> update(const Table& table);
+  // The last update saw a member that may join without a further notice: it is unconfirmed or has no address yet.
+  bool expects_join() const noexcept { return expects_join_; }
+
+ private:
+  enum class Status : std::uint8_t { unconfirmed, failed, left, up };
+  struct Told {
+    bool is_up = false;
+    NodeId id{};
+    HandlerMember member;
+    ByteVector metadata;
+    bool has_left = false;  // by a notice since the last update
+  };
+  struct Present {
+    Status status;
+    MemberView view;
+  };
+
+  Status status_of(const MemberView& member) const;
+  void compare(const Present& present, std::vector<Change>& out);
+
+  std::map<std::string, Told, std::less<>> told_;
+  Status own_status_ = Status::unconfirmed;  // this node is up from its join until its leave is complete
+  bool expects_join_ = false;
+};
+
+}  // namespace quorumor

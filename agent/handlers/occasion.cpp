@@ -1,0 +1,77 @@
+#include "agent/handlers/occasion.h"
+
+#include "node/io/runtime/event_name.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+std::string role_of(const Tags& tags) {
+  const auto role = tags.find("role");
+  return role == tags.end() ? "" : role->second;
+}
+
+std::string member_line(const HandlerMember& member) {
+  std::string tags;
+  for (const auto& [key, value] : member.tags) tags += (tags.empty() ? "" : ",") + key + "=" + value;
+  return member.name + "\t" + member.address + "\t" + role_of(member.tags) + "\t" + tags + "\n";
+}
+
+char shell_letter(char c) {
+  if (c >= 'a' && c <= 'z') return static_cast<char>(c - 'a' + 'A');
+  return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ? c : '_';
+}
+
+}  // namespace
+
+std::string handler_address(const Endpoint& endpoint) {
+  std::string out = endpoint.to_string();
+  out.resize(out.rfind(':'));
+  return out.front() == '[' ? out.substr(1, out.size() - 2) : out;
+}
+
+HandlerMember handler_member(const MemberView& member) {
+  return {std::string(member.name), handler_address(member.endpoints->front()), decode_tags(member.metadata)};
+}
+
+std::vector<std::string> own_environment(const std::string& name, const Tags& tags) {
+  std::vector<std::string> out{"SERF_SELF_NAME=" + name, "SERF_SELF_ROLE=" + role_of(tags)};
+  for (const auto& [key, value] : tags) {
+    std::string variable = key;
+    std::transform(key.begin(), key.end(), variable.begin(), shell_letter);
+    out.push_back("SERF_TAG_" + variable + "=" + value);
+  }
+  return out;
+}
+
+std::string Occasion::name() const {
+  const std::string_view serf = serf_word(event);
+  return std::string(serf.empty() ? event_name(event.kind) : serf);
+}
+
+Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member) {
+  Occasion out;
+  out.event = event;
+  out.environment.push_back("SERF_EVENT=" + out.name());
+  out.environment.push_back("QUORUMOR_EVENT=" + std::string(event_name(event.kind)));
+  out.environment.push_back("QUORUMOR_REASON=" + event_reason(event));
+  const bool is_query = event.kind == Event::Kind::query;
+  if (is_query || event.kind == Event::Kind::user_event) {
+    const std::string sent_at = std::to_string(event.sent_at.time_since_epoch().count());
+    out.environment.push_back((is_query ? "SERF_QUERY_NAME=" : "SERF_USER_EVENT=") + event.topic);
+    out.environment.push_back((is_query ? "SERF_QUERY_LTIME=" : "SERF_USER_LTIME=") + sent_at);
+    out.environment.push_back("QUORUMOR_FROM=" + event.name);
+    std::string signers;
+    for (const std::string& name : event.signers) signers += (signers.empty() ? "" : ",") + name;
+    out.environment.push_back("QUORUMOR_SIGNERS=" + signers);
+    out.input = as_text(event.payload);
+    if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
+  } else if (member) {
+    out.is_about_member = true;
+    out.input = member_line(*member);
+  }
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,52 @@
+// What a handler's program gets to know: environment variables and standard input, in Serf's form, with more variables
+// of this program's own.
+//
+//  * SERF_EVENT: member-join, member-leave, member-failed, member-update, member-reap, user or query; else the word of
+//    `quorumor events`
+//  * SERF_USER_EVENT, SERF_USER_LTIME: the name of a user event, and when it was sent (ms since 1970)
+//  * SERF_QUERY_NAME, SERF_QUERY_LTIME: the same of a query
+//  * SERF_SELF_NAME, SERF_SELF_ROLE, SERF_TAG_NAME: this node's name and tags
+//  * QUORUMOR_EVENT, QUORUMOR_REASON: the word of `quorumor events`, and why the event happened, if it says so
+//  * QUORUMOR_FROM: who sent the user event or the query
+//  * QUORUMOR_SIGNERS: the members that have signed a user event that needed a quorum: "n1,n2,n3"; else empty
+//  * QUORUMOR_DIR: for commands, the default of --dir
+//  * Standard input, for user events and queries: the payload and a newline, unless the payload ends with one. For
+//    events about members: a line for each, with name, address, role and tags ("a=1,b=2"), separated by tabs.
+#pragma once
+
+#include "agent/handlers/handler.h"
+#include "membership/parts/stats.h"
+#include "wire/tags.h"
+
+#include <memory>
+#include <optional>
+
+namespace quorumor {
+
+using SharedEnvironment = std::shared_ptr<const std::vector<std::string>>;
+
+struct Occasion {
+  Event event;                           // by which triggers match
+  std::vector<std::string> environment;  // "NAME=VALUE"
+  SharedEnvironment own_environment;     // further variables, about this node; may be null
+  std::string input;
+  bool is_about_member = false;  // it goes through the member queue (member_queue.h)
+  Vocabulary vocabulary = Vocabulary::both;
+
+  std::string name() const;  // the word in SERF_EVENT
+};
+
+struct HandlerMember {
+  std::string name;
+  std::string address;  // without the port, as Serf has it
+  Tags tags = {};       // Serf's role is the tag `role`
+};
+
+std::string handler_address(const Endpoint& endpoint);   // as Serf writes it: without port and brackets
+HandlerMember handler_member(const MemberView& member);  // requires: the member has an endpoint
+
+// SERF_SELF_NAME, SERF_SELF_ROLE and SERF_TAG_...: with upper-case letters, and '_' for whatever a shell does not take.
+std::vector<std::string> own_environment(const std::string& name, const Tags& tags);
+Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member);
+
+}  // namespace quorumor

@@ -1,0 +1,175 @@
+#include "agent/handlers/pending_file.h"
+
+#include "base/assert.h"
+#include "base/codec.h"
+#include "base/names.h"
+#include "crypto/primitives/hash.h"
+#include "wire/records.h"
+
+namespace quorumor {
+namespace {
+
+constexpr std::string_view kMagic = "QPEND1";
+constexpr std::size_t kFixedFieldsMost = 72;  // bytes of a record, without its names and payload
+
+enum class Record : std::uint8_t { handler = 1, run = 2, done = 3 };
+
+template <class Write>
+void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Write write) {
+  ByteVector buffer(kFixedFieldsMost + variable_bytes);
+  Writer w(buffer);
+  w.u8(static_cast<std::uint8_t>(kind));
+  write(w);
+  QUORUMOR_ASSERT(!w.failed());
+  out.insert(out.end(), w.finish().begin(), w.finish().end());
+}
+
+void write_event(Writer& w, const Event& event) {
+  w.raw(event.id);
+  w.bytes8(as_bytes(event.name));
+  w.u64(event.generation.value);
+  w.u64(event.sequence.value);
+  w.i64(unix_millis(event.sent_at));
+  w.u32(static_cast<std::uint32_t>(event.ttl.count()));
+  w.bytes8(as_bytes(event.topic));
+  w.bytes16(event.payload);
+  w.u8(event.needs_quorum ? 1 : 0);
+  w.u16(static_cast<std::uint16_t>(event.signers.size()));
+  for (const std::string& signer : event.signers) w.bytes8(as_bytes(signer));
+}
+
+// Names become environment variables of a program, so they are checked as they are on the wire.
+bool read_name(Reader& r, std::string& out) {
+  out = as_text(r.bytes8());
+  return is_valid_name(out);
+}
+
+bool read_event(Reader& r, Event& out) {
+  out.kind = Event::Kind::user_event;
+  out.id = r.array<16>();
+  if (!read_name(r, out.name)) return false;
+  out.generation = Generation{r.u64()};
+  out.sequence = Sequence{r.u64()};
+  out.sent_at = wall_from_millis(r.i64());
+  if (out.sent_at < WallTime{} || out.sent_at > kRecordTimeMax) return false;
+  out.ttl = std::chrono::milliseconds{r.u32()};
+  if (!read_name(r, out.topic)) return false;
+  out.payload = to_vector(r.bytes16());
+  out.needs_quorum = r.u8() != 0;
+  for (std::size_t signers = r.u16(); signers > 0; --signers) {
+    if (!read_name(r, out.signers.emplace_back())) return false;
+  }
+  return out.payload.size() <= limits::kEventPayload;
+}
+
+bool read_record(Reader& r, PendingFile& out) {
+  const auto kind = static_cast<Record>(r.u8());
+  const std::uint64_t number = r.u64();
+  switch (kind) {
+    case Record::handler: {
+      PendingHandler handler{{r.u64(), r.u64()}, std::string(as_text(r.bytes8()))};
+      return out.handlers.size() < Handler::kMost && out.handlers.emplace(number, std::move(handler)).second;
+    }
+    case Record::run: {
+      PendingRun run;
+      run.handler = r.u64();
+      return read_event(r, run.event) && out.runs.emplace(number, std::move(run)).second;
+    }
+    case Record::done: {
+      const auto run = out.runs.find(number);
+      if (run != out.runs.end()) run->second.is_done = true;
+      return run != out.runs.end();
+    }
+  }
+  return false;
+}
+
+// Removes the first frame from `file` and returns its records.
+std::optional<ByteVector> open_frame(const AeadKey& key, Bytes& file) {
+  Reader r(file);
+  const Bytes magic = r.raw(kMagic.size());
+  const std::uint32_t length = r.u32();
+  const Nonce192 nonce = r.array<sizeof(Nonce192)>();
+  const Bytes sealed = r.raw(length);
+  if (r.failed() || !equal(magic, as_bytes(kMagic)) || sealed.size() <= kAeadTag) return std::nullopt;
+  ByteVector records(sealed.size() - kAeadTag);
+  if (!xaead_open(records, sealed, magic, nonce, key.bytes())) return std::nullopt;
+  file = file.last(r.left());
+  return records;
+}
+
+}  // namespace
+
+HandlerKey key_of(const Handler& handler) {
+  std::string triggers;
+  for (const Trigger& trigger : handler.on) triggers += trigger.text() + '\0';
+  std::string command;
+  for (const std::string& word : handler.command) command += word + '\0';
+  return {hash_u64("quorumor handler triggers", {as_bytes(triggers)}),
+          hash_u64("quorumor handler command", {as_bytes(command)})};
+}
+
+ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
+  ByteVector out;
+  for (const auto& entry : handlers) {
+    const std::string program = entry.second.program.substr(0, 255);
+    append_record(out, Record::handler, program.size(), [&](Writer& w) {
+      w.u64(entry.first);
+      w.u64(entry.second.key.triggers);
+      w.u64(entry.second.key.command);
+      w.bytes8(as_bytes(program));
+    });
+  }
+  return out;
+}
+
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event) {
+  ByteVector out;
+  const std::size_t names = (2 + event.signers.size()) * (1 + kNameMax);
+  append_record(out, Record::run, names + event.payload.size(), [&](Writer& w) {
+    w.u64(number);
+    w.u64(handler);
+    write_event(w, event);
+  });
+  return out;
+}
+
+ByteVector encode_pending_done(std::uint64_t number) {
+  ByteVector out;
+  append_record(out, Record::done, 0, [number](Writer& w) { w.u64(number); });
+  return out;
+}
+
+AeadKey pending_key(const SigningKey& identity) {
+  AeadKey out = AeadKey::zeroed();
+  keyed_hash(out.bytes(), identity.seed().bytes(), "quorumor pending events", {});
+  return out;
+}
+
+ByteVector seal_pending_frame(const AeadKey& key, Bytes records, Rng& rng) {
+  ByteVector out(kPendingFrameOverhead + records.size());
+  const std::size_t length = records.size() + kAeadTag;
+  Nonce192 nonce;
+  rng.fill(nonce);
+  Writer w(out);
+  w.raw(as_bytes(kMagic));
+  w.u32(static_cast<std::uint32_t>(length));
+  w.raw(nonce);
+  xaead_seal(MutableBytes(out).last(length), records, as_bytes(kMagic), nonce, key.bytes());
+  return out;
+}
+
+std::optional<PendingFile> decode_pending(const AeadKey& key, Bytes file) {
+  PendingFile out;
+  Bytes left = file;
+  while (const auto records = open_frame(key, left)) {
+    for (Reader r(*records); r.left() > 0;) {
+      if (!read_record(r, out) || r.failed()) return std::nullopt;
+    }
+  }
+  if (left.size() == file.size()) return std::nullopt;
+  out.torn_bytes = left.size();
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,63 @@
+// The format of NODEDIR/pending, which holds the user events that wait for a handler (event_journal.h).
+//
+//   file     frame ...
+//   frame    "QPEND1" | length u32 | nonce 24 | records, encrypted with XChaCha20-Poly1305 (`length` bytes)
+//   record   1 | handler id u64 | triggers hash u64 | command hash u64 | program name bytes8
+//            2 | run number u64 | handler id u64 | event
+//            3 | run number u64                                         (the run is done)
+//   event    origin 16 | origin name bytes8 | generation u64 | sequence u64 | sent at i64 (ms) | TTL u32 (ms) |
+//            name bytes8 | payload bytes16 | needs quorum u8 | signer count u16 | signer name bytes8 ...
+//
+// Each write adds one frame. The first torn or damaged frame ends the file, and the frames before it count. The key is
+// derived from the node's identity, so sealing the directory protects the payloads too.
+#pragma once
+
+#include "agent/handlers/handler.h"
+#include "crypto/primitives/aead.h"
+#include "crypto/primitives/sign.h"
+
+#include <map>
+#include <optional>
+
+namespace quorumor {
+
+inline constexpr std::size_t kPendingFrameOverhead = 6 + 4 + sizeof(Nonce192) + kAeadTag;
+
+// Enough of a handler to recognize it after a restart. The command itself is not stored, and so can never run again.
+struct HandlerKey {
+  std::uint64_t triggers = 0;
+  std::uint64_t command = 0;
+  bool operator==(const HandlerKey&) const = default;
+};
+HandlerKey key_of(const Handler& handler);
+
+struct PendingHandler {
+  HandlerKey key;
+  std::string program;  // for the log
+};
+using PendingHandlers = std::map<std::uint64_t, PendingHandler>;  // by id; at most Handler::kMost
+
+// One event for one handler.
+struct PendingRun {
+  std::uint64_t handler = 0;
+  Event event;
+  bool is_done = false;
+};
+
+struct PendingFile {
+  PendingHandlers handlers;
+  std::map<std::uint64_t, PendingRun> runs;  // by number, which is the order of delivery
+  std::size_t torn_bytes = 0;
+};
+
+ByteVector encode_pending_handlers(const PendingHandlers& handlers);
+// Requires: a user event as the core delivers it.
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event);
+ByteVector encode_pending_done(std::uint64_t number);
+
+AeadKey pending_key(const SigningKey& identity);
+ByteVector seal_pending_frame(const AeadKey& key, Bytes records, Rng& rng);
+// Empty if the first frame does not open, or if a frame that opens has a malformed record.
+std::optional<PendingFile> decode_pending(const AeadKey& key, Bytes file);
+
+}  // namespace quorumor

@@ -1,0 +1,49 @@
+// The agent's log: one line per entry on stderr, for people (text) or a collector (JSON), rate-limited per key. Control
+// characters are replaced, so that text from other nodes cannot forge a line. Not thread-safe: the agent logs from one
+// thread only.
+#pragma once
+
+#include "agent/rate_limiter.h"
+#include "node/api/event_log.h"
+
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+namespace quorumor {
+
+enum class LogFormat { text, json, journal };  // journal: "<4>message", the level as sd-daemon(3) has it, and no time
+LogFormat parse_log_format(std::string_view text) noexcept;  // text unless it is another
+
+// Empty unless the text is debug, info, warning or error.
+std::optional<LogLevel> parse_log_level(std::string_view text) noexcept;
+
+class Log {
+ public:
+  // Requires: `out` outlives this. Entries below `least` are dropped and do not count towards the rate limit.
+  Log(std::FILE* out, LogFormat format, LogLevel least);
+  ~Log();  // logs how many lines were left out since the last such report
+  Log(const Log&) = delete;
+  Log& operator=(const Log&) = delete;
+
+  void set_least(LogLevel least) noexcept { least_ = least; }
+  // `key` is the kind of entry ("dead", "note"); `member` may be empty.
+  void write(Instant now, LogLevel level, std::string_view key, std::string_view message, std::string_view member = {});
+  // For the last entry of a process, which is never left out.
+  void write_last(LogLevel level, std::string_view key, std::string_view message);
+  // Logs how many entries were left out, for every key whose window is over. Call it at next_due().
+  void tell_suppressed(Instant now);
+  std::optional<Instant> next_due() const;
+
+ private:
+  struct Backend;
+  void put(LogLevel level, std::string_view key, std::string_view message, std::string_view member);
+
+  LogFormat format_;
+  LogLevel least_;
+  RateLimiter limiter_;
+  std::unique_ptr<Backend> backend_;
+};
+
+}  // namespace quorumor

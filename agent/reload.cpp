@@ -1,0 +1,49 @@
+#include "agent/reload.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+std::vector<std::string> missing_in(const std::vector<std::string>& all, const std::vector<std::string>& from) {
+  std::vector<std::string> out;
+  for (const std::string& one : from) {
+    if (std::find(all.begin(), all.end(), one) == all.end()) out.push_back(one);
+  }
+  return out;
+}
+
+std::string joined_by_commas(const std::vector<std::string>& words) {
+  std::string out;
+  for (const std::string& word : words) out += (out.empty() ? "" : ", ") + word;
+  return out;
+}
+
+}  // namespace
+
+Reload compare_settings(const AgentSettings& running, const AgentSettings& now) {
+  Reload out;
+  out.join = missing_in(running.join, now.join);
+  out.has_new_tags = running.tags != now.tags;
+  out.has_new_handlers = running.handlers != now.handlers;
+  for (const Setting& setting : all_settings()) {
+    const bool is_of_cluster = setting.table() == "bootstrap";  // counts where a cluster is started, and nowhere else
+    if (is_of_cluster || setting.key() == "log_level" || setting.text(running) == setting.text(now)) continue;
+    if (setting.key() == "join" && missing_in(now.join, running.join).empty()) continue;  // none was taken out
+    out.deferred.emplace_back(setting.key());
+  }
+  return out;
+}
+
+std::string to_sentence(const Reload& reload, const AgentSettings& now) {
+  std::string out = "configuration read again: log_level is " + now.log_level;
+  if (!reload.join.empty()) out += "; joins by " + joined_by_commas(reload.join) + " too";
+  if (reload.has_new_tags) out += "; the tags have changed";
+  if (reload.has_new_handlers) out += "; handlers: " + std::to_string(now.handlers.size());
+  if (!reload.deferred.empty()) {
+    out += "; restart the agent to apply the other changes: " + joined_by_commas(reload.deferred);
+  }
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,19 @@
+// What a running agent applies from settings that were read again: the log level, tags, handlers, and new addresses to
+// join through. All other settings are fixed at the start; changes to them are listed, so that operators know that they
+// need a restart.
+#pragma once
+
+#include "agent/config_file.h"
+
+namespace quorumor {
+
+struct Reload {
+  std::vector<std::string> join;  // new addresses
+  bool has_new_tags = false, has_new_handlers = false;
+  std::vector<std::string> deferred;  // names of changed settings that need a restart
+};
+Reload compare_settings(const AgentSettings& running, const AgentSettings& now);
+// One line for the log.
+std::string to_sentence(const Reload& reload, const AgentSettings& now);
+
+}  // namespace quorumor

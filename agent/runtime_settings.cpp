@@ -1,0 +1,21 @@
+#include "agent/runtime_settings.h"
+
+namespace quorumor {
+
+RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
+  RuntimeOptions out;
+  out.directory = settings.dir;
+  out.bind = settings.bind;
+  if (!settings.advertise.empty()) out.advertise = settings.advertise;
+  out.join = settings.join;
+  for (const std::string& text : settings.networks) out.networks.push_back(AddressRange::parse(text).value());
+  out.bootstrap = bootstrap;
+  out.parameters = settings.parameters;
+  out.config = settings.config;
+  out.tags = settings.tags;
+  out.passphrase = {settings.passphrase_file, settings.passphrase_credential};
+  out.events = {settings.quorum_events, settings.refused_events};
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,79 @@
+// All settings of an agent in one table: name, type, range, default and reason to change it. The table is used to read
+// files and flags, and to print the example and `quorumor config show`. The core's settings come from the core's table
+// (membership/parts/config_keys.h); a new entry there needs no change here.
+#pragma once
+
+#include "agent/handlers/handler.h"
+#include "agent/toml/toml_document.h"
+#include "crypto/keys/announcement.h"
+#include "membership/parts/config_keys.h"
+#include "wire/features.h"
+#include "wire/tags.h"
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+struct AgentSettings {
+  std::string preset = "lan";
+  std::string dir, advertise;           // empty: not set
+  std::vector<std::string> bind, join;  // HOST:PORT, completed
+  std::vector<std::string> networks;    // ADDRESS/LENGTH
+  std::string asn_database;             // a file; empty: none
+  std::string log = "text", log_level = "info";
+  std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
+  std::vector<std::string> quorum_events, refused_events;  // patterns of names (node/io/runtime/event_rules.h)
+  Config config;
+  ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
+  // Not in the table below, for their tables have no fixed keys, or come more than once.
+  Tags tags;
+  std::vector<Handler> handlers;  // handler_settings.h
+};
+
+class Setting {
+ public:
+  // The members of ClusterParameters.
+  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol };
+  using Member =
+      std::variant<const ConfigKey*, std::string AgentSettings::*, std::vector<std::string> AgentSettings::*, Cluster>;
+
+  constexpr Setting(std::string_view table, std::string_view key, Member member, std::string_view doc)
+      : table_(table), key_(key), member_(member), doc_(doc) {}
+
+  std::string_view table() const noexcept { return table_; }  // "", "keys", "events" or "bootstrap"
+  std::string_view key() const noexcept { return key_; }
+  std::string_view doc() const noexcept { return doc_; }
+  bool is_core() const noexcept { return std::holds_alternative<const ConfigKey*>(member_); }
+  // "a duration from 20ms to 1m".
+  std::string takes() const;
+  // Sets the value in `out`, or returns what is wrong and what is allowed; `what` names the source ("agent.toml:3:8:
+  // bind", "--bind"). On error `out` is unchanged.
+  std::optional<std::string> set(AgentSettings& out, const TomlValue& value, const std::string& what) const;
+  // The value as TOML; empty if it is not set.
+  std::optional<std::string> text(const AgentSettings& settings) const;
+
+ private:
+  std::optional<std::string> set_core(const ConfigKey& key, Config& out, const TomlValue& value) const;
+  std::optional<std::string> set_address(AgentSettings& out, const TomlValue& value, const std::string& what) const;
+  std::optional<std::string> set_networks(AgentSettings& out, const TomlValue& value) const;
+  std::optional<std::string> set_patterns(AgentSettings& out, const TomlValue& value) const;
+  std::optional<std::string> set_word(AgentSettings& out, const TomlValue& value) const;
+  std::optional<std::string> set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const;
+  std::optional<std::string> mistyped(const TomlValue& value) const;
+
+  std::string_view table_, key_;
+  Member member_;
+  std::string_view doc_;
+};
+
+// In the order of the example: the agent's own, the core's, then the tables [keys], [events] and [bootstrap].
+std::span<const Setting> all_settings();
+// nullptr if there is no setting with exactly this name.
+const Setting* find_setting(std::string_view table, std::string_view key);
+// `preset` is one of lan, wan, local.
+Config config_of_preset(std::string_view preset);
+
+}  // namespace quorumor

@@ -1,0 +1,20 @@
+find_package(CLI11 REQUIRED)
+quorumor_room(cli COLD FOLDERS agent client cluster keys manual
+  LINKS quorumor_cli_offline quorumor_agent CLI11::CLI11)
+
+# Only the program links the commit, so a new commit recompiles one line and relinks no test.
+set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cpp)
+add_custom_target(quorumor_commit BYPRODUCTS ${commit_source} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUT=${commit_source} -P ${PROJECT_SOURCE_DIR}/cmake/Commit.cmake)
+quorumor_room(cli COLD NAME build_info FOLDERS
+  SOURCES build_info.cpp ${commit_source}
+  PRIVATE_LINKS Boost::headers CapnProto::capnp Cares::cares CLI11::CLI11 fmt::fmt-header-only OpenSSL::Crypto
+    Sodium::sodium spdlog::spdlog_header_only Toml::headers)
+set_target_properties(quorumor_build_info PROPERTIES UNITY_BUILD OFF)
+add_dependencies(quorumor_build_info quorumor_commit)
+if(MaxMindDB_FOUND)
+  target_compile_definitions(quorumor_build_info PRIVATE QUORUMOR_HAS_MAXMINDDB)
+  target_link_libraries(quorumor_build_info PRIVATE MaxMindDB::MaxMindDB)
+endif()
+
+quorumor_program(quorumor SOURCES main.cpp LINKS quorumor_cli quorumor_build_info)

@@ -1,0 +1,155 @@
+#include "agent/agent.h"
+#include "cli/agent/agent_flags.h"
+#include "cli/agent/settings_report.h"
+#include "cli/common/commands.h"
+#include "cli/common/path_option.h"
+
+#include <cstdlib>
+#include <memory>
+
+namespace quorumor {
+namespace {
+
+TomlValue text_value(const std::string& text) { return {TomlValue::Kind::text, text, false, {}}; }
+
+// What the command line says, in the terms of the table of settings. A flag that was not given is empty.
+std::vector<GivenSetting> given_flags(const AgentFlags& o) {
+  std::vector<GivenSetting> out;
+  const std::pair<const char*, const std::string&> texts[] = {
+      {"preset", o.preset}, {"dir", o.dir}, {"advertise", o.advertise}, {"log", o.log}, {"log_level", o.log_level}};
+  for (const auto& [key, text] : texts) {
+    if (!text.empty()) out.push_back(given_by_flag("", key, text_value(text)));
+  }
+  const std::pair<const char*, const std::vector<std::string>&> lists[] = {{"bind", o.bind}, {"join", o.join}};
+  for (const auto& [key, texts_given] : lists) {
+    if (!texts_given.empty()) out.push_back(given_by_flag("", key, {TomlValue::Kind::texts, {}, false, texts_given}));
+  }
+  const std::pair<const char*, const std::string&> numbers[] = {{"beta", o.beta},
+                                                                {"epsilon", o.epsilon},
+                                                                {"protocol", o.protocol}};
+  for (const auto& [key, text] : numbers) {
+    if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::number, text, false, {}}));
+  }
+  const std::pair<const char*, const std::string&> keys[] = {{"passphrase_file", o.passphrase_file},
+                                                             {"passphrase_credential", o.passphrase_credential}};
+  for (const auto& [key, text] : keys) {
+    if (!text.empty()) out.push_back(given_by_flag("keys", key, text_value(text)));
+  }
+  if (!o.suite.empty()) out.push_back(given_by_flag("bootstrap", "suite", text_value(o.suite)));
+  const std::pair<const char*, const std::string&> switches[] = {{"defense", o.defense},
+                                                                 {"path_attacker", o.path_attacker}};
+  for (const auto& [key, text] : switches) {
+    if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::flag, {}, text == "on", {}}));
+  }
+  return out;
+}
+
+int run(const AgentFlags& o, const std::string& release) {
+  const auto loaded = load_agent(o);
+  if (!loaded) return report_all(loaded.error());
+  const std::vector<std::string> missing = missing_settings(loaded.value().settings);
+  Problems problems;
+  for (const std::string& key : missing) {
+    const std::string flag = "--" + key;
+    const char* const what = key == "dir" ? "the node's directory, from `quorumor node init`"
+                                          : "an address of this machine at which the others reach it";
+    problems.push_back(o.config.empty() ? flag + " is required (" + what + "); `quorumor agent --help` tells more"
+                                        : o.config + ": " + key + " is not set; set it there, or give " + flag);
+  }
+  if (!problems.empty()) return report_all(problems);
+  AgentOptions options{loaded.value().settings, o.bootstrap, {}, release};
+  if (!o.config.empty()) {
+    options.reread = [&o]() -> Result<AgentSettings, Problems> {
+      BOOST_OUTCOME_TRY(auto again, load_agent(o));
+      return std::move(again.settings);
+    };
+  }
+  return run_agent(options);
+}
+
+}  // namespace
+
+Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
+  const bool any =
+      !o.beta.empty() || !o.epsilon.empty() || !o.suite.empty() || !o.defense.empty() || !o.path_attacker.empty();
+  if (any && !o.bootstrap) {
+    return Problems{
+        "--beta, --epsilon, --suite, --defense and --path-attacker apply to the whole cluster; give them with "
+        "--bootstrap only"};
+  }
+  if (!o.protocol.empty() && !o.bootstrap) {
+    return Problems{
+        "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
+  }
+  BOOST_OUTCOME_TRY(auto effective, load_settings(o.config, given_flags(o)));
+  const char* const directory = std::getenv(kDirectoryVariable);
+  if (effective.settings.dir.empty() && directory != nullptr) {
+    effective.settings.dir = directory;
+    effective.origins["dir"] = kDirectoryVariable;
+  }
+  return effective;
+}
+
+std::vector<std::string> missing_settings(const AgentSettings& settings) {
+  std::vector<std::string> out;
+  if (settings.dir.empty()) out.emplace_back("dir");
+  if (settings.bind.empty()) out.emplace_back("bind");
+  return out;
+}
+
+void add_agent_flags(CLI::App* c, AgentFlags& o) {
+  const auto not_empty =
+      CLI::Validator([](const std::string& text) { return text.empty() ? std::string("is empty") : std::string(); },
+                     "");
+  add_path(c, "--dir", o.dir,
+           "The node's directory, from `quorumor node init` and `install`; required, unless " +
+               std::string(kDirectoryVariable) + " has it");
+  c->add_option("--bind", o.bind,
+                "HOST[:PORT] to listen on, for UDP and TCP; may repeat; port 7947 unless given; required");
+  c->add_option("--advertise", o.advertise, "HOST[:PORT] at which others reach this node; needed if --bind is 0.0.0.0")
+      ->check(not_empty);
+  c->add_option("--join", o.join, "HOST[:PORT] of a member to join through; may repeat");
+  c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
+  c->add_option("--preset", o.preset, "Timing: lan, wan or local (lan)")->check(not_empty);
+  c->add_option("--log", o.log, "Format of log lines: text, json or journal (text)")->check(not_empty);
+  c->add_option("--log-level", o.log_level, "debug, info, warning or error (info)")->check(not_empty);
+  c->add_option("--beta", o.beta, "With --bootstrap: the fraction of members that may lie, 0 to 0.333333 (0.1)")
+      ->check(not_empty);
+  c->add_option("--epsilon", o.epsilon,
+                "With --bootstrap: accepted probability of a bad draw of observers per epoch, 1e-2 to 1e-18 (1e-4)")
+      ->check(not_empty);
+  c->add_option("--suite", o.suite, "With --bootstrap: chacha20-poly1305 or aes-256-gcm (chacha20-poly1305)")
+      ->check(not_empty);
+  c->add_option("--defense", o.defense, "With --bootstrap: on, or off for plain SWIM (on)")
+      ->check(CLI::IsMember({"on", "off"}));
+  c->add_option("--path-attacker", o.path_attacker,
+                "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
+      ->check(CLI::IsMember({"on", "off"}));
+  c->add_option("--protocol", o.protocol, "With --bootstrap: 2, or 1 to admit nodes of release f2065456 too (2)")
+      ->check(not_empty);
+  c->add_option("--passphrase-file", o.passphrase_file,
+                "File with the passphrase of a sealed identity and ring ('-': standard input)")
+      ->check(not_empty);
+  c->add_option("--passphrase-credential", o.passphrase_credential,
+                "The same passphrase, from systemd's LoadCredential=")
+      ->check(not_empty);
+}
+
+void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release) {
+  auto* c = app.add_subcommand("agent", "Run the agent until Ctrl-C or `quorumor leave`");
+  auto o = std::make_shared<AgentFlags>();
+  add_path(c, "--config", o->config, "TOML configuration file; flags override it. See `quorumor config example`");
+  add_agent_flags(c, *o);
+  c->footer(
+      "Examples:\n"
+      "  quorumor agent --dir /var/lib/quorumor --bind 192.0.2.7 --bootstrap\n"
+      "  quorumor agent --dir /var/lib/quorumor --bind 0.0.0.0 --advertise 192.0.2.8 --join 192.0.2.7\n"
+      "  quorumor agent --config /etc/quorumor/agent.toml\n"
+      "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
+      "used elsewhere.\n"
+      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers and new join "
+      "addresses.");
+  c->callback([o, &chosen, release] { chosen = [o, release] { return run(*o, release); }; });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,79 @@
+#include "agent/config_text.h"
+#include "cli/agent/agent_flags.h"
+#include "cli/agent/settings_report.h"
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/common/path_option.h"
+
+#include <memory>
+
+namespace quorumor {
+namespace {
+
+struct ConfigOptions {
+  std::string file, preset;
+};
+
+int check(const AgentFlags& o) {
+  const auto loaded = load_agent(o);
+  if (!loaded) return report_all(loaded.error());
+  std::string needed;
+  for (const std::string& key : missing_settings(loaded.value().settings)) {
+    needed += (needed.empty() ? "; the agent needs --" : " and --") + key;
+  }
+  return print_answer(false, o.config + " is valid" + needed + "\n", {});
+}
+
+int show(const ConfigOptions& o) {
+  std::vector<GivenSetting> flags;
+  if (!o.preset.empty()) {
+    flags.push_back(given_by_flag("", "preset", {TomlValue::Kind::text, o.preset, false, {}}));
+  }
+  const auto settings = load_settings(o.file, flags);
+  if (!settings) return report_all(settings.error());
+  return print_answer(false, effective_text(settings.value()), {});
+}
+
+}  // namespace
+
+Result<EffectiveSettings, Problems> load_settings(const std::string& file, const std::vector<GivenSetting>& flags) {
+  std::vector<GivenSetting> given;
+  if (!file.empty()) {
+    BOOST_OUTCOME_TRY(given, read_config_file(file));
+  }
+  return resolve_settings(given, flags);
+}
+
+int report_all(const Problems& problems) {
+  int code = 2;
+  for (const std::string& problem : problems) code = report(misuse(problem));
+  return code;
+}
+
+void add_config_command(CLI::App& app, Chosen& chosen) {
+  auto* group = app.add_subcommand("config", "Check a configuration file, or show the effective settings");
+  group->require_subcommand(0, 1);
+  group->footer(
+      "Examples:\n"
+      "  quorumor config example > agent.toml\n"
+      "  quorumor config check agent.toml\n"
+      "  quorumor config show --config agent.toml --preset wan");
+  auto o = std::make_shared<ConfigOptions>();
+
+  auto* c = group->add_subcommand("check", "Validate a configuration file; exit 2 if it has errors");
+  auto flags = std::make_shared<AgentFlags>();
+  add_path(c, "FILE", flags->config, "The configuration file")->required();
+  add_agent_flags(c, *flags);
+  c->footer("Add the flags that you start the agent with.");
+  c->callback([flags, &chosen] { chosen = [flags] { return check(*flags); }; });
+
+  c = group->add_subcommand("show", "Print every setting in effect, as TOML, with its origin");
+  add_path(c, "--config", o->file, "The configuration file; without it, show the defaults");
+  c->add_option("--preset", o->preset, "lan, wan or local; overrides the file");
+  c->callback([o, &chosen] { chosen = [o] { return show(*o); }; });
+
+  c = group->add_subcommand("example", "Print a commented file with every setting and its default");
+  c->callback([&chosen] { chosen = [] { return print_answer(false, example_text(), {}); }; });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,123 @@
+// `debug bundle`: what an agent and its machine can tell, in a directory to send to whoever helps. No secrets: the API
+// has none, and the payloads of applications' events are taken out.
+#include "cli/client/admin_client.h"
+#include "cli/client/asking.h"
+#include "cli/client/json_fields.h"
+#include "cli/cluster/members_view.h"
+#include "cli/common/answer.h"
+#include "pki/files/file.h"
+#include "quorumor/version.h"
+
+#include <boost/json/serialize.hpp>
+
+#include <sys/resource.h>
+#include <sys/utsname.h>
+
+namespace quorumor {
+namespace {
+
+constexpr std::size_t kExplained = 20;  // members that are not alive
+
+struct BundleOptions {
+  std::string dir, out;
+  bool json = false;
+};
+
+std::string limit_text(int resource) {
+  rlimit limit{};
+  if (getrlimit(static_cast<__rlimit_resource>(resource), &limit) != 0) return "unknown";
+  return limit.rlim_cur == RLIM_INFINITY ? "unlimited" : std::to_string(limit.rlim_cur);
+}
+
+std::string machine_text() {
+  utsname name{};
+  static_cast<void>(uname(&name));
+  return "quorumor " + std::string(kVersionText) + "\n" + name.sysname + " " + name.release + " " + name.machine +
+         "\nopen files " + limit_text(RLIMIT_NOFILE) + "\nlocked memory " + limit_text(RLIMIT_MEMLOCK) + "\n";
+}
+
+// A line for each entry, without what applications have sent.
+std::string lines_without_payloads(const boost::json::array& events) {
+  std::string out;
+  for (boost::json::value event : events) {
+    boost::json::value* const user = event.is_object() ? event.get_object().if_contains("user_event") : nullptr;
+    if (user != nullptr && user->is_object()) user->get_object().erase("payload");
+    out += boost::json::serialize(event) + "\n";
+  }
+  return out;
+}
+
+class DebugBundle {
+ public:
+  DebugBundle(std::string dir, std::filesystem::path out) : dir_(std::move(dir)), out_(std::move(out)) {}
+
+  Fallible<void> write(const std::string& name, const std::string& content) {
+    ++files_;
+    return write_file_atomically(out_ / name, as_bytes(content), Privacy::secret);
+  }
+  Fallible<std::string> save(const std::string& name, const std::string& target) {
+    BOOST_OUTCOME_TRY(auto body, ask_agent(dir_, "GET", target));
+    BOOST_OUTCOME_TRYV(write(name, body));
+    return body;
+  }
+  std::size_t files() const noexcept { return files_; }
+
+ private:
+  std::string dir_;
+  std::filesystem::path out_;
+  std::size_t files_ = 0;
+};
+
+Fallible<void> explain_members(DebugBundle& bundle, const std::string& members) {
+  BOOST_OUTCOME_TRY(const auto all, parse_members(members));
+  std::size_t explained = 0;
+  for (const boost::json::value& value : all) {
+    if (!value.is_object() || text(value.get_object(), "state") == "alive" || explained == kExplained) continue;
+    ++explained;
+    const std::string id = text(value.get_object(), "id");
+    BOOST_OUTCOME_TRYV(bundle.save("why-" + text(value.get_object(), "name") + ".json", "/v1/why?name=" + id));
+  }
+  return success();
+}
+
+Fallible<int> write_bundle(const BundleOptions& o) {
+  if (may_exist(o.out)) return fail(o.out + " exists already; name a directory that does not");
+  BOOST_OUTCOME_TRYV(ask_status(o.dir));  // before anything is made
+  BOOST_OUTCOME_TRYV(make_private_directory(o.out));
+  DebugBundle bundle(o.dir, o.out);
+  BOOST_OUTCOME_TRYV(bundle.save("status.json", "/v1/status"));
+  BOOST_OUTCOME_TRY(const std::string members, bundle.save("members.json", "/v1/members"));
+  BOOST_OUTCOME_TRYV(bundle.save("peers.json", "/v1/peers"));
+  BOOST_OUTCOME_TRYV(bundle.save("keys.json", "/v1/keys"));
+  BOOST_OUTCOME_TRYV(bundle.save("metrics.txt", "/v1/metrics"));
+  BOOST_OUTCOME_TRYV(explain_members(bundle, members));
+  BOOST_OUTCOME_TRY(const std::string body, ask_agent(o.dir, "GET", "/v1/history"));
+  BOOST_OUTCOME_TRY(const auto history, parse_json(body));
+  if (history.is_object()) {
+    BOOST_OUTCOME_TRYV(
+        bundle.write("events.ndjson", lines_without_payloads(inner_array(history.get_object(), "events"))));
+    BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", lines_without_payloads(inner_array(history.get_object(), "log"))));
+  }
+  BOOST_OUTCOME_TRYV(bundle.write("machine.txt", machine_text()));
+  boost::json::object out;
+  out["directory"] = o.out;
+  out["files"] = bundle.files();
+  return print_answer(o.json,
+                      "Wrote " + std::to_string(bundle.files()) + " files to " + o.out +
+                          ": names, addresses and the log, but no key and no event's payload.\n",
+                      out);
+}
+
+}  // namespace
+
+void add_debug_command(CLI::App& app, Chosen& chosen) {
+  auto* group = app.add_subcommand("debug", "Collect data for a bug report");
+  group->require_subcommand(0, 1);
+  const auto o =
+      add_question<BundleOptions>(*group, chosen, "bundle",
+                                  "Write the agent's state, events and log to a new directory, without secrets",
+                                  write_bundle);
+  add_path(group->get_subcommand("bundle"), "--out", o->out, "The directory to make")->required();
+}
+
+}  // namespace quorumor

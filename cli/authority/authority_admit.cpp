@@ -1,0 +1,313 @@
+// `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/path_option.h"
+#include "cli/node/own_request.h"
+#include "membership/parts/census.h"
+#include "node/io/store/first_release.h"
+#include "node/io/store/host_port.h"
+#include "node/io/store/state_directory.h"
+#include "pki/files/system_rng.h"
+#include "pki/times.h"
+
+#include "crypto/identity/request.h"
+
+#include <boost/json/value.hpp>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int kDaysDefault = 365;
+constexpr int kDaysMax = 36'500;
+
+struct AdmitOptions {
+  std::string authority, out, passphrase_file, dir, name, renew, replace, zone, request, not_after;
+  std::vector<std::string> roles, introducers;
+  std::uint32_t members = 0;
+  int days = kDaysDefault;
+  bool json = false;
+  // What is given differs from what is empty, and from the default.
+  bool has_zone = false, has_roles = false, has_days = false;
+  bool no_roles = false;
+  bool pardon = false;
+  bool force = false;
+};
+
+// What was issued; the order only if a name went to another key.
+struct Issue {
+  Bundle bundle;
+  std::optional<AuthorityRecord> order;
+};
+
+Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
+  if (!o.not_after.empty()) {
+    if (o.has_days) return misuse("--days and --not-after exclude each other; give one of them");
+    const auto time = parse_time(o.not_after);
+    if (time) return *time;
+    return misuse("--not-after '" + o.not_after + "' is not a time; write 2026-12-31T23:59:59Z or seconds since 1970");
+  }
+  if (o.days < 1 || o.days > kDaysMax) return misuse("--days takes 1 to " + std::to_string(kDaysMax));
+  return wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
+}
+
+// What the node will check as its own --join, as far as that is possible without looking a name up.
+Fallible<void> check_introducers(const std::vector<std::string>& addresses) {
+  for (const std::string& address : addresses) {
+    BOOST_OUTCOME_TRYV(parse_seed(address, "--introduce"));
+  }
+  if (addresses.empty() || fits_introducers({addresses, 0, 0})) return success();
+  return misuse("--introduce takes at most " + std::to_string(kIntroducersMax) +
+                " addresses, about 1,000 characters in all");
+}
+
+Fallible<void> take_request(const std::string& token, Admission& admission) {
+  const auto request = parse_request_token(token);
+  if (request) {
+    admission.key = request.value().key;
+    admission.draw_tip = request.value().tip;
+    return success();
+  }
+  switch (request.error()) {
+    case RequestError::not_a_token:
+      return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");
+    case RequestError::damaged: return fail("the request token is damaged or incomplete; copy the whole line again");
+    case RequestError::bad_key:
+    case RequestError::bad_signature: break;
+  }
+  return fail("the request token is not signed by the key in it, so it is forged; ask the node's owner for the token");
+}
+
+// A mistyped --out must not destroy an identity or somebody's thesis: only an older bundle is replaced, and never a
+// node's own, which is private and is checked when it is installed.
+Fallible<void> check_bundle_place(const std::string& path) {
+  BOOST_OUTCOME_TRYV(check_names_file(path));
+  const std::filesystem::path place = path;
+  const auto folder = place.has_parent_path() ? place.parent_path() : std::filesystem::path(".");
+  if (may_exist(folder / "identity")) {
+    return fail("--out " + path + " is in a node's directory; give --dir " + shell_word(folder) +
+                " to install the credential there");
+  }
+  if (!may_exist(path)) return success();
+  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kBundleMax, Privacy::open));
+  if (!bytes || decode_bundle(*bytes)) return success();
+  return fail(path + " exists and is not a bundle; give --out another name");
+}
+
+Fallible<void> check_renew_usage(const AdmitOptions& o) {
+  if (!o.replace.empty()) return misuse("--replace goes with --name NAME and the new machine's --request or --dir");
+  if (!o.request.empty()) return misuse("--renew takes the node's key from the ledger; leave --request out");
+  if (o.dir.empty() == o.out.empty()) {
+    return misuse("--renew needs either --out FILE for the bundle or --dir NODEDIR (a node on this machine)");
+  }
+  return success();
+}
+
+Fallible<void> check_admit_usage(const AdmitOptions& o) {
+  if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
+  if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
+  if (!o.renew.empty()) return check_renew_usage(o);
+  if (o.pardon) return misuse("--pardon goes with --renew NAME");
+  if (o.dir.empty() == o.request.empty()) {
+    return misuse("give either --dir NODEDIR (a node on this machine) or --request TOKEN --out FILE");
+  }
+  if (!o.request.empty() && o.out.empty()) return misuse("--request needs --out FILE for the bundle");
+  if (o.request.empty() && !o.out.empty()) return misuse("--out goes with --request; --dir installs the bundle itself");
+  if (!o.replace.empty() && o.replace == o.out)
+    return misuse("--replace and --out name the same file; give two different files");
+  return success();
+}
+
+// What is legal but hardly meant: a credential that nobody accepts, or a role that means nothing.
+Fallible<void> check_meant(const AdmitOptions& o, const Admission& admission, WallTime now) {
+  if (o.force) return success();
+  LedgerEntry asked;
+  asked.not_after = admission.not_after;
+  asked.roles = admission.roles.value_or(asked.roles);
+  const auto doubts = admission_warnings(asked, now);
+  if (doubts.empty()) return success();
+  return misuse("nothing is issued (add --force to issue it anyway): " + doubts.front());
+}
+
+// A renewal's key is the one that the ledger bound the name to: nobody has to bring it again.
+Fallible<void> take_known_key(const AuthorityDirectory& authority, Admission& admission, bool has_directory) {
+  BOOST_OUTCOME_TRY(const auto id, authority.find_member(admission.name));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const LedgerEntry* entry = ledger.find_id(id);
+  if (entry == nullptr) {
+    return fail("the ledger has no key of " + admission.name + "; admit it with --name, --request and --out");
+  }
+  if (has_directory && admission.key != entry->identity) {
+    return fail("the directory holds another key than the ledger has for '" + entry->name +
+                "'; give that node's own directory");
+  }
+  admission.name = entry->name;
+  admission.key = entry->identity;
+  return success();
+}
+
+Fallible<Finish> hand_over_bundle(const AdmitOptions& o, const std::optional<StateDirectory>& node,
+                                  const Bundle& bundle) {
+  if (!node) return stage_file(o.out, encode_bundle(bundle));
+  return Finish([&node, &bundle] { return node->install_bundle(bundle); });
+}
+
+// The order's place is prepared, so it is last: a directory can still refuse the bundle, and then no order may be left.
+Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<StateDirectory>& node,
+                                const Reissued& both) {
+  BOOST_OUTCOME_TRY(const auto order, stage_file(o.replace, encode_record(both.order)));
+  BOOST_OUTCOME_TRY(const auto bundle, hand_over_bundle(o, node, both.bundle));
+  return Finish([order, bundle]() -> Fallible<void> {
+    BOOST_OUTCOME_TRYV(bundle());
+    return order();
+  });
+}
+
+Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority, const Admission& admission,
+                      const std::optional<StateDirectory>& node, WallTime now) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  SystemRng rng;
+  if (o.replace.empty()) {
+    const auto hand_over = [&](const Bundle& bundle) { return hand_over_bundle(o, node, bundle); };
+    BOOST_OUTCOME_TRY(auto bundle, authority.admit(admission, key, now, rng, hand_over));
+    return Issue{std::move(bundle), std::nullopt};
+  }
+  const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
+  BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over));
+  return Issue{std::move(both.bundle), std::move(both.order)};
+}
+
+Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
+  BOOST_OUTCOME_TRYV(check_admit_usage(o));
+  Admission admission;
+  admission.name = o.renew.empty() ? o.name : o.renew;
+  admission.pardon = o.pardon;
+  if (o.has_zone) admission.zone = o.zone;
+  if (o.has_roles || o.no_roles) admission.roles = o.roles;
+  BOOST_OUTCOME_TRY(admission.not_after, expiry(o, now));
+  BOOST_OUTCOME_TRYV(check_meant(o, admission, now));
+  BOOST_OUTCOME_TRYV(check_introducers(o.introducers));
+  admission.told = {o.introducers, o.members, o.members != 0 ? static_cast<std::uint32_t>(unix_seconds(now)) : 0};
+
+  std::optional<StateDirectory> node;
+  if (!o.dir.empty()) {
+    BOOST_OUTCOME_TRY(auto opened, StateDirectory::open(o.dir));
+    BOOST_OUTCOME_TRY(admission.key, opened.public_key());
+    BOOST_OUTCOME_TRY(const bool is_sealed, opened.is_sealed());
+    BOOST_OUTCOME_TRY(const auto request, own_request(opened, is_sealed));
+    if (request) admission.draw_tip = request->request.tip;
+    node = std::move(opened);
+  } else {
+    BOOST_OUTCOME_TRYV(check_bundle_place(o.out));
+  }
+  if (!o.replace.empty()) {
+    BOOST_OUTCOME_TRYV(check_order_place(o.replace));
+  }
+  if (!o.request.empty()) {
+    BOOST_OUTCOME_TRYV(take_request(o.request, admission));
+  }
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  if (!o.renew.empty()) {
+    BOOST_OUTCOME_TRYV(take_known_key(authority, admission, node.has_value()));
+  }
+  return issue(o, authority, admission, node, now);
+}
+
+std::string next_steps(const AdmitOptions& o, const Issue& issued) {
+  const std::string command = o.renew.empty() ? "install" : "renew";
+  std::string out = !o.dir.empty() ? "Installed in " + o.dir + "; a running agent takes it at its next start.\n"
+                                   : "Wrote " + o.out + "; bring it to the node and run:\n  quorumor node " + command +
+                                         " --dir NODEDIR " + shell_word(o.out) + "\n";
+  if (issued.order) {
+    out += "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
+           " (no secret); pass it to any running node of the cluster, then rotate:\n"
+           "  quorumor revoke " +
+           shell_word(o.replace) + " --dir NODEDIR\n  quorumor keys rotate --dir NODEDIR\n";
+  }
+  return out;
+}
+
+int admit(const AdmitOptions& o) {
+  const WallTime now = wall_now();
+  const auto admitted = admit_node(o, now);
+  if (!admitted) return report(admitted.error());
+  const Bundle& bundle = admitted.value().bundle;
+  const Credential& c = bundle.credential.credential;
+  auto warnings = admission_warnings(c, now);
+  if (c.has_role(kKeymasterRole) && !c.draws) warnings.push_back(keymaster_without_draws(c.name));
+  for (const std::string& warning : warnings) warn(warning);
+
+  json::object out;
+  out["label"] = bundle.label;
+  out["cluster"] = to_hex(bundle.cluster());
+  out["id"] = to_hex(c.id);
+  out["name"] = c.name;
+  out["zone"] = c.zone;
+  out["roles"] = to_array(c.roles);
+  out["serial"] = std::to_string(c.serial.value);
+  out["not_before"] = format_time(c.not_before);
+  out["not_after"] = format_time(c.not_after);
+  const bool installed = !o.dir.empty();
+  out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out;
+  if (admitted.value().order) out["replaced"] = {{"id", to_hex(admitted.value().order->id())}, {"order", o.replace}};
+  out["warnings"] = to_array(warnings);
+
+  std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +
+                     std::to_string(c.serial.value) + ", valid until " + format_time(c.not_after) + "\n";
+  for (const std::string& role : c.roles) text += "  role " + role + "\n";
+  for (const std::string& address : o.introducers) text += "  introducer " + address + "\n";
+  if (o.members != 0) text += "  about " + std::to_string(o.members) + " members live\n";
+  if (o.members != 0 && o.introducers.empty() && !o.renew.empty()) {
+    text += "  no introducers any more, if it had some: --introduce names them again\n";
+  }
+  return print_answer(o.json, text + next_steps(o, admitted.value()), out);
+}
+
+}  // namespace
+
+void add_authority_admission(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("admit", "Admit a node, renew its credential, or give its name to a new machine");
+  const auto o = std::make_shared<AdmitOptions>();
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  c->add_option("--name", o->name, "The node's name, unique in the cluster");
+  c->add_option("--renew", o->renew, "Renew this name's (or id's) credential: same id and key, a higher serial");
+  c->add_flag("--pardon", o->pardon, "With --renew: renew the credential although the node was revoked");
+  add_path(c, "--replace", o->replace,
+           "With --name: move the name to a new machine, and write the old machine's revocation to this file");
+  const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
+  c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
+  c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")
+      ->allow_extra_args(false)
+      ->each(sets(o->has_roles));
+  c->add_option(
+       "--introduce", o->introducers,
+       "HOST:PORT of a member to join through, in place of --join; may repeat (three in different networks are best)")
+      ->allow_extra_args(false);
+  c->add_option("--members", o->members, "Approximate current cluster size; lets the node detect an eclipse attack")
+      ->check(whole_number())
+      ->check(CLI::Range(1U, Census::kMost).description(""));
+  c->add_flag("--no-roles", o->no_roles, "Remove all roles");
+  c->add_option("--days", o->days, "Valid for this many days from now (365)")->each(sets(o->has_days));
+  c->add_option("--not-after", o->not_after, "Valid until: 2026-12-31T23:59:59Z, or seconds since 1970");
+  c->add_flag("--force", o->force, "Issue the credential even if it has expired or a role looks mistyped");
+  add_path(c, "--dir", o->dir, "The node's directory on this machine, to install the credential in");
+  c->add_option("--request", o->request, "The token that `quorumor node init` printed elsewhere");
+  add_path(c, "--out", o->out, "With --request or --renew: where to write the bundle for the node");
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key ('-': standard input)");
+  c->footer(
+      "Examples:\n"
+      "  quorumor authority admit --authority ~/authority --name n1 --role keymaster --dir "
+      "/var/lib/quorumor\n"
+      "  quorumor authority admit --authority ~/authority --name n2 --zone b --request qreq2-... --out "
+      "n2.bundle\n"
+      "  quorumor authority admit --authority ~/authority --renew n2 --days 365 --out n2.bundle\n"
+      "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --request qreq2-... --out "
+      "n2.bundle");
+  add_authority_common(c, o, chosen, admit);
+}
+
+}  // namespace quorumor

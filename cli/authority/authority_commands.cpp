@@ -1,0 +1,173 @@
+#include "cli/authority/authority_commands.h"
+
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/common/path_option.h"
+#include "cli/common/weak_passphrase.h"
+#include "pki/files/system_rng.h"
+#include "pki/shared_secret.h"
+
+#include <boost/json/value.hpp>
+
+#include <memory>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+// Of all the group's commands; each uses its own few.
+struct AuthorityOptions {
+  std::string authority, label, out, from, passphrase_file, secret_file;
+  bool json = false;
+};
+
+// --- init ---
+
+Fallible<AuthorityDirectory> make_authority(const AuthorityOptions& o) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  warn_if_weak(passphrase);
+  SystemRng rng;
+  if (!o.secret_file.empty()) {
+    if (!o.from.empty()) return misuse("--shared-secret-file and --from exclude each other; give one of them");
+    BOOST_OUTCOME_TRY(auto key, authority_from_file(o.secret_file, o.label));
+    return AuthorityDirectory::create(o.out, o.label, passphrase, rng, std::move(key));
+  }
+  if (o.from.empty()) return AuthorityDirectory::create(o.out, o.label, passphrase, rng);
+  BOOST_OUTCOME_TRY(const auto from, AuthorityDirectory::open(o.from));
+  return AuthorityDirectory::create_from(o.out, o.label, from, passphrase, rng);
+}
+
+std::string next_steps(const AuthorityOptions& o) {
+  const std::string dir = shell_word(o.out);
+  if (!o.secret_file.empty()) {
+    return "Nodes admit themselves with the passphrase. Before you revoke one, read their names from a node:\n"
+           "  quorumor authority learn --authority " +
+           dir + " --from NODEDIR\n";
+  }
+  return "Next, for the first node, which starts the cluster:\n"
+         "  quorumor node init --dir NODEDIR\n"
+         "  quorumor authority admit --authority " +
+         dir +
+         " --name NAME --role keymaster --dir NODEDIR\n"
+         "and the same for each other node, without --role keymaster.\n";
+}
+
+int init(const AuthorityOptions& o) {
+  const auto made = make_authority(o);
+  if (!made) return report(made.error());
+  const auto sealed = made.value().is_sealed();
+  if (!sealed) return report(sealed.error());
+  json::object out;
+  describe(out, made.value());
+  out["dir"] = o.out;
+  out["sealed"] = sealed.value();
+  return print_answer(o.json,
+                      "Made the authority '" + o.label + "' in " + o.out +
+                          (sealed.value() ? ", its key sealed with the passphrase.\n" : ", its key not sealed.\n") +
+                          "Cluster id " + to_hex(made.value().cluster()) +
+                          "\nKeep this directory offline and backed up: anyone who has it controls the cluster.\n" +
+                          next_steps(o),
+                      out);
+}
+
+// --- backup, restore ---
+
+Fallible<int> back_up(const AuthorityOptions& o) {
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  if (may_exist(o.out)) return fail(o.out + " exists, and a backup overwrites no file; give --out another name");
+  BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
+  BOOST_OUTCOME_TRY(const auto content, authority.backup());
+  const std::filesystem::path file(o.out);
+  // An interrupted backup has left the key there.
+  remove_leftovers(file.has_parent_path() ? file.parent_path() : ".", file.filename().string());
+  BOOST_OUTCOME_TRYV(write_file_atomically(file, content.view(), Privacy::secret));
+  json::object out;
+  describe(out, authority);
+  out["backup"] = o.out;
+  out["sealed"] = sealed;
+  return print_answer(o.json,
+                      "Wrote " + o.out + ": key, label and ledger of '" + authority.label() + "'.\n" +
+                          (sealed ? "It opens with the same passphrase.\n"
+                                  : "The key in it is not sealed: anyone who reads this file controls the cluster.\n") +
+                          "Make a new backup after every admission. To restore it:\n"
+                          "  quorumor authority restore --from " +
+                          shell_word(o.out) + " --out DIR\n",
+                      out);
+}
+
+Fallible<int> restore(const AuthorityOptions& o) {
+  BOOST_OUTCOME_TRY(auto bytes, read_file(o.from, kBackupBytesMax, Privacy::secret));
+  if (!bytes) return fail(o.from + " does not exist");
+  const WipedBytes content(std::move(*bytes));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::restore(o.out, content.view(), o.from));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  json::object out;
+  describe(out, authority);
+  out["dir"] = o.out;
+  out["members"] = ledger.entries().size();
+  return print_answer(
+      o.json,
+      "Restored the authority '" + authority.label() + "' with " + std::to_string(ledger.entries().size()) +
+          " members into " + o.out + ".\n" +
+          "What was decided after this backup is not in it: an admission again would give a node a second id, and a "
+          "renewal could let a revoked one in.\nBefore either, fetch the files `members` and `verdicts` from a node's "
+          "directory, and run for both\n  quorumor authority learn --authority " +
+          shell_word(o.out) + " --from FILE\n",
+      out);
+}
+
+// --- the command line ---
+
+void add_init(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("init", "Make an authority: the key that admits nodes to one cluster");
+  const auto o = std::make_shared<AuthorityOptions>();
+  c->add_option("--label", o->label, "The cluster's name, such as prod/dc1")->required();
+  add_path(c, "--out", o->out, "Directory to make")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "Seal the key with the passphrase in this file ('-': standard input)");
+  add_path(c, "--from", o->from, "Use the key of this authority for a cluster with another label");
+  add_path(c, "--shared-secret-file", o->secret_file,
+           "Derive the key from the shared secret in this file, to revoke members of such a cluster");
+  c->footer("Example:\n  quorumor authority init --label prod/dc1 --out ~/authority --passphrase-file pass.txt");
+  add_authority_common(c, o, chosen, init);
+}
+
+void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("backup", "Write key, label and ledger into one file");
+  auto o = std::make_shared<AuthorityOptions>();
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_path(c, "--out", o->out, "The file to make, mode 0600")->required();
+  c->footer("Example:\n  quorumor authority backup --authority ~/authority --out authority-2026-07-01.backup");
+  add_authority_common(c, o, chosen, [](const AuthorityOptions& options) { return finish(back_up(options)); });
+
+  c = group->add_subcommand("restore", "Make an authority's directory from a backup");
+  o = std::make_shared<AuthorityOptions>();
+  add_path(c, "--from", o->from, "The backup")->required();
+  add_path(c, "--out", o->out, "Directory to make")->required();
+  add_authority_common(c, o, chosen, [](const AuthorityOptions& options) { return finish(restore(options)); });
+}
+
+}  // namespace
+
+void add_authority_commands(CLI::App& app, Chosen& chosen) {
+  auto* group =
+      app.add_subcommand("authority", "Create an authority, admit and revoke nodes, make backups (needs no agent)");
+  group->require_subcommand(0, 1);
+  group->footer(
+      "Examples:\n"
+      "  quorumor authority init --label prod/dc1 --out ~/authority\n"
+      "  quorumor authority admit --authority ~/authority --name n1 --role keymaster --dir "
+      "/var/lib/quorumor\n"
+      "  quorumor authority list --authority ~/authority\n"
+      "  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
+  add_init(group, chosen);
+  add_authority_admission(group, chosen);
+  add_authority_views(group, chosen);
+  add_authority_orders(group, chosen);
+  add_authority_standby(group, chosen);
+  add_backup_and_restore(group, chosen);
+  add_authority_learn(group, chosen);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,167 @@
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/path_option.h"
+#include "pki/files/passphrase_source.h"
+#include "pki/times.h"
+
+#include <boost/json/value.hpp>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+struct VerdictOptions {
+  std::string authority, member, reason, out, passphrase_file;
+  std::vector<std::string> features;
+  std::uint64_t generation = 0;
+  bool json = false, anew = false;
+};
+
+Fallible<SigningKey> open_key(const AuthorityDirectory& authority, const VerdictOptions& o) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  return authority.key(passphrase);
+}
+
+Fallible<int> revoke(const VerdictOptions& o) {
+  if (!is_valid_reason(o.reason))
+    return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
+                  " printable ASCII characters: every node keeps and shows it");
+  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
+  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  const auto hand_over = [&o](const AuthorityRecord& order) { return stage_file(o.out, encode_record(order)); };
+  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew));
+  const Revocation& revocation = std::get<Revocation>(record.what);
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  if (ledger.find_id(id) == nullptr) {
+    warn("this authority has admitted no node with the id " + to_hex(id) +
+         "; if that is a typing mistake, the node that "
+         "you mean is still in the cluster");
+  }
+  json::object out;
+  out["id"] = to_hex(id);
+  out["serial"] = std::to_string(revocation.serial.value);
+  out["at"] = format_time(revocation.at);
+  out["reason"] = revocation.reason;
+  out["order"] = o.out;
+  return print_answer(o.json,
+                      "Revoked " + o.member + " (" + to_hex(id) + "), serials up to " +
+                          std::to_string(revocation.serial.value) + ".\nWrote " + o.out +
+                          " (no secret); pass it to any running node of the cluster:\n"
+                          "  quorumor revoke " +
+                          shell_word(o.out) +
+                          " --dir NODEDIR\n"
+                          "Then rotate, so that the keys that it holds become useless:\n"
+                          "  quorumor keys rotate --dir NODEDIR\n",
+                      out);
+}
+
+Fallible<int> force_leave(const VerdictOptions& o) {
+  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
+  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  const ForceLeave order{id, Generation{o.generation}, wall_from_seconds(unix_seconds(wall_now()))};
+  if (!is_valid(order)) return fail("the clock is outside 1970 to 2200; set the clock");
+  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, encode_record(authority.sign(key, order)), Privacy::open));
+  json::object out;
+  out["id"] = to_hex(id);
+  out["generation"] = std::to_string(o.generation);
+  out["order"] = o.out;
+  return print_answer(o.json,
+                      "Wrote " + o.out + ": generation " + std::to_string(o.generation) + " of " + o.member +
+                          " counts as left. Pass it to any running node:\n"
+                          "  quorumor force-leave " +
+                          shell_word(o.out) + " --dir NODEDIR\n",
+                      out);
+}
+
+Fallible<Features> parse_features(const std::vector<std::string>& names) {
+  Features out = 0;
+  for (const std::string& name : names) {
+    const auto feature = parse_feature(name);
+    if (!feature) {
+      std::string known;
+      for (const std::string& each : feature_names(kSupportedFeatures)) known += (known.empty() ? "" : ", ") + each;
+      return misuse("there is no feature '" + name + "'; this release has: " + known);
+    }
+    out |= *feature;
+  }
+  return out;
+}
+
+Fallible<int> enable(const VerdictOptions& o) {
+  BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  const FeatureOrder order{features, wall_from_seconds(unix_seconds(wall_now()))};
+  if (!is_valid(order)) return fail("the clock is outside 1970 to 2200; set the clock");
+  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, encode_record(authority.sign(key, order)), Privacy::open));
+  json::object out;
+  out["features"] = to_array(feature_names(features));
+  out["order"] = o.out;
+  return print_answer(o.json,
+                      "Wrote " + o.out +
+                          " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
+                          "undone:\n  quorumor enable " +
+                          shell_word(o.out) + " --dir NODEDIR\n",
+                      out);
+}
+
+void add_member(CLI::App* c, VerdictOptions& o) {
+  c->add_option("NAME", o.member, "The member's name, or its id")->required();
+}
+
+void add_places(CLI::App* c, VerdictOptions& o) {
+  add_path(c, "--authority", o.authority, "The authority's directory")->required();
+  add_path(c, "--out", o.out, "Where to write the signed order")->required();
+  add_path(c, "--passphrase-file", o.passphrase_file, "File with the passphrase of a sealed key ('-': standard input)");
+}
+
+}  // namespace
+
+Fallible<void> check_order_place(const std::string& path) {
+  BOOST_OUTCOME_TRYV(check_names_file(path));
+  if (!may_exist(path)) return success();
+  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kAuthorityRecordMax, Privacy::open));
+  if (!bytes || decode_record(*bytes, path)) return success();
+  return fail(path + " exists and is not an authority's order; give another name");
+}
+
+void add_authority_orders(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
+  auto o = std::make_shared<VerdictOptions>();
+  add_member(c, *o);
+  add_places(c, *o);
+  c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
+  c->add_flag("--anew", o->anew,
+              "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
+              "ledger is out of date");
+  c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
+  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(revoke(options)); });
+
+  c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");
+  o = std::make_shared<VerdictOptions>();
+  add_member(c, *o);
+  add_places(c, *o);
+  c->add_option("--generation", o->generation, "Its generation, as `quorumor members --json` shows it")
+      ->required()
+      ->check(whole_number());
+  c->footer(
+      "Example:\n  quorumor authority force-leave n2 --generation 117653645279101907 --authority ~/authority "
+      "--out n2.left");
+  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(force_leave(options)); });
+
+  c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
+  o = std::make_shared<VerdictOptions>();
+  c->add_option("FEATURE", o->features, "The features to switch on: protocol-2")->required();
+  add_places(c, *o);
+  c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
+  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(enable(options)); });
+}
+
+}  // namespace quorumor

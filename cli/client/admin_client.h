@@ -1,0 +1,53 @@
+// A blocking client for the admin socket of a node directory's agent: one request per connection. Every failure is one
+// line that says what to do.
+#pragma once
+
+#include "base/failure.h"
+#include "cli/client/http_response.h"
+
+#include <chrono>
+#include <filesystem>
+#include <optional>
+
+namespace quorumor {
+
+class AdminClient {
+ public:
+  static Fallible<AdminClient> connect(const std::filesystem::path& node_directory);
+  AdminClient(AdminClient&& other) noexcept;
+  AdminClient& operator=(AdminClient&& other) noexcept;
+  ~AdminClient();
+
+  // The body of a 2xx answer; else a failure with the agent's message. Requires, as does follow: a connection not used
+  // yet.
+  Fallible<std::string> request(std::string_view method, const std::string& target, std::string_view body = {});
+  // Opens a stream of lines; read them with next_line.
+  Fallible<void> follow(const std::string& target, std::string_view method = "GET", std::string_view body = {});
+  // Waits for the next line (without limit, or for `patience` at most if it is not zero). Empty: the agent ended the
+  // stream.
+  Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
+  void set_patience(std::chrono::seconds patience) const noexcept;
+
+ private:
+  AdminClient(int fd, std::string directory) : fd_(fd), directory_(std::move(directory)) {}
+  Fallible<void> send_request(std::string_view method, const std::string& target, std::string_view body);
+  Fallible<void> receive();
+  Fallible<void> receive_all();
+  Failure broken() const;
+  Failure refusal();  // of usage if the agent says so
+
+  int fd_ = -1;
+  std::string directory_;
+  HttpResponseReader response_;
+  bool done_ = false;
+};
+
+// One request on its own connection.
+Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std::string_view method,
+                                const std::string& target, std::string_view body = {});
+// A POST that the agent answers when its disk has written the change. It waits for over a minute, so ask for the status
+// first: that finds a stopped agent sooner.
+Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
+                              std::string_view body);
+
+}  // namespace quorumor

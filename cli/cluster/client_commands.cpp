@@ -1,0 +1,227 @@
+#include "cli/client/admin_client.h"
+#include "cli/client/admin_views.h"
+#include "cli/client/asking.h"
+#include "cli/client/json_fields.h"
+#include "cli/cluster/peers_view.h"
+#include "cli/cluster/why_view.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "node/api/json/event_json.h"
+#include "node/io/runtime/event_name.h"
+#include "pki/files/file.h"
+
+#include "base/names.h"
+#include "membership/parts/output.h"
+#include "wire/limits.h"
+
+#include <boost/json/serialize.hpp>
+
+#include <charconv>
+#include <cstdio>
+#include <memory>
+#include <thread>
+#include <vector>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kPayloadRead = 64 * 1024;     // bytes of standard input: enough to say how far over the limit
+constexpr std::chrono::seconds kLeavePatience{15};  // the agent's own deadline is 5 s, with slack
+
+struct ClientOptions {
+  std::string dir, name, payload;
+  std::string ttl = "60s";
+  std::uint64_t count = 0;
+  std::optional<std::uint64_t> since;
+  bool json = false, watch = false, is_named = false, needs_quorum = false;
+};
+
+Fallible<int> status(const ClientOptions& o) {
+  BOOST_OUTCOME_TRY(const auto object, ask_status(o.dir));
+  BOOST_OUTCOME_TRYV(print_all(o.json ? json::serialize(object) + "\n" : status_text(object)));
+  return exit_if_joined(o.dir, object);
+}
+
+Fallible<int> why(const ClientOptions& o) {
+  BOOST_OUTCOME_TRY(const auto object, ask_why(o.dir, o.name));
+  return print_all(o.json ? json::serialize(object) + "\n" : why_text(object));
+}
+
+// Counts become rates by two answers: a second apart, or while somebody watches, longer.
+Fallible<int> peers(const ClientOptions& o) {
+  constexpr std::chrono::seconds kOnce{1}, kWatching{2};
+  std::string id;
+  if (o.is_named) {
+    BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
+    id = text(member, "id");
+  }
+  const auto ask = [&]() -> Fallible<json::object> {
+    BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/peers"));
+    BOOST_OUTCOME_TRY(json::object all, parse_status(body));
+    if (!o.is_named || keep_peer(all, id)) return all;
+    return fail(o.name + " has sent nothing to this node; `quorumor peers --dir " + shell_word(o.dir) +
+                "` lists the members that have");
+  };
+  BOOST_OUTCOME_TRY(json::object before, ask());
+  if (o.json) return print_all(json::serialize(before) + "\n");
+  for (std::chrono::seconds pause = kOnce;; pause = kWatching) {
+    std::this_thread::sleep_for(pause);
+    BOOST_OUTCOME_TRY(json::object now, ask());
+    const auto seconds = static_cast<double>(pause.count());
+    const std::string shown = o.is_named ? peer_text(before, now, seconds) : peers_text(before, now, seconds);
+    if (!o.watch) return print_all(shown);
+    if (!print_now(shown + "\n")) return 0;
+    before = std::move(now);
+  }
+}
+
+Fallible<int> metrics(const ClientOptions& o) {
+  BOOST_OUTCOME_TRY(std::string body, ask_agent(o.dir, "GET", "/v1/metrics"));
+  if (body.empty() || body.back() != '\n') body += '\n';
+  return print_all(body);
+}
+
+Fallible<int> events(const ClientOptions& o) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/events" + (o.since ? "?since=" + std::to_string(*o.since) : "")));
+  for (std::uint64_t seen = 0; o.count == 0 || seen < o.count; ++seen) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line());
+    if (!line) return fail("the agent of " + o.dir + " has ended");
+    const EventView event = view_event(*line);
+    if (!event.error.empty()) return fail(event.error);
+    if (!print_now((o.json ? *line : event.text) + "\n")) return 0;  // `events | head`: the reader has enough
+  }
+  return 0;
+}
+
+// What is given, or what standard input has; of the latter never much more than an event can carry.
+Fallible<std::string> read_payload(const std::string& given) {
+  if (given != "-") return given;
+  std::string out(kPayloadRead, '\0');
+  out.resize(std::fread(out.data(), 1, out.size(), stdin));
+  if (std::ferror(stdin) != 0) return fail("cannot read the payload from standard input");
+  return out;
+}
+
+// As every other time on this command line; a number alone is seconds, as it always was here.
+Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
+  const auto with_unit = parse_duration(text);
+  double seconds = 0;
+  const char* const end = text.data() + text.size();
+  const auto [last, error] = std::from_chars(text.data(), end, seconds);
+  const bool is_number = error == std::errc{} && last == end;
+  if (with_unit) seconds = std::chrono::duration<double>(*with_unit).count();
+  if ((with_unit || is_number) && seconds >= 0.001 && seconds <= 3600.0) {  // nan is neither
+    return std::chrono::milliseconds{static_cast<std::int64_t>(seconds * 1000)};
+  }
+  return misuse("--ttl '" + text + "' is not a time from 1ms to 1h (3600 seconds), such as 30s");
+}
+
+Fallible<int> event(const ClientOptions& o) {
+  if (!is_valid_name(o.name)) {
+    return misuse("'" + o.name + "' is not an event name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
+  }
+  BOOST_OUTCOME_TRYV(check_application_name(o.name));
+  BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
+  BOOST_OUTCOME_TRY(const std::string payload, read_payload(o.payload));
+  if (payload.size() > limits::kEventPayload) {
+    const std::string least = payload.size() == kPayloadRead ? "at least " : "";
+    return misuse("the payload has " + least + std::to_string(payload.size()) + " bytes; an event carries at most " +
+                  std::to_string(limits::kEventPayload) + ": send a reference to larger data");
+  }
+  EventOrder order;
+  order.name = o.name;
+  order.payload = to_vector(as_bytes(payload));
+  order.ttl = ttl;
+  order.needs_quorum = o.needs_quorum;
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/event", event_order_json(order)));
+  json::object out;
+  out["accepted"] = true;
+  const char* const done = o.needs_quorum
+                               ? "Signed: every member gets it once, as soon as enough members have signed the same.\n"
+                               : "Sent: every member that is reached within the TTL gets it once.\n";
+  return print_answer(o.json, done, out);
+}
+
+// Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
+// directory back, so that another can be started the moment this command returns.
+Fallible<int> leave(const ClientOptions& o) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/events"));
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/leave"));
+  bool told = false;
+  bool had_joined = true;
+  for (;;) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line(kLeavePatience));
+    if (!line) break;
+    const EventView event = view_event(*line);
+    if (event.kind != "leave_done") continue;
+    had_joined = event.text.find(kLeftWithoutJoining) == std::string::npos;
+    told = had_joined;
+  }
+  json::object out;
+  out["left"] = told;
+  if (!had_joined) return print_answer(o.json, "The agent has ended; it had not joined a cluster.\n", out);
+  return print_answer(o.json,
+                      told ? "Left the cluster; the agent has ended.\n"
+                           : "The agent has ended, but could not tell the others in time: they will see a failure.\n",
+                      out);
+}
+
+// CLI11 reads -1 as the greatest number there is.
+CLI::Validator sequence_number() {
+  return CLI::Validator(
+      [](const std::string& text) {
+        const bool is_digits = text.find_first_not_of("0123456789") == std::string::npos;
+        return is_digits ? std::string() : "'" + text + "' is not a sequence number, 0 or more";
+      },
+      "", "sequence number");
+}
+
+}  // namespace
+
+void add_client_commands(CLI::App& app, Chosen& chosen) {
+  add_question<ClientOptions>(app, chosen, "status", "Show this node's state, traffic and problems", status);
+
+  auto o = add_question<ClientOptions>(app, chosen, "why", "Explain why a member has its state on this node", why);
+  app.get_subcommand("why")->add_option("NAME", o->name, "A member's name, or its id")->required();
+
+  o = add_question<ClientOptions>(app, chosen, "peers", "Show each member's use of this node's rate limits", peers);
+  auto* c = app.get_subcommand("peers");
+  c->add_option_function<std::string>(
+      "NAME", [o](const std::string& name) { o->name = name, o->is_named = true; },
+      "Only this member, by channel; a name, or an id");
+  c->add_flag("--watch", o->watch, "Refresh every two seconds until Ctrl-C");
+  c->footer(
+      "BUDGET is the used share of the member's busiest rate limit. REFUSED counts requests over a limit:\n"
+      "the member is flooding, or is in a restart loop. Members that recently forwarded forged records\n"
+      "are named below the table.");
+
+  add_question<ClientOptions>(app, chosen, "metrics", "Print counters and gauges for Prometheus", metrics);
+  auto* m = app.get_subcommand("metrics");
+  m->remove_option(m->get_option("--json"));  // it has a format of its own
+
+  o = add_question<ClientOptions>(app, chosen, "events", "Follow membership changes and events until Ctrl-C", events);
+  c = app.get_subcommand("events");
+  c->add_option("--count", o->count, "Stop after this many")->check(whole_number());
+  c->add_option("--since", o->since, "Start after this sequence number (0: all that the agent remembers)")
+      ->check(sequence_number());
+
+  o = add_question<ClientOptions>(app, chosen, "event", "Send an event to all members", event);
+  c = app.get_subcommand("event");
+  c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
+  c->add_option("PAYLOAD", o->payload, "At most 512 bytes; '-' reads standard input; none if left out");
+  c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
+  c->add_flag("--quorum", o->needs_quorum,
+              "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
+              "of fewer than four)");
+  c->footer(
+      "Members see it with `quorumor events`. Put '--' before a payload that begins with '-':\n"
+      "  quorumor event --dir n1 -- deploy --force");
+
+  add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,52 @@
+// The agent's members for people: which of them to show, and as a table.
+#pragma once
+
+#include "base/failure.h"
+
+#include <boost/json/array.hpp>
+
+#include <map>
+#include <optional>
+#include <regex>
+#include <string>
+#include <string_view>
+
+namespace quorumor {
+
+Fallible<boost::json::array> parse_members(std::string_view text);
+
+// Regular expressions (ECMAScript, without back-references) must match the whole text.
+struct MemberFilter {
+  std::optional<std::string> state, zone, role;
+  std::optional<std::regex> name;
+  std::map<std::string, std::regex> tags;  // by key: a member without that tag does not match
+  std::optional<bool> failed{};
+
+  bool matches(const boost::json::object& member) const;
+};
+Fallible<std::regex> parse_regex(const std::string& text, const std::string& option);
+boost::json::array filter_members(const boost::json::array& members, const MemberFilter& filter);
+
+// NAME STATE ADDRESS ZONE ROLE GENERATION INCARNATION SINCE, this node marked with '*'; in detail, the id and the tags
+// too.
+std::string members_text(const boost::json::array& members, bool in_detail = false);
+
+// The same again and again, for somebody who watches: members that are gone come last, and a last column says what has
+// changed at each member, for kMarked tables.
+class MembersWatch {
+ public:
+  static constexpr int kMarked = 5;
+
+  std::string next(const boost::json::array& members, bool in_detail = false);
+
+ private:
+  struct Seen {
+    std::string state, generation;
+    std::string news;
+    int marked = 0;  // for so many tables more
+  };
+  std::map<std::string, Seen> seen_;  // by id
+  bool is_first_ = true;
+};
+
+}  // namespace quorumor

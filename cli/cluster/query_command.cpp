@@ -1,0 +1,133 @@
+// `query`: asks members, and prints their answers as they come.
+#include "cli/client/admin_client.h"
+#include "cli/client/asking.h"
+#include "cli/client/json_fields.h"
+#include "cli/cluster/members_view.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/table.h"
+#include "node/api/json/event_json.h"
+#include "node/api/json/query_json.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+struct QueryFlags {
+  std::string dir, name, payload, timeout = "10s";
+  std::vector<std::string> nodes, tags;
+  bool json = false, no_ack = false;
+};
+
+// Members compare values, and evaluate nobody's expression (services/events/selection.h): the values that match are
+// found here.
+Fallible<std::vector<std::string>> matching_values(const boost::json::array& members, const std::string& key,
+                                                   const std::string& expression) {
+  BOOST_OUTCOME_TRY(const std::regex wanted, parse_regex(expression, "--tag"));
+  std::vector<std::string> out;
+  for (const boost::json::value& member : members) {
+    if (!member.is_object()) continue;
+    const boost::json::value* const value = inner(member.get_object(), "tags").if_contains(key);
+    if (value == nullptr || !value->is_string() || !std::regex_match(text_of(*value), wanted)) continue;
+    out.push_back(text_of(*value));
+  }
+  std::sort(out.begin(), out.end());
+  out.erase(std::unique(out.begin(), out.end()), out.end());
+  if (out.empty()) return fail("no member has a tag " + key + " that matches '" + expression + "'");
+  return out;
+}
+
+Fallible<Question> question_of(const QueryFlags& o) {
+  Question out;
+  out.name = o.name;
+  out.payload = to_vector(as_bytes(o.payload));
+  out.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*parse_duration(o.timeout));
+  out.of.names = o.nodes;
+  out.of.wants_acks = !o.no_ack;
+  if (o.tags.empty()) return out;
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
+  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
+  for (const std::string& tag : o.tags) {
+    const std::size_t equals = tag.find('=');
+    if (equals == std::string::npos || equals == 0) {
+      return misuse("--tag '" + tag + "' must have the form KEY=REGEX, such as role=web");
+    }
+    BOOST_OUTCOME_TRY(auto values, matching_values(members, tag.substr(0, equals), tag.substr(equals + 1)));
+    out.of.tags[tag.substr(0, equals)] = std::move(values);
+  }
+  return out;
+}
+
+// "n2: up 3 days"; further lines of an answer are indented. Empty: there is nothing to say yet.
+std::string answer_line(const boost::json::object& answer) {
+  const std::string status = text(answer, "status");
+  if (status != "answered" && status != "failed") return {};
+  std::string said;
+  if (const auto* payload = answer.if_contains("payload"); payload != nullptr && payload->is_string()) {
+    said = (text(answer, "payload_encoding") == "base64" ? "base64:" : "") + text_of(*payload);
+  }
+  while (!said.empty() && said.back() == '\n') said.pop_back();
+  std::string out = text(answer, "member") + ": " + (status == "failed" ? "its handler has failed: " : "");
+  std::size_t from = 0;
+  for (std::size_t end = 0; (end = said.find('\n', from)) != std::string::npos; from = end + 1) {
+    out += printable(said.substr(from, end - from)) + "\n  ";
+  }
+  out += printable(said.substr(from)) + "\n";
+  if (is_true(answer, "truncated")) {
+    out += "  [truncated: an answer carries at most " + std::to_string(limits::kAnswer) + " bytes]\n";
+  }
+  return out;
+}
+
+std::string summary(const boost::json::object& end, std::size_t without_handler) {
+  std::string out = text(end, "answered") + " of " + text(end, "asked") + " answered";
+  if (without_handler > 0) out += " (" + std::to_string(without_handler) + " without a handler for it)";
+  const std::string missing = list(end, "no_answer");
+  return out + (inner_array(end, "no_answer").empty() ? "" : "; no answer: " + missing) + "\n";
+}
+
+Fallible<int> query(const QueryFlags& o) {
+  BOOST_OUTCOME_TRY(const Question question, question_of(o));
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
+  std::size_t without_handler = 0;
+  for (;;) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line());
+    if (!line) return fail("the agent of " + o.dir + " has ended before the query");
+    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
+    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
+    if (said.contains("error")) return fail(text(said, "error"));
+    const bool is_over = said.contains("asked");
+    without_handler += text(said, "status") == "received" ? 1 : 0;
+    const bool is_nobody = is_over && number(said, "asked") == 0;
+    const std::string shown = is_nobody ? "" : is_over ? summary(said, without_handler) : answer_line(said);
+    if (!print_now(o.json ? *line + "\n" : shown)) return 0;
+    if (is_nobody) return fail("no live member is selected; `quorumor members` lists all");
+    if (!is_over) continue;
+    // Without acknowledgements silence says nothing.
+    return inner_array(said, "no_answer").empty() || o.no_ack ? 0 : 1;
+  }
+}
+
+}  // namespace
+
+void add_query_command(CLI::App& app, Chosen& chosen) {
+  const auto o =
+      add_question<QueryFlags>(app, chosen, "query", "Send a query to members and print their answers", query);
+  auto* c = app.get_subcommand("query");
+  c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
+  c->add_option("PAYLOAD", o->payload, "Passed to handlers on standard input; optional");
+  c->add_option("--node", o->nodes, "Ask only this member, by its name; may repeat")->allow_extra_args(false);
+  c->add_option("--tag", o->tags, "KEY=REGEX: ask only members whose tag matches as a whole; may repeat")
+      ->allow_extra_args(false);
+  c->add_option("--timeout", o->timeout, "How long to wait for answers")
+      ->capture_default_str()
+      ->check(duration_between(1ms, 1h));
+  c->add_flag("--no-ack", o->no_ack, "Members without a handler do not acknowledge the query");
+  c->footer(
+      "The command ends when all selected members have answered. Exit 1 if some do not.\n"
+      "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.");
+}
+
+}  // namespace quorumor

@@ -1,0 +1,259 @@
+// Commands for scripts and for whoever is on call: wait, check, reachability, rtt, monitor.
+#include "agent/log.h"
+#include "cli/agent/check_view.h"
+#include "cli/client/admin_client.h"
+#include "cli/client/asking.h"
+#include "cli/client/json_fields.h"
+#include "cli/cluster/members_view.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/table.h"
+#include "node/api/json/query_json.h"
+#include "node/api/log_ring.h"
+#include "node/io/runtime/own_queries.h"
+#include "pki/files/file.h"
+
+#include <filesystem>
+#include <thread>
+
+namespace quorumor {
+namespace {
+
+struct WaitOptions {
+  std::string dir, state = "alive", timeout = "60s";
+  std::int64_t members = 1;
+  bool json = false;
+};
+
+struct CheckOptions {
+  std::string dir, epoch_age;
+  CheckLimits limits;
+  bool json = false;
+};
+
+struct ReachOptions {
+  std::string dir, name, other;
+  bool json = false;
+};
+
+struct MonitorOptions {
+  std::string dir, level = "info";
+  bool json = false;
+};
+
+// Why the wait is not over; empty: it is.
+std::string still_missing(const WaitOptions& o) {
+  const auto status = ask_status(o.dir);
+  if (!status) return status.error().message;
+  if (!is_true(status.value(), "joined")) return "this node has not joined a cluster";
+  const std::int64_t failed = o.state == "alive" ? number(inner(status.value(), "failed"), "alive") : 0;
+  const std::int64_t found = number(inner(status.value(), "counts"), o.state) - failed;
+  if (found >= o.members) return {};
+  return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;
+}
+
+// An agent that does not run yet is waited for too: a script may have started it just now.
+Fallible<int> wait_for(const WaitOptions& o) {
+  constexpr std::chrono::milliseconds kPause{100};
+  const auto until = std::chrono::steady_clock::now() + *parse_duration(o.timeout);
+  for (;;) {
+    const std::string missing = still_missing(o);
+    if (missing.empty()) break;
+    if (std::chrono::steady_clock::now() >= until) return fail("after " + o.timeout + ": " + missing);
+    std::this_thread::sleep_for(kPause);
+  }
+  boost::json::object out;
+  out["state"] = o.state;
+  out["members"] = o.members;
+  return print_answer(o.json,
+                      "At least " + std::to_string(o.members) + (o.members == 1 ? " member is " : " members are ") +
+                          o.state + ".\n",
+                      out);
+}
+
+std::string rtt_text(std::int64_t us) {
+  return std::to_string(us / 1000) + "." + std::to_string(us % 1000 + 1000).substr(1, 2) + "ms";
+}
+
+std::string rtt_text(const boost::json::object& member) {
+  return is_null(member, "round_trip_us") ? "-" : rtt_text(number(member, "round_trip_us"));
+}
+
+std::string answer_text(const boost::json::object& member) {
+  const std::string path = text(member, "answers");
+  if (path == "relay") return "by relays only";
+  if (path == "tls") return "over TLS only";
+  return path == "none" ? "no" : path;
+}
+
+// Everybody that should answer: the others that are not gone.
+Fallible<boost::json::array> others_of(const std::string& dir) {
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/members"));
+  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
+  boost::json::array out;
+  for (const boost::json::value& value : members) {
+    if (!value.is_object() || is_true(value.get_object(), "self")) continue;
+    const std::string state = text(value.get_object(), "state");
+    if (state != "left" && state != "evicted") out.push_back(value);
+  }
+  return out;
+}
+
+Fallible<int> check(const CheckOptions& o) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/keys"));
+  BOOST_OUTCOME_TRY(const auto keys, parse_json(body));
+  CheckLimits limits = o.limits;
+  if (!o.epoch_age.empty()) limits.epoch_age = parse_duration(o.epoch_age);
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(o.dir, error);
+  const auto free = error ? std::nullopt : std::optional<std::uint64_t>(space.available);
+  auto findings = find_faults(status, keys.is_object() ? keys.get_object() : boost::json::object{}, free, limits);
+  BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
+  findings.push_back(find_closed_paths(others));
+  const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
+  return is_all_well(findings) ? printed : 1;
+}
+
+Fallible<int> reachability(const ReachOptions& o) {
+  BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
+  std::vector<Row> rows;
+  std::size_t direct = 0, expected = 0;  // nobody expects an answer of the dead
+  for (const boost::json::value& value : others) {
+    const boost::json::object& m = value.get_object();
+    const bool is_expected = text(m, "state") != "dead";
+    expected += is_expected ? 1 : 0;
+    direct += is_expected && text(m, "answers") == "direct" ? 1 : 0;
+    rows.push_back({text(m, "name"), text(m, "state"), answer_text(m),
+                    is_null(m, "heard_ms") ? "never" : format_age(number(m, "heard_ms")) + " ago", rtt_text(m)});
+  }
+  std::sort(rows.begin(), rows.end());
+  const std::string summary = std::to_string(direct) + " of " + std::to_string(expected) +
+                              (expected == 1 ? " member answers" : " members answer") + " this node directly.\n";
+  boost::json::object out;
+  out["direct"] = direct;
+  out["members"] = others;
+  const int printed =
+      print_answer(o.json,
+                   (rows.empty() ? "" : render_table({"NAME", "STATE", "ANSWERS", "HEARD", "RTT"}, rows)) + summary,
+                   out);
+  return direct == expected ? printed : 1;
+}
+
+// What the member `o.name` says of its own round trips.
+Fallible<int> claimed_rtt(const ReachOptions& o) {
+  Question question;
+  question.name = kRoundTripQuery;
+  question.payload = to_vector(as_bytes(o.other));
+  question.of.names = {o.name};
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
+  for (;;) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line());
+    if (!line) return fail("the agent of " + o.dir + " has ended");
+    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
+    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
+    const std::string status = text(said, "status"), answer = text(said, "payload");
+    if (said.contains("error")) return fail(text(said, "error"));
+    if (said.contains("asked")) {
+      return fail(number(said, "asked") == 0 ? "no live member '" + o.name + "'; `quorumor members` lists all"
+                                             : o.name + " has not answered");
+    }
+    if (status == "received") return fail(o.name + " runs a release that does not answer this question");
+    if (status == "failed") return fail(o.name + " cannot tell: " + printable(answer));
+    if (status != "answered") continue;
+    const std::int64_t us = number(said, "payload");
+    const bool is_time = us >= 0 && us <= 3'600'000'000 && std::to_string(us) == answer;  // an hour at most
+    if (!is_time) return fail(o.name + " has answered nonsense: " + printable(answer));
+    boost::json::object out;
+    out["from"] = o.name;
+    out["member"] = o.other;
+    out["round_trip_us"] = us;
+    return print_answer(o.json, rtt_text(us) + " (as " + o.name + " says)\n", out);
+  }
+}
+
+Fallible<int> rtt(const ReachOptions& o) {
+  if (!o.other.empty()) return claimed_rtt(o);
+  BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
+  if (is_true(member, "self")) {
+    return fail(o.name + " is this node; `quorumor members --dir " + shell_word(o.dir) + "` lists the others");
+  }
+  if (const std::string state = text(member, "state"); state == "dead" || state == "left" || state == "evicted") {
+    return fail(o.name + " has gone (" + state + "); `quorumor why " + o.name + "` says more");
+  }
+  if (is_null(member, "round_trip_us")) {
+    return fail("too few round trips to " + o.name + " are measured yet; a node probes one member a period");
+  }
+  const std::int64_t us = number(member, "round_trip_us");
+  boost::json::object out;
+  out["member"] = text(member, "name");
+  out["round_trip_us"] = us;
+  return print_answer(o.json, rtt_text(us) + "\n", out);
+}
+
+Fallible<int> monitor(const MonitorOptions& o) {
+  const LogLevel least = parse_log_level(o.level).value_or(LogLevel::info);
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/log"));
+  for (;;) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line());
+    if (!line) return fail("the agent of " + o.dir + " has ended");
+    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
+    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
+    if (said.contains("error")) return fail(text(said, "error"));
+    if (parse_log_level(text(said, "level")).value_or(LogLevel::error) < least) continue;
+    std::string level = text(said, "level");
+    level.resize(std::max<std::size_t>(level.size(), 7), ' ');
+    const std::string shown = text(said, "time") + " " + level + " " + printable(text(said, "message"));
+    if (!print_now((o.json ? *line : shown) + "\n")) return 0;
+  }
+}
+
+void add_check(CLI::App& app, Chosen& chosen) {
+  const auto o =
+      add_question<CheckOptions>(app, chosen, "check", "Run health checks on this node; exit 1 if one fails", check);
+  auto* c = app.get_subcommand("check");
+  c->add_option("--suspects", o->limits.suspects, "Maximum number of members in doubt")->capture_default_str();
+  c->add_option("--credential-days", o->limits.credential_days, "Minimum days until the credential expires")
+      ->capture_default_str();
+  c->add_option("--epoch-age", o->epoch_age, "Maximum age of the cluster's key, such as 2160h (no limit)")
+      ->check(duration_between(1s, 87'600h));
+  c->add_option("--health", o->limits.health, "Maximum local health score, 0 (best) to 7")->capture_default_str();
+  c->add_option("--lost", o->limits.lost_percent, "Maximum percentage of datagrams dropped by the kernel")
+      ->capture_default_str();
+  c->add_option("--disk-free", o->limits.disk_free_mb, "Minimum free disk space, in megabytes")->capture_default_str();
+}
+
+}  // namespace
+
+void add_watch_commands(CLI::App& app, Chosen& chosen) {
+  const auto w = add_question<WaitOptions>(app, chosen, "wait",
+                                           "Wait until this node has joined and sees enough members", wait_for);
+  auto* c = app.get_subcommand("wait");
+  c->add_option("--members", w->members, "Number of members to wait for, including this node")
+      ->capture_default_str()
+      ->check(whole_number());
+  c->add_option("--state", w->state, "The state that they must have")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"alive", "unconfirmed", "suspect", "unreachable", "dead", "left", "evicted"}));
+  c->add_option("--timeout", w->timeout, "Exit 1 after this time")
+      ->capture_default_str()
+      ->check(duration_between(1ms, 24h));
+
+  add_check(app, chosen);
+  add_question<ReachOptions>(
+      app, chosen, "reachability",
+      "Show how this node reaches each member; exit 1 if a live member is not directly reachable", reachability);
+  const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round-trip time to a member", rtt);
+  c = app.get_subcommand("rtt");
+  c->add_option("NAME", r->name, "A member's name")->required();
+  c->add_option("OTHER", r->other, "Ask NAME for its round-trip time to this member; the answer cannot be verified");
+  const auto m = add_question<MonitorOptions>(app, chosen, "monitor", "Follow the agent's log until Ctrl-C", monitor);
+  app.get_subcommand("monitor")
+      ->add_option("--level", m->level, "Lowest level to show, regardless of log_level")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
+}
+
+}  // namespace quorumor

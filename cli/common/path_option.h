@@ -1,0 +1,23 @@
+// An option that names a file or directory. An empty value is refused: it usually comes from an unset variable in a
+// script, and must not mean the current directory.
+#pragma once
+
+#include "cli/common/cli11.h"
+
+#include <string>
+
+namespace quorumor {
+
+inline CLI::Option* add_path(CLI::App* command, const std::string& name, std::string& into, const std::string& help) {
+  const auto not_empty = [](const std::string& path) { return path.empty() ? std::string("is empty") : std::string(); };
+  return command->add_option(name, into, help)->check(not_empty);
+}
+
+inline constexpr const char* kDirectoryVariable = "QUORUMOR_DIR";
+
+// --dir NODEDIR of a command; the environment may have it.
+inline CLI::Option* add_node_directory(CLI::App* command, std::string& into, const std::string& help) {
+  return add_path(command, "--dir", into, help)->envname(kDirectoryVariable);
+}
+
+}  // namespace quorumor

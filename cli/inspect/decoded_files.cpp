@@ -1,0 +1,274 @@
+// The files of a node's and an authority's directory, and what operators pass on.
+#include "base/codec.h"
+#include "base/duration_text.h"
+#include "base/utf8.h"
+#include "cli/inspect/decoded.h"
+#include "crypto/identity/authority.h"
+#include "crypto/identity/request.h"
+#include "defense/certificate/certificate.h"
+#include "membership/table/floor_record.h"
+#include "membership/table/member_log.h"
+#include "membership/table/precedence.h"
+#include "node/io/store/first_release.h"
+#include "node/io/store/generation_file.h"
+#include "pki/authority_record.h"
+#include "pki/files/sealed_file.h"
+#include "services/revocation/verdict_file.h"
+
+#include <boost/json/array.hpp>
+
+#include <array>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::array<std::string_view, 5> kSecretMagics = {"QIDEN1", "QAUTH1", "QSEAL1", kSealedIdentity.magic,
+                                                           kSealedRing.magic};
+
+bool begins_with(Bytes bytes, std::string_view magic) { return as_text(bytes).substr(0, magic.size()) == magic; }
+
+// A ring, a snapshot and a verdict file name their cluster behind six characters.
+ClusterId cluster_named_in(Bytes bytes) {
+  Reader r(bytes);
+  r.raw(6);
+  return r.array<32>();
+}
+
+json::value record_value(RumorKind kind, Bytes record) {
+  if (is_signed(kind) && !is_signed_record(record)) return nullptr;
+  auto fields = decoded_record(kind, is_signed(kind) ? content_of(record) : record);
+  return fields ? json::value(std::move(*fields)) : json::value(json::string(to_hex(record)));
+}
+
+std::optional<json::object> decoded_bundle(Bytes bytes) {
+  const auto bundle = decode_bundle(bytes);
+  if (!bundle) return std::nullopt;
+  json::object out;
+  out["format"] = "bundle";
+  out["label"] = bundle.value().label;
+  out["cluster"] = to_hex(bundle.value().cluster());
+  out["authority"] = to_hex(bundle.value().authority);
+  out["endorsements"] = bundle.value().endorsements.size();
+  out["credential"] = *decoded_record(RumorKind::credential, bundle.value().credential.content);
+  const Introducers told = bundle.value().told();
+  if (!told.empty()) out["introducers"] = json::array(told.addresses.begin(), told.addresses.end());
+  if (told.members != 0) out["members"] = told.members;
+  return out;
+}
+
+std::optional<json::object> decoded_token(Bytes bytes) {
+  std::string_view text = as_text(bytes);
+  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.remove_suffix(1);
+  const auto request = parse_request_token(text);
+  if (!request) return std::nullopt;
+  json::object out;
+  out["format"] = "request token";
+  out["identity_key"] = to_hex(request.value().key);
+  out["tip_of_draws"] = request.value().tip ? to_hex(*request.value().tip) : "none";
+  return out;
+}
+
+std::optional<json::object> decoded_order(Bytes bytes) {
+  const auto order = decode_record(bytes, "FILE");
+  if (!order) return std::nullopt;
+  json::object out;
+  out["format"] = "order of an authority";
+  out["label"] = order.value().label;
+  out["cluster"] = to_hex(order.value().cluster());
+  out["authority"] = to_hex(order.value().authority);
+  out["endorsements"] = order.value().endorsements.size();
+  out[rumor_name(order.value().kind())] = *decoded_record(order.value().kind(), order.value().content);
+  return out;
+}
+
+json::array entries_json(const std::vector<Keyring::Entry>& entries) {
+  json::array out;
+  for (const Keyring::Entry& entry : entries) {
+    json::object one = *decoded_record(RumorKind::announcement, entry.announcement.content);
+    one["epoch_tag"] = entry.has_key() ? to_hex(entry.secrets.tag) : "none";
+    one["key"] = entry.has_key() ? "present, not shown" : "none";
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
+std::optional<json::object> decoded_ring(Bytes bytes) {
+  const auto ring = Keyring::deserialize(cluster_named_in(bytes), bytes);
+  if (!ring) return std::nullopt;
+  json::object out;
+  out["format"] = "ring";
+  out["cluster"] = to_hex(ring.value().cluster());
+  out["retired_through"] = std::to_string(ring.value().retired_floor().value);
+  out["epochs"] = entries_json(ring.value().entries());
+  out["retired"] = entries_json(ring.value().retired());
+  out["links"] = ring.value().remembered().size();
+  return out;
+}
+
+json::object snapshot_json(const ClusterId& cluster, const Snapshot& held) {
+  json::object out;
+  out["format"] = "snapshot";
+  out["cluster"] = to_hex(cluster);
+  out["live_peak"] = held.live_peak;
+  out["heard_peak"] = held.heard_peak;
+  json::array anchors;
+  for (const NodeId& id : held.anchors) anchors.emplace_back(to_hex(id));
+  out["anchors"] = std::move(anchors);
+  out["event_windows"] = held.events ? held.events->delivered.size() : held.windows.size();
+  json::array members;
+  for (const SnapshotRecord& member : held.members) {
+    if (is_floor_record(member)) continue;
+    json::object one;
+    one["credential"] = record_value(RumorKind::credential, member.credential);
+    one["core"] = record_value(RumorKind::core, member.core);
+    one["body"] = record_value(RumorKind::body, member.body);
+    if (member.gone) one[to_string(member.gone->state)] = to_text(member.gone->since);
+    members.push_back(std::move(one));
+  }
+  out["members"] = std::move(members);
+  out["forgotten"] = held.floors.size();
+  return out;
+}
+
+std::optional<json::object> decoded_members(Bytes bytes) {
+  const ClusterId cluster = cluster_named_in(bytes.subspan(std::min(bytes.size(), kPieceHead)));
+  const auto log = decode_members(cluster, bytes);
+  if (!log) return std::nullopt;
+  return snapshot_json(cluster, log.value().snapshot);
+}
+
+// One piece of a file of members.
+std::optional<json::object> decoded_snapshot(Bytes bytes) {
+  const auto decode = is_first_snapshot(bytes) ? decode_first_snapshot : decode_snapshot;
+  const auto snapshot = decode(cluster_named_in(bytes), bytes);
+  if (!snapshot) return std::nullopt;
+  return snapshot_json(cluster_named_in(bytes), snapshot.value());
+}
+
+std::optional<json::object> decoded_verdicts(Bytes bytes) {
+  const auto verdicts = decode_verdicts(cluster_named_in(bytes), bytes);
+  if (!verdicts) return std::nullopt;
+  json::object out;
+  out["format"] = "verdicts";
+  out["cluster"] = to_hex(cluster_named_in(bytes));
+  json::array records;
+  for (const VerdictRecord& verdict : verdicts.value()) {
+    json::object one;
+    one[rumor_name(verdict.kind)] = record_value(verdict.kind, verdict.record);
+    records.push_back(std::move(one));
+  }
+  out["records"] = std::move(records);
+  return out;
+}
+
+std::optional<json::object> decoded_generation(Bytes bytes) {
+  const auto generation = decode_generation(bytes);
+  if (!generation) return std::nullopt;
+  json::object out;
+  out["format"] = "generation";
+  out["generation"] = std::to_string(generation->value);
+  return out;
+}
+
+json::object death_json(const Certificate::Death& death) {
+  json::object out;
+  out["announcement"] = record_value(RumorKind::announcement, death.announcement);
+  out["keymaster"] = record_value(RumorKind::credential, death.keymaster);
+  out["members"] = death.members;
+  out["suspected"] = to_text(death.suspected);
+  out["probed"] = to_text(death.probed);
+  json::array observers, accusers;
+  for (const Certificate::Ranked& ranked : death.ranked) {
+    observers.push_back(json::string(to_hex(ranked.id) + (ranked.out_of_reach ? ", out of reach" : "")));
+  }
+  for (const Certificate::Accuser& accuser : death.accusers) {
+    json::object one;
+    one["credential"] = record_value(RumorKind::credential, accuser.credential);
+    one["core"] = record_value(RumorKind::core, accuser.core);
+    one["accusation"] = record_value(RumorKind::accusation, accuser.accusation);
+    accusers.push_back(std::move(one));
+  }
+  out["observers"] = std::move(observers);
+  out["accusers"] = std::move(accusers);
+  return out;
+}
+
+std::optional<json::object> decoded_certificate(Bytes bytes) {
+  const auto file = decode_certificate(bytes);
+  if (!file) return std::nullopt;
+  const Certificate& c = file->certificate;
+  json::object out;
+  out["format"] = "certificate";
+  out["cluster"] = to_hex(c.cluster);
+  out["verdict"] = to_string(c.verdict);
+  out["at"] = to_text(c.at);
+  out["credential"] = record_value(RumorKind::credential, c.credential);
+  out["core"] = record_value(RumorKind::core, c.core);
+  out["endorsements"] = c.endorsements.size();
+  if (c.death) out["death"] = death_json(*c.death);
+  if (!c.record.empty()) out["record"] = record_value(kind_of(c.verdict), c.record);
+  out["maker"] = record_value(RumorKind::credential, c.maker);
+  return out;
+}
+
+struct FileFormat {
+  std::string_view magic, name;
+  std::optional<json::object> (*decode)(Bytes);
+};
+
+const FileFormat* format_of(Bytes file) noexcept {
+  static constexpr FileFormat kFormats[] = {
+      {"QBNDL", "a bundle", decoded_bundle},
+      {"qreq1-", "a request token", decoded_token},
+      {"qreq2-", "a request token", decoded_token},
+      {"QRECD", "an order", decoded_order},
+      {"QRING", "a ring", decoded_ring},
+      {"QMEMS1", "a snapshot", decoded_members},
+      {"QSNAP", "a snapshot", decoded_snapshot},
+      {"QVERD", "a file of verdicts", decoded_verdicts},
+      {"QGENR", "a generation", decoded_generation},
+      {"QCERT", "a certificate", decoded_certificate},
+  };
+  for (const FileFormat& format : kFormats) {
+    if (begins_with(file, format.magic)) return &format;
+  }
+  return nullptr;
+}
+
+// Without keys, a datagram is known only by its first byte, which may be a letter.
+bool is_plain_text(Bytes bytes) {
+  std::string text(as_text(bytes));
+  std::erase(text, '\r');
+  return is_printable_utf8(text);
+}
+
+}  // namespace
+
+bool is_secret_file(Bytes bytes) noexcept {
+  return std::any_of(kSecretMagics.begin(), kSecretMagics.end(),
+                     [&](std::string_view magic) { return begins_with(bytes, magic); });
+}
+
+std::string_view file_format_name(Bytes file) noexcept {
+  const FileFormat* const format = format_of(file);
+  return format != nullptr ? format->name : std::string_view();
+}
+
+std::optional<json::object> decoded_file(Bytes file) {
+  const FileFormat* const format = format_of(file);
+  return format != nullptr ? format->decode(file) : std::nullopt;
+}
+
+std::optional<json::object> decoded_bytes(Bytes bytes, const DatagramKeys* keys) {
+  if (is_secret_file(bytes)) return std::nullopt;
+  if (format_of(bytes) != nullptr) return decoded_file(bytes);
+  if (auto rumor = decoded_rumor(bytes)) return rumor;
+  if (auto message = decoded_message(bytes)) return message;
+  if (auto introduction = decoded_introduction(bytes)) return introduction;
+  if (auto stream = decoded_stream(bytes)) return stream;
+  return is_plain_text(bytes) ? std::nullopt : decoded_datagram(bytes, keys);
+}
+
+}  // namespace quorumor

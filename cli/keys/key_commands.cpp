@@ -1,0 +1,282 @@
+#include "cli/client/admin_client.h"
+#include "cli/client/json_fields.h"
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/common/number_option.h"
+#include "cli/keys/rotation.h"
+#include "cli/node/node_commands.h"
+#include "node/api/json/keys_json.h"
+#include "node/api/json/orders_json.h"
+#include "pki/authority_directory.h"
+#include "pki/times.h"
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+struct KeyOptions {
+  std::string dir, chain, suite, beta, epsilon, defense, path_attacker, interval, authority, member, reason,
+      passphrase_file;
+  std::string timeout = "60s";
+  std::uint64_t epoch = 0;
+  bool keep = false;
+  bool watch = false;
+  bool json = false;
+};
+
+std::string rotate_body(const KeyOptions& o) {
+  json::object body;
+  if (!o.suite.empty()) body["suite"] = o.suite;
+  if (!o.beta.empty()) body["beta"] = o.beta;
+  if (!o.epsilon.empty()) body["epsilon"] = o.epsilon;
+  if (!o.interval.empty()) body["epoch_interval_min"] = o.interval;
+  if (!o.defense.empty()) body["defense"] = o.defense == "on";
+  if (!o.path_attacker.empty()) body["path_attacker"] = o.path_attacker == "on";
+  return json::serialize(body);
+}
+
+RotationOrder order_of(const KeyOptions& o) {
+  RotationOrder out;
+  out.dir = o.dir;
+  out.body = rotate_body(o);
+  out.keep = o.keep;
+  out.quiet = o.json;
+  out.timeout = parse_duration(o.timeout).value_or(out.timeout);
+  return out;
+}
+
+std::string rotated_text(const json::object& done, bool kept) {
+  char seconds[32];
+  const json::value* taken = done.if_contains("seconds");
+  std::snprintf(seconds, sizeof seconds, "%.1f", taken != nullptr && taken->is_double() ? taken->get_double() : 0.0);
+  return "Epoch " + text(done, "epoch") + ": every alive member (" + text(done, "alive") + ") held it after " +
+         seconds + " s; " +
+         (kept ? "the older epochs are kept: `quorumor keys retire` retires them.\n"
+               : "epochs up to " + text(done, "retired_through") + " retire by themselves now.\n");
+}
+
+// What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
+// new key.
+Fallible<void> check_options(const KeyOptions& o, const json::object& keys) {
+  BOOST_OUTCOME_TRY(const auto wanted, parse_rotate(rotate_body(o)));
+  if (!wanted.min_interval_s) return success();
+  for (const json::value& epoch : inner_array(keys, "epochs")) {
+    if (!epoch.is_object() || text(epoch.get_object(), "state") != "newest") continue;
+    const auto now = std::chrono::milliseconds(number(epoch.get_object(), "epoch_interval_min_ms"));
+    const std::chrono::seconds next{*wanted.min_interval_s};
+    if (next <= 2 * now && now <= 2 * next) continue;
+    return misuse("--epoch-interval-min " + o.interval + " is too far from the current " + to_text(Duration(now)) +
+                  "; a rotation may at most double or halve it");
+  }
+  return success();
+}
+
+Fallible<int> rotate(const KeyOptions& o) {
+  BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+  BOOST_OUTCOME_TRYV(check_options(o, keys));
+  BOOST_OUTCOME_TRY(const auto done, run_rotation(order_of(o)));
+  return print_answer(o.json, rotated_text(done, o.keep), done);
+}
+
+Fallible<int> list_keys(const KeyOptions& o) {
+  BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+  return print_answer(o.json, keys_text(keys), keys);
+}
+
+// Until Ctrl-C, or until the agent ends.
+Fallible<int> watch_keys(const KeyOptions& o) {
+  LiveText live;
+  for (;; std::this_thread::sleep_for(std::chrono::seconds{1})) {
+    BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+    const std::string block = o.json ? json::serialize(keys) + "\n" : keys_text(keys);
+    if (o.json) {
+      if (print_answer(true, block, keys) != 0) return 1;
+    } else {
+      live.show(block, block);
+    }
+  }
+}
+
+Fallible<int> status(const KeyOptions& o) { return o.watch ? watch_keys(o) : list_keys(o); }
+
+Fallible<int> retire(const KeyOptions& o) {
+  const std::string body = "{\"through\":\"" + std::to_string(o.epoch) + "\"}";
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/retire", body));
+  json::object out;
+  out["accepted"] = true;
+  out["through"] = std::to_string(o.epoch);
+  return print_answer(o.json,
+                      "Announced: epochs up to " + std::to_string(o.epoch) +
+                          " retire, at each member once enough others have answered it under a newer key. See:\n"
+                          "  quorumor keys status --watch --dir " +
+                          shell_word(o.dir) + "\n",
+                      out);
+}
+
+// The agent asks those that hold it; it is done when its own chain has changed.
+Fallible<int> adopt(const KeyOptions& o) {
+  if (o.chain.size() != 16 || !from_hex(o.chain)) {
+    return misuse("'" + o.chain +
+                  "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
+  }
+  BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
+  json::object body;
+  body["chain"] = o.chain;
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", json::serialize(body)));
+  const auto timeout = parse_duration(o.timeout).value_or(60s);
+  for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+    if (text(keys, "chain") == text(before, "chain")) continue;
+    return print_answer(o.json, "This node is on chain " + text(keys, "chain") + " now.\n", keys);
+  }
+  return fail("no member that holds chain " + o.chain + " has answered in time; the agent keeps trying for 5 minutes");
+}
+
+// All that an eviction needs but the authority's word. Asked before anything is decided.
+Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
+  BOOST_OUTCOME_TRY(const auto parsed, parse_json(body));
+  if (!parsed.is_object() || text(parsed.get_object(), "cluster") != to_hex(authority.cluster())) {
+    return fail(o.authority + " is not the authority of the cluster of the agent in " + o.dir +
+                "; give --authority the right directory");
+  }
+  BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
+  if (!is_true(keys, "keymaster")) {
+    return fail("the agent of " + o.dir + " is not a keymaster, so it cannot rotate; use the directory of a keymaster");
+  }
+  BOOST_OUTCOME_TRYV(check_options(o, keys));
+  BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
+  if (text(parsed.get_object(), "id") == to_hex(id)) {
+    return fail(o.member + " is the node of " + o.dir +
+                " itself, which cannot announce its own revocation; use the directory of another keymaster");
+  }
+  BOOST_OUTCOME_TRY(const auto namesake, find_namesake(o.dir, o.member, id));
+  if (!namesake.empty()) {
+    return fail("the cluster has a member " + o.member + " with the id " + namesake +
+                ", and this authority knows it as " + to_hex(id) +
+                "; give the id that you mean (if the ledger is older, `quorumor authority learn` updates it)");
+  }
+  return id;
+}
+
+// True unless the agent shows the member as still in: an answer may be lost, or an order be in force on a full disk.
+bool may_be_revoked(const std::string& dir, const NodeId& id) {
+  const auto member = find_member_of(dir, id);
+  return !member || !member.value() || text(*member.value(), "state") == "evicted";
+}
+
+// Order matters: the new key must not be given to the evicted: the revocation is first and the announcement names it.
+Fallible<int> evict(const KeyOptions& o) {
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto id, check_eviction(o, authority));
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  std::optional<Failure> doubt;
+  const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
+    return Finish([&]() -> Fallible<void> {
+      const auto told = ask_agent(o.dir, "POST", "/v1/revoke", order_json({order.rumor(), order.endorsements}));
+      if (told) return success();
+      if (!may_be_revoked(o.dir, id)) return told.error();
+      doubt = told.error();
+      return success();
+    });
+  };
+  // A ledger from a backup may have it as revoked, and not know that it was pardoned.
+  BOOST_OUTCOME_TRYV(authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id)));
+  if (doubt) {
+    return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
+                "; fix that and run the same command again");
+  }
+  if (!may_be_revoked(o.dir, id)) {
+    return fail(o.member +
+                " is still a member and has no new key: its credential is newer than this machine's clock; set the "
+                "clock, then run the same command again");
+  }
+  if (!o.json) std::printf("%s (%s) is revoked; rotating the key.\n", o.member.c_str(), to_hex(id).c_str());
+
+  RotationOrder order = order_of(o);
+  order.patient = true;
+  auto done = run_rotation(order);
+  if (!done) return fail(o.member + " is revoked, but the rotation is not finished: " + done.error().message);
+  done.value()["id"] = to_hex(id);
+  return print_answer(o.json, rotated_text(done.value(), o.keep), done.value());
+}
+
+std::shared_ptr<KeyOptions> add(CLI::App* c, Chosen& chosen, Fallible<int> (*run)(const KeyOptions&)) {
+  auto o = std::make_shared<KeyOptions>();
+  add_node_directory(c, o->dir, "The running node's directory")->required();
+  add_node_common(c, o, chosen, run);
+  return o;
+}
+
+void add_rotation(CLI::App* c, KeyOptions& o) {
+  c->add_option("--suite", o.suite, "chacha20-poly1305 or aes-256-gcm (default: unchanged)");
+  c->add_option("--beta", o.beta, "The fraction of members that may lie, 0 to 0.333333 (default: unchanged)");
+  c->add_option("--epsilon", o.epsilon,
+                "Accepted probability of a bad draw of observers per epoch, 1e-2 to 1e-18 (default: unchanged)");
+  c->add_option("--defense", o.defense, "on, or off for plain SWIM (default: unchanged)")
+      ->check(CLI::IsMember({"on", "off"}));
+  c->add_option("--path-attacker", o.path_attacker,
+                "on draws more observers, to resist liars aided by an on-path attacker (default: unchanged)")
+      ->check(CLI::IsMember({"on", "off"}));
+  c->add_option("--epoch-interval-min", o.interval,
+                "The shortest time to the next rotation, such as 30s (default: unchanged)");
+  c->add_flag("--keep", o.keep, "Do not retire the older epochs");
+  c->add_option("--timeout", o.timeout, "How long to wait until all members hold the new key (60s)")
+      ->check(duration_between(1s, 24h));
+}
+
+}  // namespace
+
+void add_key_commands(CLI::App& app, Chosen& chosen) {
+  auto* group = app.add_subcommand("keys", "Rotate, list, retire or adopt the cluster's keys");
+  group->require_subcommand(0, 1);
+  group->footer(
+      "Examples:\n"
+      "  quorumor keys rotate --dir /var/lib/quorumor\n"
+      "  quorumor keys rotate --suite aes-256-gcm --dir /var/lib/quorumor\n"
+      "  quorumor keys status --watch --dir /var/lib/quorumor");
+  auto* c =
+      group->add_subcommand("rotate",
+                            "Give the cluster a new key, wait until all members hold it, then retire the old ones");
+  add_rotation(c, *add(c, chosen, rotate));
+  c->footer("Needs a node whose credential has the role keymaster. Ending this command does not end the rotation.");
+  c = group->add_subcommand("list", "List epochs, and which members hold and use them; prints no key");
+  add(c, chosen, list_keys);
+  c = group->add_subcommand("status", "Like `list`; --watch refreshes the list");
+  c->add_flag("--watch", add(c, chosen, status)->watch, "Update the list until Ctrl-C");
+  c = group->add_subcommand("retire", "Retire an epoch and all before it");
+  c->add_option("EPOCH", add(c, chosen, retire)->epoch, "The highest epoch to retire")
+      ->required()
+      ->check(whole_number());
+
+  c = group->add_subcommand("adopt", "Replace this node's keys with those of another half of the cluster");
+  const auto adopted = add(c, chosen, adopt);
+  c->add_option("CHAIN", adopted->chain,
+                "The chain's name, as `keys list` shows it at a member of the half that keeps its keys")
+      ->required();
+  c->add_option("--timeout", adopted->timeout, "How long to wait for a member that holds it (60s)")
+      ->check(duration_between(1s, 24h));
+  c->footer("Run this at each member of the half that gives up its keys. Take the name from a node that you trust.");
+
+  c = app.add_subcommand("evict",
+                         "Revoke a member and rotate the key (needs the authority and a keymaster on one machine)");
+  const auto o = add(c, chosen, evict);
+  c->add_option("NAME", o->member, "The member's name, or its id")->required();
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed authority key ('-': standard input)");
+  add_rotation(c, *o);
+}
+
+}  // namespace quorumor

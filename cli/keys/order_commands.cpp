@@ -1,0 +1,221 @@
+#include "cli/client/admin_client.h"
+#include "cli/client/embedded_node.h"
+#include "cli/client/json_fields.h"
+#include "cli/cluster/members_view.h"
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/keys/rotation.h"
+#include "cli/node/node_commands.h"
+#include "node/api/json/orders_json.h"
+#include "node/io/store/state_directory.h"
+#include "pki/authority_record.h"
+
+#include <boost/json/serialize.hpp>
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+struct OrderOptions {
+  std::string dir, file;
+  bool json = false, force = false;
+};
+
+struct OrderWords {
+  const char* noun;
+  const char* command;    // that signs the order under `quorumor authority`, and that publishes it
+  const char* arguments;  // of the command that signs it
+};
+
+OrderWords words_of(RumorKind kind) noexcept {
+  if (kind == RumorKind::features) return {"a feature order", "enable", "FEATURE"};
+  if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME"};
+  return {"a forced leave", "force-leave", "NAME"};
+}
+
+// The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
+Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
+    return fail("there is no file " + o.file + "; give the order that `quorumor authority " + words_of(wanted).command +
+                " " + words_of(wanted).arguments + " --out FILE` wrote");
+  }
+  BOOST_OUTCOME_TRY(const auto record, read_record(o.file));
+  if (record.kind() != wanted) {
+    const OrderWords given = words_of(record.kind());
+    return fail(o.file + " is " + given.noun + "; pass it to `quorumor " + given.command + "`");
+  }
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
+  BOOST_OUTCOME_TRY(const auto status, parse_json(body));
+  const bool is_object = status.is_object();
+  if (is_object && text(status.get_object(), "cluster") != to_hex(record.cluster())) {
+    constexpr std::size_t kShown = 16;  // digits of a cluster's id
+    return fail(o.file + " is for another cluster ('" + record.label + "', " +
+                to_hex(record.cluster()).substr(0, kShown) + ") than that of the agent in " + o.dir + " ('" +
+                text(status.get_object(), "label") + "', " + text(status.get_object(), "cluster").substr(0, kShown) +
+                "); check --authority or the shared secret, or use a node of that cluster");
+  }
+  return record;
+}
+
+Fallible<void> hand_in(const OrderOptions& o, const AuthorityRecord& record, const char* path) {
+  return store_at_agent(o.dir, path, order_json({record.rumor(), record.endorsements}));
+}
+
+// Says who it was by name, or by id if the agent knows no such member or has ended.
+Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const std::string& done) {
+  json::object out;
+  out["accepted"] = true;
+  out["id"] = to_hex(record.id());
+  const auto member = find_member_of(o.dir, record.id());
+  const std::string who = member && member.value() ? text(*member.value(), "name") : to_hex(record.id());
+  return print_answer(o.json, who + " " + done, out);
+}
+
+// The agent takes any order that the authority has signed, an old one too, and one for an id that nobody has.
+Fallible<void> check_effect(const OrderOptions& o, const AuthorityRecord& record) {
+  const auto answer = find_member_of(o.dir, record.id());
+  if (!answer) return success();  // the agent itself was revoked, and has ended
+  const auto& member = answer.value();
+  if (!member) {
+    warn("the agent of " + o.dir + " knows no member " + to_hex(record.id()) +
+         "; `quorumor members` lists those it knows");
+  } else if (text(*member, "state") != "evicted") {
+    return fail(
+        o.file + " has no effect: " + text(*member, "name") +
+        " has a newer credential than this revocation covers; write a new one: `quorumor authority revoke --anew`");
+  }
+  return success();
+}
+
+Fallible<int> revoke(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::revocation));
+  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
+  BOOST_OUTCOME_TRYV(check_effect(o, record));
+  return report(
+      o, record,
+      "is revoked here, and every member will hear of it. Rotate next, so that the keys that it holds become useless:\n"
+      "  quorumor keys rotate --dir " +
+          shell_word(o.dir) + "\n");
+}
+
+// An order for a generation that the member never had says nothing now, or is about a process that is still to come.
+Fallible<void> check_generation(const OrderOptions& o, const AuthorityRecord& record) {
+  BOOST_OUTCOME_TRY(const auto member, find_member_of(o.dir, record.id()));
+  if (!member) {
+    return fail("the agent of " + o.dir + " knows no member " + to_hex(record.id()) +
+                "; `quorumor members` lists the members that it knows");
+  }
+  const std::string ordered = std::to_string(std::get<ForceLeave>(record.what).generation.value);
+  const std::string known = text(*member, "generation");
+  if (ordered == known) return success();
+  return fail(o.file + " is for generation " + ordered + " of " + text(*member, "name") + ", whose newest is " + known +
+              "; have the authority write it again with --generation " + known);
+}
+
+Fallible<int> force_leave(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::force_leave));
+  BOOST_OUTCOME_TRYV(check_generation(o, record));
+  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/force-leave"));
+  return report(o, record, "counts as left here, and every member will hear of it.\n");
+}
+
+bool lists_all(const json::object& of, const std::vector<std::string>& features) {
+  const json::array& held = inner_array(of, "features");
+  return std::all_of(features.begin(), features.end(), [&held](const std::string& name) {
+    return std::any_of(held.begin(), held.end(), [&name](const json::value& one) { return text_of(one) == name; });
+  });
+}
+
+// The members that lack one of the features, whatever their state: those that are gone are refused when they return.
+Fallible<json::array> members_without(const OrderOptions& o, const std::vector<std::string>& features) {
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
+  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
+  json::array out;
+  for (const json::value& value : members) {
+    if (!value.is_object() || text(value.get_object(), "state") == "evicted") continue;
+    if (!lists_all(value.get_object(), features)) out.emplace_back(text(value.get_object(), "name"));
+  }
+  return out;
+}
+
+Fallible<int> enable(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::features));
+  const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
+  BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
+  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
+  BOOST_OUTCOME_TRY(const auto status, parse_json(body));
+  const bool was_on = status.is_object() && lists_all(inner(status.get_object(), "protocol"), features);
+  BOOST_OUTCOME_TRYV(hand_in(o, record, o.force ? "/v1/enable?force=true" : "/v1/enable"));
+  json::object out;
+  out["accepted"] = true;
+  out["features"] = json::array(features.begin(), features.end());
+  out["too_old"] = std::move(too_old);
+  std::string said = was_on ? "Already on: " + list(out, "features") + ".\n"
+                            : "Switched on " + list(out, "features") + " here, and every member will hear of it.\n";
+  if (!inner_array(out, "too_old").empty()) {
+    said += "These members cannot rejoin until they are upgraded: " + list(out, "too_old") + "\n";
+  }
+  return print_answer(o.json, said, out);
+}
+
+// A running agent that refuses a credential, and still uses another, goes on with that one at its next start too.
+Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>& before, const std::string& refused) {
+  const auto body = ask_agent(o.dir, "GET", "/v1/status");
+  const auto status = body ? parse_json(body.value()) : Fallible<json::value>(body.error());
+  if (!before || !status || !status.value().is_object() || text(status.value().get_object(), "serial") == refused) {
+    return success();
+  }
+  return write_file_atomically(std::filesystem::path(o.dir) / "credential", *before, Privacy::secret);
+}
+
+// Installs first: what a running agent takes is what its next start would take.
+Fallible<int> renew(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto bundle, read_bundle(o.file));
+  BOOST_OUTCOME_TRY(const auto before,
+                    read_file(std::filesystem::path(o.dir) / "credential", kBundleMax, Privacy::secret));
+  BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
+  const std::string serial = std::to_string(bundle.credential.credential.serial.value);
+  json::object out;
+  out["serial"] = serial;
+  auto client = AdminClient::connect(o.dir);
+  out["running"] = client.has_value();
+  if (!client) {
+    const char* const who = is_held(o.dir) ? "the program that embeds this node uses it from its Node::renew on"
+                                           : "no agent runs there now";
+    return print_answer(o.json, "Installed serial " + serial + " in " + o.dir + "; " + who + ".\n", out);
+  }
+  if (const auto taken = client.value().request("POST", "/v1/renew"); !taken) {
+    BOOST_OUTCOME_TRYV(take_back(o, before, serial));
+    return taken.error();
+  }
+  return print_answer(o.json, "Installed serial " + serial + " in " + o.dir + ", and its agent uses it.\n", out);
+}
+
+OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
+  auto o = std::make_shared<OrderOptions>();
+  add_node_directory(c, o->dir, "The running node's directory")->required();
+  add_path(c, "FILE", o->file, file)->required();
+  add_node_common(c, o, chosen, run);
+  return *o;  // the command's callback owns it
+}
+
+}  // namespace
+
+void add_order_commands(CLI::App& app, Chosen& chosen) {
+  add_order(app.add_subcommand("revoke", "Publish a revocation that the authority signed"), chosen,
+            "The order from `quorumor authority revoke --out`", revoke);
+  add_order(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"), chosen,
+            "The order from `quorumor authority force-leave --out`", force_leave);
+  auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
+  OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
+  c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
+  add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
+            chosen, "The bundle from `quorumor authority admit --renew NAME --out`", renew);
+}
+
+}  // namespace quorumor

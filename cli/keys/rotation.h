@@ -1,0 +1,45 @@
+// Runs a rotation for an operator: announces the new epoch, shows progress until every alive member holds it, then
+// retires the old epochs. The cluster completes all of this by itself, even if this process is interrupted.
+#pragma once
+
+#include "base/failure.h"
+#include "base/time.h"
+#include "crypto/identity/cluster.h"
+
+#include <boost/json/object.hpp>
+
+#include <optional>
+#include <string>
+
+namespace quorumor {
+
+struct RotationOrder {
+  std::string dir;
+  std::string body;        // of POST /v1/keys/rotate
+  bool keep = false;       // do not retire the older epochs
+  bool quiet = false;      // show no progress, because the answer is JSON
+  bool patient = false;    // wait for the cluster's minimum interval, however long, instead of failing
+  Duration timeout = 60s;  // until all members hold the key
+};
+// {"epoch", "holders", "alive", "seconds", "retired_through"}. A failure says in which state the rotation is.
+Fallible<boost::json::object> run_rotation(const RotationOrder& order);
+
+// The agent's answer to GET /v1/keys; keys_text shows it as a table with the lagging members.
+Fallible<boost::json::object> ask_keys(const std::string& dir);
+// The agent's entry for a member; empty if it knows no member with that id.
+Fallible<std::optional<boost::json::object>> find_member_of(const std::string& dir, const NodeId& id);
+// The id of a live member that has this name, and another id; empty if there is none.
+Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id);
+std::string keys_text(const boost::json::object& keys);
+
+// Shows a changing text: in place on a terminal, else as lines, each line once.
+class LiveText {
+ public:
+  void show(const std::string& block, const std::string& line);
+
+ private:
+  std::size_t lines_ = 0;
+  std::string last_;
+};
+
+}  // namespace quorumor

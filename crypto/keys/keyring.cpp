@@ -1,0 +1,294 @@
+#include "crypto/keys/keyring.h"
+
+#include <algorithm>
+#include <chrono>
+#include <tuple>
+
+#include "base/assert.h"
+
+namespace quorumor {
+namespace {
+
+bool is_first(const Announcement& a) noexcept { return a.epoch == Epoch{1}; }
+
+// Is `next` signed no sooner than its predecessor lets it be?
+bool is_spaced(const Announcement& before, const Announcement& next) noexcept {
+  return next.signed_at >= before.signed_at + std::chrono::seconds{before.parameters.min_interval_s};
+}
+
+// Version 1 had no rule for parameters, and never follows version 4.
+bool has_fitting_parameters(const Announcement& before, const Announcement& next) noexcept {
+  return next.is_version_1 ? before.is_version_1 : may_follow(before.parameters, next.parameters);
+}
+
+Result<void, RingError> check_step(const Announcement& before, const Announcement& next,
+                                   const Keyring::Excuse& excuse) {
+  if (!has_fitting_parameters(before, next)) return RingError::bad_parameters;
+  if (!is_spaced(before, next) && !(excuse && excuse(before, next))) return RingError::too_soon;
+  return success();
+}
+
+// True if the epoch is an older part of this chain that is still live, and is missing here because a giver has hidden
+// it: the epoch after it is held and names it, and no younger keys have taken its place. (Both arguments are one
+// announcement's.)
+bool is_hidden(const Keyring& ring, const Announcement& a, const Digest& digest) noexcept {
+  if (a.epoch <= std::max(ring.retired_floor(), ring.presumed_floor())) return false;
+  const auto& entries = ring.entries();
+  const auto keys = std::count_if(entries.begin(), entries.end(), [](const auto& entry) { return entry.has_key(); });
+  if (static_cast<std::size_t>(keys) >= kLiveEpochsMax) return false;
+  return std::any_of(entries.begin(), entries.end(), [&](const Keyring::Entry& next) {
+    return next.has_key() && a.epoch.next() == next.epoch() && next.announcement.announcement.predecessor == digest;
+  });
+}
+
+}  // namespace
+
+// By (epoch, standing, commitment), and then by digest: one key may be announced twice in different words.
+bool Keyring::Entry::stands_before(const Entry& other) const noexcept {
+  const Digest own_digest = announcement.digest();
+  const Digest other_digest = other.announcement.digest();
+  const bool stands = !is_evicted;
+  const bool other_stands = !other.is_evicted;
+  return std::forward_as_tuple(epoch(), stands, commitment(), own_digest) <
+         std::forward_as_tuple(other.epoch(), other_stands, other.commitment(), other_digest);
+}
+
+void Keyring::bootstrap(SignedAnnouncement first, EpochKey key, ByteVector signer) {
+  QUORUMOR_ASSERT(entries_.empty() && floor_ == Epoch{});
+  QUORUMOR_ASSERT(key.key && key.commitment(cluster_) == first.announcement.commitment);
+  QUORUMOR_ASSERT(is_first(first.announcement));
+  const auto adopted = adopt(std::move(first), std::move(signer));
+  QUORUMOR_ASSERT(adopted);
+  const auto set = set_key(Epoch{1}, std::move(key));
+  QUORUMOR_ASSERT(set);
+}
+
+Keyring::Link Keyring::link_of(const Entry& entry) {
+  return {entry.announcement.digest(), entry.announcement.content, entry.announcement.announcement};
+}
+
+Keyring::Entry Keyring::entry_of(SignedAnnouncement announcement, ByteVector signer) const {
+  Entry out;
+  out.seed = observer_seed(cluster_, announcement.announcement.signer, announcement.announcement.link);
+  out.announcement = std::move(announcement);
+  out.signer = std::move(signer);
+  return out;
+}
+
+const SignedAnnouncement* Keyring::contradicted_by(const Announcement& a, const Digest& digest) const noexcept {
+  const auto contradicts = [&](const SignedAnnouncement& held) {
+    return share_number(held.announcement, a) && held.digest() != digest;
+  };
+  for (const auto* const list : {&entries_, &retired_}) {
+    for (const Entry& entry : *list) {
+      if (contradicts(entry.announcement)) return &entry.announcement;
+    }
+  }
+  return retirement_ && contradicts(retirement_->announcement) ? &retirement_->announcement : nullptr;
+}
+
+const Announcement* Keyring::predecessor_of(const Announcement& next) const noexcept {
+  for (const Entry& entry : entries_) {
+    if (entry.epoch().next() == next.epoch && entry.announcement.digest() == next.predecessor) {
+      return &entry.announcement.announcement;
+    }
+  }
+  for (const Link& link : links_) {
+    if (link.announcement.epoch.next() == next.epoch && link.digest == next.predecessor) return &link.announcement;
+  }
+  return nullptr;
+}
+
+bool Keyring::is_held(const Digest& digest) const noexcept {
+  return std::any_of(entries_.begin(), entries_.end(),
+                     [&](const Entry& entry) { return entry.announcement.digest() == digest; });
+}
+
+Result<void, RingError> Keyring::check_place(const Announcement& a, const Digest& digest) const {
+  if (a.kind != AnnouncementKind::begin) return RingError::wrong_predecessor;
+  if (entries_.empty()) return RingError::gap;
+  if (is_held(digest)) return RingError::known;
+  if (is_downgrade(a)) return RingError::buried;
+  // Older than the oldest key, and so than anything that is needed; or pushed out already. (Each entry stands above the
+  // floor.)
+  const Entry* const oldest_key = lowest_with_key();
+  const bool is_older = a.epoch < (oldest_key != nullptr ? *oldest_key : entries_.front()).epoch();
+  if (is_older && !is_hidden(*this, a, digest)) return RingError::buried;
+  const bool was_held = std::any_of(retired_.begin(), retired_.end(),
+                                    [&](const Entry& entry) { return entry.announcement.digest() == digest; });
+  return was_held ? Result<void, RingError>(RingError::buried) : success();
+}
+
+Result<void, RingError> Keyring::check_offer(const Announcement& a, const Digest& digest, const Excuse& excuse) const {
+  BOOST_OUTCOME_TRY(check_place(a, digest));
+  if (const Announcement* const before = predecessor_of(a)) return check_step(*before, a, excuse);
+  if (is_hidden(*this, a, digest)) return success();  // its successor has proven its place
+  // A fork at epoch 1 has no predecessor that could be held: its place in the chain is beyond doubt all the same.
+  const auto same_number =
+      std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) { return entry.epoch() == a.epoch; });
+  if (is_first(a) && a.predecessor == Digest{} && same_number != entries_.end()) {
+    const bool follows = has_fitting_parameters(same_number->announcement.announcement, a);
+    return follows ? Result<void, RingError>(success()) : RingError::bad_parameters;
+  }
+  const bool has_previous = std::any_of(entries_.begin(), entries_.end(),
+                                        [&](const Entry& entry) { return entry.epoch().next() == a.epoch; });
+  return has_previous || is_first(a) ? RingError::wrong_predecessor : RingError::gap;
+}
+
+Result<void, RingError> Keyring::offer(SignedAnnouncement a, ByteVector signer, const Excuse& excuse) {
+  BOOST_OUTCOME_TRY(check_offer(a.announcement, a.digest(), excuse));
+  return insert(entry_of(std::move(a), std::move(signer)));
+}
+
+Result<void, RingError> Keyring::adopt(SignedAnnouncement signed_announcement, ByteVector signer) {
+  const Announcement& a = signed_announcement.announcement;
+  if (!entries_.empty()) return RingError::known;
+  if (a.kind != AnnouncementKind::begin) return RingError::wrong_predecessor;
+  if (a.epoch <= floor_) return RingError::buried;
+  if (is_first(a) && a.predecessor != Digest{}) return RingError::wrong_predecessor;
+  return insert(entry_of(std::move(signed_announcement), std::move(signer)));
+}
+
+Result<void, RingError> Keyring::graft(SignedAnnouncement a, ByteVector signer) {
+  BOOST_OUTCOME_TRY(check_place(a.announcement, a.digest()));
+  if (is_first(a.announcement) && a.announcement.predecessor != Digest{}) return RingError::wrong_predecessor;
+  return insert(entry_of(std::move(a), std::move(signer)));
+}
+
+Result<void, RingError> Keyring::bridge(SignedAnnouncement signed_announcement, std::span<const Bytes> chain,
+                                        ByteVector signer, const Excuse& excuse) {
+  BOOST_OUTCOME_TRY(check_place(signed_announcement.announcement, signed_announcement.digest()));
+  // Backwards from the announcement, each found by the digest that its successor names.
+  std::vector<Link> between;
+  Announcement next = signed_announcement.announcement;
+  const Announcement* known = predecessor_of(next);
+  while (known == nullptr) {
+    if (between.size() == kRememberedLinksMax) return RingError::gap;
+    const auto found = std::find_if(chain.begin(), chain.end(),
+                                    [&](Bytes content) { return announcement_digest(content) == next.predecessor; });
+    if (found == chain.end()) return RingError::gap;
+    auto decoded = decode_announcement(*found);
+    if (!decoded || decoded.value().kind != AnnouncementKind::begin) return RingError::wrong_predecessor;
+    if (decoded.value().epoch.next() != next.epoch) return RingError::wrong_predecessor;
+    BOOST_OUTCOME_TRY(check_step(decoded.value(), next, excuse));
+    between.push_back({next.predecessor, to_vector(*found), decoded.value()});
+    next = std::move(decoded.value());
+    known = predecessor_of(next);
+  }
+  BOOST_OUTCOME_TRY(check_step(*known, next, excuse));
+  for (auto link = between.rbegin(); link != between.rend(); ++link) remember(std::move(*link));
+  return insert(entry_of(std::move(signed_announcement), std::move(signer)));
+}
+
+Result<void, RingError> Keyring::set_key(Epoch epoch, EpochKey key) {
+  if (epoch <= floor_) return RingError::buried;
+  if (find(epoch) == nullptr) return RingError::unknown_epoch;
+  if (!key.key) return RingError::wrong_key;
+  const Commitment commitment = key.commitment(cluster_);
+  auto refusal = RingError::wrong_key;
+  bool changed = false;
+  for (Entry& entry : entries_) {
+    if (entry.epoch() != epoch || entry.commitment() != commitment) continue;
+    refusal = RingError::known;
+    if (entry.has_key()) continue;
+    entry.key.key = key.key.clone();
+    entry.secrets = EpochSecrets::derive(entry.key, cluster_);
+    changed = true;
+  }
+  if (!changed) return refusal;
+  make_room_for_keys();
+  ++version_;
+  return success();
+}
+
+Result<void, RingError> Keyring::check_retirement(const Announcement& a) const {
+  if (a.kind != AnnouncementKind::retire) return RingError::wrong_predecessor;
+  if (a.epoch <= floor_) return RingError::buried;
+  if (is_downgrade(a) || (a.is_version_1 && !holds_version_1())) return RingError::buried;
+  if (retirement_ && a.epoch <= retirement_->through()) return RingError::known;
+  if (entries_.empty() || entries_.back().epoch() <= a.epoch) return RingError::gap;
+  bool has_number = false;
+  for (const Entry& entry : entries_) {
+    if (entry.epoch() != a.epoch) continue;
+    if (entry.announcement.digest() == a.predecessor) return success();
+    has_number = true;
+  }
+  // Who never held that epoch has nothing to hold the digest against, and nothing to lose.
+  if (has_number) return RingError::wrong_predecessor;
+  return success();
+}
+
+Result<void, RingError> Keyring::hold_retirement(SignedAnnouncement announcement, ByteVector signer) {
+  BOOST_OUTCOME_TRY(check_retirement(announcement.announcement));
+  retirement_ = Retirement{std::move(announcement), std::move(signer)};
+  ++version_;
+  return success();
+}
+
+Result<void, RingError> Keyring::retire_through(Epoch epoch) {
+  if (epoch <= floor_) return success();
+  const Entry* newest_key = newest_with_key();
+  if (newest_key == nullptr || newest_key->epoch() <= epoch) return RingError::unknown_epoch;
+  while (!entries_.empty() && entries_.front().epoch() <= epoch) {
+    Entry out = std::move(entries_.front());
+    entries_.erase(entries_.begin());
+    lay_aside(std::move(out));
+  }
+  floor_ = epoch;
+  drop_downgrades();
+  ++version_;
+  return success();
+}
+
+void Keyring::wipe_retired(const Commitment& commitment) {
+  const auto wiped = std::erase_if(retired_, [&](const Entry& entry) { return entry.commitment() == commitment; });
+  if (wiped > 0) ++version_;
+}
+
+const Keyring::Entry* Keyring::find(Epoch epoch) const noexcept {
+  const Entry* without_key = nullptr;
+  for (const Entry& entry : entries_) {
+    if (entry.epoch() != epoch) continue;
+    if (entry.has_key()) return &entry;
+    if (without_key == nullptr) without_key = &entry;
+  }
+  return without_key;
+}
+
+const Keyring::Entry* Keyring::find(Epoch epoch, std::uint64_t prefix) const noexcept {
+  for (const Entry& entry : entries_) {
+    if (entry.epoch() == epoch && commitment_prefix(entry.commitment()) == prefix) return &entry;
+  }
+  return nullptr;
+}
+
+const Keyring::Entry* Keyring::find_readable(const EntryName& name) const noexcept {
+  const Entry* live = find(name.epoch, name.commitment);
+  if (live != nullptr && live->has_key()) return live;
+  const auto found = std::find_if(retired_.begin(), retired_.end(), [&](const Entry& e) { return e.name() == name; });
+  return found == retired_.end() ? nullptr : &*found;
+}
+
+const Keyring::Entry* Keyring::find_tag(const EpochTag4& tag) const noexcept {
+  for (const Entry& entry : entries_) {
+    if (entry.has_key() && entry.secrets.tag == tag) return &entry;
+  }
+  for (const Entry& entry : retired_) {
+    if (entry.secrets.tag == tag) return &entry;
+  }
+  return nullptr;
+}
+
+const Keyring::Entry* Keyring::newest() const noexcept { return entries_.empty() ? nullptr : &entries_.back(); }
+
+const Keyring::Entry* Keyring::newest_with_key() const noexcept {
+  const auto found = std::find_if(entries_.rbegin(), entries_.rend(), [](const Entry& e) { return e.has_key(); });
+  return found == entries_.rend() ? nullptr : &*found;
+}
+
+const Keyring::Entry* Keyring::lowest_with_key() const noexcept {
+  const auto found = std::find_if(entries_.begin(), entries_.end(), [](const Entry& e) { return e.has_key(); });
+  return found == entries_.end() ? nullptr : &*found;
+}
+
+}  // namespace quorumor

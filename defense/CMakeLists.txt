@@ -1,5 +1,0 @@
-add_subdirectory(sampling)
-add_subdirectory(quota)
-add_subdirectory(proof)
-add_subdirectory(quorum)
-add_subdirectory(certificate)

@@ -1,0 +1,143 @@
+// What each member has used of its budgets (budgets.h): one bucket for each channel that the member has used.
+//
+// Rule: a use is charged only to the member that is proven to have caused it, so nobody can use up another's budget. A
+// frame is charged after its AEAD has opened, a claim or an accusation after its signature has held.
+//
+// Signature checks have a common budget too, kChecks. While half of it is left, any peer may cause checks: capacity
+// that nobody needs is free. Below that, each peer has its own share (Channel::news), so who offers much waits first.
+// The last quarter is reserved for urgent records: refutations of members that this node doubts, and the authority's
+// revocations and endorsements. What is skipped for lack of budget is not lost: gossip offers it several times, and
+// digests show what is missing after that.
+//
+// Who is refused something floods (`floods`): an honest member stays below its budgets. What a flooder says hurries
+// nobody's gossip, and while this node is flooded it sends its news in fewer and fuller datagrams
+// (membership/spread/gossiper.h).
+//
+// An attacker can still: use its own budgets without end. All that they allow together must be harmless.
+//
+// Memory: 16 bytes for each channel that a member has used; most members use frames, pings and claims. 8 bytes more for
+// each member that was refused something. Not thread-safe.
+#pragma once
+
+#include "base/gcra.h"
+#include "crypto/identity/authorities.h"
+#include "membership/parts/quotas.h"
+#include "membership/table/per_member.h"
+
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+class MemberQuotas final : public Quotas {
+ public:
+  static constexpr Rate kChecks{1000, 1s, 2000};                   // 33 ms of CPU a second
+  static constexpr std::uint32_t kChecksOfOne = 1 + kEndorsedMax;  // of one record: one for each authority's key
+
+  // Refusals that are no flood yet: an honest member is refused something once in a while after a mass restart. All are
+  // forgotten after two seconds.
+  static constexpr Rate kTolerated{2, 1s, 4};
+  static constexpr Duration kFloodedFor = 10s;
+
+  // Keeps references: the detector's period, and the number of live members.
+  MemberQuotas(const MemberTable& table, const Duration& period, const std::size_t& live)
+      : buckets_(make(table, std::make_index_sequence<kChannels>{})),
+        refused_at_(table),
+        period_(period),
+        live_(live) {}
+
+  bool allows(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) const override {
+    return is_lifted_ || buckets(channel)[member].spent.allows(now, rate(channel), units);
+  }
+  bool take(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) override {
+    Bucket& bucket = buckets(channel).own(member);
+    if (!bucket.spent.take(now, rate(channel), units) && !is_lifted_) return refuse(now, member, channel);
+    bucket.used += units;
+    return true;
+  }
+  bool admits(Instant now, const Member& member, Channel channel, std::uint32_t units, bool is_proven) override {
+    return allows(now, member, channel, units) || refuse(now, member, channel, is_proven);
+  }
+
+  bool is_nearly_used(Instant now, const Member& member, Channel channel) const override {
+    const Rate& rate = this->rate(channel);
+    return !is_lifted_ && !buckets(channel)[member].spent.allows(now, rate, rate.burst() * 2 / 5);
+  }
+
+  bool floods(Instant now, const Member& member) const override {
+    const Instant last = refused_at_[member];
+    return last != Instant{} && now - last < kFloodedFor;
+  }
+  bool is_flooded(Instant now) const override { return !tolerated_.allows(now, kTolerated, kTolerated.burst() / 2); }
+
+  bool has_spare_checks(Instant now) const override {
+    return is_lifted_ || checks_.allows(now, kChecks, kChecks.burst() / 2);
+  }
+  bool may_verify(Instant now, const Member& peer, bool is_urgent) override {
+    if (has_spare_checks(now)) return true;
+    if (!checks_.allows(now, kChecks, is_urgent ? kChecksOfOne : kChecks.burst() / 4)) {
+      return refuse(now, peer, Channel::news);
+    }
+    return is_urgent || admits(now, peer, Channel::news, kChecksOfOne, true);
+  }
+  void note_verified(Instant now, const Member& peer, std::uint32_t checks) override {
+    if (checks == 0) return;
+    checks_.take(now, kChecks, checks);
+    Bucket& bucket = buckets(Channel::news).own(peer);
+    bucket.spent.take(now, rate(Channel::news), checks);
+    bucket.used += checks;
+  }
+
+  ChannelUse use_of(Instant now, const Member& member, Channel channel) const {
+    const Bucket& bucket = buckets(channel)[member];
+    return {bucket.used, bucket.refused, bucket.spent.share(now, rate(channel))};
+  }
+  // In experiments, to measure what floods cost without budgets. The daemon never does this.
+  void lift() noexcept { is_lifted_ = true; }
+  bool is_lifted() const noexcept override { return is_lifted_; }
+  // All members together, those included that have left the table.
+  const std::array<std::uint64_t, kChannels>& refused() const noexcept { return refused_; }
+
+ private:
+  struct Bucket {
+    Gcra spent;
+    std::uint32_t used = 0, refused = 0;
+  };
+  using Buckets = std::array<PerMember<Bucket>, kChannels>;
+
+  template <std::size_t... I>
+  static Buckets make(const MemberTable& table, std::index_sequence<I...>) {
+    return {(static_cast<void>(I), PerMember<Bucket>(table))...};
+  }
+  PerMember<Bucket>& buckets(Channel channel) noexcept { return buckets_[static_cast<std::size_t>(channel)]; }
+  const PerMember<Bucket>& buckets(Channel channel) const noexcept {
+    return buckets_[static_cast<std::size_t>(channel)];
+  }
+  bool refuse(Instant now, const Member& member, Channel channel, bool is_proven = true) {
+    ++buckets(channel).own(member).refused;
+    if (channel != Channel::news) {  // those are refused when all members together need many checks
+      if (is_proven) refused_at_.own(member) = now;
+      tolerated_.take(now, kTolerated);
+    }
+    ++refused_[static_cast<std::size_t>(channel)];
+    return false;
+  }
+  const Rate& rate(Channel channel) const {
+    if (live_ != rates_for_) set_rates();
+    return rates_[static_cast<std::size_t>(channel)];
+  }
+  void set_rates() const;
+
+  Buckets buckets_;
+  PerMember<Instant> refused_at_;
+  Gcra checks_, tolerated_;
+  std::array<std::uint64_t, kChannels> refused_{};
+  bool is_lifted_ = false;
+  const Duration& period_;
+  const std::size_t& live_;
+  // Computed when the number of live members changes: a rate takes divisions.
+  mutable std::size_t rates_for_ = 0;
+  mutable std::vector<Rate> rates_;
+};
+
+}  // namespace quorumor

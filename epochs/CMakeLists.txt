@@ -1,2 +1,0 @@
-add_subdirectory(rotation)
-add_subdirectory(keymaster)

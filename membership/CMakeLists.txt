@@ -1,3 +1,0 @@
-foreach(room table spread state intake detect)
-  add_subdirectory(${room})
-endforeach()

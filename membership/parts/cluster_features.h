@@ -1,0 +1,31 @@
+// Which features this node's cluster has switched on, and which members lack one (wire/features.h). Both follow from
+// the keyring and the authority's orders at each call, so no copy can be out of date.
+#pragma once
+
+#include "membership/parts/needs.h"
+
+namespace quorumor {
+
+// Any keymaster can sign a first epoch, so an unsupported feature in one is ignored: it would make this node refuse all
+// members. If the cluster does need that feature, its members refuse this node.
+inline Features epoch_features(const Keyring& ring) noexcept {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  return newest != nullptr ? newest->announcement.announcement.parameters.features & kSupportedFeatures : 0;
+}
+
+inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
+  return own.verdicts.features() | epoch_features(own.ring);
+}
+
+// True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and
+// drops its frames. An upgraded member returns with a new claim.
+inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
+  return member.body && !has_all(member.body->features, cluster_features(own));
+}
+
+// True if the simulator has asked for reserved kinds, and a peer with these features skips them.
+inline bool may_send_reserved(const Needs<ReadsSoftware>& own, Features of_peer) noexcept {
+  return own.software.sends_reserved && has_all(of_peer, kProtocol2);
+}
+
+}  // namespace quorumor

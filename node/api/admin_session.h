@@ -1,0 +1,89 @@
+// One connection to the admin socket. Separate from admin_server.h so that only two translation units compile Beast.
+#pragma once
+
+#include "node/api/admin_server.h"
+
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace quorumor {
+
+class AdminSession;
+
+// State that sessions share with their server. It outlives both, whichever is destroyed first.
+struct AdminShared {
+  AdminHandler& handler;
+  const EventRing& events;
+  AdminLimits limits;
+  std::set<std::shared_ptr<AdminSession>> sessions;  // at most connections + refused
+  std::size_t refused = 0;
+  std::function<void()> on_closed;  // called after a session has ended
+};
+
+class AdminSession : public std::enable_shared_from_this<AdminSession> {
+ public:
+  using Socket = boost::asio::local::stream_protocol::socket;
+
+  AdminSession(Socket socket, std::shared_ptr<AdminShared> shared, bool refused);
+  void begin();
+  void on_ring_grown();  // sends a follower the new events
+  void finish();         // closes after the answer in progress
+  void close();          // closes now
+
+ private:
+  using Request = boost::beast::http::request_parser<boost::beast::http::string_body>;
+  using Error = boost::beast::error_code;
+
+  void arm(std::chrono::milliseconds time);
+  void read_request();
+  void on_header(Error error);
+  void read_body();
+  void on_request(Error error);
+  void defer();
+  void respond_deferred(const AdminAnswer& answer);
+  void refuse(Error error);
+  void respond(const AdminAnswer& answer, bool keep_alive);
+  void on_responded(bool keep_alive);
+  void drain();
+
+  void follow(const LineRing& lines, std::uint64_t from);
+  void watch();
+  void pump();
+  void write_out();
+  void on_written(Error error);
+  void append_chunk(std::string_view line);
+
+  Socket socket_;
+  std::shared_ptr<AdminShared> shared_;
+  boost::asio::steady_timer deadline_;
+  bool refused_;
+  bool closed_ = false;
+  bool finishing_ = false;
+  bool deferred_ = false;  // the request waits for the disk
+
+  boost::beast::flat_buffer buffer_;  // bounded by the header limit
+  std::optional<Request> parser_;
+  std::string out_;  // the bytes being written
+  std::size_t drained_ = 0;
+
+  bool following_ = false;
+  bool writing_ = false;
+  bool last_ = false;                // the final chunk is in out_
+  bool overtaken_ = false;           // the ring moved past next_ while a write was blocked
+  const LineRing* lines_ = nullptr;  // what a follower reads
+  std::shared_ptr<const LineRing> kept_;
+  std::uint64_t next_ = 0;  // its next line
+  std::array<char, 512> scratch_{};
+};
+
+}  // namespace quorumor

@@ -1,0 +1,37 @@
+// How a node reports changes: a ring of JSON lines for readers of /v1/events, and one sentence per change for a log.
+#pragma once
+
+#include "node/api/log_ring.h"
+#include "node/io/runtime/event_name.h"
+
+#include <string>
+
+namespace quorumor {
+
+// One line, without the newline.
+std::string event_json(std::uint64_t sequence, WallTime at, const Event& event);
+
+class EventRing final : public LineRing {
+ public:
+  using LineRing::LineRing;
+  // Returns the event's sequence number.
+  std::uint64_t add(WallTime at, const Event& event) { return put(event_json(newest() + 1, at, event)); }
+};
+
+struct Sentence {
+  LogLevel level = LogLevel::info;
+  std::string text;
+};
+struct Subject {
+  std::string directory;  // NODEDIR
+  std::string name;       // this node's name
+  bool has_shared_secret = false;
+};
+// For people: what happened, why, and what to do about it, if anything.
+Sentence describe(const Event& event, const Subject& self);
+// "credential expired; ask your authority to renew it: ..."
+std::string describe(Refusal refusal, const Subject& self);
+// The command that renews this node's credential.
+std::string renewal_advice(const Subject& self);
+
+}  // namespace quorumor

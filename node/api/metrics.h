@@ -1,0 +1,14 @@
+// The agent's counters and gauges in the text format of Prometheus (version 0.0.4). Names and labels never contain text
+// from peers, so no peer can create a series, and the number of series is fixed.
+#pragma once
+
+#include "node/api/json/admin_json.h"
+
+namespace quorumor {
+
+inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+
+// Without a final newline, like every answer of the admin API.
+std::string metrics_text(const StatusView& view);
+
+}  // namespace quorumor

@@ -1,0 +1,257 @@
+#include "node/io/dns/name_lookup.h"
+
+#include "node/io/dns/srv_reply.h"
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <ares.h>
+#include <arpa/nameser.h>
+#include <netinet/in.h>
+#include <sys/time.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+
+namespace quorumor {
+
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr int kTimeoutMs = 2000;  // of the first try of a server; c-ares doubles it each round
+constexpr int kTries = 3;
+constexpr Duration kTickMost = 1s;
+
+Fallible<void> start_library() {
+  static const int status = ares_library_init(ARES_LIB_INIT_ALL);
+  if (status != ARES_SUCCESS) return fail(std::string("cannot set up c-ares: ") + ares_strerror(status));
+  return success();
+}
+
+std::optional<Endpoint> endpoint_of(const ares_addrinfo_node& node, std::uint16_t port) noexcept {
+  if (node.ai_family == AF_INET) {
+    sockaddr_in from{};
+    std::memcpy(&from, node.ai_addr, sizeof from);
+    std::uint8_t b[4];
+    std::memcpy(b, &from.sin_addr, sizeof b);
+    return Endpoint::v4(b[0], b[1], b[2], b[3], port);
+  }
+  if (node.ai_family != AF_INET6) return std::nullopt;
+  sockaddr_in6 from{};
+  std::memcpy(&from, node.ai_addr, sizeof from);
+  ByteArray<16> raw{};
+  std::memcpy(raw.data(), &from.sin6_addr, raw.size());
+  return Endpoint::v6(raw, port);
+}
+
+}  // namespace
+
+struct NameLookup::Query : std::enable_shared_from_this<NameLookup::Query> {
+  // c-ares owns the socket; Asio waits for it.
+  struct Socket {
+    explicit Socket(asio::io_context& loop) : descriptor(loop) {}
+    asio::posix::stream_descriptor descriptor;
+    bool wants[2] = {false, false};  // to read, to write
+    bool waiting[2] = {false, false};
+  };
+
+  Query(asio::io_context& loop, HostPort asked, Answered then)
+      : loop_(loop), timer_(loop), name(std::move(asked)), answered(std::move(then)) {}
+  ~Query() { end(); }
+
+  void begin(const Options& options);
+  void end();
+
+  static void on_socket(void* self, ares_socket_t fd, int readable, int writable);
+  static void on_services(void* self, int status, int timeouts, unsigned char* reply, int size);
+  static void on_answer(void* target, int status, int timeouts, ares_addrinfo* list);
+  void resolve(std::vector<HostPort> hosts);
+  void fail_with(const char* why) { conclude(fail("cannot resolve '" + name.host + "': " + why)); }
+  void wait(ares_socket_t fd, const std::shared_ptr<Socket>& socket, bool to_write);
+  void process(ares_socket_t readable, ares_socket_t writable);
+  void arm();
+  void conclude(Answer result);
+
+  asio::io_context& loop_;
+  asio::steady_timer timer_;
+  HostPort name;
+  Answered answered;
+  struct Target {
+    Query* query;
+    std::uint16_t port;
+  };
+  std::vector<Target> targets_;  // whose addresses c-ares looks up
+  std::size_t left_ = 0;         // of them, without an answer yet
+  std::vector<Endpoint> found_;
+  ares_channel channel_ = nullptr;
+  std::map<ares_socket_t, std::shared_ptr<Socket>> sockets_;  // a few: one a server, or a TCP connection
+  asio::steady_timer::time_point deadline_;
+  Duration grace_{};
+  std::optional<Answer> answer;
+  std::function<void()> done;  // there is an answer
+};
+
+void NameLookup::Query::begin(const Options& options) {
+  deadline_ = asio::steady_timer::clock_type::now() + options.patience;
+  grace_ = options.grace;
+  if (const auto started = start_library(); !started) return conclude(started.error());
+  ares_options with{};
+  with.timeout = kTimeoutMs;
+  with.tries = kTries;
+  with.sock_state_cb = &Query::on_socket;
+  with.sock_state_cb_data = this;
+  int status = ares_init_options(&channel_, &with, ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB);
+  if (status != ARES_SUCCESS) channel_ = nullptr;
+  if (status == ARES_SUCCESS && !options.servers.empty()) {
+    status = ares_set_servers_ports_csv(channel_, options.servers.c_str());
+  }
+  if (status != ARES_SUCCESS) return conclude(fail(std::string("cannot set up c-ares: ") + ares_strerror(status)));
+  if (name.is_service()) {
+    ares_search(channel_, name.host.c_str(), ns_c_in, ns_t_srv, &Query::on_services, this);
+  } else {
+    resolve({name});
+  }
+  arm();
+}
+
+void NameLookup::Query::on_services(void* self, int status, int, unsigned char* reply, int size) {
+  Query& query = *static_cast<Query*>(self);
+  if (status == ARES_EDESTRUCTION) return;
+  if (status != ARES_SUCCESS) return query.fail_with(ares_strerror(status));
+  std::vector<HostPort> hosts = hosts_in_srv_reply(std::as_bytes(std::span(reply, static_cast<std::size_t>(size))));
+  if (hosts.empty()) return query.fail_with("its records name no host");
+  query.resolve(std::move(hosts));
+}
+
+void NameLookup::Query::resolve(std::vector<HostPort> hosts) {
+  left_ = hosts.size();
+  for (const HostPort& host : hosts) targets_.push_back({this, host.port});  // before c-ares holds pointers to them
+  ares_addrinfo_hints hints{};
+  hints.ai_family = AF_UNSPEC;
+  hints.ai_flags = ARES_AI_NOSORT;
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    ares_getaddrinfo(channel_, hosts[i].host.c_str(), nullptr, &hints, &Query::on_answer, &targets_[i]);
+  }
+}
+
+void NameLookup::Query::on_answer(void* target, int status, int, ares_addrinfo* list) {
+  const auto [self, port] = *static_cast<const Target*>(target);
+  Query& query = *self;
+  for (const auto* at = list != nullptr ? list->nodes : nullptr; at != nullptr; at = at->ai_next) {
+    const auto one = endpoint_of(*at, port);
+    if (one && std::find(query.found_.begin(), query.found_.end(), *one) == query.found_.end()) {
+      query.found_.push_back(*one);
+    }
+  }
+  if (list != nullptr) ares_freeaddrinfo(list);
+  if (status == ARES_EDESTRUCTION) return;
+  if (!query.found_.empty()) {
+    query.deadline_ = std::min(query.deadline_, asio::steady_timer::clock_type::now() + query.grace_);
+  }
+  if (--query.left_ > 0) return;
+  if (!query.found_.empty()) return query.conclude(std::move(query.found_));
+  query.fail_with(status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
+}
+
+void NameLookup::Query::conclude(Answer result) {
+  if (answer) return;
+  answer = std::move(result);
+  timer_.cancel();
+  if (done) done();
+}
+
+void NameLookup::Query::on_socket(void* self, ares_socket_t fd, int readable, int writable) {
+  Query& query = *static_cast<Query*>(self);
+  auto found = query.sockets_.find(fd);
+  if (readable == 0 && writable == 0) {
+    if (found == query.sockets_.end()) return;
+    found->second->descriptor.release();  // not closed here: it is c-ares's
+    query.sockets_.erase(found);
+    return;
+  }
+  if (found == query.sockets_.end()) {
+    auto socket = std::make_shared<Socket>(query.loop_);
+    boost::system::error_code error;
+    socket->descriptor.assign(fd, error);
+    if (error) return;  // the timer goes on without it
+    found = query.sockets_.emplace(fd, std::move(socket)).first;
+  }
+  Socket& socket = *found->second;
+  socket.wants[0] = readable != 0;
+  socket.wants[1] = writable != 0;
+  query.wait(fd, found->second, false);
+  query.wait(fd, found->second, true);
+}
+
+void NameLookup::Query::wait(ares_socket_t fd, const std::shared_ptr<Socket>& socket, bool to_write) {
+  if (!socket->wants[to_write] || socket->waiting[to_write]) return;
+  socket->waiting[to_write] = true;
+  using Wait = asio::posix::stream_descriptor;
+  socket->descriptor.async_wait(to_write ? Wait::wait_write : Wait::wait_read,
+                                [weak = weak_from_this(), socket, fd,
+                                 to_write](const boost::system::error_code& error) {
+                                  socket->waiting[to_write] = false;
+                                  const auto self = weak.lock();
+                                  if (!self || error) return;
+                                  self->process(to_write ? ARES_SOCKET_BAD : fd, to_write ? fd : ARES_SOCKET_BAD);
+                                  const auto found = self->sockets_.find(fd);
+                                  if (found != self->sockets_.end() && found->second == socket)
+                                    self->wait(fd, socket, to_write);
+                                });
+}
+
+void NameLookup::Query::process(ares_socket_t readable, ares_socket_t writable) {
+  if (answer || channel_ == nullptr) return;
+  ares_process_fd(channel_, readable, writable);
+  arm();
+}
+
+void NameLookup::Query::arm() {
+  if (answer) return;
+  timeval most{};
+  most.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(kTickMost).count();
+  timeval next{};
+  const timeval* wait = ares_timeout(channel_, &most, &next);
+  const auto after = std::chrono::seconds{wait->tv_sec} + std::chrono::microseconds{wait->tv_usec};
+  timer_.expires_at(std::min(asio::steady_timer::clock_type::now() + after, deadline_));
+  timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
+    const auto self = weak.lock();
+    if (!self || error) return;
+    if (asio::steady_timer::clock_type::now() >= self->deadline_) {
+      if (!self->found_.empty()) return self->conclude(std::move(self->found_));  // of a service's other hosts
+      return self->conclude(fail("cannot resolve '" + self->name.host + "': no answer in time"));
+    }
+    self->process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+  });
+}
+
+void NameLookup::Query::end() {
+  if (channel_ == nullptr) return;
+  ares_destroy(std::exchange(channel_, nullptr));  // and with it its sockets
+  sockets_.clear();
+}
+
+NameLookup::NameLookup(asio::io_context& loop, Options options) : loop_(loop), options_(std::move(options)) {}
+NameLookup::~NameLookup() = default;
+
+void NameLookup::ask(const HostPort& name, Answered then) {
+  const auto query = std::make_shared<Query>(loop_, name, std::move(then));
+  queries_.push_back(query);
+  // c-ares must not be taken down from within its own callback, nor the caller be called from within `ask`.
+  query->done = [this, alive = std::weak_ptr<char>(alive_), raw = query.get()] {
+    asio::post(loop_, [this, alive, raw] {
+      if (alive.expired()) return;
+      const auto found = std::find_if(queries_.begin(), queries_.end(), [raw](auto& q) { return q.get() == raw; });
+      const std::shared_ptr<Query> over = *found;
+      queries_.erase(found);
+      over->end();
+      over->answered(*over->answer);
+    });
+  };
+  query->begin(options_);
+}
+
+}  // namespace quorumor

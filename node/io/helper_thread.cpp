@@ -1,0 +1,74 @@
+#include "node/io/helper_thread.h"
+
+#include "node/io/blocked_signals.h"
+
+#include <condition_variable>
+#include <deque>
+#include <mutex>
+#include <system_error>
+#include <thread>
+
+namespace quorumor {
+
+struct HelperThread::Shared {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::deque<std::function<void()>> jobs;  // bounded by its users: one for each kind of file
+  std::thread thread;
+  bool stopping = false;
+  bool busy = false;
+
+  void loop();
+};
+
+void HelperThread::Shared::loop() {
+  std::unique_lock lock{mutex};
+  for (;;) {
+    changed.wait(lock, [this] { return stopping || !jobs.empty(); });
+    if (jobs.empty() || stopping) break;  // what is left when stopping, `stop` runs itself
+    std::function<void()> job = std::move(jobs.front());
+    jobs.pop_front();
+    busy = true;
+    lock.unlock();
+    job();
+    job = nullptr;  // what it captured goes before the lock is taken again
+    lock.lock();
+    busy = false;
+    changed.notify_all();
+  }
+}
+
+HelperThread::HelperThread() : shared_(std::make_shared<Shared>()) {}
+
+HelperThread::~HelperThread() { stop(); }
+
+void HelperThread::run(std::function<void()> job) {
+  const std::lock_guard lock{shared_->mutex};
+  if (shared_->stopping) return;
+  shared_->jobs.push_back(std::move(job));
+  shared_->changed.notify_all();
+  if (shared_->thread.joinable()) return;
+  const BlockedSignals blocked;
+  try {
+    shared_->thread = std::thread{[shared = shared_] { shared->loop(); }};
+  } catch (const std::system_error&) {
+    // No thread to be had: the next job tries again, and `stop` runs what must not be lost.
+  }
+}
+
+void HelperThread::stop() {
+  std::unique_lock lock{shared_->mutex};
+  shared_->stopping = true;
+  shared_->changed.notify_all();
+  shared_->changed.wait(lock, [this] { return !shared_->busy; });
+  while (!shared_->jobs.empty()) {
+    const auto job = std::move(shared_->jobs.front());
+    shared_->jobs.pop_front();
+    job();
+  }
+  std::thread thread = std::move(shared_->thread);
+  lock.unlock();
+  if (thread.joinable()) thread.join();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,211 @@
+#include "node/io/runtime/boot.h"
+
+#include "crypto/primitives/drbg.h"
+#include "defense/proof/equivocation.h"
+#include "node/io/address_problem.h"
+#include "node/io/store/first_release.h"
+#include "pki/files/system_rng.h"
+#include "services/revocation/revocations.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+Fallible<ValidatedConfig> check_config(const Config& config) {
+  auto checked = ValidatedConfig::validate(config);
+  if (!checked) return misuse(checked.error().key + ": " + checked.error().message);
+  return std::move(checked).value();
+}
+
+Fallible<Bundle> load_bundle(const StateDirectory& directory) {
+  BOOST_OUTCOME_TRY(auto bundle, directory.bundle());
+  if (bundle) return std::move(*bundle);
+  const std::string path = shell_word(directory.path());
+  return fail("no credential in " + directory.path().string() + "; ask your authority: quorumor authority admit " +
+              "--request TOKEN --name NAME --out FILE (`quorumor node show --dir " + path +
+              "` prints the token), then quorumor node install --dir " + path + " FILE");
+}
+
+Failure revoked(std::string message) {
+  Failure out = fail(std::move(message));
+  out.revoked = true;
+  return out;
+}
+
+// Nothing unless the record binds this credential and is signed as it must be.
+std::optional<Failure> find_eviction(const Authorities& authorities, const VerdictRecord& held, const Credential& own) {
+  const Rumor rumor{held.kind, held.record, {}};
+  if (held.kind == RumorKind::revocation) {
+    const auto revocation = decode_revocation(rumor.content());
+    if (!revocation || revocation.value().id != own.id || revocation.value().serial < own.serial) return std::nullopt;
+    if (!authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) return std::nullopt;
+    const std::string& reason = revocation.value().reason;
+    return revoked("the authority has revoked the credential of this node, '" + own.name + "'" +
+                   (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, reason));
+  }
+  if (held.kind != RumorKind::proof) return std::nullopt;
+  const auto proof = decode_proof(rumor.content());
+  const auto conviction = proof ? conviction_of(proof.value()) : std::nullopt;
+  const bool is_own = conviction && conviction->id == own.id && conviction->key == own.identity;
+  if (!is_own || !verify_proof(authorities, proof.value())) return std::nullopt;
+  return revoked("the identity key of this node, '" + own.name + "', is " + kProven + " " + misdeed(proof.value()) +
+                 "; " + way_back_of_revoked(own.name, kProven));
+}
+
+// An evicted node would only fall silent again, at every start. After a revocation a credential of a higher serial goes
+// on; after a proof, only one for another key.
+Fallible<void> check_not_evicted(const CoreOptions& core) {
+  Authorities authorities(core.authority, core.cluster);
+  authorities.endorse_all(endorsements_of(core.verdicts));
+  authorities.endorse_all(core.endorsements);
+  for (const VerdictRecord& held : core.verdicts) {
+    if (const auto found = find_eviction(authorities, held, core.credential.credential)) return *found;
+  }
+  return success();
+}
+
+// True: start a new cluster.
+Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<std::string>& joins_by,
+                               const Boot& boot, bool had_members, WallTime wall, std::vector<std::string>& notes) {
+  const std::string directory = options.directory.string();
+  if (boot.core.ring && boot.core.ring->newest() != nullptr) {
+    if (options.bootstrap) {
+      notes.push_back("--bootstrap has no effect: " + directory +
+                      " already holds a ring, so this node goes on with it");
+    }
+    return false;
+  }
+  if (!options.bootstrap) {
+    // Members that remember this node may still find it.
+    const auto is_own = [&](const std::string& text) {
+      return text == options.advertise || std::count(options.bind.begin(), options.bind.end(), text) > 0;
+    };
+    if (!joins_by.empty() && std::all_of(joins_by.begin(), joins_by.end(), is_own)) {
+      notes.push_back("--join names this node alone, which cannot let itself in; give --join HOST:PORT of another " +
+                      std::string{"member, or --bootstrap to start a new cluster"});
+    }
+    if (!joins_by.empty()) return false;
+    return misuse("this node has not been in a cluster yet; give --join HOST:PORT of a member, or --bootstrap to " +
+                  std::string{"start a new cluster"});
+  }
+  if (had_members) {
+    return misuse("--bootstrap refused: " + directory + " remembers members of a cluster but has lost its ring; " +
+                  "join them again with --join HOST:PORT (if that cluster is gone for good, remove " +
+                  (options.directory / "members").string() + " first)");
+  }
+  if (!boot.core.credential.credential.has_role(kKeymasterRole)) {
+    return misuse("--bootstrap refused: the credential of this node lacks the role " + std::string{kKeymasterRole} +
+                  "; bootstrap a node that has it, or have the authority admit this one with --role " +
+                  std::string{kKeymasterRole});
+  }
+  if (!boot.core.credential.credential.draws) {
+    return fail("--bootstrap refused: " + keymaster_without_draws(boot.core.credential.credential.name));
+  }
+  if (!DrawChain(boot.core.identity).link(boot.core.credential.credential.draws, wall)) {
+    return fail(std::string{"--bootstrap refused: "} + to_string(KeysError::no_link));
+  }
+  return true;
+}
+
+Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall, Boot& out) {
+  BOOST_OUTCOME_TRY(out.core.identity, directory.identity());
+  BOOST_OUTCOME_TRY(Bundle bundle, load_bundle(directory));
+  out.core.cluster = bundle.cluster();
+  out.core.authority = bundle.authority;
+  std::vector<std::string> joins_by = options.join;
+  const Introducers told = bundle.told();
+  out.core.members_told = told.members;
+  out.core.members_told_at = wall_from_seconds(told.told_at);
+  out.core.endorsements = std::move(bundle.endorsements);
+  out.label = std::move(bundle.label);
+  out.core.credential = std::move(bundle.credential);
+  BOOST_OUTCOME_TRY(out.core.verdicts, directory.verdicts(out.core.cluster));
+  BOOST_OUTCOME_TRYV(check_not_evicted(out.core));
+  BOOST_OUTCOME_TRYV(directory.migrate(out.core.cluster, out.notes));
+  BOOST_OUTCOME_TRY(out.core.ring, directory.ring(out.core.cluster));
+  std::string note;
+  BOOST_OUTCOME_TRY(out.core.snapshot, directory.snapshot(out.core.cluster, note));
+  // A start that joined nobody leaves a list of this node alone. A damaged list may have had others.
+  const auto is_another = [&own = out.core.credential.credential.id](const SnapshotRecord& member) {
+    const Rumor rumor{RumorKind::credential, member.credential, {}};
+    const auto credential = decode_credential(rumor.content());
+    return !credential || credential.value().id != own;
+  };
+  const auto& known = out.core.snapshot.members;
+  const bool had_members =
+      !note.empty() || !out.core.snapshot.floors.empty() || std::any_of(known.begin(), known.end(), is_another);
+  if (!note.empty()) out.notes.push_back(std::move(note));
+  // Also after the first join: if all that this node met then were liars, it remembers only them.
+  if (joins_by.size() + told.addresses.size() <= kSeedsMax) {
+    out.introducers = usable_introducers(told, out.notes);
+    joins_by.insert(joins_by.end(), out.introducers.begin(), out.introducers.end());
+  }
+  BOOST_OUTCOME_TRYV(sort_seeds(joins_by, out.core.seeds, out.named_seeds));
+  BOOST_OUTCOME_TRY(out.bootstrap, check_bootstrap(options, joins_by, out, had_members, wall, out.notes));
+  return success();
+}
+
+}  // namespace
+
+std::string way_back_of_revoked(const std::string& name, std::string_view reason) {
+  if (reason.find(kProven) != std::string_view::npos) {
+    return "its identity key is out for good: make a new identity in another directory (quorumor node init), and have "
+           "the authority admit it with --name " +
+           name + " --replace";
+  }
+  if (reason.find("replaced by ") != std::string_view::npos) {
+    return "another identity has its name now; to use this machine again, make a new identity in another directory "
+           "(quorumor node init), and have the authority admit it under another name";
+  }
+  return "only your authority can take that back: quorumor authority admit --renew " + name +
+         " --pardon --out FILE, then quorumor node install";
+}
+
+std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes) {
+  std::vector<std::string> out;
+  for (const std::string& address : told.addresses) {
+    if (const auto name = parse_seed(address, "the bundle's introducer")) {
+      out.push_back(name.value().to_string());
+    } else {
+      notes.push_back("not joining by " + name.error().message);
+    }
+  }
+  return out;
+}
+
+Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,
+                          std::vector<HostPort>& named) {
+  if (texts.size() > kSeedsMax) {
+    return misuse("too many --join; at most " + std::to_string(kSeedsMax) + " are used");
+  }
+  for (const std::string& text : texts) {
+    BOOST_OUTCOME_TRY(HostPort name, parse_seed(text, "--join"));
+    if (!is_numeric(name)) {
+      named.push_back(std::move(name));
+      continue;
+    }
+    BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+    numeric.push_back(found.front());
+  }
+  return success();
+}
+
+Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
+  BOOST_OUTCOME_TRY(ValidatedConfig config, check_config(options.config));
+  BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
+  BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
+  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
+  Boot out{directory, std::move(lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
+  BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
+  out.core.metadata = out.tags.metadata();
+  system_random(out.core.entropy);
+  // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
+  Drbg rng{out.core.entropy, "generation"};
+  BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,60 @@
+#include "node/io/runtime/event_rules.h"
+
+#include "base/names.h"
+#include "node/io/runtime/event_name.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool matches(std::string_view pattern, std::string_view name) noexcept {
+  if (pattern.empty() || pattern.back() != '*') return pattern == name;
+  pattern.remove_suffix(1);
+  return name.substr(0, pattern.size()) == pattern;
+}
+
+bool any_matches(const std::vector<std::string>& patterns, std::string_view name) noexcept {
+  return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& p) { return matches(p, name); });
+}
+
+}  // namespace
+
+EventRules::Rule EventRules::rule_of(std::string_view name) const noexcept {
+  if (any_matches(refused, name)) return Rule::refused;
+  return any_matches(quorum, name) ? Rule::quorum : Rule::any_member;
+}
+
+bool EventRules::admits(const Event& event) const noexcept {
+  const Rule rule = rule_of(event.topic);
+  return rule == Rule::any_member || (rule == Rule::quorum && event.needs_quorum);
+}
+
+Fallible<void> check_event_pattern(std::string_view pattern) {
+  if (pattern == "*") return success();
+  std::string_view name = pattern;
+  if (!name.empty() && name.back() == '*') name.remove_suffix(1);
+  if (is_valid_name(name)) return check_application_name(name);
+  return misuse("'" + std::string(pattern) +
+                "' is neither an event name (1 to 64 characters of [a-z0-9._-]) nor the beginning of names and '*'");
+}
+
+Fallible<void> check_event_rules(const EventRules& rules) {
+  for (const auto* const patterns : {&rules.quorum, &rules.refused}) {
+    if (patterns->size() > EventRules::kMost) {
+      return misuse("too many event names; at most " + std::to_string(EventRules::kMost) + " are used");
+    }
+    for (const std::string& pattern : *patterns) {
+      BOOST_OUTCOME_TRYV(check_event_pattern(pattern));
+    }
+  }
+  return success();
+}
+
+Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy) {
+  if (policy != EventPolicy::origin_signed || rules.rule_of(name) != EventRules::Rule::quorum) return success();
+  return fail("the configuration of this node believes '" + std::string(name) +
+              "' only of a quorum; sign it with `quorumor event --quorum`");
+}
+
+}  // namespace quorumor

@@ -1,0 +1,38 @@
+// Which applications' events reach this node's own application, by their names. Everybody may sign an event of any
+// name, and one thief is enough to sign `deploy`: so an application says which names it believes only of a quorum
+// (services/events/quorum_events.h), and which it never wants to hear. The rules are this node's own, and hold for
+// events of this node too. Nothing changes for others: the node takes and passes on every event all the same.
+//
+// A pattern is an event's name, or the beginning of names followed by `*`; `*` alone is every name. `refused` comes
+// before `quorum`; a name without a rule is believed of any one member.
+#pragma once
+
+#include "base/failure.h"
+#include "membership/parts/output.h"
+#include "wire/records.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+struct EventRules {
+  static constexpr std::size_t kMost = 64;  // patterns in each list
+
+  std::vector<std::string> quorum, refused;
+
+  enum class Rule : std::uint8_t { any_member, quorum, refused };
+  Rule rule_of(std::string_view name) const noexcept;
+  // Requires: an application's event or query.
+  bool admits(const Event& event) const noexcept;
+};
+
+// A usage failure if it is no pattern.
+Fallible<void> check_event_pattern(std::string_view pattern);
+Fallible<void> check_event_rules(const EventRules& rules);
+// Fails if the application sends alone what this node believes only of a quorum. The others' configuration is mostly
+// the same: the event would vanish without a word.
+Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy);
+
+}  // namespace quorumor

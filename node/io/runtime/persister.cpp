@@ -1,0 +1,182 @@
+#include "node/io/runtime/persister.h"
+
+#include "crypto/primitives/secret.h"
+#include "node/io/clock.h"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+#include <mutex>
+
+namespace quorumor {
+
+namespace asio = boost::asio;
+
+namespace {
+
+Fallible<void> write(const StateDirectory& directory, Persist::What what, Bytes bytes) {
+  switch (what) {
+    case Persist::What::generation: {
+      QUORUMOR_ASSERT(bytes.size() == sizeof(std::uint64_t));
+      return directory.store_generation(Generation{load_le<std::uint64_t>(bytes.data())});
+    }
+    case Persist::What::ring: return directory.store_ring(bytes);
+    case Persist::What::members: return directory.store_snapshot(bytes);
+    case Persist::What::verdicts: return directory.store_verdicts(bytes);
+    case Persist::What::credential: return directory.store_renewal(bytes);
+  }
+  return success();
+}
+
+}  // namespace
+
+// What both threads use.
+struct Persister::Disk {
+  std::array<std::mutex, kKinds> mutexes;  // one for each file: the loop never waits for a write of another kind
+  StateDirectory directory;
+  std::array<std::uint64_t, kKinds> written{};
+  std::array<std::function<Fallible<void>()>, kKinds> before{};
+
+  Fallible<void> write_in_order(std::size_t kind, std::uint64_t order, Bytes bytes) {
+    const std::lock_guard lock{mutexes[kind]};
+    if (order <= written[kind]) return success();
+    Fallible<void> result = before[kind] ? before[kind]() : success();
+    if (result) result = write(directory, static_cast<Persist::What>(kind), bytes);
+    if (result) written[kind] = order;
+    return result;
+  }
+};
+
+Persister::Persister(asio::io_context& loop, HelperThread& helper, StateDirectory directory, DriverCounters& counters,
+                     Tell tell, Duration retry)
+    : loop_(loop),
+      helper_(helper),
+      counters_(counters),
+      tell_(std::move(tell)),
+      retry_(retry),
+      timer_(loop),
+      disk_(new Disk{{}, std::move(directory), {}}) {}
+
+Persister::~Persister() {
+  for (Slot& slot : slots_) wipe(slot.bytes);
+}
+
+Fallible<void> Persister::write_now(Persist::What what, Bytes bytes) {
+  const auto kind = static_cast<std::size_t>(what);
+  Fallible<void> result = disk_->write_in_order(kind, ++order_, bytes);
+  note(kind, result);
+  if (!result) return result;  // what is queued of this kind stays queued
+  wipe(slots_[kind].bytes);
+  slots_[kind].order = 0;
+  tell_waiters(kind, order_, result);
+  return result;
+}
+
+void Persister::write_before(Persist::What what, std::function<Fallible<void>()> first) {
+  const auto kind = static_cast<std::size_t>(what);
+  const std::lock_guard lock{disk_->mutexes[kind]};
+  disk_->before[kind] = std::move(first);
+}
+
+void Persister::note(std::size_t kind, const Fallible<void>& result) {
+  failing_[kind] = !result;
+  trouble_.failing = std::any_of(failing_.begin(), failing_.end(), [](bool failing) { return failing; });
+  if (result) return;
+  ++counters_.write_failures;
+  trouble_.last = DiskTrouble::Last{result.error().message, Clock::wall_now()};
+  tell_(result.error().message);
+}
+
+void Persister::queue(Persist::What what, Bytes bytes) {
+  if (closed_) return;
+  const auto kind = static_cast<std::size_t>(what);
+  Slot& slot = slots_[kind];
+  if (!is_member_change(bytes)) {
+    wipe(slot.bytes);
+    slot.bytes.clear();
+  }
+  slot.bytes.insert(slot.bytes.end(), bytes.begin(), bytes.end());
+  slot.order = ++order_;
+  if (!slot.busy) begin(kind);
+}
+
+void Persister::when_written(Persist::What what, Done done) {
+  const auto kind = static_cast<std::size_t>(what);
+  Slot& slot = slots_[kind];
+  if (closed_) return done(fail("this node has ended"));
+  if (slot.order == 0) return done(success());
+  if (slot.waiters.size() >= kWaitersMost) return done(fail("earlier writes still wait for the disk"));
+  slot.waiters.push_back({slot.order, std::move(done)});
+  if (!slot.busy) begin(kind);  // after a failure: try again now
+}
+
+void Persister::tell_waiters(std::size_t kind, std::uint64_t order, const Fallible<void>& result) {
+  for (Waiter& waiter : std::exchange(slots_[kind].waiters, {})) {
+    if (waiter.order <= order) {
+      waiter.done(result);
+    } else {
+      slots_[kind].waiters.push_back(std::move(waiter));
+    }
+  }
+}
+
+void Persister::begin(std::size_t kind) {
+  Slot& slot = slots_[kind];
+  slot.busy = true;
+  // The slot keeps its copy until the write is done, to try again. std::function wants copyable captures.
+  auto bytes = std::shared_ptr<ByteVector>(new ByteVector(slot.bytes), [](ByteVector* held) {
+    wipe(*held);
+    delete held;
+  });
+  helper_.run([&loop = loop_, self = weak_from_this(), disk = disk_, kind, order = slot.order, bytes] {
+    const Fallible<void> result = disk->write_in_order(kind, order, *bytes);
+    asio::post(loop, [self, kind, order, result] {
+      if (const auto persister = self.lock()) persister->on_written(kind, order, result);
+    });
+  });
+}
+
+void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible<void>& result) {
+  Slot& slot = slots_[kind];
+  slot.busy = false;
+  if (!result || slot.order <= order) note(kind, result);  // else a newer one has been written meanwhile, or will be
+  tell_waiters(kind, order, result);
+  if (!result) return retry_later();
+  if (slot.order == order) {
+    wipe(slot.bytes);
+    slot.bytes.clear();
+    slot.order = 0;
+  }
+  if (slot.order != 0 && !closed_) begin(kind);
+}
+
+void Persister::retry_later() {
+  if (timer_armed_ || closed_) return;
+  timer_armed_ = true;
+  timer_.expires_after(retry_);
+  timer_.async_wait([self = weak_from_this()](const boost::system::error_code& error) {
+    const auto persister = self.lock();
+    if (!persister || error || persister->closed_) return;
+    persister->timer_armed_ = false;
+    for (std::size_t kind = 0; kind < kKinds; ++kind) {
+      const Slot& slot = persister->slots_[kind];
+      if (slot.order != 0 && !slot.busy) persister->begin(kind);
+    }
+  });
+}
+
+void Persister::close() {
+  if (closed_) return;
+  closed_ = true;
+  timer_.cancel();
+  helper_.stop();
+  for (std::size_t kind = 0; kind < kKinds; ++kind) {
+    Slot& slot = slots_[kind];
+    if (slot.order == 0) continue;
+    const Fallible<void> result = disk_->write_in_order(kind, slot.order, slot.bytes);
+    note(kind, result);
+    tell_waiters(kind, slot.order, result);
+  }
+}
+
+}  // namespace quorumor

@@ -1,0 +1,75 @@
+#include "node/io/store/first_release.h"
+
+#include "base/codec.h"
+
+namespace quorumor {
+namespace {
+
+constexpr std::string_view kFirstSnapshotMagic = "QSNAP2";
+
+bool read_first_members(Reader& r, std::vector<SnapshotRecord>& out) {
+  const std::size_t count = r.u32();
+  if (count > kSnapshotMembersMax) return false;
+  for (std::size_t i = 0; i < count && !r.failed(); ++i) {
+    SnapshotRecord& record = out.emplace_back();
+    record.credential = to_vector(r.bytes16());
+    record.core = to_vector(r.bytes16());
+    record.body = to_vector(r.bytes16());
+    if (record.credential.size() + record.core.size() + record.body.size() > kSnapshotRecordMax) return false;
+  }
+  return !r.failed();
+}
+
+bool read_first_windows(Reader& r, std::vector<SnapshotWindow>& out) {
+  const std::size_t count = r.u32();
+  if (count > kSnapshotWindowsMax) return false;
+  for (std::size_t i = 0; i < count && !r.failed(); ++i) {
+    SnapshotWindow& saved = out.emplace_back();
+    saved.origin = r.array<16>();
+    saved.generation.value = r.u64();
+    saved.window.from.value = r.u64();
+    saved.window.newest.value = r.u64();
+    static_assert(EventWindow::kWords == 16, "QSNAP2 stores 16 words");
+    for (std::uint64_t& word : saved.window.seen) word = r.u64();
+  }
+  return !r.failed();
+}
+
+}  // namespace
+
+std::filesystem::path copy_before_migration(std::filesystem::path file) {
+  file += ".ca616dc";
+  return file;
+}
+
+bool is_first_snapshot(Bytes bytes) noexcept { return as_text(bytes).starts_with(kFirstSnapshotMagic); }
+
+Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, Bytes bytes) {
+  if (bytes.size() < kFirstSnapshotMagic.size() + sizeof(ClusterId) + sizeof(Digest)) return SnapshotError::damaged;
+  const Bytes content = bytes.first(bytes.size() - sizeof(Digest));
+  if (!equal(hash("quorumor snapshot", {content}), bytes.last(sizeof(Digest)))) return SnapshotError::damaged;
+  if (!is_first_snapshot(content)) return SnapshotError::other_layout;
+  Reader r(content.subspan(kFirstSnapshotMagic.size()));
+  if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
+  Snapshot out;
+  out.live_peak = r.u32();
+  const bool is_whole = read_first_members(r, out.members) && read_first_windows(r, out.windows) && r.finish();
+  if (!is_whole) return SnapshotError::damaged;
+  return out;
+}
+
+std::string keymaster_without_draws(const std::string& name) {
+  return "keymaster '" + name +
+         "' needs a new credential before it can begin an epoch: run `quorumor authority admit --authority DIR "
+         "--name " +
+         name +
+         " --request TOKEN --out FILE` with the request that `quorumor node show --json` prints on that node, then "
+         "`quorumor node renew FILE` there";
+}
+
+std::optional<std::string> rotation_problem(const Credential& credential) {
+  if (credential.draws || !credential.has_role(kKeymasterRole)) return std::nullopt;
+  return keymaster_without_draws(credential.name);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,90 @@
+// A node's directory (PROTOCOL section 9): mode 0700, files 0600; looser modes are refused.
+//   identity     "QIDEN1" | Ed25519 seed 32 | BLAKE2b-256 checksum; secret; damaged is a clear error
+//   credential   the bundle that the authority issued (crypto/identity/authority.h)
+//   ring         Keyring::serialize; secret; damaged is a clear error
+//                identity and ring may be sealed with a passphrase (secret_files.h)
+//   generation   "QGENR1" | u64 | BLAKE2b-256 checksum; damaged: an error, never a lower generation
+//   members      the snapshot and its changes (membership/table/member_log.h); damaged: set aside, reported, costs only
+//                speed; a torn end is passed over
+//   verdicts     the authority's revocations and force-leaves (services/revocation/verdict_file.h); damaged is a clear
+//   error,
+//                because without this file a revoked member would be let in again
+//   request      the node's request for admission (cli/node/own_request.h); no secret; damaged counts as missing
+//   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
+//   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
+//   lock         held by the running agent, so that a second start does not look like a clone
+//   agent.sock   the admin socket, 0600
+// Each checksum covers all bytes before it, under its own domain, so that no file is accepted in place of another.
+// Checksums detect damage, not attacks: anybody who can write here can act as this node.
+#pragma once
+
+#include "crypto/identity/authority.h"
+#include "crypto/keys/keyring.h"
+#include "membership/table/member_log.h"
+#include "node/io/store/secret_files.h"
+#include "pki/files/file.h"
+#include "services/revocation/verdict_file.h"
+
+#include <optional>
+#include <string>
+
+namespace quorumor {
+
+inline constexpr const char* kRequestFile = "request";
+
+class StateDirectory {
+ public:
+  // `quorumor node init`: creates the directory and an identity. Refuses a directory that already has an identity, or
+  // that has lost its identity but still has other files.
+  static Fallible<StateDirectory> create(const std::filesystem::path& path, Rng& secret_rng);
+  // The same with a given identity, sealed if there is a passphrase.
+  static Fallible<StateDirectory> create(const std::filesystem::path& path, const SigningKey& identity,
+                                         const Passphrase& passphrase, Rng& secret_rng);
+  // Checks the directory itself; reads nothing yet.
+  static Fallible<StateDirectory> open(const std::filesystem::path& path);
+
+  const std::filesystem::path& path() const noexcept { return path_; }
+
+  // The lock that the agent holds while it runs. Also removes files that a killed process left half-written.
+  Fallible<FileLock> lock() const;
+  // See secret_files.h, also for which of the following functions require `unlock`.
+  Fallible<void> unlock(const Passphrase& passphrase) { return secrets_.unlock(passphrase); }
+  Fallible<bool> is_sealed() const { return secrets_.is_sealed(); }
+  Fallible<void> seal(const WipedBytes& passphrase, Rng& rng) { return secrets_.seal(passphrase, rng); }
+  Fallible<void> unseal(const Passphrase& passphrase) { return secrets_.unseal(passphrase); }
+  Fallible<PublicKey> public_key() const { return secrets_.public_key(); }
+  Fallible<SigningKey> identity() const { return secrets_.identity(); }  // if missing, the failure says what to do
+  // Fails unless the bundle is verified and matches this directory's identity.
+  Fallible<std::optional<Bundle>> bundle() const;
+  // Checks that the bundle matches this directory's identity. Refuses an older serial of the same id, and a bundle of
+  // another cluster if a ring or a snapshot shows that this node has been in one. Replaces a damaged credential.
+  Fallible<void> install_bundle(const Bundle& bundle) const;
+  // The same for a newer credential that a running node received from another member (membership/state/renewal_file.h).
+  // Changes nothing if the operator has installed a newer one in the meantime.
+  Fallible<void> store_renewal(Bytes encoded) const;
+  // Converts the files of release ca616dc (first_release.h), with a note for each. Requires: lock and unlock.
+  Fallible<void> migrate(const ClusterId& cluster, std::vector<std::string>& notes) const;
+  Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const { return secrets_.ring(cluster); }
+  Fallible<void> store_ring(Bytes serialized) const { return secrets_.store_ring(serialized); }
+  // A damaged snapshot is set aside: the result is then empty and `note` reports it.
+  Fallible<Snapshot> snapshot(const ClusterId& cluster, std::string& note) const;
+  bool has_members() const;  // the snapshot's file exists
+  // Replaces the file, or appends to it if this is a change (is_member_change).
+  Fallible<void> store_snapshot(Bytes encoded) const;
+  Fallible<std::vector<VerdictRecord>> verdicts(const ClusterId& cluster) const;
+  Fallible<void> store_verdicts(Bytes encoded) const;
+  // max(persisted + 1, wall clock ms) << 16 | 16 random bits, persisted before it is returned. `persisted` is
+  // the stored value's upper 48 bits.
+  Fallible<Generation> next_generation(WallTime wall, Rng& rng) const;
+  // Refuses a generation lower than the stored one: a generation must never be used again.
+  Fallible<void> store_generation(Generation generation) const;
+
+ private:
+  explicit StateDirectory(std::filesystem::path path) : path_(std::move(path)), secrets_(path_) {}
+  Fallible<std::optional<Generation>> generation() const;
+  Fallible<bool> migrate_members(const ClusterId& cluster) const;
+  std::filesystem::path path_;
+  SecretFiles secrets_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,81 @@
+// Manages all TLS streams of a node: accepts, dials, and enforces the caps (stream_admission.h) and the rate limit
+// (handshake_budget.h).
+//
+// Contract with the core: events of one stream id arrive in order; after `closed` the core makes no more requests for
+// the id, and after the core's `close` it gets no more events for the id. A dial that fails, or for which there is no
+// room, ends in `closed`. No event is delivered from within carry_out.
+// If file descriptors run out, accepting pauses for a second: otherwise the pending connection would wake the loop
+// again and again.
+#pragma once
+
+#include "base/failure.h"
+#include "defense/quota/stream_admission.h"
+#include "node/io/clock.h"
+#include "node/io/driver_counters.h"
+#include "node/io/tls/handshake_budget.h"
+#include "node/io/tls/tls_stream.h"
+
+#include <unordered_map>
+#include <vector>
+
+namespace quorumor {
+
+struct StreamsOptions {
+  std::size_t streams_max = 64;
+  bool loopback_cluster = false;
+  StreamTimes times;
+};
+
+class Streams final : public std::enable_shared_from_this<Streams>, private StreamOwner {
+ public:
+  using Deliver = std::function<void(StreamId id, const StreamEvent& event)>;
+  using IsKnown = std::function<bool(const Endpoint& address)>;  // true for a member's address; ports are ignored
+
+  static Fallible<std::shared_ptr<Streams>> make(boost::asio::io_context& loop, const StreamsOptions& options,
+                                                 DriverCounters& counters, Deliver deliver, IsKnown is_known);
+  // Requires: `listening` is open and listens.
+  void accept_from(boost::asio::ip::tcp::acceptor listening);
+  void carry_out(const StreamRequest& request);
+  // Closes everything at once; no event is delivered afterwards.
+  void close();
+
+  std::size_t open() const noexcept { return admission_.open(); }
+
+  struct Private;  // make_shared needs a public constructor; only `make` can name this
+  Streams(Private&& made, boost::asio::io_context& loop, const StreamsOptions& options, DriverCounters& counters,
+          Deliver deliver, IsKnown is_known);
+  ~Streams();
+
+ private:
+  struct Listener;
+  struct Entry {
+    std::shared_ptr<TlsStream> stream;
+    bool stranger = false;  // inbound, and the peer has not authenticated
+  };
+
+  void on_event(StreamId id, const StreamEvent& event) override;
+  void on_gone(StreamId id) override;
+  void accept(const std::shared_ptr<Listener>& listener);
+  void on_accepted(const std::shared_ptr<Listener>& listener, const boost::system::error_code& error,
+                   boost::asio::ip::tcp::socket socket);
+  void take(boost::asio::ip::tcp::socket socket);
+  void dial(const StreamRequest& request);
+  void refuse_dial(StreamId id);
+
+  boost::asio::io_context& loop_;
+  StreamTimes times_;
+  StreamAdmission admission_;
+  HandshakeBudget budget_;
+  Clock clock_;
+  DriverCounters& counters_;
+  Deliver deliver_;
+  IsKnown is_known_;
+  std::unique_ptr<Private> tls_;
+  std::vector<std::shared_ptr<Listener>> listeners_;
+  std::unordered_map<StreamId, Entry> streams_;  // bounded by admission_
+  std::vector<StreamId> undialled_;              // dials whose `closed` event is still to be delivered
+  StreamId last_inbound_ = kInboundStream;
+  bool closed_ = false;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,91 @@
+// One TLS stream, from connect or accept to its end. It carries out the core's requests and reports events:
+//
+//  * Opening: one deadline covers TCP connect and TLS handshake. If the peer has no ALPN or exporter, the stream is
+//    closed.
+//  * Open: reads of at most 16 KiB; one write at a time; `drained` when TLS has taken everything that was sent. A
+//    maximum lifetime ends a stream whose peer stalls, independently of the core.
+//  * The core closes: data sent before still goes out (the last byte of a refusal is its reason), then close_notify,
+//    then TCP's half close. What the peer still sends is read and discarded: closing with unread data would reset the
+//    connection, and the peer would lose that last byte. All within `linger`. No more events.
+//    If the peer has not authenticated (Farewell::none), nothing more is read and nothing is waited for: sent data is
+//    passed to TCP at once, and the socket is closed. So a refused stranger does not occupy a place.
+//  * The peer closes, an error, a deadline: `closed`, once, as the last event. No event for an inbound stream that
+//    never opened, since the core does not know it.
+#pragma once
+
+#include "membership/parts/output.h"
+
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+
+namespace quorumor {
+
+struct StreamTimes {
+  Duration handshake = 5s;
+  Duration lifetime = 60s;
+  Duration linger = 2s;
+};
+
+class StreamOwner {
+ public:
+  virtual void on_event(StreamId id, const StreamEvent& event) = 0;
+  // The stream has released all resources. Called before `closed`, if there is one.
+  virtual void on_gone(StreamId id) = 0;
+
+ protected:
+  ~StreamOwner() = default;
+};
+
+class TlsStream : public std::enable_shared_from_this<TlsStream> {
+ public:
+  static constexpr std::size_t kReadSize = 16 * 1024;
+  // Between two `drained` events the core sends a few messages. A queue above this limit is a defect, and the stream is
+  // closed.
+  static constexpr std::size_t kQueueMax = 4 << 20;
+
+  // Requires: `owner` outlives the stream or calls abandon.
+  TlsStream(StreamOwner& owner, StreamId id, boost::asio::ip::tcp::socket socket, boost::asio::ssl::context& context,
+            const StreamTimes& times);
+  void connect(const Endpoint& to);
+  void accept(const Endpoint& from);
+  void send(Bytes bytes);
+  enum class Farewell : std::uint8_t { none, full };
+  void close(Farewell farewell = Farewell::full);  // by the core
+  void finish();                                   // ends at once, for any cause: the owner gets `closed`
+  void abandon();                                  // closes at once, without further calls to the owner
+
+ private:
+  using Error = boost::system::error_code;
+  enum class State : std::uint8_t { opening, open, closing, shutting_down, dead };
+
+  void handshake(boost::asio::ssl::stream_base::handshake_type side);
+  void on_handshake(const Error& error);
+  void read();
+  void on_read(const Error& error, std::size_t size);
+  void write();
+  void on_written(const Error& error);
+  void shut_down();
+  void discard();
+  void arm(Duration from_now);
+  void on_deadline();
+  void release();
+  boost::asio::ip::tcp::socket& socket() { return stream_.next_layer(); }
+
+  StreamOwner* owner_;
+  StreamId id_;
+  boost::asio::ssl::stream<boost::asio::ip::tcp::socket> stream_;
+  boost::asio::steady_timer deadline_;
+  StreamTimes times_;
+  State state_ = State::opening;
+  bool reading_ = false;
+  Farewell farewell_ = Farewell::full;
+  Endpoint peer_;
+  ByteVector read_buffer_;
+  ByteVector queued_;
+  ByteVector writing_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,27 @@
+// The addresses that a node listens on and advertises: UDP and TCP on one port for each --bind, IPv4 and IPv6
+// separately.
+#pragma once
+
+#include "node/io/address_problem.h"
+#include "node/io/udp/udp_socket.h"
+
+#include <boost/asio/ip/tcp.hpp>
+#include <optional>
+#include <vector>
+
+namespace quorumor {
+
+struct Binding {
+  std::shared_ptr<UdpSocket> udp;
+  boost::asio::ip::tcp::acceptor acceptor;
+  Endpoint at;  // port 0 resolved
+};
+
+// Each address is HOST:PORT. On error nothing stays bound, and the message names the address.
+Fallible<std::vector<Binding>> bind_all(boost::asio::io_context& loop, const std::vector<std::string>& bind);
+// The advertised endpoints: `advertise` (port 0 there means the bound port), else the bound addresses. A wildcard
+// cannot be advertised. Ensures: 1 to kBindingsMax endpoints, each usable.
+Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::string>& advertise,
+                                                  const std::vector<Endpoint>& bound);
+
+}  // namespace quorumor

@@ -1,0 +1,124 @@
+// The offline directory of an authority: mode 0700, files 0600.
+//   authority    JSON: label, public key, cluster id. Used by `show` without a passphrase. For a standby also the root
+//                authority's key, from which the cluster id is derived, and the endorsements from the root to the
+//                standby's key
+//   key          authority_key.h
+//   ledger       the nodes that it has admitted (ledger.h)
+//   log          what it has done, for people (authority_log.h)
+//   lock         held while the ledger changes
+//
+// Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
+// So creating or restoring an authority never overwrites anything here, and a backup contains the first three files. A
+// standby (crypto/identity/authorities.h) has the same kind of directory, and all commands of an authority work with
+// it.
+#pragma once
+
+#include "crypto/identity/authority.h"
+#include "pki/admission.h"
+#include "pki/authority_formats.h"
+#include "pki/authority_record.h"
+#include "pki/files/passphrase_source.h"
+#include "pki/handover.h"
+
+#include <optional>
+
+namespace quorumor {
+
+// The new credential for a name, and the revocation of the id that had the name before.
+struct Reissued {
+  Bundle bundle;
+  AuthorityRecord order;
+};
+
+class AuthorityDirectory {
+ public:
+  using Passphrase = quorumor::Passphrase;
+
+  // Creates an authority with a new key, or with the `given` key of a shared secret; sealed if there is a passphrase.
+  // All credentials of a shared secret's authority have the role that tells nodes so.
+  static Fallible<AuthorityDirectory> create(const std::filesystem::path& path, const std::string& label,
+                                             const Passphrase& passphrase, Rng& secret_rng,
+                                             std::optional<SigningKey> given = std::nullopt);
+  // Uses the key of `from` under another label: another cluster of the same authority. A sealed key is copied
+  // unchanged; if a passphrase is given, it must open the sealed key, or it seals a plain key.
+  static Fallible<AuthorityDirectory> create_from(const std::filesystem::path& path, const std::string& label,
+                                                  const AuthorityDirectory& from, const Passphrase& passphrase,
+                                                  Rng& secret_rng);
+  // Creates a standby of this authority: it has its own key, endorsed by `key` (this authority's), the same label and
+  // the same ledger.
+  Fallible<AuthorityDirectory> endorse(const std::filesystem::path& path, const SigningKey& key,
+                                       const Passphrase& passphrase, WallTime now, Rng& secret_rng) const;
+  // Replaces this standby's ledger by a copy of `from`'s. Fails if this ledger has more entries: then the standby
+  // itself was used.
+  Fallible<void> refresh(const AuthorityDirectory& from, WallTime now) const;
+  static Fallible<AuthorityDirectory> open(const std::filesystem::path& path);
+  // Restores an authority from a backup's content. Checks everything before it writes anything; `file` is for messages.
+  static Fallible<AuthorityDirectory> restore(const std::filesystem::path& path, Bytes backup, const std::string& file);
+
+  const std::filesystem::path& path() const noexcept { return path_; }
+  const std::string& label() const noexcept { return label_; }
+  const PublicKey& public_key() const noexcept { return public_key_; }
+  ClusterId cluster() const noexcept { return authorities_.cluster(); }
+  const PublicKey& root() const noexcept { return authorities_.root(); }
+  bool is_standby() const noexcept { return public_key_ != root(); }
+  // The root and the standbys from it to this one; for a root, only itself.
+  const Authorities& authorities() const noexcept { return authorities_; }
+  Fallible<bool> is_sealed() const;
+
+  Fallible<SigningKey> key(const Passphrase& passphrase) const;
+  Fallible<Ledger> ledger() const;
+  // Holds the lock and updates the ledger (handover.h): an id that was issued must never be forgotten, and an id that
+  // was not issued must not occupy a name.
+  Fallible<Bundle> admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
+                         const Handover<Bundle>& hand_over = {}) const;
+  // The same for a name that belongs to another key, because a machine was lost or reinstalled. Issues a new id and
+  // revokes the old one; zone and roles stay unless the request changes them. If interrupted, the same call again
+  // completes the operation.
+  Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
+                             const Handover<Reissued>& hand_over = {}) const;
+  // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
+  // older than the id.
+  Fallible<NodeId> find_member(const std::string& name_or_id) const;
+  // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
+  // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
+  // has it as revoked, because the ledger does not know of a pardon: a new record.
+  Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
+                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
+  // Adds what this ledger lacks, because it is older: the newest credentials that this authority has issued, and its
+  // revocations. Requires: their signatures were verified.
+  struct Learned {
+    std::size_t credentials = 0, revocations = 0;
+    std::vector<std::string> conflicts;  // names that the ledger has given to another id or key since
+  };
+  Fallible<Learned> learn(std::vector<Credential> credentials, const std::vector<Revocation>& revocations,
+                          WallTime now) const;
+  // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
+  // authority's.
+  AuthorityRecord sign(const SigningKey& key, const OrderContent& what) const;
+  // The first three files in one, consistent with each other; as secret as the key that it contains.
+  Fallible<WipedBytes> backup() const;
+
+ private:
+  AuthorityDirectory(std::filesystem::path path, AuthorityDescription description);
+  AuthorityDescription description() const { return {label_, public_key_, authorities_, has_shared_secret_}; }
+  Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
+  ByteVector introducers_of(const Admission& admission, const NodeId& id, const SigningKey& key) const;
+  Fallible<FileLock> lock() const;
+  Fallible<WipedBytes> key_file() const;
+  Fallible<void> write(Bytes key_file, const Ledger& ledger) const;
+  Fallible<void> write_ledger(const Ledger& ledger) const;
+  template <class T>
+  Fallible<void> record(const Ledger& before, const Ledger& after, WallTime now, const Handover<T>& hand_over,
+                        const T& what) const;
+
+  std::filesystem::path path_;
+  std::string label_;
+  PublicKey public_key_{};
+  Authorities authorities_;
+  bool has_shared_secret_;
+};
+
+// Maximum size of a backup: the ledger as a JSON string, and little else.
+inline constexpr std::size_t kBackupBytesMax = 2 * kLedgerBytesMax;
+
+}  // namespace quorumor

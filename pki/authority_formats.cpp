@@ -1,0 +1,98 @@
+#include "pki/authority_formats.h"
+
+#include "pki/stored_json.h"
+
+#include <boost/json/array.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+namespace quorumor {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view kFormat = "quorumor-authority-1";
+constexpr std::string_view kStandbyFormat = "quorumor-authority-standby-1";
+constexpr std::string_view kBackupFormat = "quorumor-authority-backup-1";
+
+Digest backup_checksum(std::string_view text) noexcept { return hash("quorumor authority backup", {as_bytes(text)}); }
+
+// A standby's: nothing unless each is signed by the root or by one before it.
+std::optional<Authorities> decode_chain(const json::object& object, const std::string& label) {
+  const auto root = array_from_hex<32>(text_at(object, "root").value_or(""));
+  const json::value* chain = object.if_contains("endorsements");
+  if (!root || chain == nullptr || !chain->is_array()) return std::nullopt;
+  Authorities out(*root, make_cluster_id(*root, label));
+  for (const json::value& each : chain->get_array()) {
+    const auto record = each.is_string() ? from_hex(std::string(each.get_string())) : std::nullopt;
+    if (!record || out.endorse(*record) != Authorities::Fit::news) return std::nullopt;
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string encode_description(const AuthorityDescription& description) {
+  const auto& [label, key, authorities, has_shared_secret] = description;
+  const bool is_standby = key != authorities.root();
+  json::object out;
+  out["format"] = is_standby ? kStandbyFormat : kFormat;
+  out["label"] = label;
+  out["key"] = to_hex(key);
+  out["cluster"] = to_hex(authorities.cluster());
+  if (has_shared_secret) out["shared_secret"] = true;
+  if (is_standby) {
+    out["root"] = to_hex(authorities.root());
+    json::array chain;
+    for (const ByteVector& record : authorities.endorsements()) chain.push_back(json::string(to_hex(record)));
+    out["endorsements"] = std::move(chain);
+  }
+  return json::serialize(out) + "\n";
+}
+
+std::optional<AuthorityDescription> decode_description(std::string_view text) {
+  const auto object = parse_stored_object(text);
+  if (!object) return std::nullopt;
+  const auto label = text_at(*object, "label");
+  const auto key = array_from_hex<32>(text_at(*object, "key").value_or(""));
+  if (!label || !key || !is_valid_label(*label) || !is_valid_public_key(*key)) return std::nullopt;
+  const bool is_standby = text_at(*object, "format") == kStandbyFormat;
+  auto authorities =
+      is_standby ? decode_chain(*object, *label) : std::optional(Authorities(*key, make_cluster_id(*key, *label)));
+  if (!authorities || !authorities->holds(*key)) return std::nullopt;
+  AuthorityDescription out{*label, *key, std::move(*authorities), object->contains("shared_secret")};
+  if (encode_description(out) != text) return std::nullopt;
+  return out;
+}
+
+WipedBytes encode_backup(const AuthorityBackup& backup) {
+  json::object out;
+  out["format"] = kBackupFormat;
+  out["authority"] = encode_description(backup.description);
+  out["key"] = to_hex(backup.key_file.view());
+  out["ledger"] = backup.ledger.serialize();
+  const std::string check = to_hex(backup_checksum(json::serialize(out)));
+  out["check"] = check;
+  std::string text = json::serialize(out) + "\n";
+  WipedBytes content(to_vector(as_bytes(text)));
+  wipe({reinterpret_cast<std::byte*>(text.data()), text.size()});
+  return content;
+}
+
+Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file) {
+  const Failure damaged = fail(file + " is damaged or not a backup of an authority; use another backup");
+  auto object = parse_stored_object(as_text(bytes));
+  if (!object || text_at(*object, "format") != kBackupFormat) return damaged;
+  const auto check = text_at(*object, "check");
+  object->erase("check");
+  if (!check || *check != to_hex(backup_checksum(json::serialize(*object)))) return damaged;
+  auto description = decode_description(text_at(*object, "authority").value_or(""));
+  auto key = from_hex(text_at(*object, "key").value_or(""));
+  const auto lines = text_at(*object, "ledger");
+  if (!description || !key || !lines) return damaged;
+  WipedBytes key_file(std::move(*key));
+  BOOST_OUTCOME_TRY(auto ledger, Ledger::parse(description->authorities.cluster(), *lines, file + " (ledger)"));
+  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger)};
+}
+
+}  // namespace quorumor

@@ -1,0 +1,34 @@
+// The two JSON formats of an authority (authority_directory.h): its description, and its backup. No files are touched.
+#pragma once
+
+#include "crypto/identity/authorities.h"
+#include "pki/files/file.h"
+#include "pki/ledger.h"
+
+#include <optional>
+#include <string>
+
+namespace quorumor {
+
+struct AuthorityDescription {
+  std::string label;
+  PublicKey key{};
+  Authorities authorities;         // the root, and the standbys from the root to `key`
+  bool has_shared_secret = false;  // the root's key comes from a passphrase that the nodes know
+};
+
+std::string encode_description(const AuthorityDescription& description);
+// Nothing unless the text is to the byte what encode_description writes; the cluster id doubles as a checksum.
+std::optional<AuthorityDescription> decode_description(std::string_view text);
+
+struct AuthorityBackup {
+  AuthorityDescription description;
+  WipedBytes key_file;  // authority_key.h
+  Ledger ledger;
+};
+
+WipedBytes encode_backup(const AuthorityBackup& backup);
+// `file` is for messages.
+Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file);
+
+}  // namespace quorumor

@@ -1,0 +1,49 @@
+// An authority's order (a revocation, a force-leave or a feature order), as a file that an operator brings to any node
+// of the cluster with `quorumor revoke FILE --dir NODEDIR`. The file is signed and not secret.
+//
+// "QRECD1" | root authority's key 32 | label str8 | kind u8 (RumorKind: revocation 6, force_leave 7, features 11)
+// | content bytes16 | signature 64. A standby's file starts with "QRECD2" and has the standby's endorsements (count u8
+// | {record bytes16}
+// ...) after the label, for agents that do not know the standby yet. The file can be verified without other data, so a
+// damaged or foreign file is detected before any agent is contacted.
+#pragma once
+
+#include "base/failure.h"
+#include "crypto/identity/authorities.h"
+#include "wire/records.h"
+
+#include <string>
+#include <variant>
+
+namespace quorumor {
+
+using OrderContent = std::variant<Revocation, ForceLeave, FeatureOrder>;
+
+struct AuthorityRecord {
+  PublicKey authority{};
+  std::string label;
+  OrderContent what;
+  ByteVector content;
+  Signature signature{};
+  std::vector<ByteVector> endorsements{};  // none: signed by `authority` itself
+
+  RumorKind kind() const noexcept;
+  ClusterId cluster() const noexcept { return make_cluster_id(authority, label); }
+  NodeId id() const noexcept;  // the member that it is about; zero for a feature order
+  ByteVector rumor() const;    // content || signature, as sent on the wire
+};
+inline constexpr std::size_t kAuthorityRecordMax =
+    6 + 32 + 1 + kNameMax + 1 + 2 + kRevocationContentMax + 64 + kEndorsementListMax;
+
+// Requires: the record is valid (wire/records.h).
+AuthorityRecord sign_record(const SigningKey& authority, const std::string& label, const OrderContent& what);
+// The same, signed by one of `authorities`, which need not be the root.
+AuthorityRecord sign_record(const SigningKey& by, const Authorities& authorities, const std::string& label,
+                            const OrderContent& what);
+ByteVector encode_record(const AuthorityRecord& record);
+// Ensures: the signature verifies under the record's own authority and label, or under a key that this authority
+// endorsed. `file` is for messages.
+Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file);
+Fallible<AuthorityRecord> read_record(const std::string& file);
+
+}  // namespace quorumor

@@ -1,0 +1,74 @@
+#include "pki/handover.h"
+
+#include "pki/files/file.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <memory>
+#include <system_error>
+
+namespace quorumor {
+namespace {
+
+namespace fs = std::filesystem;
+
+class StagedFile {
+ public:
+  explicit StagedFile(fs::path place)
+      : place_(std::move(place)), staged_(place_.parent_path() / ("." + place_.filename().string() + ".new")) {}
+  StagedFile(const StagedFile&) = delete;
+  StagedFile& operator=(const StagedFile&) = delete;
+  ~StagedFile() {
+    std::error_code ignored;
+    if (is_staged_) fs::remove(staged_, ignored);
+  }
+
+  // A failure speaks of the place that the operator named.
+  Fallible<void> stage(Bytes content) {
+    BOOST_OUTCOME_TRYV(check_names_file(place_));
+    remove_leftovers(folder(), staged_.filename().string());  // of a process that was killed while it wrote
+    auto written = write_file_atomically(staged_, content, Privacy::open);
+    is_staged_ = written.has_value();
+    if (written) return success();
+    std::string message = written.error().message;
+    const auto at = message.find(staged_.string());
+    if (at != std::string::npos) message.replace(at, staged_.string().size(), place_.string());
+    return fail(message);
+  }
+
+  Fallible<void> put_in_place() {
+    std::error_code error;
+    fs::rename(staged_, place_, error);
+    if (error) return fail("cannot write " + place_.string() + ": " + error.message());
+    is_staged_ = false;
+    // It is there, and a crash of the machine at worst takes it back to a command that completes it.
+    const int fd = ::open(folder().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return success();
+    static_cast<void>(::fsync(fd));
+    ::close(fd);
+    return success();
+  }
+
+ private:
+  fs::path folder() const { return place_.has_parent_path() ? place_.parent_path() : fs::path("."); }
+
+  fs::path place_, staged_;
+  bool is_staged_ = false;
+};
+
+}  // namespace
+
+Fallible<void> check_names_file(const fs::path& place) {
+  std::error_code ignored;
+  if (place.has_filename() && !fs::is_directory(place, ignored)) return success();
+  return fail("cannot write " + place.string() + ": it is a directory; name a file in it");
+}
+
+Fallible<Finish> stage_file(const fs::path& place, Bytes content) {
+  const auto file = std::make_shared<StagedFile>(place);
+  BOOST_OUTCOME_TRYV(file->stage(content));
+  return Finish([file] { return file->put_in_place(); });
+}
+
+}  // namespace quorumor

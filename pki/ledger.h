@@ -1,0 +1,80 @@
+// The nodes that an authority has admitted. The ledger keeps names unique and bound to keys, ids distinct, and serials
+// rising. If it were lost or rolled back, one name could be given to two keys, so any damage is an error, never a
+// shorter ledger.
+//
+// Text, JSON lines. The first: {"format":"quorumor-ledger-1","cluster":hex,"entries":count}: so a ledger cut at the end
+// of a line is detected, and so is one of another cluster. Then one line per member (times in RFC 3339):
+//   {"id":hex,"name":..,"zone":..,"roles":[..],"key":hex,"serial":"u64","not_before":..,"not_after":..,
+//    "first_draw":"u64","draw_tip":hex,"check":hex}       (without draws if an older version admitted the node)
+// `check` is the first 8 bytes of a hash over the other fields: so a flipped bit in a name is detected.
+// If the authority has revoked members, the first line also has "revocations":count, and one line per revocation
+// follows the members:
+//   {"revoked":hex,"serial":"u64","at":..,"reason":..,"check":hex}
+// A revocation covers all serials up to its own; a member whose entry has a higher serial was pardoned.
+//
+// A full ledger drops one expired entry for each new node. The dropped name and key are free again. Revocations stay.
+#pragma once
+
+#include "base/failure.h"
+#include "crypto/identity/credential.h"
+#include "wire/records.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+// A member's last issued credential. The ledger stores exactly the fields of a credential, so it uses the same type.
+// It has the draws of every node, which may become a keymaster later.
+using LedgerEntry = Credential;
+
+// Four times as many as a cluster's snapshot holds, to leave room for members that left.
+inline constexpr std::size_t kLedgerEntriesMax = 65536;
+inline constexpr std::size_t kLedgerBytesMax = 256 + kLedgerEntriesMax * 2048;
+
+class Ledger {
+ public:
+  explicit Ledger(const ClusterId& cluster) : cluster_(cluster) {}
+
+  const std::vector<LedgerEntry>& entries() const noexcept { return entries_; }  // in order of first admission
+  const LedgerEntry* find_name(std::string_view name) const noexcept;
+  const LedgerEntry* find_key(const PublicKey& key) const noexcept;
+  const LedgerEntry* find_id(const NodeId& id) const noexcept;
+  bool has_prefix_of(const NodeId& id) const noexcept;  // also among the revoked
+  // The newest revocation of each id, pardoned or not, in the order of first revocation.
+  const std::vector<Revocation>& revocations() const noexcept { return revocations_; }
+  const Revocation* find_revocation(const NodeId& id) const noexcept;
+  // True if a revocation covers this entry's serial.
+  bool is_revoked(const LedgerEntry& entry) const noexcept;
+  // The first name (or id) for which `other` has newer data than this ledger: an additional entry, a greater serial, a
+  // later revocation. Empty: this ledger can replace `other`. An entry that has expired by `now` may have been dropped,
+  // so it is not lacking.
+  std::optional<std::string> first_lacking(const Ledger& other, WallTime now = {}) const;
+  // True if the ledger is not full, or if `make_room` can drop an entry.
+  bool has_room(WallTime now) const noexcept;
+  // If the ledger is full, drops the entry that expired first; a revoked entry only if no other has expired, because it
+  // keeps its key out. Requires: has_room(now).
+  void make_room(WallTime now);
+  // Replaces the entry of this id, or adds it.
+  void put(LedgerEntry entry);
+  // Replaces the revocation of this id, or adds it. Requires: a time in whole seconds.
+  void put(Revocation revocation);
+  // Removes the entry, which frees the name and the key. Requires: the id is revoked, because only the revocation
+  // remains.
+  void forget(const NodeId& id);
+
+  friend bool operator==(const Ledger&, const Ledger&) = default;
+
+  std::string serialize() const;
+  // `file` is for messages, which also give the line.
+  static Fallible<Ledger> parse(const ClusterId& cluster, std::string_view text, const std::string& file);
+
+ private:
+  ClusterId cluster_;
+  std::vector<LedgerEntry> entries_;
+  std::vector<Revocation> revocations_;
+};
+
+}  // namespace quorumor

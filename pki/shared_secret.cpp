@@ -1,0 +1,62 @@
+#include "pki/shared_secret.h"
+
+#include "pki/admission.h"
+#include "pki/times.h"
+
+namespace quorumor {
+
+Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label) {
+  if (!is_valid_label(label)) {
+    return misuse("--label '" + label +
+                  "' is not a valid label; use 1 to 64 characters of a-z, 0-9, '.', '_', '-', '/'");
+  }
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({secret_file, {}}));
+  const Bytes secret = passphrase ? passphrase->view() : Bytes{};
+  auto key = authority_from_shared_secret(as_text(secret), label);
+  if (key) return std::move(key).value();
+  if (key.error() == SharedSecretError::out_of_memory) return fail("not enough memory: this takes 64 MB for a moment");
+  return fail("the secret in " + secret_file +
+              " is too weak: an attacker could guess it from captured traffic; `head -c 32 /dev/urandom | base64` "
+              "makes a good one");
+}
+
+Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& identity, const SelfAdmission& admission,
+                            const std::optional<Bundle>& before, WallTime now, Rng& rng) {
+  const ClusterId cluster = make_cluster_id(authority.public_key(), admission.label);
+  Ledger ledger(cluster);
+  if (before) {
+    if (before->cluster() != cluster) {
+      return fail("this directory belongs to the cluster '" + before->label +
+                  "', which has another secret or label; a node in another cluster needs another directory");
+    }
+    ledger.put(before->credential.credential);
+    if (admission.revocation) ledger.put(*admission.revocation);
+    if (!admission.pardon && ledger.is_revoked(before->credential.credential)) {
+      const Revocation& r = *admission.revocation;
+      return fail("'" + before->credential.credential.name + "' was evicted at " + format_time(r.at) +
+                  (r.reason.empty() ? "" : " (" + r.reason + ")") + "; add --pardon to let it back in");
+    }
+  }
+  Admission wanted;
+  wanted.key = identity.public_key();
+  wanted.draw_tip = DrawChain(identity).tip();
+  wanted.name = admission.name;
+  if (!before || !admission.zone.empty()) wanted.zone = admission.zone;
+  wanted.roles = std::vector<std::string>{std::string(kKeymasterRole), std::string(kSharedSecretRole)};
+  wanted.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * admission.days;
+  wanted.pardon = admission.pardon;
+  BOOST_OUTCOME_TRY(LedgerEntry entry, plan_admission(ledger, wanted, now, rng));
+  if (before && !admission.pardon) {
+    const Credential& old = before->credential.credential;
+    const auto hours = std::chrono::floor<std::chrono::hours>(now - old.not_before).count();
+    const std::uint64_t room = entry.serial.value - old.serial.value;  // at least 1
+    entry.serial.value =
+        old.serial.value + std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(hours, 1)), room);
+  }
+  return Bundle{authority.public_key(),
+                admission.label,
+                issue_credential(authority, cluster, credential_of(entry)),
+                {}};
+}
+
+}  // namespace quorumor

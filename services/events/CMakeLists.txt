@@ -1,0 +1,2 @@
+# What applications tell each other.
+quorumor_room(services/events LINKS quorumor_membership_state)

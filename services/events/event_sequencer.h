@@ -1,0 +1,62 @@
+// Delivers events to the application, those of one origin in the order in which they were sent. Gossip brings a burst
+// in any order, mostly the newest first.
+//
+// Rules:
+// * An event that was taken is delivered once all earlier events of its origin are (EventsTaken::told is the next
+//   sequence), or once it has waited long enough for them: the time that gossip has, and kPatience for the answer to a
+//   Want (event_gaps.h). A missing event delays the events behind it once. If it arrives later after all, it is
+//   delivered late; its sequence shows that.
+// * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
+//   that a joiner hears may wait in vain for earlier ones that ended long ago.
+// * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
+// again.
+// * Bound: kMost events. When more wait, the first event of the origin with the most waiting events is delivered out of
+//   turn: an origin that omits sequences delays and reorders only its own events.
+#pragma once
+
+#include "services/events/event_gaps.h"
+#include "services/events/quorum_events.h"
+
+namespace quorumor {
+
+class EventSequencer {
+ public:
+  static constexpr std::size_t kMost = 256;
+  static constexpr Duration kPatience = 2s;
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesOutputs, UsesEffects>;
+
+  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum)
+      : s_(needs), deliveries_(deliveries), quorum_(quorum) {}
+
+  // False if the event is waiting already. Requires: it is verified and not delivered yet.
+  bool add(Event event);
+  // The origin's waiting events have nothing left to wait for: they are delivered at the end of this call.
+  void on_erase(const Member&) { s_.effects.post(EventsHeld{}); }
+  // Delivers the events that need not wait any longer. Called once all events of a call are added, and when a waiting
+  // time is over.
+  void tell_ready();
+  void on_timer();
+  std::optional<Instant> next_deadline() const noexcept { return due_; }
+  std::size_t size() const noexcept { return held_.size(); }
+
+ private:
+  struct Held {
+    Event event;
+    Instant until;
+  };
+  struct Before;
+  // The state of the origin's current generation; nullptr if the event is of an earlier one.
+  EventsTaken* taken_of(const Event& event);
+  void tell(Event& event);
+  void tell_one_out_of_turn();
+
+  Needs s_;
+  Deliveries& deliveries_;
+  QuorumEvents& quorum_;        // where statements go that need others
+  std::vector<Held> held_;      // by origin, generation and sequence
+  bool has_news_ = false;       // an event was added since the last tell_ready
+  std::optional<Instant> due_;  // when the first of them has waited for long enough
+};
+
+}  // namespace quorumor

@@ -1,0 +1,130 @@
+// Holds verified events until their TTL ends, so that members that missed them can still get them. An event stays when
+// its origin restarts, leaves, dies or is forgotten: the store keeps the origin's credential too. Events are dropped
+// early only if the origin is evicted, has its key replaced, or floods.
+//
+// Shares:
+// * An origin sends an event only while it has fewer than kShare live ones. Receivers hold kOfOrigin of each origin,
+//   which leaves room for queries and for clocks that differ. Beyond that they defer new events and drop nothing.
+// * Once the store is half full, an origin's share is an equal part of the other half. So honest members together
+//   stay within kMost. If liars fill the store, the oldest event of the origin with the most events makes room.
+//
+// Time: the remaining TTL is read from the wall clock when the event arrives, and then runs on the monotonic clock. So
+// a step of the wall clock drops nothing.
+//
+// Memory: an event takes 300 to 900 bytes, so a full store takes 20 to 60 MB. An empty store allocates nothing.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/needs.h"
+#include "membership/table/event_snapshot.h"
+
+#include <functional>
+#include <map>
+
+namespace quorumor {
+
+struct EventKey {
+  NodeId origin{};
+  EventPosition at;
+  friend auto operator<=>(const EventKey&, const EventKey&) = default;
+};
+inline EventKey key_in_store(const EventHeader& event) noexcept {
+  return {event.origin, {event.generation, event.sequence}};
+}
+
+class EventStore {
+ public:
+  static constexpr std::chrono::milliseconds kSkew{5000};  // how much clocks may differ
+  static constexpr std::size_t kShare = 4096;
+  static constexpr std::size_t kQueryRoom = 256;  // a node whose share is full can still ask queries
+  static constexpr std::size_t kOfOrigin = kShare + 2 * kQueryRoom;
+  static constexpr std::size_t kMost = 65'536;
+  static constexpr std::size_t kOriginsMost = EventSnapshot::kOriginsMost;
+  // See `summary`.
+  static constexpr std::chrono::milliseconds kSlot{4000};
+  static constexpr std::size_t kSlots = 8;
+
+  struct Held {
+    ByteVector record, payload;
+    Serial serial;
+    WallTime at, ends;  // as signed
+    Instant until;
+    std::uint64_t hash = 0;  // of the signed content
+    EventPolicy policy = EventPolicy::origin_signed;
+
+    Rumor rumor() const noexcept { return {RumorKind::event, record, payload}; }
+  };
+  struct Origin {
+    Shared<HeldCredential> credential;
+    std::map<EventPosition, Held> events;
+    // The origin's rate limits (events.h). They are here because they must outlast the origin's entry in the table.
+    Gcra fresh, backlog;
+    Instant first_end;   // no event ends earlier
+    Instant kept_until;  // the entry stays until then even without events
+  };
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, ReadsLive>;
+
+  explicit EventStore(const Needs& needs) : s_(needs) {}
+
+  // `listener` is called with each event just before it is dropped. It must not change the store.
+  void on_drop(std::function<void(const EventKey&, const Held&)> listener) { listener_ = std::move(listener); }
+
+  // The entry of a verified credential's owner, created if necessary; nullptr if there are too many. Drops the
+  // origin's events if the credential has another key than the one that verified them.
+  Origin* open(const Shared<HeldCredential>& credential);
+  const Origin* origin(const NodeId& id) const noexcept;
+  // Pointers are valid until the next non-const call.
+  const Held* find(const EventKey& key) const noexcept;
+  // The event as the application gets it. Requires: it is held.
+  Event notice_of(const EventKey& key) const;
+
+  bool is_share_full(EventPolicy policy) const noexcept;  // this node's own
+  bool has_room(const NodeId& origin) const noexcept;
+  // Requires: the event is verified and not held; `origin` is its origin's entry; has_room.
+  void add(Origin& origin, const EventHeader& event, const Rumor& rumor);
+  // Drops all but the newest `kept` events of the origin.
+  void trim(const NodeId& origin, std::size_t kept);
+  // Drops what has ended or is void, about once a second.
+  void on_timer();
+
+  // All events. Each origin's are in ascending order, and the origins take turns, so that every origin has a fair part
+  // of any prefix.
+  std::vector<EventKey> keys() const;
+
+  // One byte by which two members compare their stores; never 0. Its upper 3 bits name the present slot of the wall
+  // clock, modulo kSlots. The others are a hash of the events that every member should hold in that slot, whatever its
+  // clock: those sent kSkew before the slot began that are still live when it ends. Each slot salts the hash, so a
+  // difference that 5 bits miss shows in a later slot.
+  std::uint8_t summary() const { return summary_of(slot_now()); }
+  // True if a peer's summary equals this store's summary for the slot that the peer names.
+  bool matches(std::uint8_t summary) const;
+
+  std::size_t size() const noexcept { return size_; }  // at most kMost
+  std::size_t bytes() const noexcept { return bytes_; }
+  std::size_t origins() const noexcept { return origins_.size(); }  // at most kOriginsMost
+
+ private:
+  using Origins = std::map<NodeId, Origin>;
+  using Place = std::map<EventPosition, Held>::iterator;
+  struct Sum {
+    std::optional<std::uint64_t> slot;
+    std::uint64_t value = 0;
+  };
+
+  std::size_t count_of(const NodeId& origin) const noexcept;
+  Origins::const_iterator largest() const noexcept;  // among other members
+  Place erase(const NodeId& id, Origin& origin, Place at);
+  void prune(const NodeId& id, Origin& origin);
+  std::uint64_t slot_now() const noexcept;
+  std::uint8_t summary_of(std::uint64_t slot) const;
+
+  Needs s_;
+  Origins origins_;
+  std::size_t size_ = 0, bytes_ = 0;
+  mutable std::array<Sum, kSlots> sums_{};  // computed on first use, then updated with each change
+  Instant prune_at_;
+  std::function<void(const EventKey&, const Held&)> listener_;
+};
+
+}  // namespace quorumor

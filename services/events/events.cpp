@@ -1,0 +1,335 @@
+#include "services/events/events.h"
+
+#include "base/duration_text.h"
+#include "membership/parts/budgets.h"
+#include "membership/spread/purpose.h"
+#include "membership/state/signed_by.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+static_assert(budgets::event_backlog({}).burst() == EventStore::kOfOrigin && kEventTtlMax == 3600s);
+
+const char* to_string(BroadcastError error) noexcept {
+  switch (error) {
+    case BroadcastError::bad_name: return "an event's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'";
+    case BroadcastError::too_large: return "an event's payload is at most 512 bytes";
+    case BroadcastError::bad_ttl: return "an event's TTL is 1 ms to 1 hour";
+    case BroadcastError::no_ring: return "this node has no epoch key yet; let it join a cluster first";
+    case BroadcastError::not_joined: return "this node has not joined a cluster yet";
+    case BroadcastError::ending: return "this node is about to end";
+    case BroadcastError::too_fast:
+      return "too many events: each member may send 50 at once, and its share of 40 a second";
+    case BroadcastError::too_many: return "16 queries of this node are under way; wait until one has ended";
+    case BroadcastError::store_full:
+      return "this node's share of the event store is full (4096 live events at most); wait until some have expired, "
+             "and use shorter TTLs";
+    case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
+  }
+  return "?";
+}
+
+// --- out ---
+
+Rate Events::own_rate() const { return budgets::own_events({1s, s_.live}); }
+
+std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
+                                            EventPolicy policy) const {
+  static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
+  if (!is_valid_name(name)) return BroadcastError::bad_name;
+  if (payload > limits::kEventPayload) return BroadcastError::too_large;
+  if (ttl < kEventTtlMin || ttl > kEventTtlMax) return BroadcastError::bad_ttl;
+  if (s_.ring.newest_with_key() == nullptr) return BroadcastError::no_ring;
+  if (!s_.joined) return BroadcastError::not_joined;
+  if (s_.leaving || s_.silent) return BroadcastError::ending;
+  if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
+  if (store_.is_share_full(policy)) return BroadcastError::store_full;
+  if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
+  return std::nullopt;
+}
+
+void Events::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy) {
+  QUORUMOR_ASSERT(!check(name, payload.size(), ttl, policy));
+  EventHeader event;
+  event.origin = s_.id();
+  event.serial = s_.self->credential->credential.serial;
+  event.generation = s_.generation;
+  event.sequence = s_.next_event;
+  event.at = std::clamp(s_.wall_now(), WallTime{}, kRecordTimeMax);
+  event.policy = policy;
+  event.ttl = ttl;
+  event.name = name;
+  event.payload_size = static_cast<std::uint16_t>(payload.size());
+  event.payload_digest = event_payload_digest(payload);
+  const ByteVector content = encode_event(event);
+  const ByteVector record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
+  s_.next_event = *s_.next_event.next();
+  ++s_.counters.events_sent;
+  own_.take(s_.now, own_rate());
+  const Rumor rumor{RumorKind::event, record, payload};
+  store_.add(*store_.open(s_.self->credential), event, rumor);
+  if (policy != EventPolicy::question) {
+    own_newest_ = key_in_store(event).at;
+    s_.snapshot_dirty = true;
+  }
+  deliver(event, s_.self);
+  pass_on(event, *s_.self, rumor);
+  if (s_.next_event.value - s_.self->core->core.next_event.value >= kReissueAfter) self_.advance();
+}
+
+// --- in ---
+
+namespace {
+
+bool is_current(const EventHeader& event, const Member* origin) noexcept {
+  return origin != nullptr && origin->core && origin->core->core.at.generation == event.generation;
+}
+
+}  // namespace
+
+IntakeResult Events::orphan(RumorKind kind, const EventHeader& event) noexcept {
+  missing_ = {kind, event.origin, 0};
+  waiting_ = {RumorKind::event, event.origin, event.sequence.value};
+  return IntakeResult::orphaned;
+}
+
+IntakeResult Events::take(const Rumor& rumor, const NodeId* sender, Bytes forgotten) {
+  const auto decoded = decode_event(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  const EventHeader& event = decoded.value();
+  if (rumor.payload.size() != event.payload_size) return IntakeResult::refused;
+
+  // The forwarder may not know of the eviction yet.
+  if (s_.verdicts.is_evicted(event.origin, event.serial)) return IntakeResult::known;
+  Member* const origin = s_.table.find(event.origin);
+  if (origin == nullptr) {
+    if (const auto result = admit_forgotten(event, forgotten); result != IntakeResult::accepted) return result;
+  } else {
+    if (origin->newest_serial() < event.serial) return orphan(RumorKind::credential, event);
+    if (origin->state == MemberState::evicted) return IntakeResult::known;
+    // A clone's event would take a sequence that this process is about to use.
+    if (origin == s_.self && event.generation >= s_.generation) return IntakeResult::known;
+    // The claim of a new process is on its way, and ordering needs it. For an old event, nobody may have it any more.
+    const bool lacks_core = !origin->core || origin->core->core.at.generation < event.generation;
+    if (lacks_core && is_fresh(event)) return orphan(RumorKind::core, event);
+  }
+  const Signer signer = origin != nullptr ? origin->credential : store_.origin(event.origin)->credential;
+  if (s_.verdicts.is_evicted(event.origin, signer->credential.identity, event.serial)) return IntakeResult::known;
+  // A credential without a claim may be that of a member that expired long ago.
+  if ((origin == nullptr || !origin->core) && event.at > signer->credential.not_after) return IntakeResult::known;
+
+  const IntakeResult judged = judge(event, signer, origin, rumor, sender != nullptr && *sender == event.origin);
+  if (judged == IntakeResult::accepted) apply(event, signer, origin, rumor);
+  return judged;
+}
+
+// For an origin that is not in the member table. `accepted`: the store has a credential for the event. A credential
+// below the origin's floor may have a key that was replaced.
+IntakeResult Events::admit_forgotten(const EventHeader& event, Bytes credential) {
+  const EventStore::Origin* const known = store_.origin(event.origin);
+  if (known != nullptr && known->credential->credential.serial >= event.serial) return IntakeResult::accepted;
+  const Floor* const floor = s_.floors.find(event.origin);
+  if (floor == nullptr || credential.empty()) return orphan(RumorKind::credential, event);
+  const Rumor record{RumorKind::credential, credential, {}};
+  auto offered = decode_credential(record.content());
+  const Serial least = std::max(event.serial, floor->at.serial);
+  if (!offered || offered.value().id != event.origin || offered.value().serial < least) {
+    return orphan(RumorKind::credential, event);
+  }
+  if (s_.has_met_old_key || !store_.has_room(event.origin)) return IntakeResult::known;
+  const auto verified =
+      verify_credential(s_.authorities, std::move(offered.value()), record.content(), record.signature());
+  if (note_check(s_.counters, verified.has_value()) != IntakeResult::accepted) {
+    // Another member may have brought the credential, so the event's forwarder is no forger. Such checks are limited
+    // like those under an old key (signed_by.h).
+    s_.has_met_old_key = true;
+    return IntakeResult::refused;
+  }
+  store_.open(HeldCredential(verified.value().credential, to_vector(credential)));
+  return IntakeResult::accepted;
+}
+
+IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
+                           bool is_by_origin) {
+  if (const auto* const held = store_.find(key_in_store(event))) return meet_again(event, signer, held->rumor(), rumor);
+  if (!in_time(event)) {
+    ++s_.counters.events_out_of_time;
+    if (origin != nullptr) warn_of_clock(event, *origin, rumor);
+    return IntakeResult::known;
+  }
+  if (event_payload_digest(rumor.payload) != event.payload_digest) return IntakeResult::refused;
+  if (!is_within_limits(event, origin, is_by_origin)) {
+    if (!is_delivered(event)) ++s_.counters.events_over_quota;
+    return IntakeResult::known;
+  }
+  return check_signer(s_, *signer, event.serial, SignDomain::event, rumor);
+}
+
+// Limits are tested before the signature and charged after it. Otherwise a forger could silence an origin.
+bool Events::is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin) {
+  const EventStore::Origin* const known = store_.origin(event.origin);
+  if (known == nullptr || s_.quotas.is_lifted()) return store_.has_room(event.origin);
+  const Crowd crowd{1s, s_.live};
+  const bool floods = origin != nullptr && s_.quotas.floods(s_.now, *origin);
+  // A flooder has no backlog, and no events of other generations.
+  if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
+  if (is_fresh(event) && !is_delivered(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
+    if (origin == nullptr) return false;
+    s_.quotas.admits(s_.now, *origin, Channel::events, 1, is_by_origin);
+    if (s_.quotas.floods(s_.now, *origin)) {
+      s_.queue.erase_about(event.origin, RumorKind::event);
+      store_.trim(event.origin, EventGaps::kDoubted);
+    }
+    return false;
+  }
+  return known->backlog.allows(s_.now, budgets::event_backlog(crowd)) && store_.has_room(event.origin);
+}
+
+// An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
+void Events::warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor) {
+  if (event.at <= s_.wall_now() + kSkew || s_.now < warn_at_) return;
+  const auto check = check_signer(s_, *origin.credential, event.serial, SignDomain::event, rumor);
+  warn_at_ =
+      s_.now + (check == IntakeResult::accepted ? kWarnAgain : kWarnAgain / 360);  // a forgery silences it briefly
+  if (check != IntakeResult::accepted) return;
+  s_.event(Event::Kind::clock_warning, origin,
+           std::string(origin.credential->credential.name) + " has sent an event at " + to_text(event.at) +
+               ", and this machine's clock says " + to_text(s_.wall_now()) +
+               ": set the clock that is wrong; until then events between the two are dropped");
+}
+
+// The same event again, or a second one at its position.
+IntakeResult Events::meet_again(const EventHeader& event, const Signer& signer, const Rumor& held, const Rumor& rumor) {
+  if (equal(held.content(), rumor.content()) || event.origin == s_.id()) return IntakeResult::known;
+  const auto check = check_signer(s_, *signer, event.serial, SignDomain::event, rumor);
+  if (check != IntakeResult::accepted) return check;
+  ++s_.counters.conflicts;  // what was delivered stays delivered
+  s_.effects.post(TwoStories{RumorKind::event, event.origin, to_vector(held.record), to_vector(rumor.record)});
+  return IntakeResult::known;
+}
+
+bool Events::in_time(const EventHeader& event) const noexcept {
+  const WallTime now = s_.wall_now();
+  return event.at <= now + kSkew && now <= event.at + event.ttl + kSkew;
+}
+
+// An origin delivers its event when it sends it. Only its quorum statements may still be open after a restart.
+bool Events::is_delivered(const EventHeader& event) const noexcept {
+  if (event.origin == s_.id() && event.policy != EventPolicy::corroborated) return true;
+  return deliveries_.has(event.origin, key_in_store(event).at);
+}
+
+void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const Rumor& rumor) {
+  const Crowd crowd{1s, s_.live};
+  const Rate backlog = budgets::event_backlog(crowd);
+  EventStore::Origin& entry = *store_.open(signer);
+  entry.backlog.take(s_.now, backlog);
+  entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
+  store_.add(entry, event, rumor);
+  if (is_delivered(event)) {
+    const auto verdict = deliveries_.judge(event.origin, key_in_store(event).at);
+    if (verdict == Deliveries::Verdict::too_old) ++s_.counters.events_too_old;
+    return;
+  }
+  if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
+  deliver(event, origin);
+  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, Channel::events)) return;
+  s_.quotas.take(s_.now, *origin, Channel::events);
+  pass_on(event, *origin, rumor);
+}
+
+void Events::deliver(const EventHeader& event, Member* origin) {
+  if (is_current(event, origin)) gaps_.on_taken(*origin, event.sequence);
+  // The process that asked no longer waits for answers.
+  if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
+  Event notice = store_.notice_of(key_in_store(event));
+  const bool counts = !notice.needs_quorum;
+  if (order_.add(std::move(notice)) && counts) ++s_.counters.events_delivered;
+}
+
+// If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not
+// hurry. Otherwise each member would send the question to eight others while the answers are on their way.
+void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor) {
+  const bool is_told = event.policy == EventPolicy::question && &origin != s_.self && s_.live <= kDirectMost;
+  const auto purpose = is_told ? RumorQueue::Purpose::excess : purpose_of(s_, origin, Channel::events);
+  const auto left = event.at + event.ttl + kSkew - s_.wall_now();
+  s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
+}
+
+bool Events::has_own() const noexcept {
+  const EventStore::Origin* const own = store_.origin(s_.id());
+  return own != nullptr && !own->events.empty();
+}
+
+Rumor Events::find(const NodeId& origin, Sequence sequence) const {
+  const Member* const member = s_.table.find(origin);
+  const bool has_core = member != nullptr && member->core;
+  const auto* const held = has_core ? store_.find({origin, {member->core->core.at.generation, sequence}}) : nullptr;
+  return held != nullptr ? held->rumor() : Rumor{RumorKind::event, {}, {}};
+}
+
+// --- across a restart ---
+
+void Events::restore(const Snapshot& snapshot) {
+  if (snapshot.events) {
+    for (const auto& entry : snapshot.events->delivered) deliveries_.restore(entry);
+    quorum_.restore(snapshot.events->agreed);
+    for (const auto& own : snapshot.events->own) restore_own(own);
+  } else {
+    restore_windows(snapshot.windows);
+  }
+  for (Member* const member : s_.table.all()) {
+    if (!member->core) continue;
+    const Sequence next = deliveries_.next(member->id(), member->core->core.at.generation);
+    if (next > member->core->core.next_event) member->own_events().begin(next);
+  }
+}
+
+void Events::restore_own(const EventSnapshot::Own& own) {
+  const Rumor rumor{RumorKind::event, own.record, own.payload};
+  const auto decoded = decode_event(rumor.content());
+  if (!decoded) return;
+  const EventHeader& event = decoded.value();
+  const EventKey key = key_in_store(event);
+  if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return;
+  if (store_.find(key) != nullptr || !store_.has_room(event.origin)) return;
+  if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest) return;
+  const PublicKey& signer = s_.self->credential->credential.identity;
+  if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
+  store_.add(*store_.open(s_.self->credential), event, rumor);
+  if (!is_delivered(event)) quorum_.take(key);
+}
+
+// The writer of such a snapshot accepted no event below the sequence in a member's core, so it had no need to record
+// those. Any of them may have been delivered.
+void Events::restore_windows(const std::vector<SnapshotWindow>& windows) {
+  for (const Member* const member : s_.table.all()) {
+    if (!member->core) continue;
+    EventWindow untouched;
+    untouched.from = member->core->core.next_event;
+    deliveries_.restore({member->id(), ranges_of(untouched, member->core->core.at.generation)});
+  }
+  for (const SnapshotWindow& each : windows)
+    deliveries_.restore({each.origin, ranges_of(each.window, each.generation)});
+}
+
+EventSnapshot Events::save(bool all) const {
+  EventSnapshot out;
+  deliveries_.save(out, all);
+  quorum_.save(out, all);
+  const EventStore::Origin* const own = store_.origin(s_.id());
+  if (own == nullptr) return out;
+  for (auto at = all ? own->events.begin() : own->events.upper_bound(own_written_); at != own->events.end(); ++at) {
+    if (at->second.policy != EventPolicy::question) out.own.push_back({at->second.record, at->second.payload});
+  }
+  return out;
+}
+
+void Events::note_written() {
+  deliveries_.note_written();
+  quorum_.note_written();
+  own_written_ = own_newest_ = {s_.generation, Sequence{s_.next_event.value - 1}};
+}
+
+}  // namespace quorumor

@@ -1,0 +1,210 @@
+#include "services/events/queries.h"
+
+#include "base/utf8.h"
+#include "membership/parts/budgets.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumor {
+namespace {
+
+// The part of an answer that is sent. Text is cut between characters, so that it stays text.
+Bytes truncate(Bytes answer) {
+  if (answer.size() <= limits::kAnswer) return answer;
+  constexpr std::size_t kCharacterMax = 4;
+  for (std::size_t size = limits::kAnswer; size > limits::kAnswer - kCharacterMax; --size) {
+    const bool is_within_character = (answer[size] & std::byte{0xc0}) == std::byte{0x80};
+    if (is_within_character) continue;
+    if (is_printable_utf8(as_text(answer.first(size)))) return answer.first(size);
+    break;
+  }
+  return answer.first(limits::kAnswer);
+}
+
+}  // namespace
+
+// --- asking --------------------------------------------------------------------------------------------------------
+
+std::optional<BroadcastError> Queries::ask(const Question& question) {
+  const auto payload = encode_question(question.of, question.payload);
+  if (!payload) return BroadcastError::too_large;
+  if (open_.size() == kOpenMost) return BroadcastError::too_many;
+  const auto error = events_.check(question.name, payload->size(), question.timeout, EventPolicy::question);
+  if (error) return error;
+  Open query{question.ticket, s_.next_event, s_.now + question.timeout, {}};
+  for (const Member* m : s_.table.all()) {
+    if (m->counts() && is_asked(question.of, *m)) query.asked.push_back({m->id(), {}});
+  }
+  query.left = query.asked.size();
+  if (query.left == 0) {
+    end(query);
+    return std::nullopt;
+  }
+  std::sort(query.asked.begin(), query.asked.end(), [](const Asked& a, const Asked& b) { return a.id < b.id; });
+  open_.push_back(std::move(query));
+  ++s_.counters.queries_sent;
+  events_.broadcast(question.name, *payload, question.timeout, EventPolicy::question);
+  if (open_.back().asked.size() <= Events::kDirectMost) tell_directly(open_.back());
+  return std::nullopt;
+}
+
+Queries::Asked* Queries::Open::find(const NodeId& id) noexcept {
+  const auto at = std::lower_bound(asked.begin(), asked.end(), id,
+                                   [](const Asked& a, const NodeId& wanted) { return a.id < wanted; });
+  return at != asked.end() && at->id == id ? &*at : nullptr;
+}
+
+void Queries::tell_directly(Open& query) {
+  query.tell_at = ++query.told == kToldMost ? Instant::max() : s_.now + query.told * kAgain;
+  const Rumor event = events_.find(s_.id(), query.sequence);
+  if (event.record.empty()) return;
+  Sender::Options options;
+  options.gossip = false;
+  // In a small cluster all get it, asked or not: who lacks it would hold back this node's later events.
+  const bool is_for_all = query.told == 1 && s_.live <= Events::kDirectMost;
+  for (Member* const member : s_.table.all()) {
+    if (member == s_.self || !s_.contacts[*member].proven) continue;
+    const Asked* const asked = query.find(member->id());
+    if (asked != nullptr ? asked->said.has_value() : !is_for_all || !member->is_live()) continue;
+    Message& message = sender_.blank(MessageKind::want);
+    message.rumors.push_back(event);
+    sender_.send(*member, message, options);
+  }
+}
+
+// False if the answer is not expected.
+bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, Bytes payload, bool is_truncated) {
+  const auto query = std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.sequence == sequence; });
+  if (query == open_.end()) return false;
+  Asked* const asked = query->find(from.id());
+  if (asked == nullptr || asked->is_done() || asked->said == status) return false;
+  asked->said = status;
+  ++s_.counters.answers_taken;
+  QueryNews news;
+  news.ticket = query->ticket;
+  news.member = from.credential->credential.name;
+  news.status = status;
+  news.payload = to_vector(payload);
+  news.is_truncated = is_truncated && !payload.empty();
+  s_.out.push(std::move(news));
+  if (!asked->is_done() || --query->left > 0) return true;
+  end(*query);
+  open_.erase(query);
+  return true;
+}
+
+void Queries::end(const Open& query) {
+  QueryNews news;
+  news.ticket = query.ticket;
+  news.is_over = true;
+  news.asked = query.asked.size();
+  for (const Asked& asked : query.asked) {
+    if (asked.is_done()) continue;
+    const Member* const member = s_.table.find(asked.id);
+    news.missing.push_back(member != nullptr ? std::string(member->credential->credential.name) : to_hex(asked.id));
+  }
+  std::sort(news.missing.begin(), news.missing.end());
+  s_.out.push(std::move(news));
+}
+
+// --- answering -----------------------------------------------------------------------------------------------------
+
+void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
+  const bool has_handler = status != AnswerStatus::received && status != AnswerStatus::working;
+  if (!has_handler && !query.wants_acks) return;
+  const bool is_truncated = has_handler && payload.size() > limits::kAnswer;
+  payload = has_handler ? truncate(payload) : Bytes{};
+  if (query.id == s_.id()) {
+    take(*s_.self, query.sequence, status, payload, is_truncated);
+    return;
+  }
+  std::erase_if(sending_, [&](const Sending& s) { return s.asker == query.id && s.query == query.sequence; });
+  if (sending_.size() == kSendingMost) drop_one();
+  const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
+  sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now,
+                      s_.now, is_truncated});
+  if (!send(sending_.back())) sending_.pop_back();
+}
+
+bool Queries::send(Sending& answer) {
+  Member* const asker = s_.table.find(answer.asker);
+  const bool is_there = asker != nullptr && asker->core && asker->core->core.at.generation == answer.generation;
+  if (!is_there || s_.now > answer.until) return false;
+  answer.due = s_.now + answer.pause;
+  answer.pause = std::min(2 * answer.pause, std::max<Duration>(kAgainMost, (s_.now - answer.since) / 8));
+  if (!asker->is_live()) return true;  // it may come back, and then waits for the answer still
+  const bool is_proven = s_.contacts[*asker].proven.has_value();
+  if (!is_proven && !knocks_.own(*asker).take(s_.now, budgets::kKnocks)) return true;
+  Message& message = sender_.blank(MessageKind::answer, answer.query);
+  message.status = answer.status;
+  message.is_receipt = false;
+  message.answer = answer.payload;
+  message.is_truncated = answer.is_truncated;
+  Sender::Options options;
+  options.gossip = false;
+  if (sender_.send(*asker, message, options) || answer.payload.empty()) return true;
+  message.status = AnswerStatus::working;
+  message.answer = {};
+  message.is_truncated = false;
+  sender_.send(*asker, message, options);
+  return true;
+}
+
+void Queries::drop_one() {
+  std::map<NodeId, std::size_t> counts;
+  for (const Sending& s : sending_) ++counts[s.asker];
+  const auto most =
+      std::max_element(counts.begin(), counts.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
+  sending_.erase(
+      std::find_if(sending_.begin(), sending_.end(), [&](const Sending& s) { return s.asker == most->first; }));
+}
+
+bool Queries::is_sending_to(const NodeId& asker) const noexcept {
+  return std::any_of(sending_.begin(), sending_.end(), [&](const Sending& s) { return s.asker == asker; });
+}
+
+void Queries::on_receipt(const Member& from, const Message& receipt) {
+  std::erase_if(sending_, [&](const Sending& s) {
+    return s.asker == from.id() && s.query == receipt.sequence && s.status == receipt.status;
+  });
+}
+
+void Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
+  if (message.is_receipt) return on_receipt(from, message);
+  if (!take(from, message.sequence, message.status, message.answer, message.is_truncated))
+    ++s_.counters.answers_refused;
+  // For whatever came: a member must not send again what nobody waits for.
+  Message& receipt = sender_.blank(MessageKind::answer, message.sequence);
+  receipt.status = message.status;
+  receipt.is_receipt = true;
+  receipt.answer = {};
+  receipt.is_truncated = false;
+  Sender::Options options;
+  options.to = at;
+  options.gossip = false;
+  sender_.send(from, receipt, options);
+}
+
+// --- time ----------------------------------------------------------------------------------------------------------
+
+void Queries::on_timer() {
+  std::erase_if(open_, [this](const Open& query) {
+    if (s_.now < query.until) return false;
+    end(query);
+    return true;
+  });
+  for (Open& query : open_) {
+    if (query.tell_at <= s_.now) tell_directly(query);
+  }
+  std::erase_if(sending_, [this](Sending& answer) { return answer.due <= s_.now && !send(answer); });
+}
+
+std::optional<Instant> Queries::next_deadline() const {
+  std::optional<Instant> next;
+  for (const Open& query : open_) next = std::min({next.value_or(query.until), query.until, query.tell_at});
+  for (const Sending& answer : sending_) next = std::min(next.value_or(answer.due), answer.due);
+  return next;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,99 @@
+// Queries: this node asks members, and each that is asked answers this node alone. The question is an event
+// (events.h, EventPolicy::question), so that it is signed, passed on, recovered and limited as events are. An answer
+// goes directly to the asker, sealed for it, in one datagram (MessageKind::answer).
+//
+// Rules:
+// * Who is asked: the members that count and match the selection, as the asker knows them when it asks, this node
+//   included. The query ends once each of them has answered, or when its time is over; who has not is named.
+// * The question goes directly to each member that is asked, if those are Events::kDirectMost at most: so they answer
+//   within a round trip. Members that say nothing get it again, kToldMost times in all. It is passed on as well, to
+//   more members and to those without a proven address.
+// * A member answers `received` if no handler there wants the query; else `working`, and later what the handler says.
+//   So an asker knows whom to wait for.
+// * The asker confirms every answer that reaches it. Until then the answer is sent again, at growing intervals, as long
+//   as the query has time and the asker lives. With one datagram in five lost, one answer in 100,000 gets lost in 10 s.
+// * A long answer goes only to an address that the asker is proven to have: whoever claims another's address gets no
+//   member to flood it. To any other address `working` goes instead, a few times only (budgets::kKnocks), whatever is
+//   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
+//
+// An attacker can still: answer with a lie about itself, or not at all; ask, within its budget of events, what handlers
+// answer. An answer of a member that was not asked, or a second one, is dropped and counted.
+//
+// Bound: kOpenMost queries of this node, with 24 bytes for each member that is asked; kSendingMost answers on their way
+// from this node. When those are full, the oldest to the asker that has the most gives way.
+#pragma once
+
+#include "membership/spread/sender.h"
+#include "services/events/events.h"
+#include "services/events/selection.h"
+
+namespace quorumor {
+
+class Queries {
+ public:
+  static constexpr std::size_t kOpenMost = 16;
+  static constexpr std::size_t kSendingMost = 64;
+  static constexpr unsigned kToldMost = 5;
+  static constexpr Duration kAgain = 200ms, kAgainMost = 1s;  // after the first try, and after later ones; much later
+                                                              // an eighth of the answer's age, if that is more
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, UsesCounters, ReadsNextEvent,
+                                ReadsLive, UsesOutputs>;
+
+  Queries(const Needs& needs, Sender& sender, Events& events) : s_(needs), sender_(sender), events_(events) {}
+
+  // The error that prevents the query, and then nothing has changed.
+  std::optional<BroadcastError> ask(const Question& question);
+  // This node's own answer to a query that it was told of. A payload over limits::kAnswer is truncated, and marked so.
+  void answer(const Event& query, AnswerStatus status, Bytes payload);
+  // An answer to a query of this node, or a receipt for one of this node's answers.
+  void on_message(Member& from, const Endpoint& at, const Message& message);
+
+  void on_timer();
+  std::optional<Instant> next_deadline() const;
+  std::size_t open() const noexcept { return open_.size(); }        // at most kOpenMost
+  std::size_t sending() const noexcept { return sending_.size(); }  // at most kSendingMost
+  bool is_sending_to(const NodeId& asker) const noexcept;
+
+ private:
+  struct Asked {
+    NodeId id{};
+    std::optional<AnswerStatus> said;
+    bool is_done() const noexcept { return said && *said != AnswerStatus::working; }
+  };
+  struct Open {
+    std::uint64_t ticket = 0;
+    Sequence sequence;
+    Instant until;
+    std::vector<Asked> asked;  // by id
+    std::size_t left = 0;      // that are not done
+    unsigned told = 0;         // how often the question went directly to those that had said nothing
+    Instant tell_at = Instant::max();
+    Asked* find(const NodeId& id) noexcept;
+  };
+  struct Sending {
+    NodeId asker{};
+    Generation generation;  // of the asker: a later process has asked nothing
+    Sequence query;
+    AnswerStatus status = AnswerStatus::received;
+    ByteVector payload;
+    Instant until, due, since;
+    bool is_truncated = false;
+    Duration pause = kAgain;
+  };
+  bool take(const Member& from, Sequence query, AnswerStatus status, Bytes payload, bool is_truncated);
+  void tell_directly(Open& query);
+  void end(const Open& query);
+  void on_receipt(const Member& from, const Message& receipt);
+  bool send(Sending& answer);  // false: it is of no use any more
+  void drop_one();
+
+  Needs s_;
+  Sender& sender_;
+  Events& events_;
+  std::vector<Open> open_;
+  std::vector<Sending> sending_;      // oldest first
+  PerMember<Gcra> knocks_{s_.table};  // of askers: what was sent to an address that is not proven
+};
+
+}  // namespace quorumor

@@ -1,0 +1,199 @@
+#include "services/events/quorum_events.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace quorumor {
+namespace {
+
+constexpr Duration kLookEvery = 1s;
+constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
+constexpr std::size_t kNode = 64;  // the overhead of an entry in a map
+constexpr std::size_t kTexts = limits::kEventPayload + 2 * kNameMax;
+
+// Whom the signers are drawn for: no member has this id.
+NodeId subject() noexcept {
+  const Digest digest = hash("quorumor quorum event", {});
+  NodeId out{};
+  std::copy_n(digest.begin(), out.size(), out.begin());
+  return out;
+}
+
+Digest content_digest(const EventStore::Held& statement) {
+  const EventHeader event = decode_event(statement.rumor().content()).value();
+  return hash("quorumor agreed content", {event.payload_digest, as_bytes(event.name)});
+}
+
+EpochList drawing_epochs(const Keyring& ring) {
+  EpochList out;
+  for (const Keyring::Entry& entry : ring.drawing()) {
+    const bool is_fork = !out.empty() && out.back() == entry.epoch();
+    if (!is_fork && out.size() < out.capacity()) out.push_back(entry.epoch());
+  }
+  return out;
+}
+
+}  // namespace
+
+QuorumEvents::QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries)
+    : s_(needs), transitions_(transitions), store_(store), deliveries_(deliveries) {
+  store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
+    if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
+  });
+}
+
+std::size_t QuorumEvents::bytes() const noexcept {
+  return open_.size() * (sizeof(Open::value_type) + kNode) + own_.size() * (sizeof(Own) + kTexts + kNode) +
+         done_.size() * sizeof(Done);
+}
+
+std::size_t QuorumEvents::bytes_most() noexcept {
+  return EventStore::kMost * (sizeof(Open::value_type) + kNode) +
+         EventStore::kOfOrigin * (sizeof(Own) + kTexts + kNode) + EventSnapshot::kAgreedMost * sizeof(Done);
+}
+
+void QuorumEvents::take(const EventKey& statement) {
+  const EventStore::Held* const held = store_.find(statement);
+  if (held == nullptr) return;
+  const Digest content = content_digest(*held);
+  const auto absorbs = [&](const Done& done) { return held->at < done.ends && done.content == content; };
+  if (std::any_of(done_.begin(), done_.end(), absorbs)) return deliveries_.add(statement.origin, statement.at);
+  const Instant until = held->until - EventStore::kSkew;
+  open_.emplace(Statement{content, statement}, until);
+  if (statement.origin == s_.id()) {
+    Own& own = own_[content];
+    if (own.until < until) own = {store_.notice_of(statement), until};
+  }
+  Witness witness;
+  witness.accuser = statement.origin;
+  witness.epochs = drawing_epochs(s_.ring);
+  if (s_.policy->may_count(subject(), witness)) judge(content);
+}
+
+// The statements of one content lie together, ordered by signer.
+QuorumEvents::Count QuorumEvents::count(const Digest& content) const {
+  Count out;
+  Witness witness;
+  witness.epochs = drawing_epochs(s_.ring);
+  const NodeId drawn_for = subject();
+  Instant longest;
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
+    const EventKey& key = at->first.key;
+    if (at->second <= s_.now || key.at.generation <= s_.verdicts.copied_through(key.origin)) continue;
+    if (!out.statements.empty() && out.statements.back().origin == key.origin) {
+      if (at->second > longest) out.statements.back() = key;
+      longest = std::max(longest, at->second);
+      continue;
+    }
+    witness.accuser = key.origin;
+    witness.generation = key.at.generation;
+    if (!s_.policy->may_count(drawn_for, witness)) continue;
+    out.witnesses.push_back(witness);
+    out.statements.push_back(key);
+    longest = at->second;
+  }
+  out.tally = s_.policy->judge(drawn_for, out.witnesses, {});
+  return out;
+}
+
+void QuorumEvents::judge(const Digest& content) {
+  if (!transitions_.may_declare()) {
+    was_gated_ = true;
+    return;
+  }
+  const Count counted = count(content);
+  if (!counted.tally.condemned || counted.statements.empty()) return;
+  const auto held = [this](const EventKey& key) -> const auto& { return store_.origin(key.origin)->events.at(key.at); };
+  const auto is_earlier = [&](const EventKey& a, const EventKey& b) { return held(a).at < held(b).at; };
+  Event out = store_.notice_of(*std::min_element(counted.statements.begin(), counted.statements.end(), is_earlier));
+  WallTime ends;
+  for (const EventKey& key : counted.statements) {
+    out.signers.emplace_back(store_.origin(key.origin)->credential->credential.name);
+    ends = std::max(ends, held(key).ends);
+  }
+  std::sort(out.signers.begin(), out.signers.end());
+  s_.out.push(std::move(out));
+  ++s_.counters.events_delivered;
+
+  note_done({content, ends});
+  unwritten_ = std::min(unwritten_ + 1, done_.size());
+  own_.erase(content);
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content;) {
+    deliveries_.add(at->first.key.origin, at->first.key.at);
+    at = open_.erase(at);
+  }
+}
+
+// Goes on after the content that was judged last, up to the end of the index.
+void QuorumEvents::judge_some(std::size_t contents) {
+  for (; contents > 0; --contents) {
+    auto at = open_.lower_bound({judged_, {}});
+    while (at != open_.end() && at->first.content == judged_) ++at;
+    if (at == open_.end()) {
+      judged_ = {};
+      return;
+    }
+    judged_ = at->first.content;
+    judge(judged_);
+  }
+}
+
+void QuorumEvents::note_done(const EventSnapshot::Agreed& agreed) {
+  if (done_.size() == EventSnapshot::kAgreedMost) done_.pop_front();
+  done_.push_back({agreed, s_.now + kEventTtlMax + Deliveries::kKept});
+}
+
+void QuorumEvents::report(const Digest& content, Event notice) const {
+  notice.kind = Event::Kind::undeliverable;
+  notice.reason = "event " + notice.topic + ": ";
+  if (transitions_.may_declare()) {
+    notice.reason += "of the members drawn for such events too few have signed it in time; " +
+                     std::to_string(count(content).tally.needed) + " must";
+  } else {
+    notice.reason +=
+        "this node cannot act on a quorum, because it has not synced with or heard enough members; run `quorumor "
+        "check`";
+  }
+  s_.out.push(std::move(notice));
+}
+
+void QuorumEvents::on_ring() {
+  judged_ = {};
+  judge_some(kAll);
+}
+
+void QuorumEvents::on_timer() {
+  while (!done_.empty() && done_.front().until <= s_.now) done_.pop_front();
+  unwritten_ = std::min(unwritten_, done_.size());
+  if (s_.now < look_at_) return;
+  look_at_ = s_.now + kLookEvery;
+  if (transitions_.may_declare() && std::exchange(was_gated_, false)) {
+    on_ring();
+  } else {
+    judge_some(kJudgedAgain);
+  }
+  for (auto at = own_.begin(); at != own_.end();) {
+    const bool has_ended = at->second.until <= s_.now;
+    if (has_ended) report(at->first, std::move(at->second.notice));
+    at = has_ended ? own_.erase(at) : std::next(at);
+  }
+}
+
+std::optional<Instant> QuorumEvents::next_deadline() const {
+  if (open_.empty() && own_.empty()) return std::nullopt;
+  return look_at_;
+}
+
+void QuorumEvents::restore(const std::vector<EventSnapshot::Agreed>& agreed) {
+  for (const auto& each : agreed) {
+    if (each.ends > s_.wall_now() - std::chrono::duration_cast<std::chrono::milliseconds>(Deliveries::kKept)) {
+      note_done(each);
+    }
+  }
+}
+
+void QuorumEvents::save(EventSnapshot& out, bool all) const {
+  out.agreed.assign(all ? done_.begin() : done_.end() - static_cast<std::ptrdiff_t>(unwritten_), done_.end());
+}
+
+}  // namespace quorumor

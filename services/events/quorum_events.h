@@ -1,0 +1,95 @@
+// Events that no single member can cause (PROTOCOL section 10). Each signer states the same name and payload in an
+// event of its own. The application gets the event once, when k of the drawn members have signed. The policy draws and
+// counts the signers as it does the observers of a member. The draw is the same for all such events of an epoch, so
+// nobody can choose a name for which liars are drawn. B liars can neither cause an event nor prevent it.
+//
+// Rules:
+// * This node delivers only while it could declare a death (Transitions::may_declare). An eclipsed node, or one that
+//   has just started, may compute k for too few members.
+// * A statement counts until its TTL ends, even if its signer restarts meanwhile.
+// * No statement is discarded for not counting yet. Open statements are judged again when the gate opens or the epochs
+//   change, and kJudgedAgain contents are judged each second because the standing of members changes.
+// * A delivered event absorbs all statements that were signed before the last of its own statements ended. Otherwise
+//   late signers would cause it twice. Statements enter the record of deliveries only when they are used or absorbed.
+// * If the event is not delivered when this node's own statement ends, the application gets Event::undeliverable.
+//
+// Bound: statements live in the event store, and this class only indexes them. So each signer has its own share, and
+// no signer can displace the statements of another. Delivered contents: EventSnapshot::kAgreedMost; beyond that, the
+// oldest is dropped.
+#pragma once
+
+#include "membership/state/transitions.h"
+#include "services/events/deliveries.h"
+#include "services/events/event_store.h"
+
+#include <deque>
+#include <map>
+
+namespace quorumor {
+
+class QuorumEvents {
+ public:
+  static constexpr std::size_t kJudgedAgain = 512;
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsRing, ReadsTable, ReadsVerdicts,
+                                UsesPolicy, UsesCounters, UsesOutputs>;
+
+  QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries);
+  QuorumEvents(const QuorumEvents&) = delete;  // the store refers to this object
+  QuorumEvents& operator=(const QuorumEvents&) = delete;
+
+  // Takes a statement from the store; does nothing if the store has dropped it.
+  void take(const EventKey& statement);
+  void on_ring();
+  void on_timer();
+  std::optional<Instant> next_deadline() const;
+
+  void restore(const std::vector<EventSnapshot::Agreed>& agreed);
+  // Adds all delivered contents, or only those since note_written.
+  void save(EventSnapshot& out, bool all) const;
+  void note_written() noexcept { unwritten_ = 0; }
+
+  std::size_t statements() const noexcept { return open_.size(); }  // at most the size of the store
+  std::size_t bytes() const noexcept;                               // of all that is held; at most bytes_most()
+  static std::size_t bytes_most() noexcept;
+
+ private:
+  struct Statement {
+    Digest content{};
+    EventKey key;
+    friend auto operator<=>(const Statement&, const Statement&) = default;
+  };
+  using Open = std::map<Statement, Instant>;  // with the end of each statement's TTL
+  struct Own {
+    Event notice;
+    Instant until;
+  };
+  struct Done : EventSnapshot::Agreed {
+    Instant until;
+  };
+  struct Count {
+    std::vector<Witness> witnesses;    // one for each signer that is drawn, or may be once others are out of reach
+    std::vector<EventKey> statements;  // of each of them, the one that lasts longest
+    Tally tally;
+  };
+
+  Count count(const Digest& content) const;
+  void judge(const Digest& content);
+  void judge_some(std::size_t contents);
+  void note_done(const EventSnapshot::Agreed& agreed);
+  void report(const Digest& content, Event notice) const;
+
+  Needs s_;
+  const Transitions& transitions_;
+  EventStore& store_;
+  Deliveries& deliveries_;
+  Open open_;
+  std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
+  std::deque<Done> done_;      // oldest first
+  std::size_t unwritten_ = 0;  // at the end of done_
+  Digest judged_{};            // the last content that was judged again
+  bool was_gated_ = false;     // a judgement was skipped because the gate was closed
+  Instant look_at_;
+};
+
+}  // namespace quorumor

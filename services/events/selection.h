@@ -1,0 +1,51 @@
+// Who is asked by a query, and how a query's event says so: its payload begins with the selection, and the rest is what
+// the application asks. So everything about a query is under its event's signature, and costs no layout of its own.
+//
+//   options u8 (1: members without a handler answer too) | names u8 | {name str8} ... | tags u8
+//   | {key str8 | values u8 | {value bytes16} ...} ... | payload
+//
+// A member is asked if its name is listed, or none is, and if of each tag key it has one of the values. Why values, and
+// no expressions: a member would evaluate another's expression, and some take hours. The asker's own program finds the
+// values that its expression matches (cli/cluster/query_command.cpp).
+#pragma once
+
+#include "membership/parts/output.h"
+#include "membership/table/member_table.h"
+#include "wire/tags.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+struct Selection {
+  std::vector<std::string> names;                        // none: whatever name
+  std::map<std::string, std::vector<std::string>> tags;  // by key, the values that are asked
+  bool wants_acks = true;
+  bool operator==(const Selection&) const = default;
+};
+
+struct Question {
+  std::uint64_t ticket = 0;  // comes back in QueryNews
+  std::string name;
+  ByteVector payload;
+  std::chrono::milliseconds timeout{10'000};  // kEventTtlMin to kEventTtlMax
+  Selection of;
+};
+
+// Empty if it does not fit an event.
+std::optional<ByteVector> encode_question(const Selection& of, Bytes payload);
+struct OpenedQuestion {
+  Selection of;
+  Bytes payload;  // part of the event's
+};
+std::optional<OpenedQuestion> decode_question(Bytes event_payload);
+
+bool is_asked(const Selection& of, const Member& member);
+
+// Takes the selection off the payload of a query's event. False if `self` is not asked, or the payload is malformed.
+bool open_query(Event& query, const Member& self);
+
+}  // namespace quorumor

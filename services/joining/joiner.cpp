@@ -1,0 +1,340 @@
+#include "services/joining/joiner.h"
+
+#include "membership/parts/sampler.h"
+#include "membership/table/suspicion.h"
+#include "services/keys/foreign_chains.h"
+#include "services/keys/grafts.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// When this node wrote its list, before its start.
+bool was_gone(const Member& member) noexcept {
+  return member.state == MemberState::dead || member.state == MemberState::left;
+}
+
+}  // namespace
+
+std::vector<Joiner::Seed>::iterator Joiner::find_seed(const Endpoint& endpoint) {
+  return std::find_if(seeds_.begin(), seeds_.end(), [&](const Seed& s) { return s.endpoint == endpoint; });
+}
+
+bool Joiner::may_be_seed(const Endpoint& endpoint) const {
+  const bool own = std::find(s_.advertise.begin(), s_.advertise.end(), endpoint) != s_.advertise.end();
+  return !own && !endpoint.is_unusable();
+}
+
+// At the limit a remembered seed makes room for one that is given now, else the one that was given last.
+bool Joiner::make_room(bool remembered) {
+  const auto named = std::count_if(seeds_.begin(), seeds_.end(), is_by_name);
+  if (seeds_.size() - static_cast<std::size_t>(named) < kSeedsMax) return true;
+  if (remembered) return false;
+  const auto past =
+      std::find_if(seeds_.begin(), seeds_.end(), [](const Seed& s) { return s.source == Source::remembered; });
+  const auto last = std::find_if_not(seeds_.rbegin(), seeds_.rend(), is_by_name);
+  seeds_.erase(past != seeds_.end() ? past : std::prev(last.base()));
+  return true;
+}
+
+void Joiner::add_seeds(std::span<const Endpoint> endpoints, bool remembered) {
+  for (const Endpoint& e : endpoints) {
+    if (!may_be_seed(e)) continue;
+    auto known = find_seed(e);
+    if (known != seeds_.end() && !remembered && is_by_name(*known)) {  // now it stays, whatever names do
+      seeds_.erase(known);
+      known = seeds_.end();
+    }
+    if (known != seeds_.end()) {
+      known->reached.reset();
+      if (!remembered) known->source = Source::given;
+      known->next_try = s_.now;
+    } else if (make_room(remembered)) {
+      seeds_.push_back({e, remembered ? Source::remembered : Source::given, s_.now, kFirstBackoff});
+    }
+  }
+}
+
+// A member that is lost or only remembered may answer at any of its addresses. Requires: it has one.
+Endpoint Joiner::any_endpoint_of(const Member& member) {
+  const Endpoints all = endpoints_of(s_, member);
+  return all.size() < 2 ? *endpoint_of(s_, member) : all[static_cast<std::size_t>(s_.secret_rng.below(all.size()))];
+}
+
+template <class Fits>
+void Joiner::remember_some(const Fits& fits) {
+  const auto held =
+      std::count_if(seeds_.begin(), seeds_.end(), [](const Seed& s) { return s.source == Source::remembered; });
+  if (held >= static_cast<std::ptrdiff_t>(kRemembered)) return;
+  const std::size_t missing = kRemembered - static_cast<std::size_t>(held);
+  const auto members = s_.sampler.draw_spread(s_.table.all(), missing, [&](const Member& m) {
+    const auto endpoint = endpoint_of(s_, m);
+    return &m != s_.self && !is_revoked(m) && endpoint && find_seed(*endpoint) == seeds_.end() && fits(m);
+  });
+  for (const Member* const member : members) {
+    const Endpoint endpoint = any_endpoint_of(*member);
+    add_seeds(std::span(&endpoint, 1), true);
+  }
+  if (!members.empty()) redraw_at_ = s_.now + kRedraw;
+}
+
+void Joiner::remember_members() {
+  if (redraws_ == 0) remember_some([this](const Member& m) { return anchors_.has(m) && !was_gone(m); });
+  remember_some([](const Member& m) { return !was_gone(m); });
+  remember_some([](const Member& m) { return m.state != MemberState::left; });
+  remember_some([](const Member&) { return true; });
+}
+
+bool Joiner::was_given_seeds() const noexcept {
+  return std::any_of(seeds_.begin(), seeds_.end(), [](const Seed& s) { return s.source != Source::remembered; });
+}
+
+bool Joiner::may_find_others() const {
+  const auto may_run = [this](const Member* m) {
+    return m != s_.self && !was_gone(*m) && !is_revoked(*m) && endpoint_of(s_, *m);
+  };
+  return was_given_seeds() || std::any_of(s_.table.all().begin(), s_.table.all().end(), may_run);
+}
+
+void Joiner::set_named_seeds(std::span<const Endpoint> endpoints, std::span<const Endpoint> news) {
+  for (Seed& seed : seeds_) {
+    if (is_by_name(seed)) seed.source = Source::former_name;
+  }
+  for (const Endpoint& e : endpoints.first(std::min(endpoints.size(), kSeedsMax))) {
+    if (!may_be_seed(e)) continue;
+    const auto known = find_seed(e);
+    if (known == seeds_.end()) {
+      seeds_.push_back({e, Source::name, s_.now, kFirstBackoff});
+      continue;
+    }
+    if (known->source != Source::given) known->source = Source::name;
+    if (std::find(news.begin(), news.end(), e) != news.end()) known->next_try = s_.now;
+  }
+  auto named = static_cast<std::size_t>(std::count_if(seeds_.begin(), seeds_.end(), is_by_name));
+  std::erase_if(seeds_, [&](const Seed& s) {
+    const bool goes = named > kSeedsMax && s.source == Source::former_name;
+    named -= goes ? 1 : 0;
+    return goes;
+  });
+}
+
+bool Joiner::is_member(const Endpoint& endpoint) const {
+  for (const auto& m : s_.table.all()) {
+    if (m->is_live() && s_.contacts[*m].proven == endpoint) return true;
+  }
+  return false;
+}
+
+// From half of it to all: those that a busy seed turned away together do not come back together.
+Duration Joiner::spread(Duration wait) {
+  const auto half = static_cast<std::uint64_t>(wait.count() / 2);
+  return wait - Duration{static_cast<std::int64_t>(s_.secret_rng.below(half + 1))};
+}
+
+void Joiner::on_timer() {
+  if (s_.leaving || s_.silent) return;
+  if (!s_.joined && redraw_at_ != Instant{} && s_.now >= redraw_at_) {
+    std::erase_if(seeds_, [](const Seed& s) { return s.source == Source::remembered && s.backoff > kFirstBackoff; });
+    redraw_at_ = s_.now + kRedraw;
+    ++redraws_;
+    remember_members();
+    const bool is_patient = redraws_ < kRedrawsAlone || was_given_seeds();
+    if (!is_patient && s_.ring.newest_with_key() != nullptr) set_joined("alone: no member that it remembers answers");
+  }
+  for (Seed& seed : seeds_) {
+    if (s_.now < seed.next_try) continue;
+    const bool is_past = seed.source == Source::remembered && knows_enough(s_) && !s_.synced_with.empty();
+    if (s_.joined && (is_past || is_member(seed.endpoint))) {
+      seed.next_try = s_.now + s_.config.rejoin_interval;
+      continue;
+    }
+    seed.next_try = s_.now + spread(std::max(seed.backoff, s_.joined ? s_.config.rejoin_interval : Duration{}));
+    // What waits for an answer is no new try, and no reason to wait longer for the next.
+    if (sessions_.begin(seed.endpoint, SyncCause::seed)) seed.backoff = std::min<Duration>(seed.backoff * 2, 10s);
+  }
+  watch_census();
+  const auto at = sync_at();
+  if (at && s_.now >= *at) sync_with_somebody();
+  if (s_.joined && s_.now >= seek_lost_at_) seek_the_lost();
+  if (s_.joined && s_.now >= seek_at_) seek_witness();
+  if (s_.joined && !s_.foreign.empty() && s_.now >= seek_foreign_at_) seek_foreign();
+}
+
+// A newcomer pings the members that it was told of one after the other: a large cluster takes its time.
+Instant Joiner::tells_few_at() const {
+  const auto to_hear = static_cast<std::int64_t>(may_judge(s_) ? 0 : s_.census.needed());
+  return *few_since_ + kFewPatience + Duration{1s} * to_hear / s_.config.proving_pings;
+}
+
+void Joiner::watch_census() {
+  if (!s_.joined || (knows_enough(s_) && may_judge(s_))) {
+    few_since_.reset();
+    few_told_ = false;
+    return;
+  }
+  if (!few_since_) few_since_ = s_.now;
+  if (few_told_ || s_.now < tells_few_at()) return;
+  few_told_ = true;
+  s_.census.end_patience();
+  s_.event(Event::Kind::eclipsed, *s_.self,
+           "knows " + std::to_string(s_.census.live()) + " live members of about " +
+               std::to_string(s_.census.stated()) + (may_judge(s_) ? "" : ", and declares nobody dead"));
+}
+
+// Any member that can be reached at all, whatever its state: those of another chain cannot be heard until it is ours.
+void Joiner::seek_witness() {
+  const auto pause = s_.grafts.pause(s_.now);
+  if (!pause) return;
+  seek_at_ = s_.now + *pause;
+  s_.grafts.note_try();
+  const Member* whom = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
+    const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
+    return &m != s_.self && !is_out && endpoint_of(s_, m);
+  });
+  if (whom != nullptr) sessions_.begin(*endpoint_of(s_, *whom), SyncCause::epochs);
+}
+
+void Joiner::seek_foreign() {
+  const bool wishing = s_.foreign.is_wishing(s_.now);
+  seek_foreign_at_ = s_.now + (wishing ? Duration{1s} : s_.config.rejoin_interval);
+  s_.foreign.settle(s_.ring, s_.now);
+  if (const ForeignChains::Chain* news = s_.foreign.next_untold(s_.now)) {
+    const Member* giver = s_.table.find(news->shown_by.back());
+    s_.event(Event::Kind::foreign_chain, giver != nullptr ? *giver : *s_.self, "chain " + chain_text(news->name()));
+  }
+  const Member* whom = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
+    return endpoint_of(s_, m) && s_.foreign.is_shown_by(m.id(), wishing, s_.now);
+  });
+  if (whom != nullptr) sessions_.begin(*endpoint_of(s_, *whom), SyncCause::epochs);
+}
+
+// Each of the lost is dialled about as often as one member's turn comes, whatever the size of the cluster: everybody
+// tries with the chance that lost and living leave it. Who is alone always tries.
+void Joiner::seek_the_lost() {
+  const auto interval = static_cast<std::uint64_t>(s_.config.rejoin_interval.count());
+  const bool first = seek_lost_at_ == Instant{};  // its id says when its turns are: members do not dial in step
+  seek_lost_at_ = s_.now + Duration{static_cast<std::int64_t>(first ? id_prefix(s_.id()) % interval : interval)};
+  if (first) return;
+  const auto is_lost = [this](const Member& m) {
+    return (m.state == MemberState::dead || m.state == MemberState::unreachable) && endpoint_of(s_, m);
+  };
+  const auto& open = s_.table.unsettled();
+  const auto lost = std::count_if(open.begin(), open.end(), [&](const Member* m) { return is_lost(*m); });
+  std::size_t dials = 0;
+  for (std::size_t i = 0; i < kLostDialled; ++i) {
+    dials += s_.secret_rng.below(s_.live) < static_cast<std::uint64_t>(lost) ? 1 : 0;
+  }
+  for (const Member* m : s_.sampler.draw(open, dials, is_lost)) {
+    sessions_.begin(any_endpoint_of(*m), SyncCause::lost);
+  }
+}
+
+void Joiner::sync_with(const NodeId& peer) { dial_if_idle(s_.table.find(peer), 1s); }
+void Joiner::bring_ring(const NodeId& peer) { dial_if_idle(s_.table.find(peer), s_.config.sync_interval); }
+
+void Joiner::dial_if_idle(Member* member, Duration pause) {
+  const auto is_too_soon = [&](const Member& m) { return synced_at_[m] && s_.now - *synced_at_[m] < pause; };
+  if (member == nullptr || !s_.joined || is_too_soon(*member)) return;
+  const auto endpoint = endpoint_of(s_, *member);
+  if (!endpoint) return;
+  synced_at_.own(*member) = s_.now;
+  sessions_.begin(*endpoint, SyncCause::records);
+}
+
+void Joiner::on_other_keys(const NodeId& peer) {
+  const Member* member = s_.table.find(peer);
+  const auto& last = member != nullptr ? synced_at_[*member] : std::nullopt;
+  if (!last || s_.now - *last >= s_.config.rejoin_interval) sync_with(peer);
+}
+
+bool Joiner::needs_syncs() const noexcept {
+  return s_.synced_with.size() < std::min(kSyncsToDeclare, s_.live + s_.unanswering - 1);
+}
+
+std::optional<Instant> Joiner::sync_at() const {
+  if (!s_.joined) return std::nullopt;
+  const Duration patience = s_.config.sync_patience * sync_scale(s_.live);
+  if (needs_syncs()) return last_sync_ ? *last_sync_ + s_.config.sync_patience / 4 : s_.now;
+  const auto differs_since = frames_.differs_since();
+  if (!differs_since) return std::nullopt;
+  const int times = s_.quotas.is_flooded(s_.now) ? kFloodPatience : 1;
+  return (last_sync_ ? std::max(*differs_since, *last_sync_) : *differs_since) + patience * times;
+}
+
+// With a member that chance picks, not with whoever showed the difference, and with each at most once an interval.
+void Joiner::sync_with_somebody() {
+  last_sync_ = s_.now;
+  const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
+  Member* const whom = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
+    const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
+    return is_peer(s_, m) && !recently;
+  });
+  if (whom == nullptr) return;
+  synced_at_.own(*whom) = s_.now;
+  sessions_.begin(*s_.contacts[*whom].proven, cause);
+}
+
+std::optional<Instant> Joiner::next_deadline() const {
+  std::optional<Instant> next;
+  if (s_.leaving || s_.silent) return next;
+  for (const Seed& seed : seeds_) {
+    if (!next || seed.next_try < *next) next = seed.next_try;
+  }
+  if (!s_.joined && redraw_at_ != Instant{} && (!next || redraw_at_ < *next)) next = redraw_at_;
+  if (s_.joined && s_.grafts.pause(s_.now) && (!next || seek_at_ < *next)) next = seek_at_;
+  if (s_.joined && (!next || seek_lost_at_ < *next)) next = seek_lost_at_;
+  if (s_.joined && !s_.foreign.empty() && (!next || seek_foreign_at_ < *next)) next = seek_foreign_at_;
+  if (few_since_ && !few_told_ && (!next || tells_few_at() < *next)) next = tells_few_at();
+  const auto at = sync_at();
+  if (at && (!next || *at < *next)) next = at;
+  return next;
+}
+
+void Joiner::for_each_reached_seed(const std::function<void(const Endpoint&, const NodeId&)>& visit) const {
+  for (const Seed& seed : seeds_) {
+    if (seed.reached) visit(seed.endpoint, *seed.reached);
+  }
+}
+
+void Joiner::on_ended(const StreamEnded& ended) {
+  if (const auto seed = find_seed(ended.endpoint); seed != seeds_.end() && !ended.inbound) {
+    seed->reached = ended.succeeded ? std::optional(ended.peer) : std::nullopt;
+  }
+  if (ended.succeeded && !ended.inbound) frames_.on_synced(s_.now + s_.config.sync_interval);
+  if (ended.succeeded) {
+    // A ring of one's own from before is not enough: whoever has just been wiped knows no cluster to be joined.
+    const bool has_ring = s_.ring.newest_with_key() != nullptr;
+    if (has_ring && ended.peer_has_ring) set_joined("synced with " + ended.endpoint.to_string());
+    for (const auto& m : s_.table.all()) {
+      if (m->is_live() && !s_.contacts[*m].proven && m != s_.self) probe_cycle_.prove(m->id());
+    }
+    if (has_ring || ended.inbound) return;
+  }
+  if (ended.purpose == Sessions::Purpose::join) tell_failure(ended);
+}
+
+void Joiner::tell_failure(const StreamEnded& ended) {
+  const auto seed = find_seed(ended.endpoint);
+  // An address of the past: nobody needs to hear of it, unless this node finds nobody at all.
+  const bool remembered = seed == seeds_.end() || seed->source == Source::remembered;
+  const bool is_patient = s_.joined || redraws_ < kRedrawsUntold;
+  if (remembered && !ended.refusal && is_patient) return;
+  const auto refusal = ended.succeeded ? Refusal::no_ring : ended.refusal;  // in vain: it has no ring either
+  Event e;
+  e.kind = !refusal ? Event::Kind::join_failed : ended.by_us ? Event::Kind::seed_refused : Event::Kind::join_refused;
+  e.endpoint = ended.endpoint;
+  e.name = ended.name;
+  e.refusal = refusal.value_or(Refusal::malformed);
+  e.reason = !refusal ? "no answer, or not a quorumor agent" : !ended.clocks.empty() ? ended.clocks : "refused";
+  s_.out.push(std::move(e));
+}
+
+void Joiner::set_joined(const std::string& reason) {
+  if (s_.joined) return;
+  s_.joined = true;
+  probe_cycle_.begin_meeting();
+  s_.event(Event::Kind::joined, *s_.self, reason);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,390 @@
+#include "services/revocation/revocations.h"
+
+#include "defense/proof/equivocation.h"
+#include "membership/spread/rumor_queue.h"
+#include "membership/state/signed_by.h"
+#include "membership/table/renewal.h"
+
+namespace quorumor {
+
+namespace {
+
+std::string reason_of(const Rumor& record) {
+  if (record.kind == RumorKind::proof) {
+    const auto proof = decode_proof(record.content());
+    return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});
+  }
+  const auto decoded = decode_revocation(record.content());
+  const std::string given = decoded ? decoded.value().reason : std::string();
+  return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
+}
+
+}  // namespace
+
+// --- the boot ----------------------------------------------------------------------------------------------------
+
+void Revocations::restore(const std::vector<VerdictRecord>& records, const std::vector<ByteVector>& endorsements) {
+  s_.authorities.endorse_all(endorsements_of(records));
+  s_.verdicts.note_endorsed(s_.authorities);
+  Authorities then = s_.authorities;
+  then.endorse_all(endorsements);
+  for (const ByteVector& record : then.endorsements()) endorsement({RumorKind::endorsement, record, {}});
+  for (const VerdictRecord& r : records) {
+    const Rumor rumor{r.kind, r.record, {}};
+    if (r.kind == RumorKind::endorsement) continue;
+    if (r.kind == RumorKind::revocation) {
+      const auto decoded = decode_revocation(rumor.content());
+      const Digest digest = revocation_digest(rumor.content());
+      if (!decoded || s_.verdicts.judge(decoded.value(), digest) != Verdicts::Fit::news) continue;
+      if (check(SignDomain::revocation, rumor) != IntakeResult::accepted) continue;
+      s_.verdicts.add(decoded.value(), digest, r.record);
+    } else if (r.kind == RumorKind::proof) {
+      restore_proof(r.record);
+    } else if (r.kind == RumorKind::features) {
+      if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
+    } else {
+      const auto decoded = decode_force_leave(rumor.content());
+      if (!decoded || s_.verdicts.judge(decoded.value()) != Verdicts::Fit::news) continue;
+      if (check(SignDomain::force_leave, rumor) == IntakeResult::accepted) s_.verdicts.add(decoded.value(), r.record);
+    }
+  }
+}
+
+void Revocations::restore_proof(const ByteVector& record) {
+  const auto proof = decode_proof(record);
+  const auto credential = proof ? decode_credential(content_of(proof.value().credential)) : CredentialError::malformed;
+  if (!credential || check(proof.value(), credential.value().identity) != IntakeResult::accepted) return;
+  if (const auto conviction = conviction_of(proof.value())) {
+    if (s_.verdicts.judge(*conviction) == Verdicts::Fit::news) s_.verdicts.add(*conviction, record);
+  } else if (const auto copied = copy_of(proof.value())) {
+    if (s_.verdicts.judge(*copied) == Verdicts::Fit::news) s_.verdicts.add(*copied, record);
+  }
+}
+
+void Revocations::on_ring() {
+  for (const Keyring::Entry& entry : s_.ring.entries()) {
+    s_.verdicts.note_announced(entry.announcement.announcement.revocations);
+  }
+}
+
+void Revocations::start() {
+  on_ring();
+  for (const auto& m : s_.table.all()) {
+    bind(*m);
+    apply(*m);
+    if (m != s_.self) transitions_.judge_copies(*m);
+  }
+}
+
+// --- rumors ------------------------------------------------------------------------------------------------------
+
+IntakeResult Revocations::take(const Rumor& rumor) {
+  full_ = false;
+  switch (rumor.kind) {
+    case RumorKind::revocation: return revocation(rumor);
+    case RumorKind::force_leave: return force_leave(rumor);
+    case RumorKind::endorsement: return endorsement(rumor);
+    case RumorKind::features: return feature_order(rumor);
+    case RumorKind::proof: return proof(rumor);
+    default: return IntakeResult::refused;
+  }
+}
+
+IntakeResult Revocations::check(SignDomain domain, const Rumor& rumor) {
+  return note_check(s_.counters, s_.authorities.verify(domain, rumor.content(), rumor.signature()));
+}
+
+IntakeResult Revocations::revocation(const Rumor& rumor) {
+  const auto decoded = decode_revocation(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  const Digest digest = revocation_digest(rumor.content());
+  const Verdicts::Fit fit = s_.verdicts.judge(decoded.value(), digest);
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (const auto checked = check(SignDomain::revocation, rumor); checked != IntakeResult::accepted) return checked;
+
+  const NodeId id = decoded.value().id;
+  s_.verdicts.add(decoded.value(), digest, to_vector(rumor.record));
+  s_.effects.post(RevocationHeld{});
+  unwritten_ = true;
+  if (Member* member = s_.table.find(id)) {
+    bind(*member);
+    apply(*member);
+  }
+  s_.queue.push(key_of(decoded.value(), digest), rumor);
+  return IntakeResult::accepted;
+}
+
+IntakeResult Revocations::force_leave(const Rumor& rumor) {
+  const auto decoded = decode_force_leave(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  const Verdicts::Fit fit = s_.verdicts.judge(decoded.value());
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (const auto checked = check(SignDomain::force_leave, rumor); checked != IntakeResult::accepted) return checked;
+
+  const NodeId id = decoded.value().id;
+  s_.verdicts.add(decoded.value(), to_vector(rumor.record));
+  unwritten_ = true;
+  s_.queue.push({RumorKind::force_leave, id, {}}, rumor);
+  if (Member* member = s_.table.find(id)) {
+    bind(*member);
+    apply(*member);
+  }
+  return IntakeResult::accepted;
+}
+
+IntakeResult Revocations::hold_feature_order(const FeatureOrder& order, const Rumor& rumor) {
+  if (s_.verdicts.judge(order) == Verdicts::Fit::known) return IntakeResult::known;
+  const IntakeResult checked = check(SignDomain::features, rumor);
+  if (checked != IntakeResult::accepted) return checked;
+  s_.verdicts.add(order, to_vector(rumor.record));
+  // This release cannot take part in the cluster any more. The driver tells the operator.
+  if (!has_all(kSupportedFeatures, order.features)) s_.silent = true;
+  return checked;
+}
+
+IntakeResult Revocations::feature_order(const Rumor& rumor) {
+  const auto decoded = decode_feature_order(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  if (const auto held = hold_feature_order(decoded.value(), rumor); held != IntakeResult::accepted) return held;
+  s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
+  unwritten_ = true;
+  s_.queue.push(key_of(decoded.value()), rumor);
+  self_.adapt();
+  return IntakeResult::accepted;
+}
+
+// Cheapest first: contents that do not contradict each other cost no signature check. But an announcement's link is
+// hashed last.
+IntakeResult Revocations::proof(const Rumor& rumor) {
+  const auto decoded = decode_proof(rumor.record);
+  if (!decoded) return IntakeResult::refused;
+  const bool is_hashed = is_of_draw(decoded.value());
+  const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
+  if (!conviction) return copy(decoded.value(), rumor);
+  const Verdicts::Fit fit = s_.verdicts.judge(*conviction);
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (const auto checked = check(decoded.value(), conviction->key); checked != IntakeResult::accepted) return checked;
+  // To find that nothing is wrong costs more than a signature check: it counts as a forgery of whoever sends it.
+  if (is_hashed && !conviction_of(decoded.value())) return IntakeResult::forged;
+
+  s_.verdicts.add(*conviction, to_vector(rumor.record));
+  unwritten_ = true;
+  if (Member* member = s_.table.find(conviction->id)) {
+    bind(*member);
+    apply(*member);
+  }
+  s_.effects.post(RevocationHeld{});  // once all credentials of that key are out
+  s_.queue.push({RumorKind::proof, conviction->id, {}}, rumor);
+  return IntakeResult::accepted;
+}
+
+// The member itself takes a later generation, by which it ranks again. Only one of the two processes can go on then
+// (self_claim.h).
+IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
+  const auto copied = copy_of(proof);
+  if (!copied) return IntakeResult::refused;
+  const Verdicts::Fit fit = s_.verdicts.judge(*copied);
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  Member* const member = s_.table.find(copied->id);
+  Gcra& used = member != nullptr ? copies_.own(*member) : copies_of_unknown_;
+  const Rate& rate = member != nullptr ? kCopies : kCopiesOfUnknown;
+  if (!used.allows(s_.now, rate)) return IntakeResult::known;  // what is to be known of it is known
+  const PublicKey key = decode_credential(content_of(proof.credential)).value().identity;
+  if (const auto checked = check(proof, key); checked != IntakeResult::accepted) return checked;
+  used.take(s_.now, rate);
+  s_.verdicts.add(*copied, to_vector(rumor.record));
+  unwritten_ = true;
+  s_.queue.push({RumorKind::proof, copied->id, {}}, rumor);
+  if (member == nullptr) return IntakeResult::accepted;
+  const bool is_present = member->core && member->core->core.at.generation <= copied->generation;
+  // A joiner is told of many that are long over.
+  if (is_present || s_.joined) {
+    s_.event(Event::Kind::member_cloned, *member, "two processes signed as one generation");
+  }
+  if (member != s_.self) {
+    transitions_.judge_copies(*member);
+  } else if (is_present && !s_.silent && !s_.leaving) {
+    self_.outlive(copied->generation);
+  }
+  return IntakeResult::accepted;
+}
+
+IntakeResult Revocations::check(const Proof& proof, const PublicKey& key) {
+  const SignDomain domain = domain_of(proof);
+  const auto is_signed_by_key = [&](const ByteVector& record) {
+    return verify(key, domain, s_.cluster, content_of(record), signature_of(record));
+  };
+  const auto credential =
+      verify_credential(s_.authorities, content_of(proof.credential), signature_of(proof.credential));
+  if (const auto check = note_check(s_.counters, credential.has_value()); check != IntakeResult::accepted) return check;
+  for (const ByteVector* const story : {&proof.first, &proof.second}) {
+    if (story->empty()) continue;  // the first convicts by itself
+    if (const auto check = note_check(s_.counters, is_signed_by_key(*story)); check != IntakeResult::accepted) {
+      return check;
+    }
+  }
+  return IntakeResult::accepted;
+}
+
+void Revocations::convict(const TwoStories& met) {
+  const Member* const member = s_.table.find(met.of);
+  if (member == nullptr || member->state == MemberState::evicted || s_.without.proofs) return;
+  const auto proof = prove(met.kind, met.one, met.other, member->credential->record);
+  if (!proof) return;
+  const ByteVector record = encode_proof(*proof);
+  take({RumorKind::proof, record, {}});
+}
+
+IntakeResult Revocations::endorsement(const Rumor& rumor) {
+  const auto decoded = decode_endorsement(rumor.content());
+  if (!decoded) return IntakeResult::refused;
+  switch (s_.authorities.endorse(rumor.record)) {
+    case Authorities::Fit::known: return IntakeResult::known;
+    case Authorities::Fit::full: return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+    case Authorities::Fit::refused: return note_check(s_.counters, false);
+    case Authorities::Fit::news: note_check(s_.counters, true); break;
+  }
+  s_.verdicts.note_endorsed(s_.authorities);
+  unwritten_ = true;
+  s_.queue.push(key_of(*decoded), rumor);
+  s_.event(Event::Kind::authority_endorsed, *s_.self, "key " + to_hex(decoded->key));
+  return IntakeResult::accepted;
+}
+
+void Revocations::on_credential(Member& member, bool restoring) {
+  bind(member);
+  if (!restoring) apply(member);
+}
+
+Rumor Revocations::find(const WantItem& item) const noexcept {
+  if (item.kind == RumorKind::force_leave) return s_.verdicts.force_leave_of(item.id);
+  const Rumor of_id = s_.verdicts.revocation_of(item.id);
+  return of_id.record.empty() ? s_.verdicts.revocation_by_digest(item.id) : of_id;
+}
+
+std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
+  if (s_.silent) return VerdictError::ending;
+  if (!is_record_size(kind, record.size())) return VerdictError::malformed;
+  const Rumor rumor{kind, record, {}};
+  NodeId about{};
+  RumorKey key{kind, {}, {}};
+  SignDomain domain = SignDomain::revocation;
+  if (kind == RumorKind::revocation) {
+    const auto decoded = decode_revocation(rumor.content());
+    if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
+    about = decoded.value().id;
+    key = key_of(decoded.value(), revocation_digest(rumor.content()));
+  } else if (kind == RumorKind::features) {
+    const auto decoded = decode_feature_order(rumor.content());
+    if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
+    key = key_of(decoded.value());
+    domain = SignDomain::features;
+  } else {
+    domain = SignDomain::force_leave;
+    const auto decoded = decode_force_leave(rumor.content());
+    if (!decoded || decoded.value().generation == Generation{}) return VerdictError::malformed;
+    about = key.about = decoded.value().id;
+  }
+  if (about == s_.id()) return VerdictError::own;
+  switch (take(rumor)) {
+    case IntakeResult::accepted: ++s_.counters.rumors_accepted; return std::nullopt;
+    case IntakeResult::known:
+      if (check(domain, rumor) != IntakeResult::accepted) return VerdictError::wrong_signature;
+      s_.queue.push(key, rumor);
+      return std::nullopt;
+    case IntakeResult::forged:
+    case IntakeResult::orphaned:
+    case IntakeResult::refused: break;
+  }
+  return full_ ? VerdictError::full : VerdictError::wrong_signature;
+}
+
+std::optional<VerdictError> Revocations::endorse(std::span<const ByteVector> records) {
+  if (records.empty()) return std::nullopt;
+  if (s_.silent) return VerdictError::ending;
+  for (const ByteVector& record : records) {
+    if (!is_record_size(RumorKind::endorsement, record.size())) return VerdictError::malformed;
+  }
+  Authorities then = s_.authorities;
+  if (!then.endorse_all(records)) return then.full() ? VerdictError::full : VerdictError::wrong_signature;
+  for (const ByteVector& record : then.endorsements()) take({RumorKind::endorsement, record, {}});
+  return std::nullopt;
+}
+
+// --- what follows ------------------------------------------------------------------------------------------------
+
+// What is held of the member's id becomes evidence about it.
+void Revocations::bind(Member& member) {
+  for (const HeldCredential* const held : {&*member.credential, member.renewal()}) {
+    if (held == nullptr) continue;
+    s_.verdicts.note_credential(member.id(), held->credential.identity, held->credential.serial);
+  }
+  const Serial through = s_.verdicts.evicted_through(member.id());
+  const Generation left = s_.verdicts.force_left_through(member.id());
+  if (through != Serial{}) member.own_evidence().learn_eviction(through);
+  if (left != Generation{}) member.own_evidence().learn_force_leave(left);
+  // What waits beside a revoked credential is its pardon; or revoked as well, and then worth no place.
+  if (member.renewal() != nullptr && is_revoked(member)) settle_renewal(member, true, s_.wall_now());
+}
+
+void Revocations::apply(Member& member) {
+  if (&member == s_.self) return apply_to_self();
+  if (is_revoked(member) || speaks_revoked(member)) {
+    if (member.state == MemberState::evicted) return;
+    // Nothing of it is told any more, before what evicts it is.
+    s_.queue.erase_about(member.id());
+    transitions_.on_verdict(member, reason_of(s_.verdicts.eviction_of(member.id())));
+    transitions_.on_accuser_gone(member.id(), "its accuser is evicted");
+    s_.effects.post(MemberEvicted{member.id()});
+    s_.snapshot_dirty = true;
+  } else if (is_force_left(member)) {
+    transitions_.on_verdict(member, "declared gone by the authority");
+  }
+}
+
+void Revocations::apply_to_self() {
+  if (s_.silent) return;
+  if (is_revoked(*s_.self)) {
+    s_.silent = true;
+    s_.effects.post(MemberEvicted{s_.id()});
+    s_.event(Event::Kind::revoked, *s_.self, reason_of(s_.verdicts.eviction_of(s_.id())));
+  } else if (is_force_left(*s_.self) && !s_.leaving) {
+    self_.outlive(s_.verdicts.force_left_through(s_.id()));
+  }
+}
+
+// --- words -------------------------------------------------------------------------------------------------------
+
+const char* to_string(VerdictError error) noexcept {
+  switch (error) {
+    case VerdictError::malformed: return "not such a record of the authority";
+    case VerdictError::wrong_signature: return "not signed by this cluster's authority";
+    case VerdictError::own: return "it is about this very node; give it to another member's agent";
+    case VerdictError::full: return "this node holds as many as it ever will; a new cluster label begins afresh";
+    case VerdictError::ending: return "this node is silenced; give it to another member's agent";
+  }
+  return "?";
+}
+
+const char* to_string(RenewError error) noexcept {
+  switch (error) {
+    case RenewError::malformed: return "not a credential";
+    case RenewError::wrong_signature: return "not signed by this cluster's authority";
+    case RenewError::other_node: return "it is another node's";
+    case RenewError::other_key: return "it is for another identity key; install it and restart the agent";
+    case RenewError::not_newer: return "its serial is not above the present one; have the authority issue a new one";
+    case RenewError::expired: return "it has expired; have the authority issue a new one, or check the clock";
+    case RenewError::not_yet:
+      return "it is not valid yet: this node's clock is behind the authority's, or the authority's was ahead; check "
+             "both, then have the authority issue a new one";
+    case RenewError::revoked: return "it is revoked; have the authority issue a new one";
+    case RenewError::ending: return "this node is silenced; restart it";
+  }
+  return "?";
+}
+
+}  // namespace quorumor

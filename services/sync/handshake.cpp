@@ -1,0 +1,128 @@
+#include "services/sync/handshake.h"
+
+#include "base/duration_text.h"
+#include "membership/parts/cluster_features.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// True if the credential's member is known under a higher serial, and this node has no such credential for the same
+// key. If it has one, the peer receives it on this stream (membership/state/own_renewal.h).
+bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& shown) {
+  const Member* const held = state.table.find(shown.id);
+  if (held != nullptr && held->credential->credential.serial > shown.serial) {
+    return held->credential->credential.identity != shown.identity;
+  }
+  if (!state.floors.supersedes(shown.id, shown.serial)) return false;
+  const Bytes kept = state.floors.credential_of(shown.id);
+  return kept.empty() || decode_credential(content_of(kept)).value().identity != shown.identity;
+}
+
+// The features that a peer's hello must have. An order always binds. This node's epochs may be the wrong chain, so a
+// client still listens to a server that lacks their features: it may show the right one (ring_exchange.h). The session
+// ends before the client's own turn unless the chain has changed (Sessions::is_peer_too_old).
+Features required_features(const Needs<ReadsRing, ReadsVerdicts>& state, bool listens) noexcept {
+  return listens ? state.verdicts.features() : cluster_features(state);
+}
+
+}  // namespace
+
+StreamMessage make_hello(
+    const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts>& state, bool server,
+    const ByteArray<32>& exporter, bool probe) {
+  StreamMessage out;
+  out.kind = StreamKind::hello;
+  // By this, a server of protocol 1 can tell its operator why the session ends.
+  if (has_all(required_features(state, !server && !probe), kProtocol2)) out.hello.version_min = 2;
+  out.hello.features = kSupportedFeatures;
+  out.hello.probe = probe;
+  out.hello.credential = state.self->credential->record;
+  for (const ByteVector& record : state.authorities.endorsements()) out.hello.endorsements.push_back(record);
+  out.hello.proof = state.identity.sign(SignDomain::session, state.cluster, session_proof_content(server, exporter));
+  return out;
+}
+
+Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
+                                                          ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
+                                              const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
+  const Features supported = supported_features(hello.version_max, hello.features);
+  if (hello.version_min > limits::kVersion ||
+      !has_all(supported, required_features(state, from_server && !hello.probe))) {
+    return Refusal::unknown_version;
+  }
+  if (!is_signed_record(hello.credential)) return Refusal::malformed;
+  auto credential = verify_credential(state.authorities, content_of(hello.credential), signature_of(hello.credential));
+  if (!credential) {
+    return credential.error() == CredentialError::bad_signature ? Refusal::unknown_authority : Refusal::malformed;
+  }
+  const Credential& c = credential.value().credential;
+  // A credential of a higher serial than what was revoked is a pardon.
+  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
+  switch (check_validity(c, state.wall_now())) {
+    case Validity::valid: break;
+    case Validity::expired: return Refusal::expired;
+    case Validity::not_yet: return Refusal::not_yet_valid;
+  }
+  // Our own id: a seed list that names this very node, or a clone. Neither is the other side's fault for good.
+  if (c.id == state.id()) return Refusal::busy;
+  if (!verify(c.identity, SignDomain::session, state.cluster, session_proof_content(from_server, exporter),
+              hello.proof)) {
+    return Refusal::bad_proof;
+  }
+  return std::move(credential.value());
+}
+
+void append_belief(const Needs<ReadsTable, ReadsFloors>& state, const NodeId& peer, ByteVector& out) {
+  const Member* member = state.table.find(peer);
+  const Floor* floor = state.floors.find(peer);
+  StreamMessage message;
+  message.kind = StreamKind::belief;
+  if (member != nullptr && member->core) {
+    message.belief = {member->core->core.at.generation, member->core->core.at.incarnation, member->state};
+  } else if (floor != nullptr) {
+    message.belief = {floor->at.generation, floor->at.incarnation, MemberState::dead};
+  } else {
+    return;
+  }
+  append_stream_message(message, out);
+}
+
+std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, ReadsCluster, ReadsVerdicts>& state,
+                                             const Hello& hello, const ByteArray<32>& exporter) {
+  const auto credential = decode_credential(content_of(hello.credential));
+  const Rumor record = state.verdicts.eviction_of(credential.value().id);
+  if (record.record.empty()) return std::nullopt;
+  if (!verify(credential.value().identity, SignDomain::session, state.cluster, session_proof_content(false, exporter),
+              hello.proof)) {
+    return std::nullopt;
+  }
+  StreamMessage out;
+  out.kind = StreamKind::rumors;
+  for (const ByteVector& endorsement : state.authorities.endorsements()) {
+    out.rumors.push_back({RumorKind::endorsement, endorsement, {}});
+  }
+  out.rumors.push_back(record);
+  return out;
+}
+
+RefusedServer refused_server(const Needs<ReadsClock, ReadsAuthorities>& state, const Hello& hello, Refusal reason) {
+  if (!is_signed_record(hello.credential)) return {};
+  const auto verified =
+      verify_credential(state.authorities, content_of(hello.credential), signature_of(hello.credential));
+  if (!verified) return {};
+  const Credential& c = verified.value().credential;
+  if (reason != Refusal::expired && reason != Refusal::not_yet_valid) return {c.name, {}};
+  return {c.name, "it is valid from " + to_text(c.not_before) + " to " + to_text(c.not_after) +
+                      ", and this machine's clock says " + to_text(state.wall_now())};
+}
+
+bool is_shown_revocation(const StreamMessage& message) noexcept {
+  const auto& rumors = message.rumors;
+  if (message.kind != StreamKind::rumors || rumors.empty() || rumors.size() > 1 + kEndorsedMax) return false;
+  return (rumors.back().kind == RumorKind::revocation || rumors.back().kind == RumorKind::proof) &&
+         std::all_of(rumors.begin(), rumors.end() - 1, [](const Rumor& r) { return r.kind == RumorKind::endorsement; });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,1 @@
+quorumor_test(agent_handlers LINKS quorumor_agent_handlers)

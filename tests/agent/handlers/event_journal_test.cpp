@@ -1,0 +1,299 @@
+// User events that wait for a handler survive a stop and a crash. A crash is a copy of the file at that moment.
+#include "agent/handlers/event_journal.h"
+
+#include "agent/handlers/handler_runner.h"
+#include "node/io/store/helpers.h"
+#include "samples.h"
+
+#include <thread>
+
+using namespace quorumor;
+namespace fs = std::filesystem;
+
+namespace {
+
+using Payloads = std::vector<std::string>;
+
+SigningKey identity(unsigned char seed = 1) {
+  Drbg rng = test::make_rng(seed);
+  return SigningKey::generate(rng);
+}
+
+Event event(std::uint64_t sequence, const char* topic = "deploy") {
+  Event out = user_news(topic, std::to_string(sequence).c_str());
+  out.sequence = Sequence{sequence};
+  out.ttl = 60s;
+  return out;
+}
+
+struct Opened {
+  EventJournal journal;
+  std::string note;
+  PendingFile stored;
+
+  explicit Opened(const fs::path& file, unsigned char seed = 1)
+      : journal(file, identity(seed)), stored(journal.load(note).value()) {}
+  Payloads payloads() const {
+    Payloads out;
+    for (const auto& run : stored.runs) out.emplace_back(as_text(run.second.event.payload));
+    return out;
+  }
+};
+
+struct Disk {
+  test::TemporaryFolder folder;
+  fs::path file = folder / "pending";
+  Opened first{file};
+  EventJournal& journal = first.journal;
+
+  Disk() { journal.set_handlers({{1, {{7, 8}, "sh"}}}); }
+  fs::path crash() {
+    REQUIRE(journal.flush().has_value());
+    fs::copy_file(file, folder / "copy", fs::copy_options::overwrite_existing);
+    return folder / "copy";
+  }
+};
+
+// One process of an agent.
+struct Process {
+  std::vector<std::string> reports;  // read after `finish`
+  std::shared_ptr<EventJournal> journal;
+  HandlerRunner runner{[this](const HandlerReport& report) { reports.push_back(report.text); }};
+
+  Process(const fs::path& file, std::vector<Handler> handlers)
+      : journal(std::make_shared<EventJournal>(file, identity())) {
+    std::string note;
+    runner.replace(std::move(handlers));
+    runner.resume(journal, journal->load(note).value(), nullptr);
+  }
+  void offer(const Event& news) { REQUIRE(runner.offer(occasion_of(news, std::nullopt))); }
+  void wait_for_runs(std::uint64_t runs) const {
+    const auto until = std::chrono::steady_clock::now() + 30s;
+    while (runner.counters().runs < runs && std::chrono::steady_clock::now() < until) std::this_thread::yield();
+    REQUIRE(runner.counters().runs == runs);
+  }
+};
+
+struct Node {
+  test::TemporaryFolder folder;
+  fs::path file = folder / "pending";
+
+  // Appends its input to the file `log`. Hangs while the file `hang-LOG` exists.
+  Handler handler(const std::vector<const char*>& on, const std::string& log) const {
+    const std::string line =
+        "cd " + folder.path().string() + "; [ -e hang-" + log + " ] && exec sleep 1000; cat >> " + log;
+    Handler out{{}, {"/bin/sh", "-c", line}, 30s};
+    for (const char* trigger : on) out.on.push_back(parse_trigger(trigger).value());
+    return out;
+  }
+  // Every run hangs, and is killed before this function returns. So the first event of each handler has started.
+  void stop_with(const std::vector<Handler>& handlers, const std::vector<Event>& events) const {
+    for (const char* name : {"hang-a", "hang-b"}) test::spill(folder / name, "");
+    Process process(file, handlers);
+    for (const Event& news : events) process.offer(news);
+    process.wait_for_runs(handlers.size());
+    process.runner.finish(Duration{});
+    CHECK(process.runner.counters().dropped == 0);
+    for (const char* name : {"hang-a", "hang-b"}) fs::remove(folder / name);
+  }
+  std::string log(const char* name) const { return fs::exists(folder / name) ? test::slurp(folder / name) : ""; }
+};
+
+}  // namespace
+
+TEST_CASE("journal: unfinished runs return in order, with all that a handler sees") {
+  Disk disk;
+  Event signed_by_two = event(2);
+  signed_by_two.needs_quorum = true;
+  signed_by_two.signers = {"n1", std::string(64, 'x')};
+  const auto first = disk.journal.add({1}, event(1));
+  disk.journal.add({1}, signed_by_two);
+  disk.crash();  // later changes are appended
+  disk.journal.add({1}, event(3));
+  disk.journal.remove(first.value());
+  const Opened next(disk.crash());
+  CHECK(next.note.empty());
+  REQUIRE(next.payloads() == Payloads{"2", "3"});
+  const Event& loaded = next.stored.runs.begin()->second.event;
+  CHECK(loaded.needs_quorum);
+  CHECK(occasion_of(loaded, std::nullopt).environment == occasion_of(signed_by_two, std::nullopt).environment);
+  CHECK(next.stored.handlers.at(1).key == HandlerKey{7, 8});
+  CHECK(test::mode_of(disk.file) == 0600);
+  CHECK_FALSE(test::contains(test::slurp(disk.file), "deploy"));
+}
+
+TEST_CASE("journal: a torn end costs only its own write, and later writes are readable") {
+  Disk disk;
+  disk.journal.add({1}, event(1));
+  const std::size_t first = fs::file_size(disk.crash());
+  disk.journal.add({1}, event(2));
+  const fs::path copy = disk.crash();
+  const std::string whole = test::slurp(copy);
+  for (std::size_t size = first + 1; size < whole.size(); size += 23) {
+    test::spill(copy, whole.substr(0, size));
+    {
+      Opened next(copy);
+      CHECK(next.payloads() == Payloads{"1"});
+      test::check_message(next.note, {"torn", copy.string()});
+      next.journal.add({1}, event(3));
+      REQUIRE(next.journal.close().has_value());
+    }
+    CHECK(Opened(copy).payloads() == Payloads{"1", "3"});
+  }
+}
+
+TEST_CASE("journal: a damaged file, or that of another node, is set aside") {
+  Disk disk;
+  disk.journal.add({1}, event(1));
+  for (const bool is_foreign : {false, true}) {
+    const fs::path copy = disk.crash();
+    std::string bytes = test::slurp(copy);
+    if (!is_foreign) bytes.back() ^= 1;
+    test::spill(copy, bytes);
+    const Opened next(copy, is_foreign ? 2 : 1);
+    CHECK(next.payloads().empty());
+    test::check_message(next.note, {"set aside", copy.string()});
+    CHECK(test::slurp(disk.folder / "copy.damaged") == bytes);
+  }
+}
+
+TEST_CASE("journal: events that the core delivers again after a crash are recognized") {
+  Disk disk;
+  Event agreed = event(3);
+  agreed.needs_quorum = true;
+  const auto done = disk.journal.add({1}, event(1));
+  disk.journal.add({1}, event(2));
+  disk.journal.add({1}, agreed);
+  disk.crash();
+  disk.journal.remove(done.value());
+  const Opened next(disk.crash());
+  CHECK(next.journal.is_repeat(event(1)));
+  CHECK(next.journal.is_repeat(event(2)));
+  Event same_content = event(2);
+  same_content.sequence = Sequence{9};
+  CHECK_FALSE(next.journal.is_repeat(same_content));
+  agreed.id[0] = std::byte{9};  // another signer
+  agreed.sent_at += 59s;
+  CHECK(next.journal.is_repeat(agreed));
+  agreed.sent_at += 1s;
+  CHECK_FALSE(next.journal.is_repeat(agreed));
+}
+
+TEST_CASE("journal: the file stays small, and is deleted with its last run") {
+  Disk disk;
+  const auto kept = disk.journal.add({1}, event(0));
+  Event large = event(1);
+  large.payload.resize(limits::kEventPayload);
+  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, large).value());
+  CHECK(fs::file_size(disk.crash()) < 2 * EventJournal::kObsoleteBytesLeast);
+  CHECK(Opened(disk.crash()).payloads() == Payloads{"0"});
+  disk.journal.remove(kept.value());
+  CHECK(disk.journal.close().has_value());
+  CHECK_FALSE(disk.journal.add({1}, large));
+  CHECK_FALSE(fs::exists(disk.file));
+}
+
+TEST_CASE("journal: a full disk fails the flush and loses nothing") {
+  Disk disk;
+  disk.journal.add({1}, event(1));
+  disk.crash();
+  {
+    const test::FileSizeLimit full(fs::file_size(disk.file) + 10);
+    disk.journal.add({1}, event(2));
+    test::check_message(test::message_of(disk.journal.flush()), {"cannot write", disk.file.string()});
+  }
+  CHECK(Opened(disk.crash()).payloads() == Payloads{"1", "2"});
+}
+
+TEST_CASE("journal: after a stop, each handler continues with the first event that it has not started") {
+  const Node node;
+  const std::vector handlers{node.handler({"user"}, "a"), node.handler({"user:other"}, "b")};
+  node.stop_with(handlers, {event(1), event(2, "other"), event(3), event(4, "other")});
+  Process next(node.file, handlers);
+  next.offer(event(5, "other"));
+  next.runner.finish(30s);
+  CHECK(node.log("a") == "2\n3\n4\n5\n");
+  CHECK(node.log("b") == "4\n5\n");
+  CHECK_FALSE(fs::exists(node.file));
+}
+
+TEST_CASE("journal: a crash repeats the running event, and no finished one") {
+  const Node node;
+  const Handler handler{{parse_trigger("user").value()}, {"/bin/sh", "-c", "read n; [ $n = 1 ] || sleep 1000"}, 30s};
+  Process process(node.file, {handler});
+  for (std::uint64_t i = 1; i <= 3; ++i) process.offer(event(i));
+  process.wait_for_runs(2);
+  REQUIRE(process.journal->flush().has_value());
+  fs::copy_file(node.file, node.folder / "copy");
+  CHECK(Opened(node.folder / "copy").payloads() == Payloads{"2", "3"});
+}
+
+TEST_CASE("journal: an edited handler inherits the stored runs that it still wants") {
+  struct Row {
+    std::vector<const char*> on;
+    const char* log;
+    const char* seen;
+    std::uint64_t dropped;
+  };
+  const Row rows[] = {
+      {{"user"}, "b", "2\n3\n", 0},          // another command
+      {{"user", "dead"}, "a", "2\n3\n", 0},  // more triggers
+      {{"user:other"}, "a", "3\n", 1},       // fewer events
+      {{"quorum"}, "a", "", 2},              // no stored event may bypass the quorum
+      {{"*"}, "b", "", 2},                   // another handler
+  };
+  for (const Row& row : rows) {
+    CAPTURE(row.on.back());
+    const Node node;
+    node.stop_with({node.handler({"user"}, "a")}, {event(1), event(2), event(3, "other")});
+    Process next(node.file, {node.handler({"left"}, "c"), node.handler(row.on, row.log)});
+    next.runner.finish(30s);
+    CHECK(node.log(row.log) == row.seen);
+    CHECK(next.runner.counters().dropped == row.dropped);
+    CHECK(test::contains(next.reports.front(), "waiting runs are dropped") == (row.dropped > 0));
+    CHECK_FALSE(fs::exists(node.file));
+  }
+}
+
+TEST_CASE("journal: it follows a reload, and holds neither queries nor member events") {
+  const Node node;
+  const auto hang = [](const char* on, const char* seconds) {
+    return Handler{{parse_trigger(on).value()}, {"sleep", seconds}, 30s};
+  };
+  {
+    Process process(node.file, {hang("*", "1000")});
+    for (std::uint64_t i = 1; i <= 2; ++i) process.offer(event(i));
+    Event query = event(3);
+    query.kind = Event::Kind::query;
+    process.offer(query);
+    process.offer(member_news(Event::Kind::member_alive, "n5"));
+    process.wait_for_runs(1);
+    process.runner.replace({hang("user", "1000")});
+    CHECK(process.runner.suspend().value() == 1);
+  }
+  Process next(node.file, {node.handler({"user"}, "a")});
+  next.runner.finish(30s);
+  CHECK(node.log("a") == "2\n");
+}
+
+TEST_CASE("journal: a torn file has all runs of an event, or none") {
+  Disk disk;
+  PendingHandlers handlers;
+  std::vector<std::uint64_t> ids;
+  for (std::uint64_t id = 1; id <= 8; ++id) {
+    handlers[id] = {{id, id}, "sh"};
+    ids.push_back(id);
+  }
+  disk.journal.set_handlers(handlers);
+  constexpr std::uint64_t kEvents = 20;
+  for (std::uint64_t i = 0; i < kEvents; ++i) {
+    REQUIRE(disk.journal.add(ids, event(i)));
+    REQUIRE(disk.journal.flush().has_value());
+  }
+  const fs::path copy = disk.crash();
+  CHECK(Opened(copy).stored.runs.size() == kEvents * ids.size());
+  while (fs::exists(copy) && fs::file_size(copy) > 100) {
+    fs::resize_file(copy, fs::file_size(copy) - 100);
+    CHECK(Opened(copy).stored.runs.size() % ids.size() == 0);
+  }
+}

@@ -1,0 +1,280 @@
+// Real programs: what they get, and that the worst of them cost the caller nothing.
+#include "agent/handlers/handler_runner.h"
+
+#include "samples.h"
+
+#include <doctest/doctest.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <mutex>
+#include <thread>
+
+using namespace quorumor;
+using End = HandlerReport::End;
+
+namespace {
+
+constexpr Duration kPatience = 60s;
+
+Handler shell(const char* on, const std::string& line, Duration timeout = 30s) {
+  return {{parse_trigger(on).value()}, {"/bin/sh", "-c", line}, timeout};
+}
+
+struct Lab {
+  std::mutex mutex;
+  std::vector<HandlerReport> reports;
+  HandlerRunner runner{[this](const HandlerReport& report) {
+    const std::lock_guard lock{mutex};
+    reports.push_back(report);
+  }};
+
+  explicit Lab(std::vector<Handler> handlers) { runner.replace(std::move(handlers)); }
+  bool offer(const Event& event, const char* member = nullptr) {
+    const auto about = member != nullptr ? std::optional(HandlerMember{member, "192.0.2.1"}) : std::nullopt;
+    return runner.offer(occasion_of(event, about));
+  }
+  // What the only program has printed.
+  std::string output() {
+    runner.finish(kPatience);
+    REQUIRE(reports.size() == 1);
+    const std::string& text = reports.front().text;
+    const std::size_t at = text.find("ms: ");
+    return at == std::string::npos ? "" : text.substr(at + 4);
+  }
+};
+
+// A zombie has ended too: its new parent may not have come to it yet.
+bool ends_soon(pid_t process) {
+  const auto until = std::chrono::steady_clock::now() + kPatience;
+  while (std::chrono::steady_clock::now() < until) {
+    std::ifstream status("/proc/" + std::to_string(process) + "/stat");
+    std::string state;
+    for (int i = 0; i < 3; ++i) status >> state;
+    if (state.empty() || state == "Z") return true;
+    std::this_thread::yield();
+  }
+  return false;
+}
+
+std::filesystem::path fresh_directory() {
+  std::string name = (std::filesystem::temp_directory_path() / "handlers-XXXXXX").string();
+  REQUIRE(::mkdtemp(name.data()) != nullptr);
+  return name;
+}
+
+}  // namespace
+
+TEST_CASE("a program gets its input, the environment, three descriptors and default signals") {
+  ::signal(SIGUSR1, SIG_IGN);
+  Lab lab({shell("user:deploy", "cat; echo $SERF_EVENT $SERF_USER_EVENT; ls /proc/$$/fd; kill -USR1 $$")});
+  lab.offer(user_news("deploy", "v1"));
+  CHECK(lab.output() == "v1 | user deploy | 0 | 1 | 2");
+  CHECK(lab.reports.front().text.find("'sh' for user: ended by signal " + std::to_string(SIGUSR1)) == 0);
+  CHECK(lab.runner.counters().runs == 1);
+  CHECK(lab.runner.counters().failures == 1);
+  ::signal(SIGUSR1, SIG_DFL);
+}
+
+TEST_CASE("a program that fails, and one that cannot start, are reported") {
+  Lab lab({shell("dead", "echo no >&2; exit 3"), {{parse_trigger("left").value()}, {"/nowhere/program"}, 30s}});
+  lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5");
+  lab.runner.finish(kPatience);
+  REQUIRE(lab.reports.size() == 1);
+  CHECK(lab.reports[0].end == End::failed);
+  CHECK(lab.reports[0].text.find("'sh' for member-failed: exit code 3 after ") == 0);
+  Lab other({{{parse_trigger("left").value()}, {"/nowhere/program"}, 30s}});
+  other.offer(member_news(Event::Kind::member_left, "n5"), "n5");
+  other.runner.finish(kPatience);
+  REQUIRE(other.reports.size() == 1);
+  CHECK(other.reports[0].text == "'program' for member-leave: cannot start: No such file or directory");
+  CHECK(other.runner.counters().failures == 1);
+}
+
+TEST_CASE("a program that hangs is killed with all that it started") {
+  const auto directory = fresh_directory();
+  Lab lab({shell("user", "sleep 1000 & echo $! > " + (directory / "pid").string() + "; wait", 500ms)});
+  lab.offer(user_news("deploy", ""));
+  lab.runner.finish(kPatience);
+  REQUIRE(lab.reports.size() == 1);
+  CHECK(lab.reports[0].end == End::timed_out);
+  CHECK(lab.reports[0].text == "'sh' for user: killed after its time limit of 500ms");
+  CHECK(lab.runner.counters().timeouts == 1);
+  pid_t sleeper = 0;
+  std::ifstream(directory / "pid") >> sleeper;
+  REQUIRE(sleeper > 0);
+  CHECK(ends_soon(sleeper));
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("of ten megabytes of output the end is kept") {
+  Lab lab({shell("user", "head -c 10000000 /dev/zero | tr '\\0' x; echo; echo end")});
+  lab.offer(user_news("deploy", ""));
+  const std::string output = lab.output();
+  CHECK(output.size() <= HandlerRunner::kOutputKept + 2);
+  CHECK(output.substr(output.size() - 7) == "x | end");
+}
+
+TEST_CASE("a flood of events into a program that hangs: the caller never waits, and what is dropped is counted") {
+  Lab lab({shell("*", "sleep 1000")});
+  const auto began = std::chrono::steady_clock::now();
+  lab.offer(user_news("deploy", "v1"));
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();
+  for (std::size_t i = 0; i < HandlerRunner::kWaitingBeforeQuery; ++i) lab.offer(user_news("deploy", "v1"));
+  Event query = user_news("load", "");
+  query.kind = Event::Kind::query;
+  CHECK_FALSE(lab.offer(query));
+  for (std::size_t i = 0; i < HandlerRunner::kWaiting; ++i) lab.offer(user_news("deploy", "v1"));
+  CHECK(lab.runner.counters().dropped == 1 + HandlerRunner::kWaitingBeforeQuery);
+  CHECK(lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5"));
+  lab.runner.finish(Duration{});  // kills it
+  CHECK(std::chrono::steady_clock::now() - began < 20s);
+}
+
+TEST_CASE("events about members that wait become one run of each kind, in order; user events keep runs of their own") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string(), log = (directory / "log").string();
+  Lab lab({shell("*", "until [ -e " + go + " ]; do sleep 0.01; done; (echo $SERF_EVENT; cut -f1) | tr '\\n' ' ' >> " +
+                          log)});
+  lab.offer(user_news("first", "0"));                                 // it runs until `go` is there
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();  // a real program is being started
+  for (const char* name : {"a", "b"}) lab.offer(member_news(Event::Kind::member_alive, name), name);
+  lab.offer(user_news("deploy", "1"));
+  lab.offer(member_news(Event::Kind::member_alive, "c"), "c");
+  lab.offer(member_news(Event::Kind::member_dead, "a"), "a");
+  lab.offer(member_news(Event::Kind::member_alive, "a"), "a");
+  std::ofstream(go) << "now";
+  lab.runner.finish(kPatience);
+  std::string all;
+  std::getline(std::ifstream(log), all);
+  CHECK(all == "user 0 member-join a b c user 1 member-failed a member-join a ");
+  CHECK(lab.runner.counters().dropped == 0);
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("handlers can be replaced while one runs") {
+  Lab lab({shell("user", "sleep 1000"), shell("dead", "true")});
+  lab.offer(user_news("deploy", ""));
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();
+  CHECK(lab.runner.is_wanted(user_news("deploy", "")));
+  lab.runner.replace({shell("dead", "echo new")});
+  CHECK_FALSE(lab.runner.is_wanted(user_news("deploy", "")));
+  lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5");
+  lab.runner.finish(kPatience);
+  REQUIRE(lab.reports.size() == 2);
+  CHECK(lab.reports[0].text.ends_with("ms: new"));
+  CHECK(lab.reports[1].text == "'sh' for user: killed, because the agent ends");
+}
+
+TEST_CASE("an edited handler takes over what waits, and never runs beside the program that it replaces") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string(), log = (directory / "log").string();
+  Lab lab({shell("user", "until [ -e " + go + " ]; do sleep 0.01; done; echo old >> " + log), shell("dead", "true")});
+  for (int i = 0; i < 3; ++i) lab.offer(user_news("deploy", ""));
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();
+  lab.runner.replace({shell("user", "echo new >> " + log)});
+  CHECK_FALSE(lab.runner.is_idle());
+  std::ofstream(go) << "now";
+  lab.runner.finish(kPatience);
+  CHECK(lab.runner.is_idle());
+  std::ifstream in(log);
+  const std::string all{std::istreambuf_iterator<char>(in), {}};
+  CHECK(all == "old\nnew\nnew\n");
+  CHECK(lab.runner.counters().dropped == 0);
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("what is killed at the end or never run is reported, and who asked gets an answer") {
+  Lab lab({shell("user", "sleep 1000"), shell("query", "sleep 1000")});
+  for (int i = 0; i < 3; ++i) lab.offer(user_news("deploy", ""));
+  Event query = user_news("load", "");
+  query.kind = Event::Kind::query;
+  for (int i = 0; i < 2; ++i) lab.offer(query);
+  while (lab.runner.counters().runs < 2) std::this_thread::yield();
+  lab.runner.finish(Duration{});
+  const auto count = [&](std::string_view text, bool of_query) {
+    return std::count_if(lab.reports.begin(), lab.reports.end(), [&](const HandlerReport& r) {
+      return r.end == End::failed && r.text.find(text) != std::string::npos && r.query.has_value() == of_query;
+    });
+  };
+  CHECK(count("'sh' for user: killed, because the agent ends", false) == 1);
+  CHECK(count("'sh': 2 waiting runs are dropped, because the agent ends: user:deploy, user:deploy", false) == 1);
+  CHECK(count("killed, because the agent ends", true) == 1);
+  CHECK(count("not run, because the agent ends", true) == 1);
+  CHECK(lab.runner.counters().dropped == 3);
+}
+
+TEST_CASE("member events run in one sequence across handlers, and other events do not wait for it") {
+  const auto directory = fresh_directory();
+  const std::string go = (directory / "go").string(), log = (directory / "log").string();
+  const std::string write = "echo $SERF_EVENT $(cut -f1) >> " + log;
+  Lab lab({shell("member-leave", write),
+           shell("member-join", "until [ -e " + go + " ]; do sleep 0.01; done; sleep 0.2; " + write),
+           shell("user", write + "; touch " + go)});
+  for (const auto kind : {Event::Kind::member_alive, Event::Kind::member_left, Event::Kind::member_alive}) {
+    lab.offer(member_news(kind, "a"), "a");
+  }
+  lab.offer(user_news("deploy", "1"));
+  lab.runner.finish(kPatience);
+  std::ifstream in(log);
+  const std::string all{std::istreambuf_iterator<char>(in), {}};
+  CHECK(all == "user 1\nmember-join a\nmember-leave a\nmember-join a\n");
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("a query that several handlers want has one answer") {
+  struct Row {
+    std::vector<const char*> programs;
+    QueryAnswer::Said answer;
+  };
+  const Row rows[] = {
+      {{"true", "sleep 0.2; printf load"}, {AnswerStatus::answered, "load"}},
+      {{"printf load", "sleep 0.2"}, {AnswerStatus::answered, "load"}},
+      {{"printf no; false", "sleep 0.2; printf load"}, {AnswerStatus::answered, "load"}},
+      {{"printf no; false", "sleep 0.2", "sleep 0.2; false"}, {AnswerStatus::failed, "no"}},
+      {{"true", "true"}, {AnswerStatus::answered, ""}},
+      {{"head -c 5000 /dev/zero"}, {AnswerStatus::answered, std::string(limits::kAnswer + 1, '\0')}},
+  };
+  for (const Row& row : rows) {
+    std::vector<Handler> handlers;
+    for (const char* program : row.programs) handlers.push_back(shell("query", program));
+    Lab lab(handlers);
+    Event query = user_news("load", "");
+    query.kind = Event::Kind::query;
+    lab.offer(query);
+    lab.runner.finish(kPatience);
+    std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
+    REQUIRE(lab.reports.size() == 1);
+    CHECK(lab.reports[0].answer == row.answer);
+  }
+}
+
+TEST_CASE("a background job may print after its handler and the runner have ended") {
+  const auto directory = fresh_directory();
+  const std::string in = directory.string() + "/";
+  {
+    Lab lab({shell("user", "cd " + in +
+                               "; (until [ -e go ]; do sleep 0.01; done; head -c 1000000 /dev/zero && touch lives) & "
+                               "echo $! > pid")});
+    lab.offer(user_news("start", ""));
+    CHECK(lab.output() == "");
+  }
+  std::ofstream(in + "go") << "now";
+  pid_t job = 0;
+  std::ifstream(in + "pid") >> job;
+  REQUIRE(ends_soon(job));
+  CHECK(std::filesystem::exists(in + "lives"));
+  std::filesystem::remove_all(directory);
+}
+
+TEST_CASE("programs run and report their exit code although SIGCHLD was ignored") {
+  ::signal(SIGCHLD, SIG_IGN);
+  Lab lab({shell("user", "exit 3")});
+  for (int i = 0; i < 2; ++i) lab.offer(user_news("deploy", ""));
+  lab.runner.finish(kPatience);
+  ::signal(SIGCHLD, SIG_DFL);
+  REQUIRE(lab.reports.size() == 2);
+  CHECK(lab.reports[1].text.find("exit code 3") != std::string::npos);
+}

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "agent/handlers/occasion.h"
+
+namespace quorumor {
+
+inline Event member_news(Event::Kind kind, const char* name, std::uint8_t id = 1) {
+  Event out;
+  out.kind = kind;
+  out.name = name;
+  out.id[0] = std::byte{id};
+  return out;
+}
+
+inline Event user_news(const char* topic, const char* payload) {
+  Event out = member_news(Event::Kind::user_event, "n2");
+  out.topic = topic;
+  out.payload = to_vector(as_bytes(std::string_view(payload)));
+  out.sent_at = WallTime{std::chrono::milliseconds{1234}};
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,1 @@
+quorumor_test(cli LINKS quorumor_cli)

@@ -1,0 +1,220 @@
+#include "cli/client/admin_views.h"
+
+#include "cli/cluster/members_view.h"
+#include "node/api/event_log.h"
+#include "node/api/json/admin_json.h"
+
+#include <doctest/doctest.h>
+
+#include <boost/json/parse.hpp>
+
+#include <sstream>
+
+using namespace quorumor;
+namespace json = boost::json;
+
+namespace {
+
+const char* const kMembers = R"([
+  {"id": "01", "name": "n1", "state": "alive", "generation": "5", "incarnation": "0", "endpoints": ["127.0.0.1:1"],
+   "zone": "z1", "self": true, "since_ms": 61000, "roles": ["keymaster"], "tags": {"role": "web", "rack": "7"}},
+  {"id": "02", "name": "db-2", "state": "dead", "generation": "18446744073709551615", "incarnation": "7",
+   "endpoints": [], "zone": "", "self": false, "since_ms": 0}])";
+
+}  // namespace
+
+TEST_CASE("the table of members") {
+  const auto members = parse_members(kMembers);
+  REQUIRE(members);
+  CHECK(members_text(members.value()) ==
+        "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE\n"
+        "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s\n"
+        "db-2  dead   -            -     -          18446744073709551615  7            0s\n");
+  CHECK(members_text(members.value(), true) ==
+        "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  TAGS             "
+        "PROTOCOL  RELEASE\n"
+        "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s  01  role=web,rack=7  "
+        "-         -\n"
+        "db-2  dead   -            -     -          18446744073709551615  7            0s     02  -                "
+        "-         -\n");
+}
+
+TEST_CASE("whoever watches the members sees what has changed for a while, and those that are gone last") {
+  const auto table = [](const char* a, const char* b, const char* of_b = "1") {
+    return parse_members(R"([{"id": "1", "name": "a", "state": ")" + std::string(a) +
+                         R"("}, {"id": "2", "name": "b", "self": true, "state": "alive"}, {"id": "3", "name": "c",)" +
+                         R"("state": ")" + b + R"(", "generation": ")" + of_b + R"("}])")
+        .value();
+  };
+  const auto news = [](const std::string& text) {  // the first and last word of each line
+    std::string out;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+      out += line.substr(0, line.find(' ')) + ":" + line.substr(line.find_last_of(' ') + 1) + " ";
+    }
+    return out;
+  };
+  MembersWatch watch;
+  CHECK(news(watch.next(table("alive", "alive"))) == "NAME:NEWS b*:0s a:0s c:0s ");
+  for (int i = 0; i < MembersWatch::kMarked; ++i) {
+    CHECK(news(watch.next(table("dead", "alive"))) == "NAME:NEWS b*:0s c:0s a:alive ");  // "was alive"
+  }
+  CHECK(news(watch.next(table("dead", "alive"))) == "NAME:NEWS b*:0s c:0s a:0s ");
+  CHECK(news(watch.next(table("dead", "alive", "2"))) == "NAME:NEWS b*:0s c:restarted a:0s ");
+  CHECK(news(watch.next(parse_members("[]").value())) == "NAME:NEWS ");
+  CHECK(news(watch.next(table("alive", "alive"))) == "NAME:NEWS b*:new a:new c:new ");
+}
+
+TEST_CASE("members are chosen by state, zone, role, and by regular expressions that match name and tags as a whole") {
+  const auto members = parse_members(kMembers).value();
+  const auto left = [&members](const MemberFilter& filter) {
+    std::string names;
+    for (const json::value& m : filter_members(members, filter)) names += std::string(m.at("name").as_string()) + " ";
+    return names;
+  };
+  const auto regex = [](const char* text) { return parse_regex(text, "--name").value(); };
+  const auto named = [&](const char* text) { return left({{}, {}, {}, regex(text), {}}); };
+  const auto tagged = [&](const char* key, const char* text) { return left({{}, {}, {}, {}, {{key, regex(text)}}}); };
+  CHECK(left({}) == "n1 db-2 ");
+  CHECK(left({"alive", {}, {}, {}, {}}) == "n1 ");
+  CHECK(left({"suspect", {}, {}, {}, {}}).empty());
+  CHECK(left({{}, "z1", {}, {}, {}}) == "n1 ");
+  CHECK(left({{}, {}, "keymaster", {}, {}}) == "n1 ");
+  CHECK(left({"dead", {}, "keymaster", {}, {}}).empty());
+  CHECK(named("db-.*") == "db-2 ");
+  CHECK(named("db|n") == "");
+  CHECK(named("db-\\d|n1") == "n1 db-2 ");
+  CHECK(tagged("role", "web|db") == "n1 ");
+  CHECK(tagged("role", "we").empty());
+  CHECK(tagged("rank", ".*").empty());
+  CHECK(left({{}, {}, {}, {}, {{"role", regex("web")}, {"rack", regex("8")}}}).empty());
+  CHECK(parse_regex("(", "--tag").error().message.find("--tag: '(' is not a regular expression") == 0);
+}
+
+TEST_CASE("no text of a member keeps a regular expression busy, and no expression overflows the stack") {
+  CHECK_FALSE(std::regex_match(std::string(200, 'a'), parse_regex("([a-z]+-?)+\\.prod", "--tag").value()));
+  CHECK_FALSE(parse_regex("(a)\\1", "--tag"));
+  CHECK_FALSE(parse_regex(std::string(20'000, '('), "--tag"));
+  CHECK(parse_regex(std::string(512, '(') + std::string(512, ')'), "--tag"));
+}
+
+TEST_CASE("what is missing or of another type does not crash a command") {
+  const auto members = parse_members(R"([{}, 3, {"name": 5, "endpoints": "x", "since_ms": "y", "self": 1}])");
+  REQUIRE(members);
+  CHECK(members_text(members.value()) ==
+        "NAME  STATE  ADDRESS  ZONE  ROLE  GENERATION  INCARNATION  SINCE\n"
+        "-     -      -        -     -     -           -            0s\n"
+        "5     -      -        -     -     -           -            0s\n");
+  CHECK(!status_text(json::object{}).empty());
+  CHECK(!parse_members("{}"));
+  CHECK(!parse_members("["));
+  CHECK(!parse_status("[]"));
+}
+
+TEST_CASE("the status of a real agent") {
+  StatusView s;
+  s.label = "prod";
+  s.name = "n1";
+  s.stats.joined = true;
+  s.stats.epoch = Epoch{3};
+  s.stats.by_state = {0, 4, 0, 0, 1, 0, 0};
+  s.stats.quorum = {3, 2, 1, true};
+  s.stats.counters.datagrams_in = 12;
+  s.stats.counters.bytes_in = 3456;
+  s.stats.counters.dropped[5] = 3;
+  s.version = "1.0";
+  s.uptime = 61s;
+  s.not_after = wall_from_seconds(86'400);
+  const auto object = parse_status(status_json(s));
+  REQUIRE(object);
+  const std::string text = status_text(object.value());
+  for (const char* part :
+       {"joined, epoch 3, health 0", "4 alive, 1 dead", "tolerates 1 lying member: 2 of 3 observers must agree\n",
+        "(1 day left)", "12 datagrams (3.4 kB) in", "dropped: 3 replayed", "up 1m01s"}) {
+    CAPTURE(part);
+    CHECK(text.find(part) != std::string::npos);
+  }
+  s.stats.quorum = {3, 1, 0, false};
+  s.now = wall_from_seconds(90'000);
+  s.stats.joined = false;
+  const std::string worse = status_text(parse_status(status_json(s)).value());
+  for (const char* part :
+       {"not joined", "no liar is tolerated: one accuser is enough; no quorum", "EXPIRED at 1970-01-02"}) {
+    CAPTURE(part);
+    CHECK(worse.find(part) != std::string::npos);
+  }
+}
+
+TEST_CASE("the status tells of a disk that fails, or has failed, and of no other") {
+  StatusView s;
+  const auto shown = [&s] { return status_text(parse_status(status_json(s)).value()); };
+  CHECK(shown().find("disk") == std::string::npos);
+  s.disk.last = DiskTrouble::Last{"cannot write /n1/ring", wall_from_seconds(60)};
+  CHECK(shown().find("disk        writes again; failed last at 1970-01-01T00:01:00.000Z: cannot write /n1/ring\n") !=
+        std::string::npos);
+  s.disk.failing = true;
+  CHECK(shown().find("disk        FAILING, last at 1970-01-01T00:01:00.000Z: cannot write /n1/ring\n") !=
+        std::string::npos);
+}
+
+TEST_CASE("the status tells of a view, and of a table without room for all members, and else of neither") {
+  StatusView s;
+  const auto shown = [&s] { return status_text(parse_status(status_json(s)).value()); };
+  CHECK(shown().find("view") == std::string::npos);
+  CHECK(shown().find("room") == std::string::npos);
+  s.stats.view = 44;
+  s.stats.holds_all = false;
+  CHECK(shown().find("view        probes in turn, and gossips to, 44 of the members (view_max)\n") !=
+        std::string::npos);
+  CHECK(shown().find("warning     no room for all members: this node declares nobody dead; raise members_max\n") !=
+        std::string::npos);
+}
+
+TEST_CASE("the status says plainly how many liars are tolerated") {
+  struct Case {
+    QuorumView quorum;
+    const char* line;
+  };
+  static constexpr Case kCases[] = {
+      {{18, 10, 12, true, 128}, "tolerates 12 lying members: 10 of 18 observers must agree\n"},
+      {{3, 2, 1, true, 4}, "tolerates 1 lying member: 2 of 3 observers must agree\n"},
+      {{2, 1, 0, true, 3}, "no liar is tolerated: one accuser is enough\n"},
+      {{3, 2, 0, true, 4}, "no liar is tolerated: 2 of 3 observers must agree\n"},
+      {{18, 10, 12, false, 128}, "must agree; no quorum: nobody can be declared dead now\n"},
+  };
+  for (const Case& c : kCases) {
+    CAPTURE(c.line);
+    StatusView s;
+    s.stats.quorum = c.quorum;
+    CHECK(status_text(parse_status(status_json(s)).value()).find(c.line) != std::string::npos);
+  }
+}
+
+TEST_CASE("an event as one line") {
+  Event event;
+  event.kind = Event::Kind::member_dead;
+  event.id.fill(std::byte{1});
+  event.name = "n3";
+  event.reason = "no answer";
+  const EventView view = view_event(event_json(12, wall_from_millis(42), event));
+  CHECK(view.kind == "dead");
+  CHECK(view.error.empty());
+  CHECK(view.text == "1970-01-01T00:00:00.042Z  #12  dead          n3  (no answer)");
+  event.kind = Event::Kind::user_event;
+  event.reason.clear();
+  event.topic = "deploy";
+  event.payload = to_vector(as_bytes("v1\n"));
+  CHECK(view_event(event_json(13, wall_from_millis(42), event)).text ==
+        "1970-01-01T00:00:00.042Z  #13  user_event    n3  deploy  v1?");
+  event.payload = {std::byte{0xff}};
+  CHECK(view_event(event_json(13, wall_from_millis(42), event)).text ==
+        "1970-01-01T00:00:00.042Z  #13  user_event    n3  deploy  base64:/w==");
+  CHECK(view_event(error_json("too slow")).error == "too slow");
+  CHECK(!view_event("garbage").error.empty());
+}
+
+TEST_CASE("errors in the agent's words") {
+  CHECK(error_of(R"({"error": "bad\u001b[2J"})") == "bad?[2J");
+  CHECK(error_of("plain") == "plain");
+  CHECK(error_of(std::string(1000, 'x')).size() == 200);
+}

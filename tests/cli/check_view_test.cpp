@@ -1,0 +1,121 @@
+// What `quorumor check` finds: nothing in a node that is well, and each fault by its own line.
+#include "cli/agent/check_view.h"
+
+#include <doctest/doctest.h>
+
+#include <boost/json/parse.hpp>
+
+#include <functional>
+
+using namespace quorumor;
+namespace json = boost::json;
+
+namespace {
+
+struct Told {
+  json::object status =
+      json::parse(R"({"joined": true, "health": 0, "counts": {"alive": 5, "suspect": 0, "unreachable": 0},
+    "observers": {"k": 2, "m": 3, "quorum": true}, "credential": {"days_left": 90, "not_after": "2027-03-01T00:00:00.000Z"},
+    "disk": {"failing": false}, "clock_warning": null, "driver": {"datagrams_lost": "0"},
+    "counters": {"datagrams_in": "1000"}})")
+          .as_object();
+  json::object keys =
+      json::parse(R"({"epochs": [{"state": "live", "age_ms": 900000000}, {"state": "newest", "age_ms": 60000}]})")
+          .as_object();
+  std::optional<std::uint64_t> disk_free = 5'000'000'000;
+  CheckLimits limits;
+
+  std::string faults() const {
+    std::string out;
+    for (const CheckResult& f : find_faults(status, keys, disk_free, limits)) out += f.is_well ? "" : f.subject + " ";
+    return out;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("check: a node that is well") {
+  const Told told;
+  CHECK(told.faults().empty());
+  const auto findings = find_faults(told.status, told.keys, told.disk_free, told.limits);
+  CHECK(is_all_well(findings));
+  CHECK(findings_text(findings) ==
+        "ok      quorum      2 of 3 observers must agree on a death\n"
+        "ok      suspects    no member is in doubt\n"
+        "ok      members     this node knows enough of its cluster\n"
+        "ok      health      0 (0 best, 7 worst)\n"
+        "ok      address     others seldom find this node silent\n"
+        "ok      epoch       the cluster's key is 1m00s old\n"
+        "ok      keymasters  this agent does not report them\n"
+        "ok      credential  valid for 90 days, until 2027-03-01T00:00:00.000Z\n"
+        "ok      disk        5.0 GB free\n"
+        "ok      clock       no clock was found wrong\n"
+        "ok      kernel      dropped 0 of 1000 datagrams\n");
+}
+
+TEST_CASE("check: each fault has its line, and each limit its option") {
+  struct Case {
+    const char* faults;
+    std::function<void(Told&)> change;
+  };
+  const auto set = [](json::object& in, const char* key, const char* value) { in[key] = json::parse(value); };
+  const Case cases[] = {
+      {"cluster ", [&](Told& t) { set(t.status, "joined", "false"); }},
+      {"members ", [&](Told& t) { set(t.status, "census", R"({"members": 1000, "knows_enough": false})"); }},
+      {"members ", [&](Told& t) { set(t.status, "holds_all_members", "false"); }},
+      {"quorum ", [&](Told& t) { set(t.status, "observers", R"({"quorum": false})"); }},
+      {"suspects ", [&](Told& t) { set(t.status, "counts", R"({"suspect": 1, "unreachable": 1})"); }},
+      {"", [&](Told& t) { set(t.status, "counts", R"({"suspect": 1, "unreachable": 1})"), t.limits.suspects = 2; }},
+      {"health ", [&](Told& t) { set(t.status, "health", "4"); }},
+      {"address ", [&](Told& t) { set(t.status, "often_accused", "true"); }},
+      {"keymasters ", [&](Told& t) { t.status["keymasters_alive"] = 1, t.status["rotation_problem"] = "no draws"; }},
+      {"", [&](Told& t) { t.status["keymasters_alive"] = 1, t.status["rotation_problem"] = nullptr; }},
+      {"epoch ", [&](Told& t) { t.keys.clear(); }},
+      {"epoch ", [&](Told& t) { t.limits.epoch_age = 59s; }},
+      {"", [&](Told& t) { t.limits.epoch_age = 60s; }},
+      {"credential ", [&](Told& t) { set(t.status, "credential", R"({"days_left": 13})"); }},
+      {"credential ", [&](Told& t) { set(t.status, "credential", R"({"days_left": -1})"); }},
+      {"disk ", [&](Told& t) { set(t.status, "disk", R"({"failing": true, "last_failure": {"message": "full"}})"); }},
+      {"disk ", [&](Told& t) { t.disk_free = 99'999'999; }},
+      {"disk ", [&](Told& t) { t.disk_free.reset(); }},
+      {"clock ", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 5000, "message": "ahead"})"); }},
+      {"", [&](Told& t) { set(t.status, "clock_warning", R"({"age_ms": 4000000, "message": "ahead"})"); }},
+      {"kernel ", [&](Told& t) { set(t.status, "driver", R"({"datagrams_lost": "20"})"); }},
+      {"", [&](Told& t) { set(t.status, "driver", R"({"datagrams_lost": "9"})"); }},
+  };
+  for (std::size_t i = 0; i < std::size(cases); ++i) {
+    CAPTURE(i);
+    Told told;
+    cases[i].change(told);
+    CHECK(told.faults() == cases[i].faults);
+  }
+}
+
+TEST_CASE("check: a firewall around this node is its fault, one between two members is not") {
+  struct Case {
+    const char* members;
+    bool is_well;
+    const char* says;
+  };
+  const Case cases[] = {
+      {R"([])", true, "0 of 0 members"},
+      {R"([{"answers": "none"}])", true, "0 of 0 members"},
+      {R"([{"answers": "direct"}, {"answers": "relay"}])", true, "1 of 2 members answer this node directly"},
+      {R"([{"answers": "direct"}, {"answers": "tls"}, {"answers": "relay"}])", false, "only 1 of 3 members"},
+      {R"([{"answers": "tls"}])", false, "only 0 of 1 member answers this node directly: open its port for UDP"}};
+  for (const Case& c : cases) {
+    CAPTURE(c.members);
+    const json::value members = json::parse(c.members);
+    const CheckResult found = find_closed_paths(members.as_array());
+    CHECK(found.is_well == c.is_well);
+    CHECK(found.text.rfind(c.says, 0) == 0);
+  }
+}
+
+TEST_CASE("check: faults stand first, and an answer without any field is all faults rather than a crash") {
+  Told told;
+  told.status["health"] = 7;
+  const std::string text = findings_text(find_faults(told.status, told.keys, told.disk_free, told.limits));
+  CHECK(text.rfind("FAILED  health      7 (0 best, 7 worst)\n", 0) == 0);
+  CHECK_FALSE(is_all_well(find_faults({}, {}, std::nullopt, {})));
+}

@@ -1,0 +1,172 @@
+// What `quorumor decode` shows, and what it never shows.
+#include "cli/inspect/decoded.h"
+
+#include "../../fuzz/support/envelope_keys.h"
+#include "crypto/identity/request.h"
+#include "defense/certificate/certificate.h"
+#include "membership/table/snapshot.h"
+#include "node/io/store/helpers.h"
+#include "wire/messages/message_samples.h"
+
+#include <boost/json/serialize.hpp>
+
+using namespace quorumor;
+
+namespace {
+
+std::string format_of(Bytes bytes) {
+  const auto decoded = decoded_bytes(bytes, nullptr);
+  return decoded ? std::string(decoded->at("format").as_string()) : "nothing";
+}
+
+}  // namespace
+
+TEST_CASE("decode: every kind of rumor is recognized, with its signature and without") {
+  auto rng = test::test_rng("decoded rumors");
+  for (unsigned k = 1; k <= kRumorKinds; ++k) {
+    const auto kind = static_cast<RumorKind>(k);
+    CAPTURE(k);
+    const ByteVector content = test::random_content(kind, rng);
+    CHECK(format_of(content) == rumor_name(kind));
+    CHECK(decoded_rumor(content)->at("signature").as_string() == "none");
+    if (!is_signed(kind)) continue;
+    const auto whole = decoded_rumor(test::with_signature(content, rng));
+    REQUIRE(whole.has_value());
+    CHECK(whole->at("format").as_string() == rumor_name(kind));
+    CHECK(whole->at("signature").as_string() == "present, not verified");
+  }
+}
+
+TEST_CASE("decode: bytes that fit two kinds of rumor are shown as both") {
+  const Revocation revocation{NodeId{}, Serial{3}, wall_from_seconds(1'700'000'000), std::string(63, 'x')};
+  const auto decoded = decoded_rumor(encode_revocation(revocation));
+  REQUIRE(decoded.has_value());
+  const auto& readings = decoded->at("readings").as_array();
+  REQUIRE(readings.size() == 2);
+  CHECK(readings[0].at("format").as_string() == "force-leave");
+  CHECK(readings[1].at("format").as_string() == "revocation");
+}
+
+TEST_CASE("decode: every kind of message, and a stream, with the rumors in them") {
+  auto rng = test::test_rng("decoded messages");
+  test::Storage storage;
+  for (std::size_t kind = 0; kind < kMessageKinds; ++kind) {
+    CAPTURE(kind);
+    Message m = test::random_message(static_cast<MessageKind>(kind), rng, storage);
+    m.rumors.push_back(test::random_rumor(RumorKind::core, rng, storage));
+    test::DatagramBuffer space;
+    const auto decoded = decoded_bytes(encode_message(m, space.bytes()), nullptr);
+    REQUIRE(decoded.has_value());
+    CHECK(decoded->at("format").as_string() == "message");
+    CHECK(decoded->at("rumors").as_array().at(0).as_object().at("rumor").as_string() == "core");
+    if (!m.epoch_key.empty()) CHECK(boost::json::serialize(*decoded).find(to_hex(m.epoch_key)) == std::string::npos);
+  }
+  ByteVector stream;
+  append_stream_message(test::random_stream_message(StreamKind::hello, rng, storage), stream);
+  append_stream_message(test::random_stream_message(StreamKind::rumors, rng, storage), stream);
+  const auto decoded = decoded_bytes(stream, nullptr);
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->at("messages").as_array().size() == 2);
+  append_refusal(Refusal::busy, stream);
+  const auto refused = decoded_bytes(stream, nullptr);
+  REQUIRE(refused.has_value());
+  CHECK(refused->at("messages").at(2).at("reason").as_string() == "busy");
+}
+
+TEST_CASE("decode: a ring is shown without its keys") {
+  const Keyring ring = fuzz::make_ring(fuzz::fixed("cluster"));
+  const auto decoded = decoded_bytes(ring.serialize(), nullptr);
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->at("format").as_string() == "ring");
+  CHECK(decoded->at("epochs").as_array().size() == 2);
+  const std::string text = decoded_text(*decoded);
+  for (const Keyring::Entry& entry : ring.entries()) {
+    CHECK(text.find(to_hex(entry.secrets.tag)) != std::string::npos);
+    CHECK(text.find(to_hex(entry.key.key.bytes())) == std::string::npos);
+  }
+}
+
+TEST_CASE("decode: the keys of a ring show who sent a frame, and open an introduction") {
+  const Keyring ring = fuzz::make_ring(fuzz::fixed("cluster"));
+  const DatagramKeys keys{ring, fuzz::id_of("receiver")};
+  auto rng = test::test_rng("decoded datagram");
+  test::Storage storage;
+  const Introduction introduction{false, test::random_rumor(RumorKind::credential, rng, storage).record,
+                                  test::random_rumor(RumorKind::core, rng, storage).record};
+  test::DatagramBuffer plain;
+  CHECK(format_of(encode_introduction(introduction, plain.bytes())) == "introduction");
+  const auto& epoch = *ring.newest_with_key();
+  ByteVector datagram(limits::kDatagram);
+  const std::size_t first =
+      seal_long(datagram, encode_introduction(introduction, plain.bytes()), Nonce192{}, keys.receiver, epoch.secrets)
+          .size();
+  Links sender(ring.cluster(), fuzz::id_of("sender 0"), SessionKey::from_bytes(fuzz::fixed("sender 0")));
+  const auto to = sender.put(keys.receiver, SessionKey::from_bytes(fuzz::fixed("receiver")).public_key());
+  const std::size_t second = sender.seal(to, epoch, ByteVector(20), MutableBytes(datagram).subspan(first)).size();
+  datagram.resize(first + second);
+
+  const auto sealed = decoded_datagram(datagram, nullptr);
+  REQUIRE(sealed.has_value());
+  CHECK(sealed->at("frames").as_array().size() == 1);  // where the second begins is sealed too
+  const auto opened = decoded_datagram(datagram, &keys);
+  REQUIRE(opened.has_value());
+  const auto& frames = opened->at("frames").as_array();
+  REQUIRE(frames.size() == 2);
+  CHECK(frames[0].as_object().at("credential").as_object().at("rumor").as_string() == "credential");
+  const auto sender_id = to_hex(Bytes(fuzz::id_of("sender 0")).first(8));
+  CHECK(frames[1].as_object().at("sender").as_string() == sender_id + "...");
+  CHECK(frames[1].as_object().at("epoch").as_string() == "2");
+}
+
+TEST_CASE("decode: a certificate is shown with the records in it") {
+  auto rng = test::test_rng("decoded certificates");
+  const auto record = [&rng](RumorKind kind) { return test::with_signature(test::random_content(kind, rng), rng); };
+  Certificate c;
+  c.credential = record(RumorKind::credential);
+  c.maker = record(RumorKind::credential);
+  c.death = Certificate::Death{};
+  c.death->announcement = record(RumorKind::announcement);
+  c.death->keymaster = record(RumorKind::credential);
+  c.death->ranked = {{NodeId{}, true}};
+  c.death->accusers = {{record(RumorKind::credential), record(RumorKind::core), record(RumorKind::accusation)}};
+  const SigningKey key = SigningKey::generate(rng);
+  const auto death = decoded_bytes(encode_certificate(c, key), nullptr);
+  REQUIRE(death.has_value());
+  CHECK(death->at("format").as_string() == "certificate");
+  CHECK(death->at("verdict").as_string() == "death");
+  CHECK(death->at("credential").as_object().contains("name"));
+  CHECK(death->at("core").is_null());
+  const auto& evidence = death->at("death").as_object();
+  CHECK(evidence.at("observers").as_array().at(0).as_string().ends_with(", out of reach"));
+  CHECK(evidence.at("accusers").as_array().at(0).as_object().at("accusation").as_object().contains("subjects"));
+
+  c.death.reset();
+  c.verdict = Certificate::Verdict::revocation;
+  c.record = record(RumorKind::revocation);
+  const auto eviction = decoded_bytes(encode_certificate(c, key), nullptr);
+  REQUIRE(eviction.has_value());
+  CHECK(eviction->at("record").as_object().contains("reason"));
+}
+
+TEST_CASE("decode: other bytes are nothing, and files with secrets are named as such") {
+  CHECK(format_of({}) == "nothing");
+  CHECK(format_of(as_bytes("hello, world")) == "nothing");
+  CHECK(format_of(as_bytes("QBNDL1 and no more")) == "nothing");
+  CHECK(format_of(as_bytes("Qui s\u00e8me le vent r\u00e9colte la temp\u00eate, dit le proverbe.\r\n")) == "nothing");
+  CHECK(format_of(encode_snapshot(ClusterId{}, Snapshot{})) == "snapshot");
+  CHECK(is_secret_file(as_bytes("QSEAL1...")));
+  CHECK(is_secret_file(as_bytes("QIDEN1...")));
+  CHECK(is_secret_file(as_bytes("QAUTH1...")));
+  CHECK_FALSE(is_secret_file(as_bytes("QBNDL1...")));
+}
+
+TEST_CASE("decode: text for people is aligned, indented, and harmless to a terminal") {
+  boost::json::object deep;
+  deep["n"] = 1;
+  boost::json::object out;
+  out["format"] = "x\x1b[2J";
+  out["list"] = boost::json::array{"a", "b"};
+  out["none"] = boost::json::array{};
+  out["deep"] = boost::json::array{deep, deep};
+  CHECK(decoded_text(out) == "format  x?[2J\nlist    a, b\nnone    none\ndeep\n  n  1\ndeep\n  n  1\n");
+}

@@ -1,0 +1,1 @@
+quorumor_test(defense_sampling MEMO LINKS quorumor_test_labs)

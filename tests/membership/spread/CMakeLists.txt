@@ -1,0 +1,1 @@
+quorumor_test(membership_spread MEMO LINKS quorumor_test_labs)

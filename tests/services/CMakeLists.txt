@@ -1,0 +1,3 @@
+foreach(folder events joining keys revocation sync)
+  add_subdirectory(${folder})
+endforeach()

@@ -1,0 +1,97 @@
+// Nodes that join at the same time: none is in the list that the other is told, and yet they soon hear each other. And
+// what a newcomer does with that list.
+#include "sim/world/formed.h"
+#include "support/labs/support.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct Pairs {
+  std::size_t known = 0, met = 0, all = 0;
+};
+
+Pairs count_pairs(const sim::World& world) {
+  Pairs out;
+  for (std::size_t reader = 0; reader < world.size(); ++reader) {
+    const MemberTable& table = CoreAccess::impl(world.peek(reader)).state.table;
+    for (std::size_t subject = 0; subject < world.size(); ++subject) {
+      const Member* const member = table.find(world.id(subject));
+      ++out.all;
+      out.known += member != nullptr && member->state == MemberState::alive ? 1 : 0;
+      out.met += member != nullptr && member->met ? 1 : 0;
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+TEST_CASE("sixty that join at once have all met long before the probe cycle has come round") {
+  sim::World world(41);
+  for (std::size_t i = 0; i < 60; ++i) {
+    auto s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
+    s.config = Config::lan();
+    world.add(std::move(s));
+  }
+  world.start(0, true);
+  world.run_for(1s);
+  for (std::size_t i = 1; i < 60; ++i) world.start(i);
+  REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
+  world.run_for(5s);
+  const Pairs pairs = count_pairs(world);
+  CHECK(pairs.known == pairs.all);
+  CHECK(pairs.met == pairs.all);
+}
+
+TEST_CASE("a newcomer does not pass on the list that it is told, and everybody hears of the newcomer") {
+  sim::World world(42);
+  start_formed(world, 100, Config::lan());
+  world.run_for(1s);
+  const std::size_t late = world.add(spec("late", {0}));
+  world.start(late);
+  REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
+  world.run_for(5s);
+  const Counters& counters = CoreAccess::impl(world.core(late)).state.counters;
+  CHECK(counters.rumors_accepted >= 300);  // credential, claim and addresses of a hundred members
+  CHECK(counters.gossip_bytes_out < 50'000);
+}
+
+TEST_CASE("where half of all TCP segments are lost, newcomers join within seconds") {
+  constexpr std::size_t kNewcomers = 100;
+  sim::World world(43);
+  start_formed(world, 20, Config::lan());
+  sim::LinkProfile lossy;
+  lossy.stream_loss_ppm = 500'000;
+  world.network().set_everywhere(lossy);
+  const std::size_t first = world.size();
+  for (std::size_t i = 0; i < kNewcomers; ++i) world.add(spec("late" + std::to_string(i), {i % 20}));
+  for (std::size_t i = 0; i < kNewcomers; ++i) world.start(first + i);
+  const auto joined = [&] {
+    std::size_t out = 0;
+    for (std::size_t i = 0; i < kNewcomers; ++i) out += world.peek(first + i).stats().joined ? 1 : 0;
+    return out;
+  };
+  // After 6 and 15 s; with one connection at a time after 12 and 38 s.
+  CHECK(world.run_until([&] { return joined() >= kNewcomers * 95 / 100; }, 9s));
+  CHECK(world.run_until([&] { return joined() == kNewcomers; }, 15s));
+}
+
+// Handlers run member-join only for a member that this node has met (agent/handlers/member_roster.h).
+TEST_CASE("a newcomer and 200 members meet each other within seconds, under loss and with partial views") {
+  for (const std::size_t view : {std::size_t{0}, std::size_t{32}}) {
+    CAPTURE(view);
+    Config config = Config::lan();
+    config.view_max = view;
+    sim::World world(43);
+    start_formed(world, 200, config);
+    world.set_loss(50'000);
+    auto late = spec("late", {0});
+    late.config = config;
+    world.start(world.add(std::move(late)));
+    world.run_for(10s);
+    const Pairs pairs = count_pairs(world);
+    CHECK(pairs.met == pairs.all);
+  }
+}

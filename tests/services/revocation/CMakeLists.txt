@@ -1,0 +1,1 @@
+quorumor_test(services_revocation MEMO LINKS quorumor_test_labs)

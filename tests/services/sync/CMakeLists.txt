@@ -1,0 +1,1 @@
+quorumor_test(services_sync MEMO LINKS quorumor_test_labs)
