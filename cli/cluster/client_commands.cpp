@@ -6,7 +6,7 @@
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
-#include "node/api/json/event_json.h"
+#include "node/api/json/requests.h"
 #include "node/io/runtime/event_name.h"
 #include "pki/files/file.h"
 

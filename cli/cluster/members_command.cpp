@@ -5,7 +5,7 @@
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
-#include "node/api/json/tags_json.h"
+#include "node/api/json/requests.h"
 
 #include "base/names.h"
 

@@ -6,8 +6,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
-#include "node/api/json/event_json.h"
-#include "node/api/json/query_json.h"
+#include "node/api/json/requests.h"
 
 #include <algorithm>
 

@@ -8,7 +8,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
-#include "node/api/json/query_json.h"
+#include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
 #include "node/io/runtime/own_queries.h"
 #include "pki/files/file.h"

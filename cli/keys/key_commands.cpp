@@ -5,8 +5,7 @@
 #include "cli/common/number_option.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
-#include "node/api/json/keys_json.h"
-#include "node/api/json/orders_json.h"
+#include "node/api/json/requests.h"
 #include "pki/authority_directory.h"
 #include "pki/times.h"
 

@@ -6,7 +6,7 @@
 #include "cli/common/commands.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
-#include "node/api/json/orders_json.h"
+#include "node/api/json/requests.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
 

@@ -1,10 +1,7 @@
 #include "node/api/admin_api.h"
 
-#include "node/api/json/admin_json.h"
-#include "node/api/json/keys_json.h"
-#include "node/api/json/orders_json.h"
-#include "node/api/json/query_json.h"
-#include "node/api/json/tags_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 
 #include "base/names.h"

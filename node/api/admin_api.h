@@ -24,7 +24,7 @@
 #pragma once
 
 #include "node/api/event_log.h"
-#include "node/api/json/event_json.h"
+#include "node/api/json/requests.h"
 #include "node/io/runtime/own_tags.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"

@@ -1,6 +1,6 @@
 #include "node/api/admin_session.h"
 
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/write.hpp>

@@ -2,7 +2,7 @@
 
 #include "node/io/runtime/boot.h"
 
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 #include "node/api/json/event_json.h"
 #include "pki/files/file.h"
 

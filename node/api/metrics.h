@@ -2,7 +2,7 @@
 // from peers, so no peer can create a series, and the number of series is fixed.
 #pragma once
 
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 
 namespace quorumor {
 

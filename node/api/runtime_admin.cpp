@@ -1,10 +1,8 @@
 #include "node/api/runtime_admin.h"
 
 #include "node/api/admin_socket.h"
-#include "node/api/json/keys_json.h"
-#include "node/api/json/peers_json.h"
-#include "node/api/json/query_json.h"
-#include "node/api/json/why_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"

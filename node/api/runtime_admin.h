@@ -5,8 +5,9 @@
 #pragma once
 
 #include "node/api/admin_server.h"
-#include "node/api/json/features_json.h"
-#include "node/api/json/syncs_json.h"
+#include "node/api/feature_check.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 #include "node/api/seed_news.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/runtime.h"

@@ -3,7 +3,7 @@
 // agent: a refusal is unauthenticated, and may come from anybody who took over a seed's address.
 #pragma once
 
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 #include "node/core/core.h"
 #include "node/io/dns/seed_resolver.h"
 

@@ -2,7 +2,7 @@
 
 #include "cli/cluster/members_view.h"
 #include "node/api/event_log.h"
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 
 #include <doctest/doctest.h>
 

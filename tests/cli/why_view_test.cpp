@@ -1,7 +1,7 @@
 #include "cli/cluster/why_view.h"
 
 #include "cli/client/admin_views.h"
-#include "node/api/json/why_json.h"
+#include "node/api/json/answers.h"
 #include "node/api/why_samples.h"
 
 #include <doctest/doctest.h>

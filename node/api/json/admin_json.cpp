@@ -1,14 +1,15 @@
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/features_json.h"
+#include "node/api/json/requests.h"
+#include "node/api/json/tags_json.h"
 
 #include "defense/quorum/committee.h"
 #include "membership/table/precedence.h"
 #include "node/api/address.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/json/counters_json.h"
-#include "node/api/json/features_json.h"
 #include "node/api/json/json_body.h"
 #include "node/api/json/json_values.h"
-#include "node/api/json/tags_json.h"
 #include "wire/frame.h"
 
 #include <boost/json/array.hpp>

@@ -1,6 +1,6 @@
 #include "node/api/json/counters_json.h"
 
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
 #include "node/api/json/json_values.h"
 
 namespace quorumor {

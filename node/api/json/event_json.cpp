@@ -1,6 +1,7 @@
 #include "node/api/json/event_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 
-#include "node/api/json/admin_json.h"
 #include "node/api/json/json_values.h"
 
 #include <boost/json/parse.hpp>

@@ -13,18 +13,6 @@
 
 namespace quorumor {
 
-inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
-
-struct EventOrder {
-  std::string name;
-  ByteVector payload;  // of any size: the sending code checks it
-  std::chrono::milliseconds ttl = kEventTtlDefault;
-  bool needs_quorum = false;
-};
-// {"name": "...", "payload": "...", "payload_encoding": "text" or "base64", "ttl_ms": N, "quorum": true or false}; all
-// but the name may be left out. Unknown keys are errors.
-Fallible<EventOrder> parse_event(std::string_view body);
-std::string event_order_json(const EventOrder& order);
 // {"name": ..., "payload": ..., "payload_encoding": ..., "sequence": ..., "sent": ..., "ttl_ms": ..., "mode":
 // "signed", "quorum" or "query", "signers": [...]}; `signers` only if several members had to sign.
 boost::json::object user_event_json(const Event& event);

@@ -10,19 +10,6 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr std::size_t kNamedMax = 20;  // members in one message
-
-// A member that this node has not heard since its start, or cannot reach, may still be running.
-bool may_be_running(MemberState state) noexcept { return state <= MemberState::unreachable; }
-
-std::string listed(std::vector<std::string> names) {
-  std::sort(names.begin(), names.end());
-  std::string out;
-  for (std::size_t i = 0; i < std::min(names.size(), kNamedMax); ++i) out += (i == 0 ? "" : ", ") + names[i];
-  if (names.size() > kNamedMax) out += " and " + std::to_string(names.size() - kNamedMax) + " more";
-  return out;
-}
-
 json::array features_json(Features features) {
   json::array out;
   for (const std::string& name : feature_names(features)) out.push_back(json_text(name));
@@ -48,30 +35,6 @@ void add_protocol(json::object& status, const Stats& stats) {
                                     {"max", unsigned{limits::kVersion}},
                                     {"features", features_json(stats.features)},
                                     {"members_protocol_1", stats.protocol_1_members}};
-}
-
-Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
-  if (!is_record_size(RumorKind::features, order.size())) return success();
-  const auto decoded = decode_feature_order(content_of(order));
-  // `enable` itself refuses these orders, and --force would not help.
-  if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return success();
-  const Stats stats = core.stats();
-  const Features added = decoded.value().features & ~stats.features;
-  if (added == 0) return success();
-  if (!stats.joined)
-    return fail("this node has not joined, so it cannot check the members' versions; use another node");
-
-  std::vector<std::string> too_old;
-  core.for_each_member([&](const MemberView& member) {
-    const bool has_claim = member.at != Coordinate{};
-    if (!has_claim || !may_be_running(member.state) || has_all(member.features, added)) return;
-    const std::string version =
-        member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
-    too_old.push_back(std::string(member.name) + " (" + version + ")");
-  });
-  if (too_old.empty()) return success();
-  return fail("too old for " + listed(feature_names(added)) + ": " + listed(std::move(too_old)) +
-              "; upgrade these members first, or give --force to cut them off");
 }
 
 }  // namespace quorumor

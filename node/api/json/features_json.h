@@ -14,9 +14,4 @@ void add_version(boost::json::object& member, const MemberView& view);
 // Adds "protocol" to the status, and the counters of skipped content to its "counters". Requires: it has those.
 void add_protocol(boost::json::object& status, const Stats& stats);
 
-// Fails if the order (content || signature) would cut off a live member, and names those members. Also fails if this
-// node cannot tell: it has not joined, or it lacks a live member's body. A record that does not decode passes, because
-// the core refuses it.
-Fallible<void> check_members_support(const NodeCore& core, Bytes order);
-
 }  // namespace quorumor

@@ -1,7 +1,7 @@
-#include "node/api/json/keys_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 
 #include "node/api/cluster_options.h"
-#include "node/api/json/admin_json.h"
 #include "node/api/json/json_body.h"
 #include "node/api/json/json_values.h"
 

@@ -1,4 +1,4 @@
-#include "node/api/json/orders_json.h"
+#include "node/api/json/requests.h"
 
 #include "crypto/identity/authorities.h"
 #include "node/api/json/json_body.h"

@@ -1,4 +1,4 @@
-#include "node/api/json/peers_json.h"
+#include "node/api/json/answers.h"
 
 #include "node/api/json/json_values.h"
 

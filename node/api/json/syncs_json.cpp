@@ -1,4 +1,4 @@
-#include "node/api/json/syncs_json.h"
+#include "node/api/json/answers.h"
 
 #include "node/api/json/json_values.h"
 #include "node/io/runtime/event_name.h"

@@ -1,4 +1,5 @@
 #include "node/api/json/tags_json.h"
+#include "node/api/json/requests.h"
 
 #include "node/api/json/json_body.h"
 #include "node/api/json/json_values.h"

@@ -11,8 +11,5 @@
 namespace quorumor {
 
 boost::json::object tags_json(const Tags& tags);
-// {"set": {"KEY": "VALUE", ...}, "delete": ["KEY", ...]}: either may be left out; nothing else.
-Fallible<TagChanges> parse_tag_changes(std::string_view body);
-std::string tag_changes_json(const TagChanges& changes);
 
 }  // namespace quorumor

@@ -1,8 +1,7 @@
-#include "node/api/json/why_json.h"
+#include "node/api/json/answers.h"
 
 #include "base/suggest.h"
 #include "membership/table/precedence.h"
-#include "node/api/json/admin_json.h"
 #include "node/api/json/json_values.h"
 #include "node/io/runtime/event_name.h"
 

@@ -2,7 +2,7 @@
 
 #include "fake_handler.h"
 
-#include "node/api/json/tags_json.h"
+#include "node/api/json/requests.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,5 @@
-#include "node/api/json/admin_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "node/api/admin_api.h"
-#include "node/api/json/query_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 
 #include <functional>
 

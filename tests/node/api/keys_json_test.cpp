@@ -1,6 +1,5 @@
-#include "node/api/json/keys_json.h"
-
-#include "node/api/json/orders_json.h"
+#include "node/api/json/answers.h"
+#include "node/api/json/requests.h"
 
 #include <doctest/doctest.h>
 

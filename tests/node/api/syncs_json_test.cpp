@@ -1,4 +1,4 @@
-#include "node/api/json/syncs_json.h"
+#include "node/api/json/answers.h"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "node/api/json/why_json.h"
+#include "node/api/json/answers.h"
 
 #include "why_samples.h"
 

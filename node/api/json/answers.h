@@ -1,0 +1,141 @@
+// Builds the admin API's answers from the node's own types.
+#pragma once
+
+#include "crypto/identity/credential.h"
+#include "crypto/primitives/secret_memory.h"
+#include "membership/parts/stats.h"
+#include "node/api/log_ring.h"
+#include "node/core/core.h"
+#include "node/core/explanation.h"
+#include "node/io/driver_counters.h"
+#include "node/io/runtime/disk_trouble.h"
+#include "node/io/runtime/event_name.h"
+#include "services/keys/keys.h"
+#include "services/sync/session_log.h"
+#include "wire/tags.h"
+
+#include <boost/json/value.hpp>
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+// "2026-01-31T23:59:59.042Z". Requires: 1970 to 9999.
+std::string rfc3339(WallTime time);
+const char* message_name(std::size_t kind) noexcept;  // "ping", ...; requires: less than kMessageKinds
+
+std::string error_json(std::string_view message);
+
+// An address that this node was told to join through.
+struct SeedStatus {
+  std::string address;  // HOST:PORT as given
+  std::string member;   // the live member at this address; empty: none known
+  std::string failure;  // the last failure; empty: none yet
+  WallTime failed_at;
+  bool is_self = false;     // that member is this node; names do not tell, because members may share one
+  std::size_t pending = 0;  // the addresses behind this one at which no member is known, and no dial has failed
+};
+
+// The last time that a clock was found wrong, this machine's or another's.
+struct ClockWarning {
+  std::string message;
+  WallTime at;
+};
+
+struct StatusView {
+  ClusterId cluster{};
+  std::string_view label;
+  NodeId id{};
+  std::string name;
+  std::string zone;
+  Tags tags;
+  bool has_shared_secret = false;               // its nodes admit themselves by a passphrase
+  std::optional<std::string> rotation_problem;  // why this keymaster cannot rotate, and the command that fixes it
+  Stats stats;
+  DriverCounters driver;
+  DiskTrouble disk;
+  std::size_t open_streams = 0;
+  std::vector<Endpoint> listening;
+  std::vector<Endpoint> advertised;
+  std::string_view version;
+  int pid = 0;
+  Duration uptime{};
+  WallTime now;
+  WallTime not_after;
+  std::uint32_t beta_ppm = 0;  // of the newest epoch
+  bool retirement_pending = false;
+  std::vector<PublicKey> standbys;  // endorsed authority keys
+  SecretMemory secret_memory;
+  std::vector<SeedStatus> seeds;
+  HandlerCounters handlers;
+  std::optional<ClockWarning> clock;
+};
+std::string status_json(const StatusView& view);
+
+// The answer to a renewal.
+std::string credential_text(const Credential& credential, WallTime now);
+
+// The array of members. Members are built and written one at a time, so ten thousand members need memory only for their
+// text.
+class MembersJson {
+ public:
+  explicit MembersJson(Instant now) : now_(now) {}
+  // Skips members in state `unknown`, of which only a signed name is known.
+  void add(const MemberView& member);
+  std::string finish() &&;
+
+ private:
+  Instant now_;
+  std::string out_ = "[";
+};
+
+// Each member's use of this node's rate limits (membership/parts/budgets.h), most refusals first.
+class PeersJson {
+ public:
+  void add(const PeerView& peer);
+  std::string finish() &&;
+
+ private:
+  struct Row {
+    std::uint64_t refused = 0;
+    double share = 0;
+    boost::json::value json;
+  };
+  std::vector<Row> rows_;
+};
+
+// The newest first.
+std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now);
+
+// `at`: the wall clock at explanation.at.
+std::string why_json(const Explanation& explanation, WallTime at);
+// `why`: a result of why_json. The certificate's reader checks it with the authority's key.
+std::string audit_json(const std::string& why, const PublicKey& authority, Bytes certificate);
+// One line that suggests the most similar existing name.
+std::string no_such_member(std::string_view name, const std::vector<std::string>& names);
+
+inline constexpr std::size_t kLaggardsTold = 16;
+struct KeysReport {
+  KeysView view;
+  Laggards laggards;                   // of the newest epoch; at most kLaggardsTold in each list
+  std::vector<std::string> expired{};  // those laggards that get no key because their credential has expired
+  std::function<std::string(const NodeId&)> name_of;  // empty: unknown
+  WallTime now;
+};
+KeysReport keys_report(const NodeCore& core, WallTime now);
+std::string keys_json(const KeysReport& report);
+std::string rotated_json(Epoch epoch);
+
+// The answers to one query; ends with the query. Holds every line: each member says `working`, and answers, once.
+class AnswerLines final : public LineRing {
+ public:
+  AnswerLines() : LineRing(2 * (kLinksMax + 1) + 1) {}
+  void add(const QueryNews& news);
+};
+
+}  // namespace quorumor
