@@ -136,8 +136,9 @@ void Log::write(Instant now, LogLevel level, std::string_view key, std::string_v
 void Log::write_last(LogLevel level, std::string_view key, std::string_view message) { put(level, key, message, {}); }
 
 void Log::tell_suppressed(Instant now) {
-  for (const RateLimiter::Suppressed& s : limiter_.collect(now)) {
-    put(LogLevel::info, "suppressed", std::to_string(s.count) + " more lines about '" + s.key + "' were left out", {});
+  for (const RateLimiter::Window& s : limiter_.collect(now)) {
+    put(LogLevel::info, "suppressed", std::to_string(s.suppressed) + " more lines about '" + s.key + "' were left out",
+        {});
   }
 }
 

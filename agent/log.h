@@ -3,7 +3,7 @@
 // thread only.
 #pragma once
 
-#include "agent/rate_limiter.h"
+#include "base/rate_limiter.h"
 #include "node/api/event_log.h"
 
 #include <cstdio>
@@ -42,7 +42,7 @@ class Log {
 
   LogFormat format_;
   LogLevel least_;
-  RateLimiter limiter_;
+  RateLimiter limiter_{RateLimiter::kLogLines};
   std::unique_ptr<Backend> backend_;
 };
 

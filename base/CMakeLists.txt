@@ -1,1 +1,1 @@
-quorumor_room(base LINKS Boost::headers)
+quorumor_room(base LINKS Boost::headers PRIVATE_LINKS Sodium::sodium)

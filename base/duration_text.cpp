@@ -38,17 +38,21 @@ std::string to_text(Duration duration) {
   return std::to_string(duration.count()) + "ns";
 }
 
-std::string to_text(WallTime time) {
-  using std::chrono::sys_days, std::chrono::year_month_day;
-  const std::int64_t seconds = unix_seconds(time);
-  const auto days = std::chrono::floor<std::chrono::days>(std::chrono::seconds{seconds});
-  const year_month_day ymd{sys_days{days}};
-  const auto of_day = static_cast<int>(seconds - std::chrono::seconds{days}.count());
-  char text[40];
-  std::snprintf(text, sizeof text, "%04d-%02u-%02uT%02d:%02d:%02dZ", static_cast<int>(ymd.year()),
-                static_cast<unsigned>(ymd.month()), static_cast<unsigned>(ymd.day()), of_day / 3600, of_day / 60 % 60,
-                of_day % 60);
+std::string to_text_ms(WallTime time) {
+  const std::chrono::sys_time<std::chrono::milliseconds> at{time.time_since_epoch()};
+  const auto midnight = std::chrono::floor<std::chrono::days>(at);
+  const std::chrono::year_month_day date{midnight};
+  const auto ms = static_cast<int>((at - midnight).count());
+  char text[64];
+  std::snprintf(text, sizeof text, "%04d-%02u-%02uT%02d:%02d:%02d.%03dZ", static_cast<int>(date.year()),
+                static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), ms / 3'600'000,
+                ms / 60'000 % 60, ms / 1000 % 60, ms % 1000);
   return text;
+}
+
+std::string to_text(WallTime time) {
+  const std::string text = to_text_ms(wall_from_seconds(unix_seconds(time)));
+  return text.substr(0, text.find('.')) + 'Z';
 }
 
 }  // namespace quorumor

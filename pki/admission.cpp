@@ -89,7 +89,7 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
 
   const Revocation* revoked = known == nullptr ? nullptr : ledger.find_revocation(known->id);
   if (known != nullptr && ledger.is_revoked(*known) && !a.pardon) {
-    return fail("'" + a.name + "' was revoked at " + format_time(revoked->at) +
+    return fail("'" + a.name + "' was revoked at " + to_text(revoked->at) +
                 (revoked->reason.empty() ? "" : " (" + revoked->reason + ")") +
                 "; take the revocation back with --renew " + a.name +
                 " --pardon, or give the machine a new identity with `quorumor node init` in another directory");
@@ -120,7 +120,7 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
 std::vector<std::string> admission_warnings(const LedgerEntry& entry, WallTime now) {
   std::vector<std::string> out;
   if (entry.not_after <= now) {
-    out.push_back("the credential expires in the past (" + format_time(entry.not_after) +
+    out.push_back("the credential expires in the past (" + to_text(entry.not_after) +
                   "): other nodes refuse it, with an hour's tolerance for their clocks");
   }
   const std::uint64_t hour = draw_number(now).value;

@@ -20,19 +20,19 @@ constexpr const char* kLog = "log";
 constexpr const char* kLogFields[] = {"at", "did", "name", "id", "serial", "until", "reason"};
 
 json::object line_of_credential(const char* did, const LedgerEntry& entry, WallTime at) {
-  return {{"at", format_time(at)},
+  return {{"at", to_text(at)},
           {"did", did},
           {"name", entry.name},
           {"id", to_hex(entry.id)},
           {"serial", std::to_string(entry.serial.value)},
-          {"until", format_time(entry.not_after)},
+          {"until", to_text(entry.not_after)},
           {"reason", ""}};
 }
 
 json::object line_of_revocation(const Revocation& r, const Ledger& before, const Ledger& after) {
   const LedgerEntry* entry = before.find_id(r.id);
   if (entry == nullptr) entry = after.find_id(r.id);
-  return {{"at", format_time(r.at)},
+  return {{"at", to_text(r.at)},
           {"did", "revoked"},
           {"name", entry != nullptr ? entry->name : ""},
           {"id", to_hex(r.id)},

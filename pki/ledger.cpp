@@ -29,8 +29,8 @@ json::object to_json(const LedgerEntry& entry) {
   out["roles"] = json::array(entry.roles.begin(), entry.roles.end());
   out["key"] = to_hex(entry.identity);
   out["serial"] = std::to_string(entry.serial.value);
-  out["not_before"] = format_time(entry.not_before);
-  out["not_after"] = format_time(entry.not_after);
+  out["not_before"] = to_text(entry.not_before);
+  out["not_after"] = to_text(entry.not_after);
   if (entry.draws) {
     out["first_draw"] = std::to_string(entry.draws->first.value);
     out["draw_tip"] = to_hex(entry.draws->tip);
@@ -47,7 +47,7 @@ json::object to_json(const Revocation& revocation) {
   json::object out;
   out["revoked"] = to_hex(revocation.id);
   out["serial"] = std::to_string(revocation.serial.value);
-  out["at"] = format_time(revocation.at);
+  out["at"] = to_text(revocation.at);
   out["reason"] = revocation.reason;
   return out;
 }

@@ -33,7 +33,7 @@ Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& ident
     if (admission.revocation) ledger.put(*admission.revocation);
     if (!admission.pardon && ledger.is_revoked(before->credential.credential)) {
       const Revocation& r = *admission.revocation;
-      return fail("'" + before->credential.credential.name + "' was evicted at " + format_time(r.at) +
+      return fail("'" + before->credential.credential.name + "' was evicted at " + to_text(r.at) +
                   (r.reason.empty() ? "" : " (" + r.reason + ")") + "; add --pardon to let it back in");
     }
   }

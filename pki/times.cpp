@@ -1,7 +1,5 @@
 #include "pki/times.h"
 
-#include "base/duration_text.h"
-
 #include <charconv>
 #include <cstdio>
 
@@ -29,8 +27,6 @@ WallTime wall_now() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return wall_from_millis(std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count());
 }
-
-std::string format_time(WallTime time) { return to_text(time); }
 
 std::optional<WallTime> parse_rfc3339(std::string_view text) {
   constexpr std::string_view kShape = "dddd-dd-ddTdd:dd:ddZ";

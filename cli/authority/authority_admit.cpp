@@ -248,15 +248,15 @@ int admit(const AdmitOptions& o) {
   out["zone"] = c.zone;
   out["roles"] = to_array(c.roles);
   out["serial"] = std::to_string(c.serial.value);
-  out["not_before"] = format_time(c.not_before);
-  out["not_after"] = format_time(c.not_after);
+  out["not_before"] = to_text(c.not_before);
+  out["not_after"] = to_text(c.not_after);
   const bool installed = !o.dir.empty();
   out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out;
   if (admitted.value().order) out["replaced"] = {{"id", to_hex(admitted.value().order->id())}, {"order", o.replace}};
   out["warnings"] = to_array(warnings);
 
   std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +
-                     std::to_string(c.serial.value) + ", valid until " + format_time(c.not_after) + "\n";
+                     std::to_string(c.serial.value) + ", valid until " + to_text(c.not_after) + "\n";
   for (const std::string& role : c.roles) text += "  role " + role + "\n";
   for (const std::string& address : o.introducers) text += "  introducer " + address + "\n";
   if (o.members != 0) text += "  about " + std::to_string(o.members) + " members live\n";

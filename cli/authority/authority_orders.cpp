@@ -44,7 +44,7 @@ Fallible<int> revoke(const VerdictOptions& o) {
   json::object out;
   out["id"] = to_hex(id);
   out["serial"] = std::to_string(revocation.serial.value);
-  out["at"] = format_time(revocation.at);
+  out["at"] = to_text(revocation.at);
   out["reason"] = revocation.reason;
   out["order"] = o.out;
   return print_answer(o.json,

@@ -33,8 +33,8 @@ json::object member_json(const Ledger& ledger, const LedgerEntry& e, WallTime no
   out["roles"] = to_array(e.roles);
   out["key"] = to_hex(e.identity);
   out["serial"] = std::to_string(e.serial.value);
-  out["not_before"] = format_time(e.not_before);
-  out["not_after"] = format_time(e.not_after);
+  out["not_before"] = to_text(e.not_before);
+  out["not_after"] = to_text(e.not_after);
   out["validity"] = validity_of(ledger, e, now);
   return out;
 }
@@ -45,7 +45,7 @@ json::object revocation_json(const Ledger& ledger, const Revocation& r) {
   out["id"] = to_hex(r.id);
   out["name"] = entry != nullptr ? entry->name : "";
   out["serial"] = std::to_string(r.serial.value);
-  out["at"] = format_time(r.at);
+  out["at"] = to_text(r.at);
   out["reason"] = r.reason;
   out["pardoned"] = entry != nullptr && !ledger.is_revoked(*entry);
   return out;
@@ -78,7 +78,7 @@ Fallible<int> show_authority(const ViewOptions& o) {
                      std::to_string(ledger.entries().size()) + "\n";
   std::vector<Row> rows;
   for (const LedgerEntry& e : ledger.entries()) {
-    rows.push_back({e.name, to_hex(e.id), format_time(e.not_after), validity_of(ledger, e, now), zone_and_roles(e)});
+    rows.push_back({e.name, to_hex(e.id), to_text(e.not_after), validity_of(ledger, e, now), zone_and_roles(e)});
   }
   if (!rows.empty()) text += "\n" + render_table({"NAME", "ID", "VALID UNTIL", "VALIDITY", "ZONE, ROLES"}, rows);
   out["members"] = members_json(ledger, now);
@@ -98,13 +98,13 @@ Fallible<int> list_members(const ViewOptions& o) {
   std::vector<Row> rows;
   for (const LedgerEntry& e : ledger.entries()) {
     const Revocation* r = ledger.find_revocation(e.id);
-    std::string revoked = r == nullptr ? "" : format_time(r->at) + (r->reason.empty() ? "" : " (" + r->reason + ")");
+    std::string revoked = r == nullptr ? "" : to_text(r->at) + (r->reason.empty() ? "" : " (" + r->reason + ")");
     if (r != nullptr && !ledger.is_revoked(e)) revoked += ", pardoned";
-    rows.push_back({e.name, to_hex(e.id), std::to_string(e.serial.value), format_time(e.not_after), revoked});
+    rows.push_back({e.name, to_hex(e.id), std::to_string(e.serial.value), to_text(e.not_after), revoked});
   }
   for (const Revocation& r : ledger.revocations()) {
     if (ledger.find_id(r.id) != nullptr) continue;
-    rows.push_back({"?", to_hex(r.id), "", "", format_time(r.at) + " (" + r.reason + ")"});
+    rows.push_back({"?", to_hex(r.id), "", "", to_text(r.at) + " (" + r.reason + ")"});
   }
   const std::string text = rows.empty() ? "This authority has admitted no node yet.\n"
                                         : render_table({"NAME", "ID", "SERIAL", "VALID UNTIL", "REVOKED"}, rows);

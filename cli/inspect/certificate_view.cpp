@@ -14,7 +14,7 @@ namespace {
 std::string title(const CertificateReport& r) {
   if (!r.verdict) return {};
   const auto told = [&r](const char* what) {
-    return r.subject + what + ", as " + r.maker + " saw it at " + format_time(r.at);
+    return r.subject + what + ", as " + r.maker + " saw it at " + to_text(r.at);
   };
   switch (*r.verdict) {
     case Certificate::Verdict::death: return told(" was declared dead");
@@ -48,7 +48,7 @@ json::object certificate_json(const CertificateReport& report) {
   out["verdict"] = report.verdict ? json::value(to_string(*report.verdict)) : json::value(nullptr);
   out["subject"] = report.subject;
   out["maker"] = report.maker;
-  out["at"] = report.verdict ? json::value(format_time(report.at)) : json::value(nullptr);
+  out["at"] = report.verdict ? json::value(to_text(report.at)) : json::value(nullptr);
   json::array observers;
   for (const Certificate::Ranked& ranked : report.ranked) {
     json::object one;

@@ -28,8 +28,8 @@ json::object decoded_fields(const Credential& c) {
   if (c.draws) out["tip_of_draws"] = to_hex(c.draws->tip);
   out["identity_key"] = to_hex(c.identity);
   out["serial"] = number(c.serial);
-  out["not_before"] = format_time(c.not_before);
-  out["not_after"] = format_time(c.not_after);
+  out["not_before"] = to_text(c.not_before);
+  out["not_after"] = to_text(c.not_after);
   return out;
 }
 
@@ -93,7 +93,7 @@ json::object decoded_fields(const AnnouncementHead& a) {
   out["signer"] = to_hex(a.signer);
   out["signer_serial"] = number(a.signer_serial);
   out["generation"] = number(a.generation);
-  out["signed_at"] = format_time(a.signed_at);
+  out["signed_at"] = to_text(a.signed_at);
   out["link_of_draws"] = to_hex(a.link);
   return out;
 }
@@ -120,7 +120,7 @@ json::object decoded_fields(const Revocation& r) {
   json::object out;
   out["id"] = to_hex(r.id);
   out["serial"] = number(r.serial);
-  out["at"] = format_time(r.at);
+  out["at"] = to_text(r.at);
   out["reason"] = r.reason;
   return out;
 }
@@ -129,14 +129,14 @@ json::object decoded_fields(const ForceLeave& f) {
   json::object out;
   out["id"] = to_hex(f.id);
   out["generation"] = number(f.generation);
-  out["at"] = format_time(f.at);
+  out["at"] = to_text(f.at);
   return out;
 }
 
 json::object decoded_fields(const FeatureOrder& o) {
   json::object out;
   out["features"] = feature_list(o.features);
-  out["at"] = format_time(o.at);
+  out["at"] = to_text(o.at);
   out["unknown_fields"] = skipped_fields(o).value_or(0);
   return out;
 }
@@ -147,7 +147,7 @@ json::object decoded_fields(const EventHeader& e) {
   out["serial"] = number(e.serial);
   out["generation"] = number(e.generation);
   out["sequence"] = number(e.sequence);
-  out["at"] = format_time(e.at);
+  out["at"] = to_text(e.at);
   out["ttl_ms"] = e.ttl.count();
   out["quorum"] = e.policy == EventPolicy::corroborated;
   out["query"] = e.policy == EventPolicy::question;
@@ -160,7 +160,7 @@ json::object decoded_fields(const EventHeader& e) {
 json::object decoded_fields(const Endorsement& e) {
   json::object out;
   out["key"] = to_hex(e.key);
-  out["at"] = format_time(e.at);
+  out["at"] = to_text(e.at);
   return out;
 }
 

@@ -41,17 +41,17 @@ void describe(json::object& out, const Bundle& bundle, WallTime now) {
   out["label"] = bundle.label;
   out["cluster"] = to_hex(bundle.cluster());
   out["authority"] = to_hex(bundle.authority);
-  out["not_before"] = format_time(c.not_before);
-  out["not_after"] = format_time(c.not_after);
+  out["not_before"] = to_text(c.not_before);
+  out["not_after"] = to_text(c.not_after);
   out["validity"] = validity_of(c, now);
 }
 
 void warn_of_validity(const Credential& c, WallTime now) {
   const std::string validity = validity_of(c, now);
   if (validity == "expired")
-    warn("this credential expired at " + format_time(c.not_after) + "; ask the authority to renew it");
+    warn("this credential expired at " + to_text(c.not_after) + "; ask the authority to renew it");
   if (validity == "not yet valid") {
-    warn("this credential is valid from " + format_time(c.not_before) + "; check the clock");
+    warn("this credential is valid from " + to_text(c.not_before) + "; check the clock");
   }
 }
 
@@ -110,7 +110,7 @@ Fallible<int> install(const NodeDirOptions& o) {
   describe(out, bundle, now);
   return print_answer(o.json,
                       "Installed in " + o.dir + ": '" + c.name + "' of " + bundle.label + ", valid until " +
-                          format_time(c.not_after) + ". A running agent takes it at its next start.\n" + "Authority " +
+                          to_text(c.not_after) + ". A running agent takes it at its next start.\n" + "Authority " +
                           to_hex(bundle.authority) + "\n" + next_start(o.dir, bundle),
                       out);
 }
@@ -142,8 +142,7 @@ std::string credential_text(const Bundle& bundle, WallTime now) {
   return "name        " + c.name + "\nid          " + to_hex(c.id) + "\nzone        " +
          (c.zone.empty() ? "none" : c.zone) + "\nroles       " + join_words(c.roles) + "\nlabel       " + bundle.label +
          "\ncluster id  " + to_hex(bundle.cluster()) + "\nserial      " + std::to_string(c.serial.value) +
-         "\nvalidity    " + validity_of(c, now) + ", " + format_time(c.not_before) + " to " + format_time(c.not_after) +
-         "\n";
+         "\nvalidity    " + validity_of(c, now) + ", " + to_text(c.not_before) + " to " + to_text(c.not_after) + "\n";
 }
 
 Fallible<int> show(const NodeDirOptions& o) {

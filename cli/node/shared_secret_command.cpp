@@ -75,10 +75,10 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
   out["cluster"] = to_hex(bundle.cluster());
   out["id"] = to_hex(c.id);
   out["name"] = c.name;
-  out["not_after"] = format_time(c.not_after);
+  out["not_after"] = to_text(c.not_after);
   return print_answer(o.json,
                       std::string(before.bundle ? "Renewed '" : "Admitted '") + c.name + "' to '" + bundle.label +
-                          "' by the cluster's passphrase, until " + format_time(c.not_after) +
+                          "' by the cluster's passphrase, until " + to_text(c.not_after) +
                           ".\nWhoever knows the passphrase can add members and revoke them: with an authority of your "
                           "own (`quorumor authority init`), only you can.\n" +
                           next_start(o.dir, bundle),

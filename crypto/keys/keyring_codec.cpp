@@ -2,23 +2,19 @@
 // disk gives back are checked against each other.
 #include "crypto/keys/keyring.h"
 
+#include "crypto/primitives/container.h"
+
 #include <algorithm>
 #include <array>
 #include <tuple>
 
-#include "base/assert.h"
-#include "base/codec.h"
-
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kRingMagic = "QRING6";
+constexpr std::string_view kRingMagic = "QRING6", kRingDomain = "quorumor ring";
 constexpr std::array<std::string_view, 4> kFormerMagics = {"QRING1", "QRING2", "QRING4", "QRING5"};
 // The bytes that QRING3 has in addition (keyring.h).
 constexpr std::size_t kFirstEntrySkipped = 32, kFirstLinkSkipped = 8 + 32 + 32 + 8 + 4;
-constexpr std::size_t kChecksumBytes = sizeof(Digest);
-
-Digest checksum(Bytes bytes) noexcept { return hash("quorumor ring", {bytes}); }
 
 }  // namespace
 
@@ -114,7 +110,6 @@ struct KeyringCodec {
   }
 
   static void write(Writer& w, const Keyring& ring) {
-    w.raw(as_bytes(kRingMagic));
     w.raw(ring.cluster_);
     w.u64(ring.floor_.value);
     w.u8(static_cast<std::uint8_t>(ring.entries_.size()));
@@ -134,25 +129,18 @@ struct KeyringCodec {
 
 ByteVector Keyring::serialize() const {
   ByteVector out(kRingBytesMax);  // at once: growing would leave copies of keys behind
-  Writer w(out);
+  ContainerWriter w(out, kRingMagic);
   KeyringCodec::write(w, *this);
-  w.raw(checksum(w.finish()));
-  QUORUMOR_ASSERT(!w.failed());
-  out.resize(w.finish().size());
+  out.resize(w.close(kRingDomain));
   return out;
 }
 
 Result<Keyring, RingError> Keyring::deserialize(const ClusterId& cluster, Bytes bytes) {
-  if (bytes.size() < kChecksumBytes || bytes.size() > kRingBytesMax) return RingError::damaged;
-  const Bytes body = bytes.first(bytes.size() - kChecksumBytes);
-  if (!equal(checksum(body), bytes.last(kChecksumBytes))) return RingError::damaged;
-  Reader r(body);
-  const Bytes magic = r.raw(kRingMagic.size());
-  const bool is_former = std::any_of(kFormerMagics.begin(), kFormerMagics.end(),
-                                     [&](std::string_view former) { return equal(magic, as_bytes(former)); });
-  if (is_former) return RingError::old_layout;
-  const bool is_first_layout = equal(magic, as_bytes(kFirstRingMagic));
-  if (!is_first_layout && !equal(magic, as_bytes(kRingMagic))) return RingError::damaged;
+  if (bytes.size() > kRingBytesMax) return RingError::damaged;
+  ContainerReader r(bytes, kRingDomain);
+  if (std::count(kFormerMagics.begin(), kFormerMagics.end(), r.magic()) > 0) return RingError::old_layout;
+  const bool is_first_layout = r.magic() == kFirstRingMagic;
+  if (!is_first_layout && r.magic() != kRingMagic) return RingError::damaged;
   const bool is_ours = r.array<32>() == cluster;
   Keyring out(cluster);
   out.floor_ = Epoch{r.u64()};

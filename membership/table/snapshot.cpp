@@ -1,17 +1,15 @@
 #include "membership/table/snapshot.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
+#include "crypto/primitives/container.h"
 #include "wire/records.h"
 
 namespace quorumor {
 namespace {
 
 constexpr std::string_view kMagic = "QSNAP4", kMagicWithAbsences = "QSNAP5";
-constexpr std::size_t kChecksumBytes = sizeof(Digest);
-constexpr std::size_t kHeaderBytes = 6 + 32 + 4 + 4 + 1 + 4;
-
-Digest checksum(Bytes bytes) noexcept { return hash("quorumor snapshot", {bytes}); }
+constexpr std::string_view kSnapshotDomain = "quorumor snapshot";
+constexpr std::size_t kHeaderBytes = 32 + 4 + 4 + 1 + 4;
 
 std::size_t content_bytes(const SnapshotRecord& record) noexcept {
   return record.credential.size() + record.core.size() + record.body.size();
@@ -105,9 +103,8 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   const bool has_absences = !snapshot.absences.empty();
   if (has_absences) size += 1 + (2 * sizeof(std::uint16_t) + 1) * snapshot.absences.size();
 
-  ByteVector out(size + kChecksumBytes);
-  Writer w(out);
-  w.raw(as_bytes(has_absences ? kMagicWithAbsences : kMagic));
+  ByteVector out(size + kContainerOverhead);
+  ContainerWriter w(out, has_absences ? kMagicWithAbsences : kMagic);
   w.raw(cluster);
   w.u32(snapshot.live_peak);
   w.u32(snapshot.heard_peak);
@@ -127,20 +124,15 @@ ByteVector encode_snapshot(const ClusterId& cluster, const Snapshot& snapshot) {
   w.u32(static_cast<std::uint32_t>(snapshot.windows.size()));
   for (const SnapshotWindow& window : snapshot.windows) write_window(w, window);
   w.raw(events);
-  w.raw(checksum(w.finish()));
-  QUORUMOR_ASSERT(w.finish().size() == out.size());
+  out.resize(w.close(kSnapshotDomain));
   return out;
 }
 
 Result<Snapshot, SnapshotError> decode_snapshot(const ClusterId& cluster, Bytes bytes) {
-  if (bytes.size() < kHeaderBytes + kChecksumBytes) return SnapshotError::damaged;
-  const Bytes content = bytes.first(bytes.size() - kChecksumBytes);
-  if (!equal(checksum(content), bytes.last(kChecksumBytes))) return SnapshotError::damaged;
-
-  Reader r(content);
-  const Bytes magic = r.raw(kMagic.size());
-  const bool has_absences = equal(magic, as_bytes(kMagicWithAbsences));
-  if (!has_absences && !equal(magic, as_bytes(kMagic))) return SnapshotError::other_layout;
+  ContainerReader r(bytes, kSnapshotDomain);
+  if (r.left() < kHeaderBytes) return SnapshotError::damaged;
+  const bool has_absences = r.magic() == kMagicWithAbsences;
+  if (!has_absences && r.magic() != kMagic) return SnapshotError::other_layout;
   if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
 
   Snapshot out;

@@ -2,6 +2,7 @@
 //
 // What the thread needs is shared with it (Body), so that a Node may be destroyed from its own callback: the thread
 // then ends by itself.
+#include "base/rate_limiter.h"
 #include "node/api/admin_socket.h"
 #include "node/api/runtime_admin.h"
 #include "node/embed/library_words.h"
@@ -9,7 +10,6 @@
 #include "node/io/blocked_signals.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/boot.h"
-#include "node/io/runtime/note_limiter.h"
 #include "node/io/runtime/runtime.h"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -57,7 +57,7 @@ struct Body {
   std::thread::id thread;    // set before the loop runs
 
   Clock clock;
-  NoteLimiter thrown;  // what of callback_failures was told
+  RateLimiter thrown{RateLimiter::kNotes};  // what of callback_failures was told
   std::uint64_t callback_failures = 0;
 
   void notice(const Notice& notice) {

@@ -1,16 +1,13 @@
 #include "services/revocation/verdict_file.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
+
+#include "crypto/primitives/container.h"
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kVerdictMagic = "QVERD1";
-constexpr std::size_t kVerdictHeaderBytes = 6 + 32 + 4;
-constexpr std::size_t kVerdictChecksumBytes = sizeof(Digest);
-
-Digest verdict_checksum(Bytes bytes) noexcept { return hash("quorumor verdicts", {bytes}); }
+constexpr std::string_view kVerdictMagic = "QVERD1", kVerdictDomain = "quorumor verdicts";
 
 bool is_verdict(RumorKind kind) noexcept {
   return kind == RumorKind::revocation || kind == RumorKind::force_leave || kind == RumorKind::endorsement ||
@@ -22,12 +19,11 @@ bool is_verdict(RumorKind kind) noexcept {
 ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
                            std::span<const ByteVector> endorsements) {
   QUORUMOR_ASSERT(endorsements.size() <= kEndorsedMax);
-  std::size_t size = kVerdictHeaderBytes + kVerdictChecksumBytes;
+  std::size_t size = kContainerOverhead + sizeof(ClusterId) + sizeof(std::uint32_t);
   for (const ByteVector& record : endorsements) size += 1 + 2 + record.size();
   for (std::size_t i = 0; i < verdicts.size(); ++i) size += 1 + 2 + verdicts.at(i).record.size();
   ByteVector out(size);
-  Writer w(out);
-  w.raw(as_bytes(kVerdictMagic));
+  ContainerWriter w(out, kVerdictMagic);
   w.raw(cluster);
   w.u32(static_cast<std::uint32_t>(endorsements.size() + verdicts.size()));
   for (const ByteVector& record : endorsements) {
@@ -39,21 +35,15 @@ ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
     w.u8(static_cast<std::uint8_t>(verdict.kind));
     w.bytes16(verdict.record);
   }
-  w.raw(verdict_checksum(w.finish()));
-  QUORUMOR_ASSERT(w.finish().size() == out.size());
+  out.resize(w.close(kVerdictDomain));
   return out;
 }
 
 Result<std::vector<VerdictRecord>, VerdictFileError> decode_verdicts(const ClusterId& cluster, Bytes bytes) {
-  if (bytes.size() < kVerdictHeaderBytes + kVerdictChecksumBytes) return VerdictFileError::damaged;
-  const Bytes content = bytes.first(bytes.size() - kVerdictChecksumBytes);
-  if (!equal(verdict_checksum(content), bytes.last(kVerdictChecksumBytes))) return VerdictFileError::damaged;
-
-  Reader r(content);
-  const bool has_magic = equal(r.raw(kVerdictMagic.size()), as_bytes(kVerdictMagic));
+  ContainerReader r(bytes, kVerdictDomain);
   const ClusterId of = r.array<32>();
   const std::size_t count = r.u32();
-  if (!has_magic || count > kVerdictsMax) return VerdictFileError::damaged;
+  if (r.failed() || r.magic() != kVerdictMagic || count > kVerdictsMax) return VerdictFileError::damaged;
   if (of != cluster) return VerdictFileError::wrong_cluster;
 
   std::vector<VerdictRecord> out;

@@ -36,3 +36,10 @@ TEST_CASE("the largest unit that says it exactly, and back") {
     if (c.value >= 0s && c.value % 1ms == 0s) CHECK(parse_duration(c.text) == c.value);
   }
 }
+
+TEST_CASE("wall times are RFC 3339 in UTC, to the millisecond or to the second") {
+  CHECK(to_text_ms(wall_from_millis(0)) == "1970-01-01T00:00:00.000Z");
+  CHECK(to_text_ms(wall_from_millis(1'709'208'000'042)) == "2024-02-29T12:00:00.042Z");
+  CHECK(to_text_ms(wall_from_millis(253'402'300'799'999)) == "9999-12-31T23:59:59.999Z");
+  CHECK(to_text(wall_from_millis(253'402'300'799'999)) == "9999-12-31T23:59:59Z");
+}

@@ -153,7 +153,7 @@ TEST_CASE("times") {
     CAPTURE(c.text);
     CHECK(parse_time(c.text) == wall_from_seconds(c.seconds));
     CHECK(parse_time(std::to_string(c.seconds)) == wall_from_seconds(c.seconds));
-    CHECK(format_time(wall_from_seconds(c.seconds)) == c.text);
+    CHECK(to_text(wall_from_seconds(c.seconds)) == c.text);
     CHECK(!parse_rfc3339(std::to_string(c.seconds)).has_value());
   }
   for (const char* bad : {"",

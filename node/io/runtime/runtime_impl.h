@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/assert.h"
+#include "base/rate_limiter.h"
 #include "node/core/resume_watch.h"
 #include "node/io/clock.h"
 #include "node/io/dns/name_lookup.h"
@@ -9,7 +10,6 @@
 #include "node/io/runtime/boot.h"
 #include "node/io/runtime/flood_watch.h"
 #include "node/io/runtime/member_addresses.h"
-#include "node/io/runtime/note_limiter.h"
 #include "node/io/runtime/persister.h"
 #include "node/io/runtime/runtime.h"
 #include "node/io/runtime/tag_writer.h"
@@ -93,7 +93,7 @@ struct Runtime::Impl {
   EventSink on_event;
   NoteSink on_note;
   ErrorSink on_error;
-  NoteLimiter limiter;
+  RateLimiter limiter{RateLimiter::kNotes};
   DriverCounters counters;
 
   HelperThread helper;

@@ -1,6 +1,6 @@
 #include "node/io/store/first_release.h"
 
-#include "base/codec.h"
+#include "crypto/primitives/container.h"
 
 namespace quorumor {
 namespace {
@@ -45,11 +45,9 @@ std::filesystem::path copy_before_migration(std::filesystem::path file) {
 bool is_first_snapshot(Bytes bytes) noexcept { return as_text(bytes).starts_with(kFirstSnapshotMagic); }
 
 Result<Snapshot, SnapshotError> decode_first_snapshot(const ClusterId& cluster, Bytes bytes) {
-  if (bytes.size() < kFirstSnapshotMagic.size() + sizeof(ClusterId) + sizeof(Digest)) return SnapshotError::damaged;
-  const Bytes content = bytes.first(bytes.size() - sizeof(Digest));
-  if (!equal(hash("quorumor snapshot", {content}), bytes.last(sizeof(Digest)))) return SnapshotError::damaged;
-  if (!is_first_snapshot(content)) return SnapshotError::other_layout;
-  Reader r(content.subspan(kFirstSnapshotMagic.size()));
+  ContainerReader r(bytes, "quorumor snapshot");
+  if (r.left() < sizeof(ClusterId)) return SnapshotError::damaged;
+  if (r.magic() != kFirstSnapshotMagic) return SnapshotError::other_layout;
   if (r.array<32>() != cluster) return SnapshotError::wrong_cluster;
   Snapshot out;
   out.live_peak = r.u32();

@@ -1,6 +1,7 @@
 #include "node/io/store/secret_files.h"
 
 #include "base/codec.h"
+#include "crypto/primitives/container.h"
 #include "node/io/store/first_release.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
@@ -12,7 +13,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr SeedLayout kIdentityLayout{"QIDEN1", "quorumor identity"};
-constexpr std::size_t kMagicBytes = 6;
 // Reading takes somewhat more than belongs there: what was appended is damage too, and told as such.
 constexpr std::size_t kSecretSlack = 4096;
 

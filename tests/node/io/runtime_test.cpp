@@ -1,7 +1,6 @@
 #include "node/io/runtime/runtime.h"
 
 #include "helpers.h"
-#include "node/io/runtime/note_limiter.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
@@ -347,18 +346,4 @@ TEST_CASE("a datagram that moves no deadline costs no timer") {
   handlers += c.loop.poll();
   CHECK(taken() >= 200);
   CHECK(handlers < taken() / 4);
-}
-
-TEST_CASE("a note is said once in five minutes") {
-  NoteLimiter limiter;
-  const Instant start{};
-  CHECK(limiter.admit("a", start));
-  CHECK_FALSE(limiter.admit("a", start + 299s));
-  CHECK(limiter.admit("b", start + 299s));
-  CHECK(limiter.admit("a", start + 300s));
-  CHECK_FALSE(limiter.admit("b", start + 300s));
-  // Bounded: the one noted longest ago is forgotten.
-  for (int i = 0; i < 32; ++i) CHECK(limiter.admit(std::to_string(i), start + 301s));
-  CHECK_FALSE(limiter.admit("31", start + 301s));
-  CHECK(limiter.admit("b", start + 301s));
 }
