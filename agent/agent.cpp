@@ -7,6 +7,7 @@
 #include "agent/runtime_settings.h"
 #include "agent/service_notify.h"
 #include "agent/system_database.h"
+#include "base/duration_text.h"
 #include "node/api/admin_socket.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/runtime_admin.h"
@@ -115,7 +116,7 @@ class Agent {
 void Agent::note(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
   log_.write(clock_.now(), level, key, text, member);
   recent_.add(Clock::wall_now(), level, key, text, member);
-  if (admin_) admin_->on_log();
+  if (admin_) admin_->on_lines();
   arm_limit_timer();
 }
 
@@ -379,7 +380,7 @@ void Agent::trim_after(Duration pause) {
 void Agent::on_renewed() {
   const Credential c = runtime_->credential();
   note(LogLevel::info, "credential",
-       "renewed: serial " + std::to_string(c.serial.value) + ", valid until " + rfc3339(c.not_after));
+       "renewed: serial " + std::to_string(c.serial.value) + ", valid until " + to_text_ms(c.not_after));
   warn_of_expiry();
 }
 

@@ -39,14 +39,12 @@ std::string ask(Bytes request, std::size_t cut, Agent agent) {
   constexpr std::size_t kEventsHeld = 2;
   boost::asio::io_context loop;
   FakeHandler handler;
-  if (agent == Agent::troubled) handler.refusal = fail("the node refuses");
-  LogRing log;
-  log.add(WallTime{}, LogLevel::info, "start", "message", "n1");
-  handler.log_ring = &log;
+  handler.refuses = agent == Agent::troubled;
   EventRing events(kEventsHeld);
   events.add(WallTime{}, some_event("reason"));
   const bool is_refused = agent == Agent::full;
-  const auto shared = std::make_shared<AdminShared>(AdminShared{handler, events, {}, {}, is_refused ? 1U : 0U, {}});
+  const auto shared =
+      std::make_shared<AdminShared>(AdminShared{handler.with(events), {}, {}, is_refused ? 1U : 0U, {}});
   Socket client(loop), server(loop);
   boost::asio::local::connect_pair(client, server);
   client.non_blocking(true);

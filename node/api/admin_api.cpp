@@ -1,76 +1,137 @@
 #include "node/api/admin_api.h"
 
+#include "base/names.h"
+#include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
+#include "node/api/runtime_admin.h"
+#include "node/io/store/first_release.h"
 
-#include "base/names.h"
+#include <boost/json/serialize.hpp>
 
 #include <charconv>
+#include <vector>
 
 namespace quorumor {
 namespace {
 
-constexpr std::string_view kAccepted = R"({"accepted":true})";
+// --- parameters ---
 
-struct Context {
-  AdminHandler& handler;
-  const EventRing& events;
+// A parser that takes only the body rejects every query. The parsers here take the query as well.
+struct Input {
   std::string_view query;
   std::string_view body;
-  const std::function<void(const AdminAnswer&)>& later;
 };
 
-AdminAnswer refused(const Failure& why) { return admin_error(why.usage ? 400 : 409, why.message); }
+Fallible<void> ignore_body(std::string_view /*body*/) { return success(); }
+
+// Empty: only new lines.
+using Since = std::optional<std::uint64_t>;
+
+Fallible<Since> parse_since(const Input& in) {
+  constexpr std::string_view kSince = "since=";
+  if (in.query.empty()) return Since{};
+  if (in.query.starts_with(kSince)) {
+    std::uint64_t since = 0;
+    const char* const end = in.query.data() + in.query.size();
+    const auto [last, error] = std::from_chars(in.query.data() + kSince.size(), end, since);
+    if (error == std::errc{} && last == end) return Since{since};
+  }
+  return misuse("the only query is ?since=N, N the sequence number that was seen last");
+}
+
+// A valid name needs no escapes in a URL.
+Fallible<std::string> parse_member(const Input& in) {
+  constexpr std::string_view kName = "name=";
+  const std::string_view name = in.query.starts_with(kName) ? in.query.substr(kName.size()) : "";
+  if (!is_valid_name(name)) return misuse("the query must be ?name=NAME, NAME a member's name or id");
+  return std::string(name);
+}
+
+Fallible<std::string> parse_member_without_body(const Input& in) {
+  BOOST_OUTCOME_TRY(std::string member, parse_member(in));
+  BOOST_OUTCOME_TRYV(parse_empty(in.body));
+  return member;
+}
+
+struct EnableOrder {
+  AuthorityOrder order;
+  bool is_forced = false;
+};
+
+Fallible<EnableOrder> parse_enable(const Input& in) {
+  if (!in.query.empty() && in.query != "force=true") return misuse("the only query is ?force=true");
+  BOOST_OUTCOME_TRY(AuthorityOrder order, parse_order(in.body));
+  return EnableOrder{std::move(order), !in.query.empty()};
+}
+
+// --- handlers ---
+
+using Later = std::function<void(const AdminAnswer&)>;
+// A failure with `usage` becomes the status 400, any other 409.
+using Reply = Fallible<AdminAnswer>;
+
+struct Context {
+  RuntimeAdmin& admin;
+  Runtime& runtime;
+  const NodeCore& core;
+  const Later& later;
+};
+
+AdminAnswer ok(std::string json) { return {200, std::move(json)}; }
+AdminAnswer accepted(unsigned status = 202) { return {status, R"({"accepted":true})"}; }
+
+AdminAnswer to_answer(Reply reply) {
+  if (reply) return std::move(reply).value();
+  return admin_error(reply.error().usage ? 400 : 409, reply.error().message);
+}
+
+Reply accept_if(const Fallible<void>& done, unsigned status = 202) {
+  if (!done) return done.error();
+  return accepted(status);
+}
 
 // For an operation that waits for the disk. Its answer is deferred, unless it ends before `begin` returns.
-AdminAnswer when_done(const Context& c, const std::function<void(AdminHandler::Done)>& begin) {
+AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Completion)>& begin) {
   const auto returned = std::make_shared<std::optional<AdminAnswer>>();
   begin([returned, later = c.later](const Fallible<void>& result) {
-    AdminAnswer answer = result ? AdminAnswer{202, std::string(kAccepted), {}, {}} : refused(result.error());
     if (!*returned) {
-      *returned = std::move(answer);
+      *returned = to_answer(accept_if(result));
     } else if (later) {
-      later(answer);
+      later(to_answer(accept_if(result)));
     }
   });
-  if (!*returned) {
-    *returned = AdminAnswer{};
-    (*returned)->is_deferred = true;
-  }
+  if (!*returned) *returned = AdminAnswer{.is_deferred = true};
   return **returned;
 }
 
-AdminAnswer members(const Context& c) { return {200, c.handler.members(), {}, {}}; }
-AdminAnswer status(const Context& c) { return {200, c.handler.status(), {}, {}}; }
-AdminAnswer peers(const Context& c) { return {200, c.handler.peers(), {}, {}}; }
-AdminAnswer syncs(const Context& c) { return {200, c.handler.syncs(), {}, {}}; }
-AdminAnswer metrics(const Context& c) { return {200, c.handler.metrics(), {}, {}, kMetricsContentType}; }
-
-AdminAnswer follow(const LineRing& lines, std::string_view query) {
-  AdminAnswer out;
-  out.lines = &lines;
-  if (query.empty()) {
-    out.follow = lines.newest() + 1;
-    return out;
-  }
-  constexpr std::string_view kSince = "since=";
-  const std::string_view digits = query.substr(query.substr(0, kSince.size()) == kSince ? kSince.size() : 0);
-  std::uint64_t since = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), since);
-  if (digits.size() == query.size() || error != std::errc{} || end != digits.data() + digits.size()) {
-    return admin_error(400, "the only query is ?since=N, N the sequence number that was seen last");
-  }
-  out.follow = lines.next_after(since);
-  return out;
+Reply members(const Context& c) {
+  MembersJson out(c.runtime.now());
+  c.core.for_each_member([&out](const MemberView& member) { out.add(member); });
+  return ok(std::move(out).finish());
 }
 
-AdminAnswer follow_events(const Context& c) { return follow(c.events, c.query); }
+Reply peers(const Context& c) {
+  PeersJson out;
+  c.core.for_each_peer(c.runtime.now(), [&out](const PeerView& peer) { out.add(peer); });
+  return ok(std::move(out).finish());
+}
 
-AdminAnswer follow_log(const Context& c) {
-  const LogRing* const log = c.handler.log();
-  if (log == nullptr) return admin_error(409, "this node runs inside a program, which has its log");
-  return follow(*log, c.query);
+Reply status(const Context& c) { return ok(status_json(c.admin.view())); }
+Reply metrics(const Context& c) { return AdminAnswer{200, metrics_text(c.admin.view()), kMetricsContentType}; }
+Reply syncs(const Context& c) { return ok(syncs_json(c.core.syncs(), c.runtime.now())); }
+Reply keys(const Context& c) { return ok(keys_json(keys_report(c.core, c.runtime.wall_now()))); }
+
+AdminAnswer follow(const LineRing& lines, Since since) {
+  return {.follow = since ? lines.next_after(*since) : lines.newest() + 1, .lines = &lines};
+}
+
+Reply follow_events(const Context& c, Since since) { return follow(c.admin.events(), since); }
+
+Reply follow_log(const Context& c, Since since) {
+  if (c.admin.program().log == nullptr) return fail("this node runs inside a program, which has its log");
+  return follow(*c.admin.program().log, since);
 }
 
 std::string array_of(const LineRing& lines) {
@@ -79,245 +140,286 @@ std::string array_of(const LineRing& lines) {
   return "[" + out + "]";
 }
 
-AdminAnswer history(const Context& c) {
-  const LogRing* const log = c.handler.log();
-  return {200,
-          "{\"events\":" + array_of(c.events) + ",\"log\":" + (log == nullptr ? "[]" : array_of(*log)) + "}",
-          {},
-          {}};
+Reply history(const Context& c) {
+  const LogRing* const log = c.admin.program().log;
+  return ok("{\"events\":" + array_of(c.admin.events()) + ",\"log\":" + (log == nullptr ? "[]" : array_of(*log)) + "}");
 }
 
-// Names need no escapes in a URL: what has any is no name.
-std::optional<std::string_view> member_of(std::string_view query) {
-  constexpr std::string_view kName = "name=";
-  const bool is_name = query.substr(0, kName.size()) == kName && is_valid_name(query.substr(kName.size()));
-  return is_name ? std::optional(query.substr(kName.size())) : std::nullopt;
-}
-constexpr std::string_view kNoMember = "the query must be ?name=NAME, NAME a member's name or id";
-
-template <Fallible<std::string> (AdminHandler::*tell)(std::string_view member)>
-AdminAnswer tell_of(const Context& c) {
-  const auto member = member_of(c.query);
-  if (!member) return admin_error(400, kNoMember);
-  auto told = (c.handler.*tell)(*member);
-  if (!told) return admin_error(404, told.error().message);
-  return {200, std::move(told).value(), {}, {}};
-}
-
-AdminAnswer forget(const Context& c) {
-  const auto member = member_of(c.query);
-  if (!member) return admin_error(400, kNoMember);
-  if (const auto empty = parse_empty(c.body); !empty) return admin_error(400, empty.error().message);
-  const auto forgotten = c.handler.forget(*member);
-  if (!forgotten) return refused(forgotten.error());
-  return {200, std::string(kAccepted), {}, {}};
+Fallible<Explanation> explain(const Context& c, const std::string& member) {
+  std::vector<NodeId> namesakes;
+  c.core.for_each_member([&](const MemberView& m) {
+    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
+    if (is_live && m.name == member) namesakes.push_back(m.id);
+  });
+  if (namesakes.size() > 1) {
+    return fail(std::to_string(namesakes.size()) + " live members are called " + member + "; give an id, such as " +
+                to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
+  }
+  if (auto e = c.core.explain(c.runtime.now(), member)) return std::move(*e);
+  std::vector<std::string> names;
+  c.core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });
+  return fail(no_such_member(member, names));
 }
 
-AdminAnswer sync(const Context& c) {
-  const auto member = member_of(c.query);
-  if (!member) return admin_error(400, kNoMember);
-  if (const auto empty = parse_empty(c.body); !empty) return admin_error(400, empty.error().message);
-  auto begun = c.handler.sync(*member);
-  if (!begun) return refused(begun.error());
-  return {202, std::move(begun).value(), {}, {}};
+Reply why(const Context& c, const std::string& member) {
+  const auto e = explain(c, member);
+  return e ? ok(why_json(e.value(), c.runtime.wall_now())) : admin_error(404, e.error().message);
 }
 
-AdminAnswer join(const Context& c) {
-  auto endpoints = parse_join(c.body);
-  if (!endpoints) return admin_error(400, endpoints.error().message);
-  c.handler.join(std::move(endpoints).value());
-  return {202, std::string(kAccepted), {}, {}};
+Reply audit(const Context& c, const std::string& member) {
+  const auto e = explain(c, member);
+  if (!e) return admin_error(404, e.error().message);
+  const std::string explained = why_json(e.value(), c.runtime.wall_now());
+  return ok(audit_json(explained, c.core.authorities().root(), c.core.certify(e.value().id)));
 }
 
-AdminAnswer leave(const Context& c) {
-  if (const auto empty = parse_empty(c.body); !empty) return admin_error(400, empty.error().message);
-  c.handler.leave();
-  return {202, std::string(kAccepted), {}, {}};
+Reply start_sync(const Context& c, const std::string& member) {
+  BOOST_OUTCOME_TRY(const Explanation e, explain(c, member));
+  StreamId stream = 0;
+  const auto begin = [&](NodeCore& core, Instant now) { return core.sync(now, e.id, stream); };
+  BOOST_OUTCOME_TRYV(c.runtime.command("no sync has begun", begin));
+  return AdminAnswer{202, R"({"stream":")" + std::to_string(stream) + R"("})"};
 }
 
-AdminAnswer event(const Context& c) {
-  const auto order = parse_event(c.body);
-  if (!order) return admin_error(400, order.error().message);
-  const auto sent = c.handler.broadcast(order.value());
-  if (!sent) return refused(sent.error());
-  return {202, std::string(kAccepted), {}, {}};
+Reply forget(const Context& c, const std::string& member) {
+  const auto remove = [&](NodeCore& core, Instant now) { return core.forget(now, member); };
+  return accept_if(c.runtime.command("it is forgotten until this node restarts", remove), 200);
 }
 
-AdminAnswer query(const Context& c) {
-  auto question = parse_question(c.body);
-  if (!question) return admin_error(400, question.error().message);
-  auto lines = c.handler.ask(std::move(question).value());
-  if (!lines) return refused(lines.error());
-  AdminAnswer out;
-  out.kept = std::move(lines).value();
-  out.lines = out.kept.get();
-  out.follow = 1;
-  return out;
+Reply join(const Context& c, const std::vector<std::string>& endpoints) {
+  c.admin.join(endpoints);
+  return accepted();
 }
 
-template <Fallible<void> (AdminHandler::*obey)(Bytes record)>
-AdminAnswer order(const Context& c) {
-  const auto order = parse_order(c.body);
-  if (!order) return admin_error(400, order.error().message);
-  // First, or the order would count for nothing. They stay whatever becomes of it: an authority signed them too.
-  const auto endorsed = c.handler.endorse(order.value().endorsements);
-  if (!endorsed) return refused(endorsed.error());
-  const auto obeyed = (c.handler.*obey)(order.value().record);
-  if (!obeyed) return refused(obeyed.error());
-  return when_done(c, [&](AdminHandler::Done done) { c.handler.when_verdicts_stored(std::move(done)); });
+Reply leave(const Context& c) {
+  c.admin.program().leave();
+  return accepted();
 }
 
-AdminAnswer enable(const Context& c) {
-  if (!c.query.empty() && c.query != "force=true") return admin_error(400, "the only query is ?force=true");
-  const auto given = parse_order(c.body);
-  if (given && c.query.empty()) {
-    if (const auto supported = c.handler.check_members_support(given.value().record); !supported) {
-      return refused(supported.error());
+Reply renew(const Context& c) {
+  BOOST_OUTCOME_TRYV(c.runtime.renew());
+  c.admin.program().renewed();
+  return ok(credential_text(c.runtime.credential(), c.runtime.wall_now()));
+}
+
+Reply change_tags(const Context& c, const TagChanges& changes) {
+  return when_done(c, [&](Runtime::Completion done) { c.runtime.change_tags(changes, std::move(done)); });
+}
+
+Reply send_event(const Context& c, const EventOrder& order) {
+  const EventPolicy policy = order.needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
+  return accept_if(c.runtime.broadcast(order.name, order.payload, order.ttl, policy));
+}
+
+Reply send_query(const Context& c, const Question& question) {
+  const auto lines = std::make_shared<AnswerLines>();
+  BOOST_OUTCOME_TRYV(c.runtime.ask(question, [&admin = c.admin, lines](const QueryNews& news) {
+    lines->add(news);
+    admin.on_lines();
+  }));
+  return AdminAnswer{.follow = 1, .lines = lines.get(), .kept = lines};
+}
+
+// The endorsements come first, because the order's signature may need them. They stay if the order is refused.
+template <auto Obey>
+Reply publish(const Context& c, const AuthorityOrder& order) {
+  const auto endorse = [&](NodeCore& core, Instant now) { return core.endorse(now, order.endorsements); };
+  const auto obey = [&](NodeCore& core, Instant now) { return (core.*Obey)(now, order.record); };
+  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, endorse));
+  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, obey));
+  return when_done(c, [&](Runtime::Completion done) { c.runtime.when_verdicts_stored(std::move(done)); });
+}
+
+Reply enable(const Context& c, const EnableOrder& given) {
+  const Bytes record = given.order.record;
+  if (is_record_size(RumorKind::features, record.size())) {
+    const auto order = decode_feature_order(content_of(record));
+    BOOST_OUTCOME_TRYV(check_supported("the order", order ? order.value().features : 0));
+  }
+  if (!given.is_forced) {
+    BOOST_OUTCOME_TRYV(check_members_support(c.core, record));
+  }
+  return publish<&NodeCore::enable>(c, given.order);
+}
+
+Fallible<void> check_keymaster_role(const Context& c) {
+  if (c.core.check_keymaster() != KeysError::not_keymaster) return success();
+  return fail(
+      "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
+      " `quorumor authority admit --renew " +
+      c.runtime.credential().name + " --role keymaster --out FILE`");
+}
+
+// First repeats a failed write that the announcement would wait for: the operator may just have freed the disk.
+template <class Make>
+Fallible<void> announce(const Context& c, const char* without_disk, const Make& make) {
+  using Written = Result<std::span<const Output>, KeysError>;
+  const auto write_again = [](NodeCore& core, Instant now) -> Written { return core.write_again(now); };
+  BOOST_OUTCOME_TRYV(c.runtime.command(without_disk, write_again));
+  return c.runtime.command(without_disk, make);
+}
+
+Reply rotate(const Context& c, const RotateOptions& options) {
+  BOOST_OUTCOME_TRYV(check_keymaster_role(c));
+  if (const auto problem = rotation_problem(c.runtime.credential())) return fail(*problem);
+  const auto begin = [&](NodeCore& core, Instant now) { return core.rotate(now, options); };
+  BOOST_OUTCOME_TRYV(announce(c, "no epoch has begun", begin));
+  return AdminAnswer{202, rotated_json(c.core.stats().epoch)};
+}
+
+Reply retire(const Context& c, Epoch through) {
+  BOOST_OUTCOME_TRYV(check_keymaster_role(c));
+  const auto begin = [&](NodeCore& core, Instant now) { return core.retire(now, through); };
+  return accept_if(announce(c, "no epoch retires", begin));
+}
+
+Reply adopt(const Context& c, std::uint64_t chain) {
+  const auto seek = [&](NodeCore& core, Instant now) { return core.adopt_chain(now, chain); };
+  return accept_if(c.runtime.command("this node keeps its chain", seek));
+}
+
+Reply list_commands(const Context& c);
+
+// --- the table ---
+
+struct AdminCommand {
+  using Action = std::function<Reply(const Context&)>;
+
+  template <class Parse, class Handle>
+  AdminCommand(std::string_view its_method, std::string its_path, Parse parser, Handle handler, std::string its_text)
+      : method(its_method),
+        path(std::move(its_path)),
+        text(std::move(its_text)),
+        takes_query(std::is_invocable_v<Parse, Input>),
+        parse([parser, handler](const Input& in) {
+          if constexpr (std::is_invocable_v<Parse, Input>) {
+            return bind(parser(in), handler);
+          } else {
+            return bind(parser(in.body), handler);
+          }
+        }) {}
+
+  template <class T, class Handle>
+  static Fallible<Action> bind(Fallible<T> parsed, Handle handler) {
+    if (!parsed) return parsed.error();
+    if constexpr (std::is_void_v<T>) {
+      return Action(handler);
+    } else {
+      return Action([handler, value = std::move(parsed).value()](const Context& c) { return handler(c, value); });
     }
   }
-  return order<&AdminHandler::enable>(c);
-}
 
-AdminAnswer renew(const Context& c) {
-  if (const auto empty = parse_empty(c.body); !empty) return admin_error(400, empty.error().message);
-  auto renewed = c.handler.renew();
-  if (!renewed) return refused(renewed.error());
-  return {200, std::move(renewed).value(), {}, {}};
-}
-
-AdminAnswer change_tags(const Context& c) {
-  const auto changes = parse_tag_changes(c.body);
-  if (!changes) return admin_error(400, changes.error().message);
-  return when_done(c, [&](AdminHandler::Done done) { c.handler.change_tags(changes.value(), std::move(done)); });
-}
-
-AdminAnswer keys(const Context& c) { return {200, c.handler.keys(), {}, {}}; }
-
-AdminAnswer rotate(const Context& c) {
-  const auto options = parse_rotate(c.body);
-  if (!options) return admin_error(400, options.error().message);
-  const auto epoch = c.handler.rotate(options.value());
-  if (!epoch) return refused(epoch.error());
-  return {202, rotated_json(epoch.value()), {}, {}};
-}
-
-AdminAnswer retire(const Context& c) {
-  const auto through = parse_retire(c.body);
-  if (!through) return admin_error(400, through.error().message);
-  const auto announced = c.handler.retire(through.value());
-  if (!announced) return refused(announced.error());
-  return {202, std::string(kAccepted), {}, {}};
-}
-
-AdminAnswer adopt(const Context& c) {
-  const auto chain = parse_adopt(c.body);
-  if (!chain) return admin_error(400, chain.error().message);
-  const auto wanted = c.handler.adopt_chain(chain.value());
-  if (!wanted) return refused(wanted.error());
-  return {202, std::string(kAccepted), {}, {}};
-}
-
-struct Path {
-  std::string_view path;
   std::string_view method;
+  std::string path;
+  std::string text;  // Markdown, for the reference
   bool takes_query;
-  AdminAnswer (*serve)(const Context&);
+  std::function<Fallible<Action>(const Input&)> parse;
 };
-// scripts/reference turns these rows and their comments into docs/reference/http-api.md.
-constexpr Path kPaths[] = {
-    // Returns an array with one object per member, as this node sees it.
-    {"/v1/members", "GET", false, members},
-    // Returns this node's state, tags, quorum, counters and problems.
-    {"/v1/status", "GET", false, status},
-    // Streams membership changes and events, one JSON object per line. `?since=N` starts after sequence number N, and
-    // `?since=0` with the oldest entry kept. A reader that falls behind gets a last line with `error`.
-    {"/v1/events", "GET", true, follow_events},
-    // Streams the agent's log at all levels, one JSON object per line. Takes `?since=N`. An embedded node answers 409.
-    {"/v1/log", "GET", true, follow_log},
-    // Returns the entries that the event and log streams still hold, as the arrays `events` and `log`.
-    {"/v1/history", "GET", false, history},
-    // Adds addresses to join through. Body: `{"endpoints": ["HOST:PORT"]}`. The results appear under `seeds` in the
-    // status.
-    {"/v1/join", "POST", false, join},
-    // Leaves the cluster and stops the agent. No body.
-    {"/v1/leave", "POST", false, leave},
-    // Returns the metrics in Prometheus's text format.
-    {"/v1/metrics", "GET", false, metrics},
-    // Returns `peers`: for each member, the requests `used` and `refused` by channel, and the `share` of its rate limit
-    // in use (0 to 1).
-    {"/v1/peers", "GET", false, peers},
-    // Returns `syncs`: the latest joins and syncs, newest first, each with its `member`, `cause`, `result` and cost.
-    {"/v1/syncs", "GET", false, syncs},
-    // Starts a sync with the member `?name=NAME`. No body. The answer has the `stream` number of its entry in
-    // `/v1/syncs`.
-    {"/v1/sync", "POST", true, sync},
-    // Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, "quorum":
-    // false}`. Only `name` is required. The encoding is `text` or `base64`.
-    {"/v1/event", "POST", false, event},
-    // Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, "nodes":
-    // ["n2"], "tags": {"role": ["web"]}, "acks": true}`. Only `name` is required. Streams one line per answer
-    // (`member`, `status`, `payload`, `truncated`), then a summary (`asked`, `answered`, `no_answer`).
-    {"/v1/query", "POST", false, query},
-    // Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member.
-    {"/v1/why", "GET", true, tell_of<&AdminHandler::why>},
-    // Returns `why` as above, the `authority` key and a `certificate` (hex, or null) for the member `?name=NAME`.
-    {"/v1/audit", "GET", true, tell_of<&AdminHandler::audit>},
-    // Removes the member `?name=NAME` from this node's list, unless it is alive. No body.
-    {"/v1/forget", "POST", true, forget},
-    // Loads the renewed credential from the node's directory and describes it. No body.
-    {"/v1/renew", "POST", false, renew},
-    // Changes this node's tags. Body: `{"set": {"role": "web"}, "delete": ["old"]}`. Both keys are optional.
-    {"/v1/tags", "POST", false, change_tags},
-    // Publishes a revocation. Body: `{"record": "HEX"}`, plus `"endorsements": ["HEX"]` if a standby authority signed
-    // it.
-    {"/v1/revoke", "POST", false, order<&AdminHandler::revoke>},
-    // Returns the epochs, how many members hold each key, and the members that lag. Never returns a key.
-    {"/v1/keys", "GET", false, keys},
-    // Starts a rotation on a keymaster and returns the new `epoch`. Optional body, with any of these keys: `{"suite":
-    // "aes-256-gcm", "beta": "0.1", "epsilon": "1e-4", "defense": true, "path_attacker": false, "epoch_interval_min":
-    // "5m"}`.
-    {"/v1/keys/rotate", "POST", false, rotate},
-    // Retires all epochs up to a number. Body: `{"through": "6"}`.
-    {"/v1/keys/retire", "POST", false, retire},
-    // Replaces this node's keys with another chain. Body: `{"chain": "3fa9c04d2e11b7a8"}`.
-    {"/v1/keys/adopt", "POST", false, adopt},
-    // Publishes a forced leave. Same body as `/v1/revoke`.
-    {"/v1/force-leave", "POST", false, order<&AdminHandler::force_leave>},
-    // Publishes a feature order. Same body as `/v1/revoke`. Answers 409 and names the live members that are too old,
-    // unless `?force=true` is given.
-    {"/v1/enable", "POST", true, enable},
-};
+
+const std::vector<AdminCommand>& commands() {
+  static const std::vector<AdminCommand> table{
+      {"GET", "/v1/members", ignore_body, members,
+       "Returns an array with one object per member, as this node sees it."},
+      {"GET", "/v1/status", ignore_body, status, "Returns this node's state, tags, quorum, counters and problems."},
+      {"GET", "/v1/peers", ignore_body, peers,
+       "Returns `peers`: for each member, the requests `used` and `refused` by channel, and the `share` of its rate "
+       "limit in use (0 to 1)."},
+      {"GET", "/v1/syncs", ignore_body, syncs,
+       "Returns `syncs`: the latest joins and syncs, newest first, each with its `member`, `cause`, `result` and "
+       "cost."},
+      {"POST", "/v1/sync", parse_member_without_body, start_sync,
+       "Starts a sync with the member `?name=NAME`. No body. The answer has the `stream` number of its entry in "
+       "`/v1/syncs`."},
+      {"GET", "/v1/metrics", ignore_body, metrics, "Returns the metrics in Prometheus's text format."},
+      {"GET", "/v1/events", parse_since, follow_events,
+       "Streams membership changes and events, one JSON object per line. `?since=N` starts after sequence number N, "
+       "and `?since=0` with the oldest entry kept. A reader that falls behind gets a last line with `error`."},
+      {"GET", "/v1/log", parse_since, follow_log,
+       "Streams the agent's log at all levels, one JSON object per line. Takes `?since=N`. An embedded node answers "
+       "409."},
+      {"GET", "/v1/history", ignore_body, history,
+       "Returns the entries that the event and log streams still hold, as the arrays `events` and `log`."},
+      {"POST", "/v1/event", parse_event, send_event,
+       R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
+       R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`.)"},
+      {"POST", "/v1/query", parse_question, send_query,
+       R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
+       R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true}`. Only `name` is required. Streams one line per )"
+       R"(answer (`member`, `status`, `payload`, `truncated`), then a summary (`asked`, `answered`, `no_answer`).)"},
+      {"GET", "/v1/why", parse_member, why,
+       "Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member."},
+      {"GET", "/v1/audit", parse_member, audit,
+       "Returns `why` as above, the `authority` key and a `certificate` (hex, or null) for the member `?name=NAME`."},
+      {"GET", "/v1/keys", ignore_body, keys,
+       "Returns the epochs, how many members hold each key, and the members that lag. Never returns a key."},
+      {"POST", "/v1/keys/rotate", parse_rotate, rotate,
+       R"(Starts a rotation on a keymaster and returns the new `epoch`. Optional body, with any of these keys: )"
+       R"(`{"suite": "aes-256-gcm", "beta": "0.1", "epsilon": "1e-4", "defense": true, "path_attacker": false, )"
+       R"("epoch_interval_min": "5m"}`.)"},
+      {"POST", "/v1/keys/retire", parse_retire, retire,
+       R"(Retires all epochs up to a number. Body: `{"through": "6"}`.)"},
+      {"POST", "/v1/keys/adopt", parse_adopt, adopt,
+       R"(Replaces this node's keys with another chain. Body: `{"chain": "3fa9c04d2e11b7a8"}`.)"},
+      {"POST", "/v1/join", parse_join, join,
+       R"(Adds addresses to join through. Body: `{"endpoints": ["HOST:PORT"]}`. The results appear under `seeds` in )"
+       R"(the status.)"},
+      {"POST", "/v1/leave", parse_empty, leave, "Leaves the cluster and stops the agent. No body."},
+      {"POST", "/v1/tags", parse_tag_changes, change_tags,
+       R"(Changes this node's tags. Body: `{"set": {"role": "web"}, "delete": ["old"]}`. Both keys are optional.)"},
+      {"POST", "/v1/revoke", parse_order, publish<&NodeCore::revoke>,
+       R"(Publishes a revocation. Body: `{"record": "HEX"}`, plus `"endorsements": ["HEX"]` if a standby authority )"
+       R"(signed it.)"},
+      {"POST", "/v1/force-leave", parse_order, publish<&NodeCore::force_leave>,
+       "Publishes a forced leave. Same body as `/v1/revoke`."},
+      {"POST", "/v1/enable", parse_enable, enable,
+       "Publishes a feature order. Same body as `/v1/revoke`. Answers 409 and names the live members that are too old, "
+       "unless `?force=true` is given."},
+      {"POST", "/v1/forget", parse_member_without_body, forget,
+       "Removes the member `?name=NAME` from this node's list, unless it is alive. No body."},
+      {"POST", "/v1/renew", parse_empty, renew,
+       "Loads the renewed credential from the node's directory and describes it. No body."},
+      {"GET", "/v1/commands", ignore_body, list_commands,
+       "Returns an array with the `method`, `path` and `description` of each route."},
+  };
+  return table;
+}
+
+Reply list_commands(const Context& /*c*/) {
+  boost::json::array out;
+  for (const AdminCommand& command : commands()) {
+    out.push_back(boost::json::object{{"method", std::string(command.method)},
+                                      {"path", command.path},
+                                      {"description", command.text}});
+  }
+  return ok(boost::json::serialize(out));
+}
 
 }  // namespace
 
-AdminAnswer admin_error(unsigned status, std::string_view message) {
-  AdminAnswer out;
-  out.status = status;
-  out.body = error_json(message);
-  return out;
-}
+AdminAnswer admin_error(unsigned status, std::string_view message) { return {status, error_json(message)}; }
 
-AdminAnswer answer_admin(AdminHandler& handler, const EventRing& events, const AdminRequest& request) {
+Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {
   const std::size_t mark = request.target.find('?');
-  const std::string_view path = request.target.substr(0, mark);
   const bool has_query = mark != std::string_view::npos;
-  for (const Path& p : kPaths) {
-    if (p.path != path) continue;
-    if (p.method != request.method) {
-      AdminAnswer out = admin_error(405, "this path takes " + std::string(p.method) + " only");
-      out.allow = p.method;
+  for (const AdminCommand& command : commands()) {
+    if (command.path != request.target.substr(0, mark)) continue;
+    if (command.method != request.method) {
+      AdminAnswer out = admin_error(405, "this path takes " + std::string(command.method) + " only");
+      out.allow = command.method;
       return out;
     }
-    if (has_query && !p.takes_query) return admin_error(400, "this path takes no query");
-    const std::string_view query = has_query ? request.target.substr(mark + 1) : std::string_view{};
-    return p.serve({handler, events, query, request.body, request.later});
+    if (has_query && !command.takes_query) return admin_error(400, "this path takes no query");
+    auto parsed = command.parse({has_query ? request.target.substr(mark + 1) : "", request.body});
+    if (!parsed) return admin_error(400, parsed.error().message);
+    return AdminAction([action = std::move(parsed).value(), later = request.later](RuntimeAdmin& admin) {
+      return to_answer(action({admin, admin.runtime(), admin.runtime().core(), later}));
+    });
   }
-  return admin_error(404,
-                     "no such path; there are /v1/members, /v1/status, /v1/peers, /v1/syncs, /v1/sync, /v1/metrics, "
-                     "/v1/events, /v1/log, "
-                     "/v1/history, /v1/event, /v1/query, /v1/why, /v1/audit, /v1/keys, /v1/keys/rotate, "
-                     "/v1/keys/retire, /v1/keys/adopt, /v1/join, /v1/leave, "
-                     "/v1/tags, /v1/revoke, /v1/force-leave, /v1/enable, /v1/forget and /v1/renew");
+  std::string paths;
+  for (const AdminCommand& command : commands()) {
+    paths += (paths.empty() ? "" : &command == &commands().back() ? " and " : ", ") + command.path;
+  }
+  return admin_error(404, "no such path; there are " + paths);
 }
 
 }  // namespace quorumor

@@ -148,9 +148,8 @@ AdminServer::~AdminServer() {
 }
 
 Fallible<std::unique_ptr<AdminServer>> AdminServer::start(asio::io_context& loop, const std::filesystem::path& path,
-                                                          AdminHandler& handler, const EventRing& events,
-                                                          const AdminLimits& limits) {
-  auto shared = std::make_shared<AdminShared>(AdminShared{handler, events, limits, {}, 0, {}});
+                                                          AdminHandler handler, const AdminLimits& limits) {
+  auto shared = std::make_shared<AdminShared>(AdminShared{std::move(handler), limits, {}, 0, {}});
   auto impl = std::make_shared<Impl>(loop, std::move(shared));
   BOOST_OUTCOME_TRY(listen_at(impl->acceptor, path));
   impl->path = path;

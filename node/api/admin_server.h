@@ -27,13 +27,14 @@ struct AdminLimits {
   std::size_t batch = 16 * 1024;           // bytes of events handed to the socket at once
 };
 
+using AdminHandler = std::function<AdminAnswer(const AdminRequest& request)>;
+
 class AdminServer {
  public:
   // Requires: the node's directory is locked by this process (an existing socket was left by a dead agent, and is
-  // removed); handler and events outlive the server. On error: one line, nothing left behind.
+  // removed); the rings in the handler's answers outlive the server. On error: one line, nothing left behind.
   static Fallible<std::unique_ptr<AdminServer>> start(boost::asio::io_context& loop, const std::filesystem::path& path,
-                                                      AdminHandler& handler, const EventRing& events,
-                                                      const AdminLimits& limits = {});
+                                                      AdminHandler handler, const AdminLimits& limits = {});
   ~AdminServer();
 
   // Called when the ring has grown: sends the new events to followers.

@@ -115,8 +115,7 @@ void AdminSession::on_request(Error error) {
     if (const auto self = weak.lock()) self->respond_deferred(deferred);
   };
   const AdminAnswer answer =
-      answer_admin(shared_->handler, shared_->events,
-                   {view(request.method_string()), view(request.target()), request.body(), later});
+      shared_->handler({view(request.method_string()), view(request.target()), request.body(), later});
   if (closed_) return;
   if (answer.is_deferred) return defer();
   if (!answer.follow) return respond(answer, request.keep_alive() && !finishing_);

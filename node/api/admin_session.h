@@ -22,8 +22,7 @@ class AdminSession;
 
 // State that sessions share with their server. It outlives both, whichever is destroyed first.
 struct AdminShared {
-  AdminHandler& handler;
-  const EventRing& events;
+  AdminHandler handler;
   AdminLimits limits;
   std::set<std::shared_ptr<AdminSession>> sessions;  // at most connections + refused
   std::size_t refused = 0;

@@ -2,8 +2,6 @@
 
 #include "node/api/admin_socket.h"
 #include "node/api/json/answers.h"
-#include "node/api/json/requests.h"
-#include "node/api/metrics.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "quorumor/version.h"
@@ -23,7 +21,8 @@ Fallible<std::unique_ptr<RuntimeAdmin>> RuntimeAdmin::start(boost::asio::io_cont
                                                             Program program) {
   BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(directory));
   std::unique_ptr<RuntimeAdmin> out{new RuntimeAdmin(runtime, directory, std::move(join), std::move(program))};
-  BOOST_OUTCOME_TRY(out->server_, AdminServer::start(loop, socket, *out, out->events_));
+  const auto handler = [admin = out.get()](const AdminRequest& request) { return admin->answer(request); };
+  BOOST_OUTCOME_TRY(out->server_, AdminServer::start(loop, socket, handler));
   return out;
 }
 
@@ -49,95 +48,9 @@ void RuntimeAdmin::join(std::vector<std::string> endpoints) {
   runtime_.join(std::move(endpoints));
 }
 
-std::string RuntimeAdmin::members() {
-  MembersJson out(runtime_.now());
-  runtime_.core().for_each_member([&out](const MemberView& member) { out.add(member); });
-  return std::move(out).finish();
-}
-
-std::string RuntimeAdmin::metrics() { return metrics_text(view()); }
-
-std::string RuntimeAdmin::peers() {
-  PeersJson out;
-  runtime_.core().for_each_peer(runtime_.now(), [&out](const PeerView& peer) { out.add(peer); });
-  return std::move(out).finish();
-}
-
-Fallible<Explanation> RuntimeAdmin::explain(std::string_view member) const {
-  const NodeCore& core = runtime_.core();
-  std::vector<NodeId> namesakes;
-  core.for_each_member([&](const MemberView& m) {
-    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
-    if (is_live && m.name == member) namesakes.push_back(m.id);
-  });
-  if (namesakes.size() > 1) {
-    return fail(std::to_string(namesakes.size()) + " live members are called " + std::string(member) +
-                "; give an id, such as " + to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
-  }
-  if (auto e = core.explain(runtime_.now(), member)) return std::move(*e);
-  std::vector<std::string> names;
-  core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });
-  return fail(no_such_member(member, names));
-}
-
-Fallible<std::string> RuntimeAdmin::why(std::string_view member) {
-  BOOST_OUTCOME_TRY(const Explanation e, explain(member));
-  return why_json(e, runtime_.wall_now());
-}
-
-Fallible<std::string> RuntimeAdmin::sync(std::string_view member) {
-  BOOST_OUTCOME_TRY(const Explanation e, explain(member));
-  BOOST_OUTCOME_TRY(const StreamId stream, runtime_.sync(e.id));
-  return R"({"stream":")" + std::to_string(stream) + R"("})";
-}
-
-Fallible<std::string> RuntimeAdmin::audit(std::string_view member) {
-  BOOST_OUTCOME_TRY(const std::string why, RuntimeAdmin::why(member));
-  const NodeCore& core = runtime_.core();
-  const auto explained = core.explain(runtime_.now(), member);
-  return audit_json(why, core.authorities().root(), core.certify(explained->id));
-}
-
-Fallible<void> RuntimeAdmin::broadcast(const EventOrder& order) {
-  const EventPolicy policy = order.needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
-  return runtime_.broadcast(order.name, order.payload, order.ttl, policy);
-}
-
-Fallible<std::shared_ptr<const LineRing>> RuntimeAdmin::ask(Question question) {
-  const auto lines = std::make_shared<AnswerLines>();
-  BOOST_OUTCOME_TRYV(runtime_.ask(std::move(question), [this, lines](const QueryNews& news) {
-    lines->add(news);
-    server_->announce();
-  }));
-  return std::shared_ptr<const LineRing>(lines);
-}
-
-std::string RuntimeAdmin::keys() { return keys_json(keys_report(runtime_.core(), runtime_.wall_now())); }
-
-// The one refusal that an operator mends elsewhere.
-std::optional<Failure> RuntimeAdmin::no_keymaster() const {
-  if (runtime_.core().check_keymaster() != KeysError::not_keymaster) return std::nullopt;
-  return fail(
-      "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
-      " `quorumor authority admit --renew " +
-      runtime_.credential().name + " --role keymaster --out FILE`");
-}
-
-Fallible<Epoch> RuntimeAdmin::rotate(const RotateOptions& options) {
-  if (const auto problem = no_keymaster()) return *problem;
-  if (const auto problem = rotation_problem(runtime_.credential())) return fail(*problem);
-  return runtime_.rotate(options);
-}
-
-Fallible<void> RuntimeAdmin::retire(Epoch through) {
-  if (const auto problem = no_keymaster()) return *problem;
-  return runtime_.retire(through);
-}
-
-Fallible<std::string> RuntimeAdmin::renew() {
-  BOOST_OUTCOME_TRYV(runtime_.renew());
-  program_.renewed();
-  return credential_text(runtime_.credential(), runtime_.wall_now());
+AdminAnswer RuntimeAdmin::answer(const AdminRequest& request) {
+  const auto action = parse_admin_request(request);
+  return action ? action.value()(*this) : action.error();
 }
 
 StatusView RuntimeAdmin::view() const {

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "node/api/admin_server.h"
-#include "node/api/feature_check.h"
+#include "node/api/event_log.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
 #include "node/api/seed_news.h"
@@ -14,7 +14,7 @@
 
 namespace quorumor {
 
-class RuntimeAdmin final : private AdminHandler {
+class RuntimeAdmin {
  public:
   // Callbacks into the surrounding program. Both are called on the loop's thread, never from inside the runtime.
   struct Program {
@@ -34,10 +34,17 @@ class RuntimeAdmin final : private AdminHandler {
   // Returns the event as a sentence for people, with level `debug` if an address to join through has failed again in
   // the same way. Requires: called with each event of the runtime.
   Sentence on_event(const Event& event, WallTime at);
-  void on_log() { server_->announce(); }  // the log has grown
+  void on_lines() { server_->announce(); }  // a ring that a client may follow has grown, such as the log
   // Joins through these addresses too.
-  void join(std::vector<std::string> endpoints) override;
+  void join(std::vector<std::string> endpoints);
   const std::vector<std::string>& seeds() const noexcept { return join_; }  // at most kSeedsMax
+
+  AdminAnswer answer(const AdminRequest& request);
+  // For the handlers in admin_api.cpp.
+  Runtime& runtime() noexcept { return runtime_; }
+  const Program& program() const noexcept { return program_; }
+  const EventRing& events() const noexcept { return events_; }
+  StatusView view() const;
 
   // Shutdown, in this order: stop_accepting; close the runtime, which releases the directory; finish, which closes open
   // connections within a second and calls `done` on the loop. So when a command's stream ends, it may start the next
@@ -47,38 +54,6 @@ class RuntimeAdmin final : private AdminHandler {
 
  private:
   RuntimeAdmin(Runtime& runtime, const std::string& directory, std::vector<std::string> join, Program program);
-
-  std::string members() override;
-  std::string status() override { return status_json(view()); }
-  std::string metrics() override;
-  const LogRing* log() override { return program_.log; }
-  std::string peers() override;
-  std::string syncs() override { return syncs_json(runtime_.core().syncs(), runtime_.now()); }
-  Fallible<std::string> sync(std::string_view member) override;
-  Fallible<std::string> why(std::string_view member) override;
-  Fallible<std::string> audit(std::string_view member) override;
-  void leave() override { program_.leave(); }
-  Fallible<void> broadcast(const EventOrder& order) override;
-  Fallible<std::shared_ptr<const LineRing>> ask(Question question) override;
-  std::string keys() override;
-  Fallible<Epoch> rotate(const RotateOptions& options) override;
-  Fallible<void> retire(Epoch through) override;
-  Fallible<void> adopt_chain(std::uint64_t name) override { return runtime_.adopt_chain(name); }
-  Fallible<void> forget(std::string_view member) override { return runtime_.forget(member); }
-  Fallible<void> revoke(Bytes record) override { return runtime_.revoke(record); }
-  Fallible<void> force_leave(Bytes record) override { return runtime_.force_leave(record); }
-  Fallible<void> enable(Bytes record) override { return runtime_.enable(record); }
-  Fallible<void> check_members_support(Bytes record) override {
-    return quorumor::check_members_support(runtime_.core(), record);
-  }
-  Fallible<void> endorse(const std::vector<ByteVector>& records) override { return runtime_.endorse(records); }
-  void when_verdicts_stored(Done done) override { runtime_.when_verdicts_stored(std::move(done)); }
-  void change_tags(const TagChanges& changes, Done done) override { runtime_.change_tags(changes, std::move(done)); }
-  Fallible<std::string> renew() override;
-
-  Fallible<Explanation> explain(std::string_view member) const;
-  StatusView view() const;
-  std::optional<Failure> no_keymaster() const;
 
   Runtime& runtime_;
   std::string directory_;

@@ -199,13 +199,6 @@ def fields(value: object, depth: int = 2) -> str:
     return ", ".join(f"`{name}`" + (f" {{{inner}}}" if inner else "") for name, inner in nested.items())
 
 
-def routes() -> list[tuple[str, str, str]]:
-    """Method, path and comment of each row of the server's routing table."""
-    source = (ROOT / "node/api/admin_api.cpp").read_text().partition("kPaths[] = {")[2].partition("\n};")[0]
-    found = re.findall(r'((?:^ *//.*\n)*)^ *\{"(/[^"]*)",\s*"(\w+)"', source, re.M)
-    return [(method, path, " ".join(comment.replace("//", " ").split())) for comment, path, method in found]
-
-
 def notices() -> str:
     names = re.findall(r'case Event::Kind::\w+: return "(\w+)"', (ROOT / "node/io/runtime/event_name.cpp").read_text())
     if set(names) != set(NOTICES):
@@ -217,10 +210,11 @@ def http_api(node: Path) -> str:
     def answer(path: str) -> object:
         return json.loads(get(node, path))
 
+    routes = [(row["method"], row["path"], row["description"]) for row in json.loads(get(node, "/v1/commands"))]
     history = json.loads(get(node, "/v1/history"))
     shapes = {"/v1/members": answer("/v1/members"), "/v1/status": answer("/v1/status"), "/v1/keys": answer("/v1/keys"),
               "/v1/why": answer("/v1/why?name=n1"), "/v1/events": history["events"], "/v1/log": history["log"]}
-    return page("HTTP API", "node/api/admin_api.cpp and a running agent", [
+    return page("HTTP API", "a running agent", [
         "The agent serves HTTP/1.1 on the Unix socket `agent.sock` in the node's directory. The socket has mode 0600, "
         "which is the only access control.",
         "```sh\ncurl --unix-socket NODEDIR/agent.sock http://localhost/v1/members\n"
@@ -231,7 +225,7 @@ def http_api(node: Path) -> str:
         "invalid request, 404 for an unknown path or member, 409 if the node's state prevents the action, or 503 if "
         "there are too many connections.",
         "## Routes",
-        table(["Route", "Description"], [[f"`{method} {path}`", text] for method, path, text in routes()]),
+        table(["Route", "Description"], [[f"`{method} {path}`", text] for method, path, text in routes]),
         "## Response fields",
         "Fields ending in `_ms` are durations in milliseconds. Most counters in the status are also "
         "[metrics](metrics.md) of the same name. [Concepts](../CONCEPTS.md) explains the terms.",

@@ -3,7 +3,7 @@
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
 #include "node/io/runtime/boot.h"
-#include "node/io/runtime/core_answers.h"
+#include "node/io/runtime/driver.h"
 #include "node/io/runtime/event_name.h"
 #include "node/io/runtime/own_tags.h"
 #include "sim/world/authority.h"
@@ -94,7 +94,7 @@ void SimulatedNode::send(const std::string& name, const std::string& payload, st
   require(check_own_event(rules_, name, policy));
   const auto error =
       is_closed() ? BroadcastError::ending : world_.peek(index_).check_broadcast(name, payload.size(), ttl, policy);
-  if (error) require(explain(*error, payload.size()));
+  if (error) require(to_failure(*error, payload.size()));
   const auto send_now = [this, name, payload, ttl, policy] {
     if (!is_closed()) world_.broadcast(index_, name, payload, ttl, policy == EventPolicy::corroborated);
   };
@@ -116,7 +116,7 @@ Answers SimulatedNode::query(const std::string& name, const std::string& payload
   has_all_answers_ = false;
   const auto ask = [&](NodeCore& core) { return core.ask(world_.now(), to_question(name, payload, options)); };
   const auto error = is_closed() ? BroadcastError::ending : sim::bring(world_, index_, ask);
-  if (error) require(explain(*error, payload.size()));
+  if (error) require(to_failure(*error, payload.size()));
   run_for(options.timeout + 1s, [this] { return has_all_answers_ || is_closed(); });
   if (!has_all_answers_) throw Error("this node was closed before the query had ended");
   return answers_;

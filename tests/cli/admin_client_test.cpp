@@ -29,7 +29,7 @@ struct Served {
     char name[] = "/tmp/quorumor-client-XXXXXX";
     REQUIRE(mkdtemp(name) != nullptr);
     directory = name;
-    auto started = AdminServer::start(loop, directory / "agent.sock", handler, ring);
+    auto started = AdminServer::start(loop, directory / "agent.sock", handler.with(ring));
     REQUIRE(started);
     server = std::move(started).value();
     handler.on_leave = [this] {

@@ -1,12 +1,19 @@
-#include "node/io/runtime/runtime_impl.h"
+#include "node/io/runtime/runtime.h"
 
-#include "node/io/runtime/core_answers.h"
+#include "base/assert.h"
+#include "node/io/runtime/boot.h"
 #include "node/io/runtime/event_name.h"
 #include "node/io/runtime/own_queries.h"
+#include "node/io/tls/streams.h"
+#include "node/io/udp/binding.h"
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
+#include <string>
+#include <utility>
 
 namespace quorumor {
 
@@ -19,54 +26,18 @@ constexpr Duration kLate = 100ms;
 // More than a kernel buffer holds; a flood that goes on meanwhile does not hold the timer for ever.
 constexpr int kLateBatches = 16;
 
-}  // namespace
-
-// --- starting ---
-
-Fallible<void> Runtime::Impl::open(const RuntimeOptions& options, Boot& booted) {
-  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
-  for (const Binding& binding : bindings) listening.push_back(binding.at);
-  BOOST_OUTCOME_TRY(advertised, choose_advertised(options.advertise, listening));
-
-  StreamsOptions with;
-  with.streams_max = config->streams_max;
-  with.loopback_cluster = advertised.front().is_loopback();
-  with.times.handshake = config->stream_deadline;
-  // The core has deadlines of its own for both parts; this one is for a core that forgot.
-  with.times.lifetime = config->stream_deadline + config->sync_deadline + 5s;
-  const auto deliver = [this](auto id, auto& e) { call([&](Instant now) { return core->on_stream(now, id, e); }); };
-  const auto list = [this] { return member_addresses(*core); };
-  const auto is_known = [this, list](const Endpoint& e) { return addresses.contains(e, clock.now(), list); };
-  BOOST_OUTCOME_TRY(streams, Streams::make(loop, with, counters, deliver, is_known));
-  const auto say = [this](const std::string& line) { note(line); };
-  const auto fail = [this, directory = booted.directory](const std::string& line) {
-    tell_error(line);
-    if (directory.has_members()) return;
-    post([this] { call([this](Instant now) { return core->on_written(now, Persist::What::members, false); }); });
-  };
-  persister = std::make_shared<Persister>(loop, helper, booted.directory, counters, fail);
-  tag_writer = std::make_shared<TagWriter>(loop, helper, tags, [this] { tell_tags(); });
-  resolver = std::make_shared<SeedResolver>(
-      loop,
-      [this](const auto& news, const auto& all) {
-        call([&](Instant now) { return core->join_by_names(now, all, news); });
-      },
-      say, [this](const HostPort& name, auto then) { lookup.ask(name, std::move(then)); }, SeedResolver::Times{});
-
-  booted.core.software.release = options.release.empty() ? kVersionText : options.release;
-  booted.core.advertise = advertised;
-  booted.core.networks = options.networks;
-  booted.core.system_of = options.system_of;
-  core = std::make_unique<NodeCore>(std::move(booted.core), config, clock.now(), Clock::wall_now());
-  for (Binding& binding : bindings) {
-    const bool is_advertised = std::find(advertised.begin(), advertised.end(), binding.at) != advertised.end();
-    sockets.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
-      call([&](Instant now) { return core->on_datagram(now, from, datagram); });
-    });
-    streams->accept_from(std::move(binding.acceptor));
-  }
-  return success();
+// The addresses that members advertise, without evicted members, members that left and this node; in no order.
+std::vector<Endpoint> member_addresses(const NodeCore& core) {
+  std::vector<Endpoint> out;
+  core.for_each_member([&out](const MemberView& member) {
+    if (member.self || member.endpoints == nullptr) return;
+    if (member.state == MemberState::evicted || member.state == MemberState::left) return;
+    out.insert(out.end(), member.endpoints->begin(), member.endpoints->end());
+  });
+  return out;
 }
+
+}  // namespace
 
 Fallible<void> check_supported(std::string_view needed_by, Features features) {
   std::string names;
@@ -77,19 +48,84 @@ Fallible<void> check_supported(std::string_view needed_by, Features features) {
   return fail(std::string(needed_by) + " needs a feature that this release lacks (" + names + "); upgrade this node");
 }
 
-Fallible<void> Runtime::Impl::begin(const RuntimeOptions& options, Boot& booted) {
-  call([&](Instant now) { return core->start(now); });
-  BOOST_OUTCOME_TRYV(check_supported("this cluster", core->verdicts().features()));
-  if (booted.bootstrap && !closed) {
-    call([&](Instant now) { return core->bootstrap(now, options.parameters); });
+// --- starting ---
+
+Runtime::Runtime(asio::io_context& loop, Clock clock, Boot& booted, EventSink on_event, NoteSink on_note,
+                 ErrorSink on_error)
+    : loop_(loop),
+      clock_(clock),
+      lock_(std::move(booted.lock)),
+      directory_(booted.directory),
+      label_(std::move(booted.label)),
+      introducers_(std::move(booted.introducers)),
+      cluster_(booted.core.cluster),
+      tags_(std::move(booted.tags)),
+      on_event_(std::move(on_event)),
+      on_note_(std::move(on_note)),
+      on_error_(std::move(on_error)) {}
+
+Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
+  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop_, options.bind));
+  for (const Binding& binding : bindings) listening_.push_back(binding.at);
+  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, listening_));
+
+  StreamsOptions with;
+  with.streams_max = booted.config->streams_max;
+  with.loopback_cluster = advertised_.front().is_loopback();
+  with.times.handshake = booted.config->stream_deadline;
+  // The core has deadlines of its own for both parts; this one is for a core that forgot.
+  with.times.lifetime = booted.config->stream_deadline + booted.config->sync_deadline + 5s;
+  const auto deliver = [this](auto id, auto& e) {
+    call([&](NodeCore& core, Instant now) { return core.on_stream(now, id, e); });
+  };
+  const auto list = [this] { return member_addresses(*core_); };
+  const auto is_known = [this, list](const Endpoint& e) { return addresses_.contains(e, clock_.now(), list); };
+  BOOST_OUTCOME_TRY(streams_, Streams::make(loop_, with, counters_, deliver, is_known));
+  const auto say = [this](const std::string& line) { note(line); };
+  const auto fail = [this](const std::string& line) {
+    tell_error(line);
+    if (directory_.has_members()) return;
+    post([this] {
+      call([&](NodeCore& core, Instant now) { return core.on_written(now, Persist::What::members, false); });
+    });
+  };
+  persister_ = std::make_shared<Persister>(loop_, helper_, booted.directory, counters_, fail);
+  tag_writer_ = std::make_shared<TagWriter>(loop_, helper_, tags_, [this] { tell_tags(); });
+  resolver_ = std::make_shared<SeedResolver>(
+      loop_,
+      [this](const auto& news, const auto& all) {
+        call([&](NodeCore& core, Instant now) { return core.join_by_names(now, all, news); });
+      },
+      say, [this](const HostPort& name, auto then) { lookup_.ask(name, std::move(then)); }, SeedResolver::Times{});
+
+  booted.core.software.release = options.release.empty() ? kVersionText : options.release;
+  booted.core.advertise = advertised_;
+  booted.core.networks = options.networks;
+  booted.core.system_of = options.system_of;
+  core_ = std::make_unique<NodeCore>(std::move(booted.core), booted.config, clock_.now(), Clock::wall_now());
+  for (Binding& binding : bindings) {
+    const bool is_advertised = std::find(advertised_.begin(), advertised_.end(), binding.at) != advertised_.end();
+    sockets_.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
+      call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
+    });
+    streams_->accept_from(std::move(binding.acceptor));
+  }
+  return success();
+}
+
+Fallible<void> Runtime::begin(const RuntimeOptions& options, Boot& booted) {
+  call([&](NodeCore& core, Instant now) { return core.start(now); });
+  BOOST_OUTCOME_TRYV(check_supported("this cluster", core_->verdicts().features()));
+  if (booted.bootstrap && !closed_) {
+    call([&](NodeCore& core, Instant now) { return core.bootstrap(now, options.parameters); });
   }
   // The only key there is of a cluster that nobody is in yet: without it on disk there is no cluster.
-  if (booted.bootstrap && urgent.failure()) return fail("no cluster was started: " + urgent.failure()->message);
-  for (const HostPort& name : booted.named_seeds) resolver->add(name);
+  if (booted.bootstrap && urgent_.failure()) return fail("no cluster was started: " + urgent_.failure()->message);
+  for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
-  if (const std::string problem = tags.problem(); !problem.empty()) tell_error(problem);
-  features_told = core->verdicts().features();
-  started = true;
+  if (const std::string problem = tags_.problem(); !problem.empty()) tell_error(problem);
+  features_told_ = core_->verdicts().features();
+  started_ = true;
   return success();
 }
 
@@ -101,36 +137,55 @@ Fallible<std::unique_ptr<Runtime>> Runtime::start(asio::io_context& loop, Runtim
   }
   BOOST_OUTCOME_TRYV(check_event_rules(options.events));
   BOOST_OUTCOME_TRY(Boot booted, boot(options, Clock::wall_now()));
-  auto impl = std::make_unique<Impl>(loop, clock, std::move(booted), std::move(on_event), std::move(on_note),
-                                     std::move(on_error));
-  std::unique_ptr<Runtime> out{new Runtime(std::move(impl))};  // from here on, its destructor cleans up
-  out->impl_->event_rules = std::move(options.events);
-  BOOST_OUTCOME_TRYV(out->impl_->open(options, booted));
-  BOOST_OUTCOME_TRYV(out->impl_->begin(options, booted));
+  // From here on, the destructor cleans up.
+  std::unique_ptr<Runtime> out{
+      new Runtime(loop, clock, booted, std::move(on_event), std::move(on_note), std::move(on_error))};
+  out->event_rules_ = std::move(options.events);
+  BOOST_OUTCOME_TRYV(out->open(options, booted));
+  BOOST_OUTCOME_TRYV(out->begin(options, booted));
   return out;
 }
 
 // --- carrying out ---
 
-void Runtime::Impl::carry_out(std::span<const Output> outputs) {
-  urgent.begin_call();
+void Runtime::perform(const Call& call) {
+  QUORUMOR_ASSERT(!in_sink_);
+  in_sink_ = true;
+  if (started_) resume_if_copied();
+  carry_out(call(*core_, clock_.now()));
+  in_sink_ = false;
+  arm();
+}
+
+// Also reports each urgent write to the core, and carries out what follows from it.
+void Runtime::carry_out(std::span<const Output> outputs) {
+  urgent_.begin_command();
+  carry_out_call(outputs);
+  while (const auto written = urgent_.take()) {
+    if (closed_) break;
+    carry_out_call(core_->on_written(clock_.now(), written->what, written->on_disk));
+  }
+}
+
+void Runtime::carry_out_call(std::span<const Output> outputs) {
+  urgent_.begin_call();
   for (const Output& output : outputs) {
-    if (closed) return;  // a sink closed this node
-    if (!urgent.may_send())
+    if (closed_) return;  // a sink closed this node
+    if (!urgent_.may_send())
       hold_back(output);
     else
       std::visit([this](const auto& one) { carry_out_one(one); }, output);
   }
-  if (started && !closed) watch_for_features();
+  if (started_ && !closed_) watch_for_features();
 }
 
-void Runtime::Impl::watch_for_features() {
-  const Features held = core->verdicts().features();
-  const Features added = held & ~std::exchange(features_told, held);
+void Runtime::watch_for_features() {
+  const Features held = core_->verdicts().features();
+  const Features added = held & ~std::exchange(features_told_, held);
   if (added == 0) return;
   if (const auto supported = check_supported("this cluster", added); !supported) {
     // Not rate-limited: the agent stops on this error.
-    return on_error ? on_error(supported.error().message) : note(supported.error().message);
+    return on_error_ ? on_error_(supported.error().message) : note(supported.error().message);
   }
   for (const std::string& name : feature_names(added)) {
     note("the authority has switched on the feature " + name + "; nodes that lack it are refused");
@@ -138,9 +193,9 @@ void Runtime::Impl::watch_for_features() {
 }
 
 // The disk has refused what had to be there before this is said: to the core it looks like a network that failed.
-void Runtime::Impl::hold_back(const Output& output) {
+void Runtime::hold_back(const Output& output) {
   if (std::holds_alternative<Transmit>(output)) {
-    ++counters.datagrams_unsent;
+    ++counters_.datagrams_unsent;
     return;
   }
   const StreamRequest* const request = std::get_if<StreamRequest>(&output);
@@ -150,132 +205,203 @@ void Runtime::Impl::hold_back(const Output& output) {
   StreamRequest close;
   close.action = StreamRequest::Action::close;
   close.id = request->id;
-  streams->carry_out(close);
+  streams_->carry_out(close);
   post([this, id = request->id] {
-    call([&](Instant now) { return core->on_stream(now, id, StreamEvent{}); });  // closed
+    call([&](NodeCore& core, Instant now) { return core.on_stream(now, id, StreamEvent{}); });  // closed
   });
 }
 
-void Runtime::Impl::carry_out_one(const Transmit& transmit) {
-  if (!sockets.send(transmit.to, transmit.datagram)) ++counters.datagrams_unsent;
+void Runtime::carry_out_one(const Transmit& transmit) {
+  if (!sockets_.send(transmit.to, transmit.datagram)) ++counters_.datagrams_unsent;
 }
 
-void Runtime::Impl::carry_out_one(const Event& event) {
-  if (started) return tell(event);
+void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(request); }
+
+void Runtime::carry_out_one(const Event& event) {
+  if (started_) return tell(event);
   post([this, event] { tell(event); });
 }
 
-void Runtime::Impl::tell(const Event& event) {
-  if (closed) return;
+void Runtime::tell(const Event& event) {
+  if (closed_) return;
   if (event.kind == Event::Kind::query && is_own_name(event.topic)) {
-    const OwnAnswer own = answer_own_query(*core, event);
+    const OwnAnswer own = answer_own_query(*core_, event);
     return answer(event, own.status, as_bytes(own.text));
   }
-  if (!on_event) return;
+  if (!on_event_) return;
   const auto told = as_told(event);
   if (!told) return;
   const bool is_query = told->kind == Event::Kind::query;
-  if ((is_query || told->kind == Event::Kind::user_event) && !event_rules.admits(*told)) {
-    ++counters.events_refused;
+  if ((is_query || told->kind == Event::Kind::user_event) && !event_rules_.admits(*told)) {
+    ++counters_.events_refused;
     if (is_query) answer(*told, AnswerStatus::received, {});
     return;
   }
-  on_event(*told, Clock::wall_now());
+  on_event_(*told, Clock::wall_now());
 }
 
-void Runtime::Impl::carry_out_one(const QueryNews& news) {
-  const auto found = queries.find(news.ticket);
-  if (found == queries.end()) return;
-  const QuerySink tell = found->second;  // it may close this node
-  if (news.is_over) queries.erase(found);
-  tell(news);
-}
-
-void Runtime::Impl::carry_out_one(const Persist& persist) {
+void Runtime::carry_out_one(const Persist& persist) {
   // A verdict is true whatever the disk says, so no datagram depends on its write: only the operator waits.
   const bool may_wait = !persist.before_sending || persist.what == Persist::What::verdicts;
-  if (may_wait) return persister->queue(persist.what, persist.bytes);
-  urgent.note(persist.what, persister->write_now(persist.what, persist.bytes));
+  if (may_wait) return persister_->queue(persist.what, persist.bytes);
+  urgent_.note(persist.what, persister_->write_now(persist.what, persist.bytes));
 }
 
-void Runtime::Impl::note(const std::string& line) {
-  if (on_note && limiter.admit(line, clock.now())) on_note(line);
+void Runtime::note(const std::string& line) {
+  if (on_note_ && limiter_.admit(line, clock_.now())) on_note_(line);
 }
 
-void Runtime::Impl::tell_error(const std::string& line) {
-  if (!on_error) return note(line);
-  if (limiter.admit(line, clock.now())) on_error(line);
+void Runtime::tell_error(const std::string& line) {
+  if (!on_error_) return note(line);
+  if (limiter_.admit(line, clock_.now())) on_error_(line);
 }
 
 // --- time ---
 
-void Runtime::Impl::resume_if_copied() {
+void Runtime::post(std::function<void()> then) {
+  asio::post(loop_, [weak = std::weak_ptr<char>(alive_), then = std::move(then)] {
+    if (weak.lock()) then();
+  });
+}
+
+void Runtime::resume_if_copied() {
   const WallTime wall = Clock::wall_now();
-  if (!resumes.look(clock.now(), wall)) return;
+  if (!resumes_.look(clock_.now(), wall)) return;
   ByteArray<32> entropy;
   system_random(entropy);
   note(
       "the clock has moved while this process stood still, or somebody has set it: this node goes on as a new process");
-  call_now([&](Instant now) { return core->resume(now, wall, entropy); });
+  carry_out(core_->resume(clock_.now(), wall, entropy));
 }
 
-void Runtime::Impl::arm() {
-  if (closed) return;
-  Instant next = wall_due;
-  if (const auto deadline = core->next_deadline()) next = std::min(next, *deadline);
+void Runtime::arm() {
+  if (closed_) return;
+  Instant next = wall_due_;
+  if (const auto deadline = core_->next_deadline()) next = std::min(next, *deadline);
   // A deadline that moved to later is met by a timer that fires too early and is armed again: one system call
   // instead of one for each datagram.
-  if (armed && *armed <= next) return;
-  armed = next;
-  timer.expires_at(clock.to_steady(next));
-  timer.async_wait([this, weak = std::weak_ptr<char>(alive)](const boost::system::error_code& error) {
+  if (armed_ && *armed_ <= next) return;
+  armed_ = next;
+  timer_.expires_at(clock_.to_steady(next));
+  timer_.async_wait([this, weak = std::weak_ptr<char>(alive_)](const boost::system::error_code& error) {
     if (!error && weak.lock()) on_timer();
   });
 }
 
-void Runtime::Impl::on_timer() {
-  if (closed) return;
-  armed.reset();
-  Instant now = clock.now();
-  if (now >= wall_due) {
-    wall_due = now + kWallInterval;
-    core->set_wall_clock(now, Clock::wall_now());
+void Runtime::on_timer() {
+  if (closed_) return;
+  armed_.reset();
+  Instant now = clock_.now();
+  if (now >= wall_due_) {
+    wall_due_ = now + kWallInterval;
+    core_->set_wall_clock(now, Clock::wall_now());
     watch_for_clones();
-    watch_for_floods();
-    if (closed) return;
+    floods_.look(now, *core_, [this](const std::string& line) { note(line); });
+    if (closed_) return;
   }
-  const auto deadline = core->next_deadline();
+  const auto deadline = core_->next_deadline();
   if (!deadline || now < *deadline) return arm();
   // After a pause the answers to our probes wait in the sockets: they are heard before anybody is judged for silence.
   if (now - *deadline >= kLate) {
-    for (const auto& socket : sockets.all()) {
+    for (const auto& socket : sockets_.all()) {
       for (int i = 0; i < kLateBatches && socket->drain() == UdpSocket::Drained::more; ++i) {
       }
     }
   }
-  call([this](Instant at) { return core->on_timer(at); });
+  call([&](NodeCore& core, Instant at) { return core.on_timer(at); });
+}
+
+// --- commands ---
+
+void Runtime::join(std::vector<std::string> endpoints) {
+  if (closed_) return;
+  if (in_sink_) return post([this, endpoints] { join(endpoints); });
+  std::vector<Endpoint> numeric;
+  std::vector<HostPort> named;
+  for (const std::string& text : endpoints) {  // one at a time: a bad one keeps no good one out
+    if (const auto sorted = sort_seeds({text}, numeric, named); !sorted) note(sorted.error().message);
+  }
+  if (!numeric.empty()) call([&](NodeCore& core, Instant now) { return core.join(now, numeric); });
+  for (const HostPort& name : named) resolver_->add(name);
+}
+
+Fallible<void> Runtime::renew() {
+  BOOST_OUTCOME_TRY(const auto bundle, directory_.bundle());
+  if (!bundle || bundle->cluster() != cluster_) {
+    return fail("the credential in " + directory_.path().string() +
+                " is gone or of another cluster; install the right one");
+  }
+  BOOST_OUTCOME_TRYV(
+      command(kInForce, [&](NodeCore& core, Instant now) { return core.endorse(now, bundle->endorsements); }));
+  const Introducers told = bundle->told();
+  call([&](NodeCore& core, Instant now) {
+    return core.tell_members(now, told.members, wall_from_seconds(told.told_at));
+  });
+  BOOST_OUTCOME_TRYV(
+      command(kInForce, [&](NodeCore& core, Instant now) { return core.renew(now, bundle->credential); }));
+  std::vector<std::string> notes;
+  const auto former = std::exchange(introducers_, usable_introducers(told, notes));
+  if (introducers_ == former) return success();
+  for (const std::string& line : notes) note(line);
+  join(introducers_);
+  return success();
+}
+
+void Runtime::tell_tags() {
+  if (in_sink_) return post([this] { tell_tags(); });
+  const ByteVector metadata = tags_.metadata();
+  call([&](NodeCore& core, Instant now) -> std::span<const Output> {
+    QUORUMOR_ASSERT(core.set_metadata(now, metadata));  // OwnTags has checked its size
+    return {};
+  });
+}
+
+void Runtime::when_verdicts_stored(Completion done) {
+  persister_->when_written(Persist::What::verdicts, [done = std::move(done)](const Fallible<void>& written) {
+    done(written ? written : fail(std::string(kInForce) + ": " + written.error().message));
+  });
+}
+
+void Runtime::write_before_members(std::function<Fallible<void>()> write) {
+  persister_->write_before(Persist::What::members, std::move(write));
+}
+
+DriverCounters Runtime::counters() const {
+  DriverCounters out = counters_;
+  for (const auto& socket : sockets_.all()) out.datagrams_lost += socket->lost();
+  return out;
+}
+
+std::size_t Runtime::open_streams() const { return streams_->open(); }
+
+// The process that continues tells all members, by a signed event under a reserved name (event_name.h).
+void Runtime::watch_for_clones() {
+  const std::uint64_t outbid = core_->stats().clones_outbid;
+  if (std::exchange(clones_told_, outbid) == outbid) return;
+  if (const auto told = send_event(kClonedName, {}, 5min, EventPolicy::origin_signed); !told) {
+    note("an earlier process used this identity too, and the others were not told: " + told.error().message);
+  }
 }
 
 // --- the end ---
 
-void Runtime::Impl::close() {
-  if (closed) return;
-  closed = true;
-  queries.clear();
-  timer.cancel();
-  for (const auto& socket : sockets.all()) socket->close();
-  if (streams) streams->close();
-  if (resolver) resolver->close();
-  if (tag_writer) tag_writer->close();
-  if (persister) {
-    persister->close();
-    if (core && started) {
-      const ByteVector members = encode_members(cluster, core->snapshot());
-      static_cast<void>(persister->write_now(Persist::What::members, members));  // it tells by itself
+void Runtime::close() {
+  if (closed_) return;
+  mark_closed();
+  timer_.cancel();
+  for (const auto& socket : sockets_.all()) socket->close();
+  if (streams_) streams_->close();
+  if (resolver_) resolver_->close();
+  if (tag_writer_) tag_writer_->close();
+  if (persister_) {
+    persister_->close();
+    if (core_ && started_) {
+      const ByteVector members = encode_members(cluster_, core_->snapshot());
+      static_cast<void>(persister_->write_now(Persist::What::members, members));  // it tells by itself
     }
   }
-  helper.stop();
-  lock.reset();
+  helper_.stop();
+  lock_.reset();
 }
 
 }  // namespace quorumor

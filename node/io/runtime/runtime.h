@@ -5,13 +5,18 @@
 // exception: only the answer to the command waits for them (`when_verdicts_stored`).
 #pragma once
 
-#include "node/core/core.h"
+#include "base/rate_limiter.h"
+#include "node/core/resume_watch.h"
+#include "node/io/clock.h"
+#include "node/io/dns/name_lookup.h"
 #include "node/io/dns/seed_resolver.h"
-#include "node/io/driver_counters.h"
-#include "node/io/runtime/disk_trouble.h"
-#include "node/io/runtime/event_rules.h"
-#include "node/io/runtime/own_tags.h"
-#include "node/io/store/state_directory.h"
+#include "node/io/runtime/driver.h"
+#include "node/io/runtime/flood_watch.h"
+#include "node/io/runtime/member_addresses.h"
+#include "node/io/runtime/persister.h"
+#include "node/io/runtime/tag_writer.h"
+#include "node/io/runtime/urgent_writes.h"
+#include "node/io/udp/udp_sockets.h"
 
 #include <boost/asio/io_context.hpp>
 #include <functional>
@@ -19,6 +24,9 @@
 #include <vector>
 
 namespace quorumor {
+
+struct Boot;
+class Streams;
 
 struct RuntimeOptions {
   std::filesystem::path directory;       // NODEDIR
@@ -36,7 +44,14 @@ struct RuntimeOptions {
   std::string release{};  // stated to other members; empty: the library's version
 };
 
-class Runtime {
+// Fails unless this release supports all these features. `needed_by` is the subject of the message.
+Fallible<void> check_supported(std::string_view needed_by, Features features);
+
+// The `without_disk` (Runtime::command) of a record that the authority has signed.
+inline constexpr const char* kInForce =
+    "it is in force and is told to others, but a restart of this node would forget it";
+
+class Runtime final : public Driver {
  public:
   using EventSink = std::function<void(const Event& event, WallTime at)>;  // called on the loop's thread
   using NoteSink = std::function<void(const std::string& line)>;           // operator-facing notes (rate-limited)
@@ -50,44 +65,30 @@ class Runtime {
   // stated otherwise they may call any function here except the destructor. Without `on_error`, errors go to `on_note`.
   static Fallible<std::unique_ptr<Runtime>> start(boost::asio::io_context& loop, RuntimeOptions options,
                                                   EventSink on_event, NoteSink on_note, ErrorSink on_error = {});
-  ~Runtime();  // closes
+  ~Runtime() override { close(); }
 
-  // Call all of these on the loop's thread (or while the loop does not run).
-  void join(std::vector<std::string> endpoints);  // HOST:PORT; an unusable address becomes a note
-  void leave();                                   // Event::left follows
-  // Sends an event to every member's application. The failure is one line, with `usage` if no node could send the
-  // event; else the cause is this node's state. Called from a sink, it sends the event after the sink has returned.
-  Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
-                           EventPolicy policy = EventPolicy::origin_signed);
-  // Asks members. `tell` gets every answer and the query's end, perhaps before this function returns, and is then
-  // destroyed, as it is when this node closes; it is called as a sink is. The failure as for `broadcast`. Do not call
-  // from a sink.
-  using QuerySink = std::function<void(const QueryNews& news)>;
-  Fallible<void> ask(Question question, QuerySink tell);
-  // What this node answers to a query that the event sink was told of; see NodeCore. Whoever has a sink must answer.
-  void answer(const Event& query, AnswerStatus status, Bytes payload = {});
-  // Records signed by the authority (content || signature), and the credential that is now in the directory: see
-  // NodeCore. The failure is one line; nothing has changed then, unless the line says so. Do not call from a sink.
-  Fallible<void> revoke(Bytes record);
-  Fallible<void> force_leave(Bytes record);
-  Fallible<void> enable(Bytes record);
-  Fallible<void> endorse(const std::vector<ByteVector>& records);  // may be empty
-  Fallible<void> renew();
+  // Call all other functions on the loop's thread, or while the loop does not run.
+
+  // Calls `make(core, now)`, a command that the core may refuse, and carries out its outputs. If a write fails, the
+  // message begins with `without_disk`, which says what holds then. Do not call from a sink.
+  template <class Make>
+  Fallible<void> command(const char* without_disk, const Make& make) {
+    if (closed_) return fail("this node has ended");
+    if (const auto error = attempt(make)) return fail(to_string(*error));
+    if (urgent_.failure()) return fail(std::string(without_disk) + ": " + urgent_.failure()->message);
+    return success();
+  }
+  void join(std::vector<std::string> endpoints) override;
+  Fallible<void> configure_tags(const Tags& configured) override { return tag_writer_->configure(configured); }
+  Fallible<void> renew() override;
+  void post(std::function<void()> then) override;
+
   // `done` is called once, on the loop's thread, perhaps before the function returns.
   using Completion = std::function<void(const Fallible<void>& result)>;
   // Waits until the verdicts and endorsements in force are on disk. They stay in force if the write fails.
   void when_verdicts_stored(Completion done);
-  // See NodeCore. The failure (also of a write) is one line; nothing has changed then. Do not call from a sink.
-  Fallible<Epoch> rotate(const RotateOptions& options);
-  Fallible<void> retire(Epoch through);
-  Fallible<void> adopt_chain(std::uint64_t name);
-  Fallible<void> forget(std::string_view member);
-  Fallible<StreamId> sync(const NodeId& member);  // NodeCore::syncs reports it under this id once it is over
-  // Every member gets the tags with this node's next claim. On error (one line) nothing has changed. Do not call from a
-  // sink.
-  void change_tags(const TagChanges& changes, Completion done);  // takes effect when the change is on disk
-  Fallible<void> configure_tags(Tags configured);
-  Tags tags() const;
+  // Takes effect when the change is on disk. On error nothing has changed. Do not call from a sink.
+  void change_tags(const TagChanges& changes, Completion done) { tag_writer_->change(changes, std::move(done)); }
   // The `members` file records which events were delivered. A sink that queues events can store its queue first:
   // `write` is called before each write of that file, on any thread, until `close` returns. Its failure fails that
   // write.
@@ -95,26 +96,86 @@ class Runtime {
   // Stops sockets, streams and timers, writes the last snapshot, releases the lock. Idempotent. Queries still work.
   void close();
 
-  const NodeCore& core() const;
-  const StateDirectory& directory() const;  // unlocked, if it is sealed
-  DriverCounters counters() const;
-  std::size_t open_streams() const;
-  const DiskTrouble& disk_trouble() const;
-  std::vector<SeedResolver::View> named_seeds() const;
-  Instant now() const;
-  WallTime wall_now() const;
-  Credential credential() const;  // the credential in force
-  const ClusterId& cluster() const;
-  const std::string& label() const;
-  const std::vector<std::string>& introducers() const;  // the addresses of its bundle that this node joins by
-  // The endpoints that it listens on (port 0 resolved), and those that it advertises.
-  std::vector<Endpoint> listening() const;
-  std::vector<Endpoint> advertised() const;
+  const NodeCore& core() const override { return *core_; }
+  std::vector<Endpoint> listening() const override { return listening_; }
+  DriverCounters counters() const override;
+  std::size_t open_streams() const override;
+  const std::vector<Endpoint>& advertised() const { return advertised_; }
+  const StateDirectory& directory() const { return directory_; }  // unlocked, if it is sealed
+  Tags tags() const { return tags_.in_force(); }
+  const DiskTrouble& disk_trouble() const { return persister_->trouble(); }
+  std::vector<SeedResolver::View> named_seeds() const { return resolver_->views(); }
+  Instant now() const { return clock_.now(); }
+  WallTime wall_now() const override { return Clock::wall_now(); }
+  Credential credential() const { return core_->credential(); }  // the credential in force
+  const ClusterId& cluster() const { return cluster_; }
+  const std::string& label() const { return label_; }
+  // The addresses in this node's bundle that it joins through.
+  const std::vector<std::string>& introducers() const { return introducers_; }
 
  private:
-  struct Impl;
-  explicit Runtime(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  Runtime(boost::asio::io_context& loop, Clock clock, Boot& booted, EventSink on_event, NoteSink on_note,
+          ErrorSink on_error);
+  Fallible<void> open(const RuntimeOptions& options, Boot& booted);
+  Fallible<void> begin(const RuntimeOptions& options, Boot& booted);
+
+  void perform(const Call& call) override;
+  void carry_out(std::span<const Output> outputs);
+  void carry_out_call(std::span<const Output> outputs);
+  void hold_back(const Output& output);
+  void carry_out_one(const Transmit& transmit);
+  void carry_out_one(const StreamRequest& request);
+  void carry_out_one(const Event& event);
+  void carry_out_one(const QueryNews& news) { tell_asker(news); }
+  void carry_out_one(const Persist& persist);
+  void tell(const Event& event);
+  void tell_tags();
+  void note(const std::string& line) override;
+  void tell_error(const std::string& line);
+
+  void resume_if_copied();
+  void arm();
+  void on_timer();
+  void watch_for_clones();
+  void watch_for_features();
+
+  boost::asio::io_context& loop_;
+  Clock clock_;
+  std::optional<FileLock> lock_;
+  StateDirectory directory_;
+  std::string label_;
+  std::vector<std::string> introducers_;
+  ClusterId cluster_;
+  OwnTags tags_;
+  EventSink on_event_;
+  NoteSink on_note_;
+  ErrorSink on_error_;
+  RateLimiter limiter_{RateLimiter::kNotes};
+  DriverCounters counters_;
+
+  HelperThread helper_;
+  UdpSockets sockets_{loop_};
+  std::vector<Endpoint> listening_;
+  std::vector<Endpoint> advertised_;
+  std::shared_ptr<Streams> streams_;
+  MemberAddresses addresses_;
+  std::shared_ptr<Persister> persister_;
+  std::shared_ptr<TagWriter> tag_writer_;
+  UrgentWrites urgent_;
+  NameLookup lookup_{loop_};
+  std::shared_ptr<SeedResolver> resolver_;
+  std::unique_ptr<NodeCore> core_;
+
+  boost::asio::steady_timer timer_{loop_};
+  std::optional<Instant> armed_;
+  Instant wall_due_{};
+  std::uint64_t clones_told_ = 0;
+  Features features_told_ = 0;  // of the orders held
+  FloodWatch floods_;
+  ResumeWatch resumes_;
+  bool started_ = false;  // until then, events wait for the loop
+  // Handlers that may run after this object is destroyed hold a weak pointer to this.
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 }  // namespace quorumor

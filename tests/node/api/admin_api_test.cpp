@@ -1,5 +1,6 @@
 #include "node/api/admin_api.h"
 
+#include "admin_node.h"
 #include "fake_handler.h"
 
 #include "node/api/json/requests.h"
@@ -9,7 +10,9 @@
 #include <boost/json/parse.hpp>
 
 using namespace quorumor;
+using admin_test::AdminNode;
 
+// The node is alone, so a valid request about another member, an old epoch or an unsigned record gets 409.
 TEST_CASE("paths, methods and mistakes") {
   struct Case {
     const char* method;
@@ -26,35 +29,32 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "/v1/metrics?name=x", "", 400, ""},
       {"GET", "/v1/events", "", 200, ""},
       {"GET", "/v1/events?since=0", "", 200, ""},
-      {"POST", "/v1/join", R"({"endpoints":["h:1"]})", 202, ""},
       {"POST", "/v1/leave", "", 202, ""},
       {"POST", "/v1/leave", "{}", 202, ""},
       {"GET", "/v1/keys", "", 200, ""},
       {"POST", "/v1/keys", "", 405, "GET"},
-      {"POST", "/v1/keys/rotate", "", 202, ""},
-      {"POST", "/v1/keys/rotate", R"({"suite":"aes-256-gcm"})", 202, ""},
       {"POST", "/v1/keys/rotate", R"({"suite":"x"})", 400, ""},
       {"GET", "/v1/keys/rotate", "", 405, "POST"},
-      {"POST", "/v1/keys/retire", R"({"through":"1"})", 202, ""},
+      {"POST", "/v1/keys/retire", R"({"through":"1"})", 409, ""},
       {"POST", "/v1/keys/retire", "", 400, ""},
-      {"POST", "/v1/keys/adopt", R"({"chain":"0123456789abcdef"})", 202, ""},
+      {"POST", "/v1/keys/adopt", R"({"chain":"0123456789abcdef"})", 409, ""},
       {"POST", "/v1/keys/adopt", R"({"chain":"0123"})", 400, ""},
       {"GET", "/v1/syncs", "", 200, ""},
       {"POST", "/v1/syncs", "", 405, "GET"},
-      {"POST", "/v1/sync?name=n5", "", 202, ""},
+      {"POST", "/v1/sync?name=n5", "", 409, ""},
       {"POST", "/v1/sync", "", 400, ""},
       {"POST", "/v1/sync?name=n5", "{\"a\":1}", 400, ""},
       {"GET", "/v1/sync?name=n5", "", 405, "POST"},
-      {"POST", "/v1/forget?name=n5", "", 200, ""},
+      {"POST", "/v1/forget?name=n5", "", 409, ""},
       {"POST", "/v1/forget", "", 400, ""},
       {"POST", "/v1/forget?name=n5", "{\"a\":1}", 400, ""},
       {"GET", "/v1/forget?name=n5", "", 405, "POST"},
-      {"POST", "/v1/revoke", R"({"record":"ab"})", 202, ""},
-      {"POST", "/v1/revoke", R"({"record":"ab","endorsements":["cd"]})", 202, ""},
+      {"POST", "/v1/revoke", R"({"record":"ab"})", 409, ""},
+      {"POST", "/v1/revoke", R"({"record":"ab","endorsements":["cd"]})", 409, ""},
       {"POST", "/v1/revoke", R"({"record":"ab","endorsements":[]})", 400, ""},
       {"POST", "/v1/revoke", "", 400, ""},
-      {"POST", "/v1/force-leave", R"({"record":"ab"})", 202, ""},
-      {"POST", "/v1/renew", "", 200, ""},
+      {"POST", "/v1/force-leave", R"({"record":"ab"})", 409, ""},
+      {"POST", "/v1/renew", "", 409, ""},
       {"POST", "/v1/renew", R"({"x":1})", 400, ""},
       {"GET", "/v1/renew", "", 405, "POST"},
       {"POST", "/v1/members", "", 405, "GET"},
@@ -73,7 +73,11 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "http://x/v1/members", "", 404, ""},
       {"GET", "/v1/../v1/members", "", 404, ""},
       {"GET", "/v1/members?state=alive", "", 400, ""},
-      {"GET", "/v1/log", "", 409, ""},  // the fake keeps none
+      {"GET", "/v1/log", "", 409, ""},  // this node keeps none
+      {"GET", "/v1/peers", "", 200, ""},
+      {"GET", "/v1/audit?name=nobody", "", 404, ""},
+      {"POST", "/v1/enable?force=false", R"({"record":"ab"})", 400, ""},
+      {"POST", "/v1/event", R"({"name":"quorumor.cloned"})", 400, ""},
       {"GET", "/v1/history", "", 200, ""},
       {"POST", "/v1/tags", R"({"set":{"role":"web"},"delete":["old"]})", 202, ""},
       {"POST", "/v1/tags", R"({"set":{"role":7}})", 400, ""},
@@ -117,13 +121,13 @@ TEST_CASE("paths, methods and mistakes") {
       {"POST", "/v1/event", "", 400, ""},
       {"POST", "/v1/event", R"({"payload":"x"})", 400, ""},
   };
+  boost::asio::io_context loop{1};
+  AdminNode node(loop, 1);
   for (const Case& c : kCases) {
     CAPTURE(c.method);
     CAPTURE(c.target);
     CAPTURE(c.body);
-    FakeHandler handler;
-    EventRing ring;
-    const AdminAnswer out = answer_admin(handler, ring, {c.method, c.target, c.body});
+    const AdminAnswer out = node.ask(c.method, c.target, c.body);
     CHECK(out.status == c.status);
     CHECK(out.allow == c.allow);
     CHECK(out.follow.has_value() == (c.status == 200 && std::string(c.target).find("events") != std::string::npos));
@@ -134,126 +138,181 @@ TEST_CASE("paths, methods and mistakes") {
       const bool has_error = value.is_object() && value.as_object().contains("error");
       CHECK(has_error == (c.status >= 400));
     }
-    if (c.status >= 400) CHECK(handler.joined.empty());
-    if (c.status >= 400) CHECK(handler.leaves == 0);
+  }
+  CHECK(node.admin->seeds().empty());
+  CHECK(node.leaves == 2);
+}
+
+namespace {
+
+std::string signed_order(const AdminNode& node, SignDomain domain, const ByteVector& content,
+                         const SigningKey& key = test::test_authority(), std::vector<ByteVector> endorsements = {}) {
+  const ByteVector record = join_record(content, key.sign(domain, node.runtime->cluster(), content));
+  return order_json({record, std::move(endorsements)});
+}
+
+struct AdminPair {
+  void meet() {
+    n2.wait_for(Event::Kind::joined);
+    REQUIRE(test::run_until(loop, [this] {
+      return n1.runtime->core().stats().by_state[std::size_t(MemberState::alive)] == 2;
+    }));
+  }
+  boost::asio::io_context loop{1};
+  AdminNode n1{loop, 1}, n2{loop, 2, &n1};
+};
+
+}  // namespace
+
+TEST_CASE("every listed command has a route and a description, and a 404 names them all") {
+  boost::asio::io_context loop{1};
+  AdminNode node(loop, 1);
+  const std::string unknown = node.ask("GET", "/").body;
+  const auto listed = boost::json::parse(node.ask("GET", "/v1/commands").body).as_array();
+  CHECK(listed.size() >= 26);
+  for (const auto& command : listed) {
+    const std::string path = command.at("path").as_string().c_str();
+    CAPTURE(path);
+    CHECK(node.ask("PUT", path).allow == command.at("method").as_string().c_str());
+    CHECK(!command.at("description").as_string().empty());
+    CHECK(unknown.find(" " + path) != std::string::npos);
   }
 }
 
-TEST_CASE("requests reach the agent") {
-  FakeHandler handler;
-  handler.members_json = "[1]";
-  EventRing ring;
-  CHECK(answer_admin(handler, ring, {"GET", "/v1/members", ""}).body == "[1]");
-  CHECK(answer_admin(handler, ring, {"GET", "/v1/status", ""}).body == R"({"joined":true})");
-  answer_admin(handler, ring, {"POST", "/v1/join", R"({"endpoints":["a", "b:2"]})"});
-  CHECK(handler.joined == std::vector<std::string>{"a:7947", "b:2"});
-  answer_admin(handler, ring, {"POST", "/v1/leave", ""});
-  CHECK(handler.leaves == 1);
-  CHECK(answer_admin(handler, ring, {"GET", "/v1/why?name=db-2.x", ""}).body == R"({"name":"n1"})");
-  CHECK(handler.asked == "db-2.x");
-  CHECK(answer_admin(handler, ring, {"GET", "/v1/why?name=nobody", ""}).body ==
-        R"({"error":"this node knows no member 'nobody'"})");
+TEST_CASE("join, sync, force-leave and forget act on the node") {
+  AdminPair c;
+  c.meet();
+  CHECK(c.n1.ask("POST", "/v1/join", R"({"endpoints":[")" + c.n2.address() + R"("]})").status == 202);
+  CHECK(c.n1.admin->seeds() == std::vector{c.n2.address()});
+  CHECK(test::run_until(c.loop, [&] { return c.n1.ask("POST", "/v1/sync?name=n2").status == 202; }));  // 409 while busy
+  CHECK(c.n1.ask("POST", "/v1/forget?name=n2").status == 409);
+  c.n2.runtime->close();
+  const ForceLeave gone{c.n2.runtime->core().id(), c.n2.runtime->core().stats().generation, c.n1.runtime->wall_now()};
+  const std::string order = signed_order(c.n1, SignDomain::force_leave, encode_force_leave(gone));
+  CHECK(c.n1.ask("POST", "/v1/revoke", order).status == 409);
+  CHECK(c.n1.ask("POST", "/v1/force-leave", order).status == 202);
+  CHECK(c.n1.wait_for(Event::Kind::member_left).name == "n2");
+  CHECK(c.n1.ask("POST", "/v1/forget?name=n2").status == 200);
+  CHECK(c.n1.ask("GET", "/v1/why?name=n2").status == 404);
 }
 
-TEST_CASE("an event reaches the agent, and its refusal the client") {
-  FakeHandler handler;
-  EventRing ring;
-  const AdminRequest request{"POST", "/v1/event", R"({"name":"deploy","payload":"v1","ttl_ms":5000})"};
-  CHECK(answer_admin(handler, ring, request).status == 202);
-  REQUIRE(handler.events.size() == 1);
-  CHECK(handler.events[0].name == "deploy");
-  CHECK(as_text(handler.events[0].payload) == "v1");
-  CHECK(handler.events[0].ttl == std::chrono::milliseconds{5000});
-  handler.refusal = misuse("too long");
-  CHECK(answer_admin(handler, ring, request).status == 400);
-  handler.refusal = fail("not joined");
-  const AdminAnswer out = answer_admin(handler, ring, request);
-  CHECK(out.status == 409);
-  CHECK(out.body == R"({"error":"not joined"})");
-  CHECK(handler.events.size() == 1);
+TEST_CASE("an event is sent, and a refusal is 400 for a bad event and 409 for the node's state") {
+  AdminPair c;
+  const char* const event = R"({"name":"deploy","payload":"v1","ttl_ms":50000})";
+  const AdminAnswer early = c.n2.ask("POST", "/v1/event", event);
+  CHECK(early.status == 409);
+  CHECK(early.body == error_json(to_string(BroadcastError::no_ring)));
+  CHECK(c.n1.ask("POST", "/v1/event", R"({"name":"quorumor.x"})").status == 400);
+  CHECK(c.n1.ask("POST", "/v1/event", event).status == 202);
+  const Event sent = c.n1.wait_for(Event::Kind::user_event);
+  CHECK(sent.topic == "deploy");
+  CHECK(as_text(sent.payload) == "v1");
+  CHECK(sent.ttl == 50s);
 }
 
-TEST_CASE("a query reaches the agent as the command line writes it, and its stream ends with it") {
-  FakeHandler handler;
-  EventRing ring;
-  Question question;
-  question.name = "uptime";
-  question.payload = to_vector(as_bytes("short"));
-  question.timeout = std::chrono::milliseconds{2500};
-  question.of = {{"n1", "n2"}, {{"role", {"web", "db"}}}, false};
-  const AdminAnswer out = answer_admin(handler, ring, {"POST", "/v1/query", question_json(question)});
-  REQUIRE(handler.questions.size() == 1);
-  const Question& asked = handler.questions[0];
-  CHECK(asked.name == question.name);
-  CHECK(asked.payload == question.payload);
-  CHECK(asked.timeout == question.timeout);
-  CHECK(asked.of == question.of);
+TEST_CASE("a query is sent as the command line writes it, and its stream ends with it") {
+  boost::asio::io_context loop{1};
+  AdminNode node(loop, 1);
+  const TagChanges changes{{"old", std::nullopt}, {"role", "a \"b\""}};
+  CHECK(node.ask("POST", "/v1/tags", tag_changes_json(changes)).status == 202);
+  CHECK(node.runtime->tags() == Tags{{"role", "a \"b\""}});
+  Question question{
+      0, "uptime", to_vector(as_bytes("short")), 25s, {{"n1", "n2"}, {{"role", {"a \"b\"", "db"}}}, false}};
+  const AdminAnswer out = node.ask("POST", "/v1/query", question_json(question));
+  const Event asked = node.wait_for(Event::Kind::query);
+  CHECK(asked.topic == question.name);
+  CHECK(asked.ttl == question.timeout);
+  CHECK(!asked.wants_acks);
   REQUIRE(out.follow == 1);
-  CHECK(out.lines->is_over());
-  CHECK(out.lines->line(1) == R"({"asked":0,"answered":0,"no_answer":[]})");
+  REQUIRE(test::run_until(loop, [&] { return out.lines->is_over(); }));
+  CHECK(boost::json::parse(out.lines->line(1)).at("payload") == "short");
+  CHECK(out.lines->line(2) == R"({"asked":1,"answered":1,"no_answer":[]})");
+  question.of.tags = {{"role", {"db"}}};
+  CHECK(node.ask("POST", "/v1/query", question_json(question)).lines->line(1) ==
+        R"({"asked":0,"answered":0,"no_answer":[]})");
 }
 
 TEST_CASE("where a stream begins") {
-  FakeHandler handler;
-  EventRing ring(4);
-  CHECK(*answer_admin(handler, ring, {"GET", "/v1/events", ""}).follow == 1);
-  for (int i = 0; i < 6; ++i) ring.add(WallTime{}, some_event());
-  CHECK(*answer_admin(handler, ring, {"GET", "/v1/events", ""}).follow == 7);
-  CHECK(*answer_admin(handler, ring, {"GET", "/v1/events?since=0", ""}).follow == 3);
-  CHECK(*answer_admin(handler, ring, {"GET", "/v1/events?since=4", ""}).follow == 5);
-  CHECK(*answer_admin(handler, ring, {"GET", "/v1/events?since=18446744073709551615", ""}).follow == 3);
-}
-
-TEST_CASE("changes of tags reach the agent as the command line writes them") {
-  FakeHandler handler;
-  const EventRing ring;
-  const TagChanges changes{{"old", std::nullopt}, {"role", "a \"b\""}};
-  CHECK(answer_admin(handler, ring, {"POST", "/v1/tags", tag_changes_json(changes)}).status == 202);
-  CHECK(handler.tag_changes == changes);
+  boost::asio::io_context loop{1};
+  LogRing log(4);
+  AdminNode node(loop, 1, nullptr, &log);
+  CHECK(node.ask("GET", "/v1/log").follow == 1);
+  for (int i = 0; i < 6; ++i) log.add(WallTime{}, LogLevel::info, "note", "", "");
+  CHECK(node.ask("GET", "/v1/log").follow == 7);
+  CHECK(node.ask("GET", "/v1/log?since=0").follow == 3);
+  CHECK(node.ask("GET", "/v1/log?since=4").follow == 5);
+  CHECK(node.ask("GET", "/v1/log?since=18446744073709551615").follow == 3);
 }
 
 TEST_CASE("the log is a stream of its own, and history has both") {
-  FakeHandler handler;
-  EventRing ring;
+  boost::asio::io_context loop{1};
   LogRing log;
-  handler.log_ring = &log;
-  ring.add(WallTime{}, some_event());
+  AdminNode node(loop, 1, nullptr, &log);
+  node.admin->on_event(some_event(), WallTime{});
   log.add(WallTime{}, LogLevel::warning, "note", "a \"b\"", "n2");
   log.add(WallTime{}, LogLevel::debug, "start", "c", "");
-  const AdminAnswer out = answer_admin(handler, ring, {"GET", "/v1/log?since=1", ""});
-  CHECK(out.follow == 2);
-  CHECK(out.lines == &log);
+  CHECK(node.ask("GET", "/v1/log?since=1").lines == &log);
+  CHECK(node.ask("GET", "/v1/events").lines == &node.admin->events());
   CHECK(log.line(1) == R"({"seq":"1","time":"1970-01-01T00:00:00.000Z","level":"warning","event":"note",)"
                        R"("message":"a \"b\"","member":"n2"})");
-  const auto both = boost::json::parse(answer_admin(handler, ring, {"GET", "/v1/history", ""}).body);
+  const auto both = boost::json::parse(node.ask("GET", "/v1/history").body);
   CHECK(both.at("events").as_array().size() == 1);
   CHECK(both.at("log").as_array().size() == 2);
   CHECK(both.at("log").as_array()[1].at("member").is_null());
 }
 
-TEST_CASE("the endorsements of an order are taken with it, and none where there is none") {
-  FakeHandler handler;
-  const EventRing ring;
-  answer_admin(handler, ring, {"POST", "/v1/force-leave", R"({"record":"ab","endorsements":["cd","ef"]})"});
-  CHECK(handler.forced == ByteVector{std::byte{0xab}});
-  CHECK(handler.endorsed == std::vector<ByteVector>{{std::byte{0xcd}}, {std::byte{0xef}}});
-  answer_admin(handler, ring, {"POST", "/v1/revoke", R"({"record":"ab"})"});
-  CHECK(handler.revoked == ByteVector{std::byte{0xab}});
-  CHECK(handler.endorsed.empty());
+TEST_CASE("the order of a standby authority counts only with its endorsement") {
+  AdminPair c;
+  c.meet();
+  Drbg rng = test::make_rng(78);
+  const SigningKey standby = SigningKey::generate(rng);
+  const WallTime now = c.n1.runtime->wall_now();
+  const ByteVector endorsement =
+      sign_endorsement(test::test_authority(), c.n1.runtime->cluster(), {standby.public_key(), now});
+  const ByteVector content = encode_revocation({c.n2.runtime->core().id(), Serial{1}, now, "lost"});
+  CHECK(c.n1.ask("POST", "/v1/revoke", signed_order(c.n1, SignDomain::revocation, content, standby)).status == 409);
+  CHECK(c.n1.ask("POST", "/v1/revoke", signed_order(c.n1, SignDomain::revocation, content, standby, {endorsement}))
+            .status == 202);
+  CHECK(c.n1.wait_for(Event::Kind::member_evicted).name == "n2");
 }
 
-TEST_CASE("a feature order is refused while members are too old, unless it is forced") {
-  FakeHandler handler;
-  const EventRing ring;
-  const auto post = [&](std::string_view target) {
-    return answer_admin(handler, ring, {"POST", target, R"({"record":"ab"})"}).status;
+TEST_CASE("a feature order is refused while the members' versions are unknown, unless it is forced") {
+  AdminPair c;
+  const auto order = [&](Features features) {
+    return signed_order(c.n2, SignDomain::features, encode_feature_order({features, c.n2.runtime->wall_now()}));
   };
-  handler.too_old = fail("too old: n2");
-  CHECK(post("/v1/enable") == 409);
-  CHECK(post("/v1/enable?force=false") == 400);
-  CHECK(handler.enabled.empty());
-  CHECK(post("/v1/enable?force=true") == 202);
-  CHECK(handler.enabled == ByteVector{std::byte{0xab}});
-  handler.too_old.reset();
-  CHECK(post("/v1/enable") == 202);
+  test::check_message(c.n2.ask("POST", "/v1/enable", order(kProtocol2)).body, {"cannot check the members' versions"});
+  test::check_message(c.n2.ask("POST", "/v1/enable?force=true", order(1U << 20)).body, {"this release lacks"});
+  CHECK(c.n2.runtime->core().verdicts().features() == 0);
+  CHECK(c.n2.ask("POST", "/v1/enable?force=true", order(kProtocol2)).status == 202);
+  CHECK(c.n2.runtime->core().verdicts().features() == kProtocol2);
+}
+
+TEST_CASE("a disk that refuses a keymaster's new key: no epoch begins, the node lives on, and the next try works") {
+  AdminPair c;
+  c.meet();
+  test::run_for(c.loop, 1100ms);  // the minimum interval
+  const std::filesystem::path ring = c.n1.runtime->directory().path() / "ring";
+  std::filesystem::remove(ring);
+  std::filesystem::create_directories(ring / "in the way");
+  const AdminAnswer refused = c.n1.ask("POST", "/v1/keys/rotate");
+  CHECK(refused.status == 409);
+  test::check_message(refused.body, {"no epoch has begun", ring.string(), "Is a directory"});
+  CHECK(c.n1.runtime->core().stats().epoch == Epoch{1});
+  CHECK(c.n1.runtime->disk_trouble().failing);
+  CHECK(c.n1.runtime->counters().write_failures == 1);
+  CHECK(c.n1.errors.size() == 1);
+  test::run_for(c.loop, 500ms);
+  CHECK(c.n2.runtime->core().stats().epoch == Epoch{1});
+  c.meet();
+
+  std::filesystem::remove_all(ring);
+  const AdminAnswer rotated = c.n1.ask("POST", "/v1/keys/rotate", R"({"beta":"0.1"})");
+  CHECK(rotated.status == 202);
+  CHECK(rotated.body == rotated_json(Epoch{2}));
+  CHECK(std::filesystem::is_regular_file(ring));  // before anybody has heard of it
+  CHECK_FALSE(c.n1.runtime->disk_trouble().failing);
+  CHECK(test::run_until(c.loop, [&] { return c.n2.runtime->core().stats().epoch == Epoch{2}; }));
+  CHECK(c.n1.ask("POST", "/v1/keys/retire", R"({"through":"1"})").status == 202);
+  test::check_message(c.n2.ask("POST", "/v1/keys/rotate").body, {"does not have the role keymaster"});
 }

@@ -40,10 +40,10 @@ TEST_CASE("a dead agent's socket is replaced; any other file is in the way") {
     REQUIRE(bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
     close(fd);
   }
-  CHECK(AdminServer::start(world.loop, stale, world.handler, world.ring));
+  CHECK(AdminServer::start(world.loop, stale, world.handler.with(world.ring)));
   const fs::path file = world.directory.path / "file.sock";
   std::ofstream(file) << "precious";
-  const auto refused = AdminServer::start(world.loop, file, world.handler, world.ring);
+  const auto refused = AdminServer::start(world.loop, file, world.handler.with(world.ring));
   REQUIRE(!refused);
   CHECK(refused.error().message.find(file.string()) != std::string::npos);
   CHECK(fs::file_size(file) == 8);
@@ -215,8 +215,8 @@ TEST_CASE("a request that waits for the disk is answered with the write's result
   CHECK(other.ask(get("/v1/status")).status() == 200);
   tags.receive();
   CHECK(tags.received.empty());
-  world.handler.waiting[0](success());
-  world.handler.waiting[1](fail("no space"));
+  world.handler.waiting[0]({202, "{}"});
+  world.handler.waiting[1](admin_error(409, "no space"));
   CHECK(tags.answer().status() == 202);
   CHECK(order.answer().status() == 409);
   CHECK(tags.ask(get("/v1/status")).status() == 200);
@@ -229,7 +229,7 @@ TEST_CASE("a request whose disk does not answer gets one error, and its late res
   world.handler.is_disk_slow = true;
   Client client(world);
   CHECK(client.ask(post("/v1/tags", R"({"set":{"a":"b"}})")).status() == 503);
-  world.handler.waiting.at(0)(success());
+  world.handler.waiting.at(0)({202, "{}"});
   REQUIRE(client.wait_closed());
   CHECK(client.received.find("202") == std::string::npos);
 }

@@ -1,7 +1,10 @@
-// A stand-in for the agent behind the admin API: remembers what it was asked.
+// A stand-in for the node behind the admin socket, for tests of the transport. It parses each request with the real
+// table, runs no handler, and gives one answer of each shape: a body, an endless stream, a stream that ends, and a
+// deferred answer.
 #pragma once
 
-#include "node/api/admin_api.h"
+#include "node/api/admin_server.h"
+#include "node/api/event_log.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
 
@@ -9,113 +12,47 @@
 
 namespace quorumor {
 
-struct FakeHandler final : AdminHandler {
-  std::string members() override { return members_json; }
-  std::string status() override { return R"({"joined":true})"; }
-  std::string metrics() override { return "quorumor_joined 1"; }
-  const LogRing* log() override { return log_ring; }
-  std::string peers() override { return R"({"peers":[]})"; }
-  std::string syncs() override { return R"({"syncs":[]})"; }
-  Fallible<std::string> sync(std::string_view member) override {
-    if (refusal) return *refusal;
-    asked = member;
-    return std::string(R"({"stream":"1"})");
-  }
-  Fallible<std::string> why(std::string_view member) override {
-    asked = member;
-    if (member == "nobody") return fail("this node knows no member 'nobody'");
-    return std::string(R"({"name":"n1"})");
-  }
-  Fallible<std::string> audit(std::string_view member) override {
-    asked = member;
-    return std::string(R"({"why":{}})");
-  }
-  void join(std::vector<std::string> endpoints) override { joined = std::move(endpoints); }
-  void leave() override {
-    ++leaves;
-    if (on_leave) on_leave();
+struct FakeHandler {
+  // This object and `events` must outlive the server.
+  AdminHandler with(const EventRing& events) {
+    return [this, &events](const AdminRequest& request) { return answer(events, request); };
   }
 
-  Fallible<void> broadcast(const EventOrder& order) override {
-    if (refusal) return *refusal;
-    events.push_back(order);
-    return success();
-  }
-
-  Fallible<std::shared_ptr<const LineRing>> ask(Question question) override {
-    if (refusal) return *refusal;
-    questions.push_back(std::move(question));
-    const auto lines = std::make_shared<AnswerLines>();
-    QueryNews end;
-    end.is_over = true;
-    lines->add(end);
-    return std::shared_ptr<const LineRing>(lines);
-  }
-
-  Fallible<void> revoke(Bytes record) override { return take(revoked, record); }
-  Fallible<void> force_leave(Bytes record) override { return take(forced, record); }
-  Fallible<void> enable(Bytes record) override { return take(enabled, record); }
-  Fallible<void> check_members_support(Bytes) override { return too_old ? Fallible<void>(*too_old) : success(); }
-  Fallible<void> endorse(const std::vector<ByteVector>& records) override {
-    endorsed = records;
-    return success();
-  }
-  std::string keys() override { return R"({"epochs":[]})"; }
-  Fallible<Epoch> rotate(const RotateOptions& options) override {
-    if (refusal) return *refusal;
-    rotated = options;
-    return Epoch{2};
-  }
-  Fallible<void> retire(Epoch through) override {
-    if (refusal) return *refusal;
-    retired = through;
-    return success();
-  }
-  Fallible<void> adopt_chain(std::uint64_t name) override {
-    if (refusal) return *refusal;
-    adopted = name;
-    return success();
-  }
-  Fallible<void> forget(std::string_view member) override {
-    if (refusal) return *refusal;
-    asked = member;
-    return success();
-  }
-  void when_verdicts_stored(Done done) override {
-    if (is_disk_slow) return waiting.push_back(std::move(done));
-    done(success());
-  }
-  void change_tags(const TagChanges& changes, Done done) override {
-    if (refusal) return done(*refusal);
-    tag_changes = changes;
-    when_verdicts_stored(std::move(done));
-  }
-  Fallible<std::string> renew() override {
-    if (refusal) return *refusal;
-    return std::string(R"({"serial":"7"})");
-  }
-  Fallible<void> take(ByteVector& into, Bytes record) {
-    if (refusal) return *refusal;
-    into = to_vector(record);
-    return success();
+  AdminAnswer answer(const EventRing& events, const AdminRequest& request) {
+    if (const auto parsed = parse_admin_request(request); !parsed) return parsed.error();
+    const std::string_view target = request.target;
+    if (target == "/v1/members") return {200, members_json};
+    if (target.starts_with("/v1/events")) {
+      const std::size_t mark = target.find('=');
+      if (mark == std::string_view::npos) return {.follow = events.newest() + 1, .lines = &events};
+      return {.follow = events.next_after(std::stoull(std::string(target.substr(mark + 1)))), .lines = &events};
+    }
+    if (request.method == "GET") return {200, R"({"joined":true})"};
+    if (refuses) return admin_error(409, "the node refuses");
+    if (target == "/v1/query") {
+      const auto lines = std::make_shared<AnswerLines>();
+      QueryNews end;
+      end.is_over = true;
+      lines->add(end);
+      return {.follow = 1, .lines = lines.get(), .kept = lines};
+    }
+    if (is_disk_slow) {
+      waiting.push_back(request.later);
+      return {.is_deferred = true};
+    }
+    if (target == "/v1/join") joined = parse_join(request.body).value();
+    if (target == "/v1/leave") {
+      ++leaves;
+      if (on_leave) on_leave();
+    }
+    return {202, R"({"accepted":true})"};
   }
 
   std::string members_json = "[]";
-  TagChanges tag_changes;
-  bool is_disk_slow = false;
-  std::vector<Done> waiting;  // for the slow disk
-  const LogRing* log_ring = nullptr;
-  ByteVector revoked, forced, enabled;
-  std::optional<Failure> too_old;
-  std::vector<ByteVector> endorsed;
-  std::optional<RotateOptions> rotated;
-  Epoch retired;
-  std::uint64_t adopted = 0;
-  std::vector<EventOrder> events;
-  std::vector<Question> questions;
-  std::optional<Failure> refusal;
+  bool refuses = false;                                          // every POST
+  bool is_disk_slow = false;                                     // every POST is deferred
+  std::vector<std::function<void(const AdminAnswer&)>> waiting;  // for the slow disk
   std::vector<std::string> joined;
-  std::string asked;  // why, forget
   int leaves = 0;
   std::function<void()> on_leave;
 };

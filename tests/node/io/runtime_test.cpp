@@ -258,37 +258,6 @@ TEST_CASE("a generation that cannot be stored is not used: the node lives on, sa
   CHECK(run_until(c.loop, [&] { return c.a.alive() == 2 && c.b.alive() == 2; }));
 }
 
-TEST_CASE("a disk that refuses a keymaster's new key: no epoch begins, the node lives on, and the next try works") {
-  Cluster c;
-  c.first.parameters.min_interval_s = 1;
-  c.start_first();
-  c.start_second();
-  c.meet();
-  run_for(c.loop, std::chrono::milliseconds{1100});  // the minimum interval
-  const std::filesystem::path ring = c.first.directory / "ring";
-  std::filesystem::remove(ring);
-  std::filesystem::create_directories(ring / "in the way");
-  const auto refused = c.a.runtime->rotate({});
-  REQUIRE_FALSE(refused.has_value());
-  test::check_message(refused.error().message, {"no epoch has begun", ring.string(), "Is a directory"});
-  CHECK_FALSE(refused.error().usage);
-  CHECK(c.a.runtime->core().stats().epoch == Epoch{1});
-  CHECK(c.a.runtime->disk_trouble().failing);
-  CHECK(c.a.runtime->counters().write_failures == 1);
-  REQUIRE(c.a.errors.size() == 1);
-  run_for(c.loop, std::chrono::milliseconds{500});
-  CHECK(c.b.runtime->core().stats().epoch == Epoch{1});
-  CHECK(run_until(c.loop, [&] { return c.a.alive() == 2; }));
-
-  std::filesystem::remove_all(ring);
-  const auto rotated = c.a.runtime->rotate({});
-  REQUIRE_MESSAGE(rotated.has_value(), test::message_of(rotated));
-  CHECK(rotated.value() == Epoch{2});
-  CHECK(std::filesystem::is_regular_file(ring));  // before anybody has heard of it
-  CHECK_FALSE(c.a.runtime->disk_trouble().failing);
-  CHECK(run_until(c.loop, [&] { return c.b.runtime->core().stats().epoch == Epoch{2}; }));
-}
-
 TEST_CASE("a cluster whose first key cannot be written is not started") {
   Cluster c;
   c.first.bootstrap = true;

@@ -1,0 +1,78 @@
+#include "node/io/runtime/driver.h"
+
+#include "node/io/runtime/event_name.h"
+#include "node/io/runtime/own_queries.h"
+
+#include <string>
+
+namespace quorumor {
+
+Failure to_failure(BroadcastError error, std::size_t payload) {
+  std::string text = to_string(error);
+  if (error == BroadcastError::too_large) text += "; this one has " + std::to_string(payload);
+  const bool usage =
+      error == BroadcastError::bad_name || error == BroadcastError::too_large || error == BroadcastError::bad_ttl;
+  return {std::move(text), usage};
+}
+
+void Driver::leave() {
+  if (in_sink_) return post([this] { leave(); });
+  call([](NodeCore& core, Instant now) { return core.leave(now); });
+}
+
+Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
+                                 EventPolicy policy) {
+  BOOST_OUTCOME_TRYV(check_application_name(name));
+  BOOST_OUTCOME_TRYV(check_own_event(event_rules_, name, policy));
+  return send_event(name, payload, ttl, policy);
+}
+
+Fallible<void> Driver::send_event(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
+                                  EventPolicy policy) {
+  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, payload.size(), ttl, policy);
+  if (!error && in_sink_) {
+    post([this, name = std::string(name), bytes = to_vector(payload), ttl, policy] {
+      const auto sent = send_event(name, bytes, ttl, policy);
+      if (!sent) note("event " + name + " was not sent: " + sent.error().message);
+    });
+  } else if (!error) {
+    error = attempt([&](NodeCore& core, Instant now) { return core.broadcast(now, name, payload, ttl, policy); });
+  }
+  if (error) return to_failure(*error, payload.size());
+  return success();
+}
+
+void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
+  if (in_sink_) return post([this, query, status, bytes = to_vector(payload)] { answer(query, status, bytes); });
+  call([&](NodeCore& core, Instant now) { return core.answer(now, query, status, payload); });
+}
+
+Fallible<void> Driver::ask(Question question, QuerySink sink) {
+  if (question.name != kRoundTripQuery) {
+    BOOST_OUTCOME_TRYV(check_application_name(question.name));
+  }
+  if (closed_) return fail("this node has ended");
+  question.ticket = next_ticket_++;
+  queries_[question.ticket] = std::move(sink);
+  const auto error = attempt([&](NodeCore& core, Instant now) { return core.ask(now, question); });
+  if (!error) return success();
+  queries_.erase(question.ticket);
+  if (*error != BroadcastError::too_large) return to_failure(*error, question.payload.size());
+  return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
+                " bytes together at most");
+}
+
+void Driver::tell_asker(const QueryNews& news) {
+  const auto found = queries_.find(news.ticket);
+  if (found == queries_.end()) return;
+  const QuerySink sink = found->second;  // it may close this node
+  if (news.is_over) queries_.erase(found);
+  sink(news);
+}
+
+void Driver::mark_closed() {
+  closed_ = true;
+  queries_.clear();
+}
+
+}  // namespace quorumor

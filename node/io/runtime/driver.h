@@ -1,0 +1,91 @@
+// An application's commands to a running core. They are the same for the real runtime (runtime.h) and for a simulated
+// machine (sim/embed): a subclass only provides the core, carries out its outputs, and runs deferred work.
+//
+// The core is not reentrant, and sinks run while its outputs are carried out. So a command from a sink is either
+// deferred until the sink has returned, or not allowed; each function says which. Not thread-safe.
+#pragma once
+
+#include "base/failure.h"
+#include "base/function_ref.h"
+#include "node/core/core.h"
+#include "node/io/driver_counters.h"
+#include "node/io/runtime/event_rules.h"
+#include "wire/tags.h"
+
+#include <functional>
+#include <map>
+
+namespace quorumor {
+
+Failure to_failure(BroadcastError error, std::size_t payload);
+
+class Driver {
+ public:
+  using QuerySink = std::function<void(const QueryNews& news)>;
+
+  virtual ~Driver() = default;
+
+  // These three are deferred if a sink calls them.
+  void leave();  // Event::left follows
+  // Sends an event to every member's application. The failure has `usage` if no node could send the event; otherwise
+  // the cause is this node's state.
+  Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
+                           EventPolicy policy = EventPolicy::origin_signed);
+  // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
+  void answer(const Event& query, AnswerStatus status, Bytes payload = {});
+  // Sends a query. `sink` gets every answer and the query's end, perhaps before this function returns. It is destroyed
+  // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
+  Fallible<void> ask(Question question, QuerySink sink);
+
+  virtual void join(std::vector<std::string> endpoints) = 0;  // HOST:PORT; an unusable address becomes a note
+  // Replaces the configured tags; members get them with this node's next claim. On error nothing has changed.
+  virtual Fallible<void> configure_tags(const Tags& configured) = 0;
+  // Adopts the credential that an operator has installed. Do not call from a sink.
+  virtual Fallible<void> renew() = 0;
+  // Runs `then` later, outside any sink, unless this object is destroyed first. Any thread may call this.
+  virtual void post(std::function<void()> then) = 0;
+
+  virtual const NodeCore& core() const = 0;
+  virtual std::vector<Endpoint> listening() const = 0;  // with port 0 resolved
+  virtual DriverCounters counters() const = 0;
+  virtual std::size_t open_streams() const = 0;
+  virtual WallTime wall_now() const = 0;
+  bool is_closed() const noexcept { return closed_; }
+
+ protected:
+  using Call = FunctionRef<std::span<const Output>(NodeCore& core, Instant now)>;
+
+  // Calls the core and carries out its outputs. Requires: this node is not closed, and no sink runs.
+  virtual void perform(const Call& call) = 0;
+  virtual void note(const std::string& line) = 0;  // for the operator
+
+  // Every call into the core goes through here. It does nothing after `mark_closed`.
+  void call(const Call& make) {
+    if (!closed_) perform(make);
+  }
+  // A call that the core may refuse. Returns the core's error, if any.
+  template <class Make>
+  auto attempt(const Make& make) {
+    std::optional<typename std::invoke_result_t<Make, NodeCore&, Instant>::error_type> error;
+    call([&](NodeCore& core, Instant now) -> std::span<const Output> {
+      const auto done = make(core, now);
+      if (done) return done.value();
+      error = done.error();
+      return {};
+    });
+    return error;
+  }
+  Fallible<void> send_event(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy);
+  void tell_asker(const QueryNews& news);
+  void mark_closed();
+
+  EventRules event_rules_;
+  bool in_sink_ = false;  // a sink may be running, so the core must not be called
+  bool closed_ = false;
+
+ private:
+  std::map<std::uint64_t, QuerySink> queries_;  // open queries by ticket; at most Queries::kOpenMost
+  std::uint64_t next_ticket_ = 1;
+};
+
+}  // namespace quorumor
