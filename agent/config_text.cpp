@@ -2,6 +2,8 @@
 
 #include "agent/handler_settings.h"
 
+#include "base/text.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -61,14 +63,6 @@ std::string commented(std::string_view text) {
   return out + line + "\n";
 }
 
-// A file's name may hold what a comment may not.
-std::string printable(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-  }
-  return text;
-}
-
 AgentSettings example_settings() {
   AgentSettings out;
   out.dir = "/var/lib/quorumor";
@@ -115,7 +109,7 @@ std::string effective_text(const EffectiveSettings& effective) {
     std::string line = key + " = " + *value;
     line.resize(std::max(kOriginColumn, line.size() + 1), ' ');
     const auto origin = effective.origins.find(table.empty() ? key : std::string(table) + "." + key);
-    out += line + "# " + (origin == effective.origins.end() ? "default" : printable(origin->second)) + "\n";
+    out += line + "# " + (origin == effective.origins.end() ? "default" : one_line(origin->second)) + "\n";
   }
   if (!effective.settings.tags.empty()) out += "\n[tags]\n";
   for (const auto& [key, value] : effective.settings.tags) out += toml_quote(key) + " = " + toml_quote(value) + "\n";

@@ -1,5 +1,7 @@
 #include "agent/log.h"
 
+#include "base/text.h"
+
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
@@ -73,14 +75,6 @@ std::string json_quoted(std::string_view text) {
   return boost::json::serialize(boost::json::string_view(text.data(), text.size()));
 }
 
-std::string one_line(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-  }
-  return out;
-}
-
 }  // namespace
 
 struct Log::Backend {
@@ -118,11 +112,11 @@ void Log::put(LogLevel level, std::string_view key, std::string_view message, st
   if (const std::size_t lost = backend_->take_lost(); lost > 0) {
     put(LogLevel::warning, "suppressed", std::to_string(lost) + " lines are lost, because nobody read this log", {});
   }
-  std::string line = one_line(message);
+  std::string line = one_line(std::string(message));
   if (format_ == LogFormat::journal) line.insert(0, priority(level));
   if (format_ == LogFormat::json) {
     line = "\"event\":" + json_quoted(key) + ",\"message\":" + json_quoted(line);
-    if (!member.empty()) line += ",\"member\":" + json_quoted(one_line(member));
+    if (!member.empty()) line += ",\"member\":" + json_quoted(one_line(std::string(member)));
   }
   backend_->logger.log(to_spdlog(level), spdlog::string_view_t(line.data(), line.size()));
 }

@@ -1,5 +1,7 @@
 #include "agent/reload.h"
 
+#include "base/text.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -10,12 +12,6 @@ std::vector<std::string> missing_in(const std::vector<std::string>& all, const s
   for (const std::string& one : from) {
     if (std::find(all.begin(), all.end(), one) == all.end()) out.push_back(one);
   }
-  return out;
-}
-
-std::string joined_by_commas(const std::vector<std::string>& words) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : ", ") + word;
   return out;
 }
 
@@ -37,11 +33,11 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
 
 std::string to_sentence(const Reload& reload, const AgentSettings& now) {
   std::string out = "configuration read again: log_level is " + now.log_level;
-  if (!reload.join.empty()) out += "; joins by " + joined_by_commas(reload.join) + " too";
+  if (!reload.join.empty()) out += "; joins by " + comma_list(reload.join) + " too";
   if (reload.has_new_tags) out += "; the tags have changed";
   if (reload.has_new_handlers) out += "; handlers: " + std::to_string(now.handlers.size());
   if (!reload.deferred.empty()) {
-    out += "; restart the agent to apply the other changes: " + joined_by_commas(reload.deferred);
+    out += "; restart the agent to apply the other changes: " + comma_list(reload.deferred);
   }
   return out;
 }

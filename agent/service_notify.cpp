@@ -20,34 +20,28 @@ std::string take_variable(const char* name) {
   return out;
 }
 
-// -1 unless the path is one: "/run/..." or "@..." for an abstract name.
-int connect_to(const std::string& path) {
+// Closed unless the path is one: "/run/..." or "@..." for an abstract name.
+Descriptor connect_to(const std::string& path) {
   sockaddr_un address{};
   const bool is_path = path.size() > 1 && path.size() < sizeof address.sun_path && (path[0] == '/' || path[0] == '@');
-  const int fd = is_path ? ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1;
-  if (fd < 0) return -1;
+  if (!is_path) return Descriptor();
+  Descriptor out(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   address.sun_family = AF_UNIX;
   std::memcpy(address.sun_path, path.data(), path.size());
   if (path[0] == '@') address.sun_path[0] = '\0';
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size());
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), size) == 0) return fd;  // NOLINT: the API's way
-  ::close(fd);
-  return -1;
+  if (::connect(out.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0) out.close();
+  return out;
 }
 
 }  // namespace
 
-ServiceNotify::ServiceNotify() {
-  fd_ = connect_to(take_variable("NOTIFY_SOCKET"));
+ServiceNotify::ServiceNotify() : socket_(connect_to(take_variable("NOTIFY_SOCKET"))) {
   const std::string interval = take_variable("WATCHDOG_USEC"), watched = take_variable("WATCHDOG_PID");
-  if (fd_ < 0 || (!watched.empty() && watched != std::to_string(::getpid()))) return;
+  if (!is_wanted() || (!watched.empty() && watched != std::to_string(::getpid()))) return;
   std::int64_t us = 0;
   const auto [end, error] = std::from_chars(interval.data(), interval.data() + interval.size(), us);
   if (error == std::errc{} && us > 1) watchdog_ = std::chrono::microseconds(us / 2);
-}
-
-ServiceNotify::~ServiceNotify() {
-  if (fd_ >= 0) ::close(fd_);
 }
 
 void ServiceNotify::status(const std::string& line) {
@@ -58,7 +52,7 @@ void ServiceNotify::status(const std::string& line) {
 
 void ServiceNotify::send(const std::string& text) const {
   // A manager that takes nothing now is no reason to wait: the next one says the same.
-  if (fd_ >= 0) static_cast<void>(::send(fd_, text.data(), text.size(), MSG_NOSIGNAL));
+  if (is_wanted()) static_cast<void>(::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL));
 }
 
 }  // namespace quorumor

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/time.h"
+#include "pki/files/descriptor.h"
 
 #include <optional>
 #include <string>
@@ -14,11 +15,8 @@ class ServiceNotify {
   // Takes the socket and the watchdog's interval from the environment, and removes them there, so that no program that
   // the agent runs speaks in its name. Requires: no other thread runs yet.
   ServiceNotify();
-  ~ServiceNotify();
-  ServiceNotify(const ServiceNotify&) = delete;
-  ServiceNotify& operator=(const ServiceNotify&) = delete;
 
-  bool is_wanted() const noexcept { return fd_ >= 0; }
+  bool is_wanted() const noexcept { return socket_.is_open(); }
   // How often to call `alive`: half of the time after which the manager would restart the agent. Empty: it does not
   // watch.
   std::optional<Duration> watchdog() const noexcept { return watchdog_; }
@@ -32,7 +30,7 @@ class ServiceNotify {
  private:
   void send(const std::string& text) const;
 
-  int fd_ = -1;  // connected; never blocks
+  Descriptor socket_;  // connected; never blocks
   std::optional<Duration> watchdog_;
   std::string told_;
 };

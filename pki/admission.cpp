@@ -1,6 +1,7 @@
 #include "pki/admission.h"
 
 #include "base/suggest.h"
+#include "crypto/identity/request.h"
 #include "pki/times.h"
 
 #include <algorithm>
@@ -70,6 +71,28 @@ Credential credential_of(const LedgerEntry& entry) {
   Credential out = entry;
   if (!out.has_role(kKeymasterRole)) out.draws.reset();
   return out;
+}
+
+Fallible<void> take_request(const std::string& token, Admission& admission) {
+  const auto request = parse_request_token(token);
+  if (request) {
+    admission.key = request.value().key;
+    admission.draw_tip = request.value().tip;
+    return success();
+  }
+  switch (request.error()) {
+    case RequestError::not_a_token:
+      return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");
+    case RequestError::damaged: return fail("the request token is damaged or incomplete; copy the whole line again");
+    case RequestError::bad_key:
+    case RequestError::bad_signature: break;
+  }
+  return fail("the request token is not signed by the key in it, so it is forged; ask the node's owner for the token");
+}
+
+Fallible<void> check_label(const std::string& label) {
+  if (is_valid_label(label)) return success();
+  return misuse("--label '" + label + "' is not a valid label; use 1 to 64 characters of a-z, 0-9, '.', '_', '-', '/'");
 }
 
 Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, WallTime now, Rng& rng) {

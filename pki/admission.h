@@ -36,6 +36,9 @@ struct Admission {
   Introducers told;  // what the node needs for its first join (crypto/identity/introducers.h)
 };
 
+// Verifies a node's request token, and sets the key and the tip of draws from it.
+Fallible<void> take_request(const std::string& token, Admission& admission);
+Fallible<void> check_label(const std::string& label);
 // The entry to put into the ledger, and to issue a credential from. Requires: a valid public key.
 // A new entry may need Ledger::make_room.
 Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng);

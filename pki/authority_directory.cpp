@@ -1,9 +1,15 @@
 #include "pki/authority_directory.h"
 
 #include "base/assert.h"
+#include "base/suggest.h"
 #include "crypto/identity/passphrase.h"
+#include "crypto/identity/record.h"
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
+#include "pki/authority_log.h"
+
+#include <algorithm>
+#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -13,6 +19,7 @@ namespace fs = std::filesystem;
 constexpr const char* kAuthority = "authority";
 constexpr const char* kKey = "key";
 constexpr const char* kLedger = "ledger";
+constexpr const char* kBadClock = "the clock is outside 1970 to 2200; set the clock";
 constexpr std::size_t kSmallFileMax = 4096;  // the description, and the key sealed or not
 
 // A new authority's directory, or why there cannot be one here.
@@ -33,24 +40,33 @@ Fallible<void> make_place(const fs::path& path) {
   return success();
 }
 
-std::optional<Failure> check_label(const std::string& label) {
-  if (is_valid_label(label)) return std::nullopt;
-  return misuse("--label '" + label + "' is not a valid label; use 1 to 64 characters of a-z, 0-9, '.', '_', '-', '/'");
+// Of an id whose name went to another key. The ledger has no entry of it any more: by this its successor finds it.
+std::string replaced_reason(const NodeId& successor) { return "replaced by " + to_hex(successor); }
+
+const Revocation* find_replaced_by(const Ledger& ledger, const NodeId& successor) {
+  for (const Revocation& r : ledger.revocations()) {
+    if (r.reason == replaced_reason(successor)) return &r;
+  }
+  return nullptr;
+}
+
+// Covers every serial up to now. `entry` may be nothing: an id that the ledger does not know.
+Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std::string& reason, WallTime now) {
+  Revocation out;
+  out.id = id;
+  out.serial = Serial{static_cast<std::uint64_t>(std::max<std::int64_t>(unix_seconds(now), 0))};
+  if (entry != nullptr) out.serial = std::max(out.serial, entry->serial);
+  out.at = wall_from_seconds(unix_seconds(now));
+  out.reason = reason;
+  return out;
 }
 
 }  // namespace
 
-AuthorityDirectory::AuthorityDirectory(fs::path path, AuthorityDescription description)
-    : path_(std::move(path)),
-      label_(std::move(description.label)),
-      public_key_(description.key),
-      authorities_(std::move(description.authorities)),
-      has_shared_secret_(description.has_shared_secret) {}
-
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
                                                         const Passphrase& passphrase, Rng& secret_rng,
                                                         std::optional<SigningKey> given) {
-  if (const auto problem = check_label(label)) return *problem;
+  BOOST_OUTCOME_TRYV(check_label(label));
   BOOST_OUTCOME_TRYV(make_place(path));
   const SigningKey key = given ? std::move(*given) : SigningKey::generate(secret_rng);
   BOOST_OUTCOME_TRY(const auto stored, seal_key(key, passphrase, secret_rng));
@@ -63,14 +79,15 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, co
 Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& path, const std::string& label,
                                                              const AuthorityDirectory& from,
                                                              const Passphrase& passphrase, Rng& secret_rng) {
-  if (const auto problem = check_label(label)) return *problem;
+  BOOST_OUTCOME_TRYV(check_label(label));
   if (from.is_standby()) {
     return misuse(
-        "--from " + from.path_.string() + " is a standby authority of '" + from.label_ +
+        "--from " + from.path_.string() + " is a standby authority of '" + from.own_.label +
         "', whose key cannot start a cluster; leave --from out, or name the authority that was made by `init`");
   }
   // Two ledgers of one cluster would give one name to two keys.
-  if (label == from.label_) return misuse("--label '" + label + "' is the label of " + from.path_.string() + " itself");
+  if (label == from.own_.label)
+    return misuse("--label '" + label + "' is the label of " + from.path_.string() + " itself");
   BOOST_OUTCOME_TRY(auto stored, from.key_file());
   const bool must_open = passphrase.has_value() || !is_passphrase_box(stored.view());
   if (must_open) {
@@ -78,8 +95,9 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
     BOOST_OUTCOME_TRY(stored, seal_key(key, passphrase, secret_rng));
   }
   BOOST_OUTCOME_TRYV(make_place(path));
-  const PublicKey& root = from.public_key_;
-  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), from.has_shared_secret_});
+  const PublicKey& root = from.own_.key;
+  AuthorityDirectory out(path,
+                         {label, root, Authorities(root, make_cluster_id(root, label)), from.own_.has_shared_secret});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), Ledger(out.cluster())));
   return out;
 }
@@ -87,32 +105,30 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
 Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, const SigningKey& key,
                                                          const Passphrase& passphrase, WallTime now,
                                                          Rng& secret_rng) const {
-  Authorities chain = authorities_;
+  Authorities chain = own_.authorities;
   if (chain.full()) {
     return fail(path_.string() + " is the last of a chain of " + std::to_string(kEndorsedMax) +
                 " standby authorities, and no node takes more; endorse from an earlier one");
   }
-  if (now < WallTime{} || now > kEndorsementTimeMax) return fail("the clock is outside 1970 to 2200; set the clock");
+  if (now < WallTime{} || now > kEndorsementTimeMax) return fail(kBadClock);
   BOOST_OUTCOME_TRY(const auto guard, lock());
-  static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto known, ledger());
   BOOST_OUTCOME_TRYV(make_place(path));
   const SigningKey fresh = SigningKey::generate(secret_rng);
   BOOST_OUTCOME_TRY(const auto stored, seal_key(fresh, passphrase, secret_rng));
   const auto signed_for = chain.endorse(sign_endorsement(key, cluster(), {fresh.public_key(), now}));
   QUORUMOR_ASSERT(signed_for == Authorities::Fit::news);
-  AuthorityDirectory out(path, {label_, fresh.public_key(), std::move(chain), has_shared_secret_});
+  AuthorityDirectory out(path, {own_.label, fresh.public_key(), std::move(chain), own_.has_shared_secret});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), known));
   return out;
 }
 
 Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from, WallTime now) const {
-  if (!is_standby() || from.cluster() != cluster() || from.public_key_ == public_key_) {
+  if (!is_standby() || from.cluster() != cluster() || from.own_.key == own_.key) {
     return fail(path_.string() + " holds an authority that is not a standby of " + from.path_.string() +
                 "; give --out another directory");
   }
   BOOST_OUTCOME_TRY(const auto guard, lock());
-  static_cast<void>(guard);
   BOOST_OUTCOME_TRY(const auto newer, from.ledger());
   BOOST_OUTCOME_TRY(const auto older, ledger());
   if (const auto beyond = newer.first_lacking(older, now)) {
@@ -149,13 +165,9 @@ Fallible<FileLock> AuthorityDirectory::lock() const {
 // The description comes last: until it is there, this is no authority. What a failure leaves is taken away
 // again, so that the command can be repeated.
 Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger) const {
-  const std::string lines = ledger.serialize();
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
-  if (written) written = write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
-  if (written) {
-    const std::string text = encode_description(description());
-    written = write_file_atomically(path_ / kAuthority, as_bytes(text), Privacy::secret);
-  }
+  if (written) written = write_ledger(ledger);
+  if (written) written = write_file_atomically(path_ / kAuthority, as_bytes(encode_description(own_)), Privacy::secret);
   if (written) return success();
   std::error_code ignored;
   for (const char* name : {kAuthority, kKey, kLedger}) fs::remove(path_ / name, ignored);
@@ -178,7 +190,7 @@ Fallible<SigningKey> AuthorityDirectory::key(const Passphrase& passphrase) const
   const fs::path file = path_ / kKey;
   BOOST_OUTCOME_TRY(const auto stored, key_file());
   BOOST_OUTCOME_TRY(auto key, open_key(stored.view(), passphrase, file));
-  if (key.public_key() != public_key_) {
+  if (key.public_key() != own_.key) {
     return needs_restore(file.string() + " is not the key that " + (path_ / kAuthority).string() + " names");
   }
   return key;
@@ -198,13 +210,12 @@ Fallible<void> AuthorityDirectory::write_ledger(const Ledger& ledger) const {
 
 Fallible<WipedBytes> AuthorityDirectory::backup() const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
-  static_cast<void>(guard);
   BOOST_OUTCOME_TRY(auto stored, key_file());
   BOOST_OUTCOME_TRY(auto known, ledger());
   if (!is_passphrase_box(stored.view())) {
     BOOST_OUTCOME_TRYV(key(std::nullopt));  // no backup of a damaged key
   }
-  return encode_backup({description(), std::move(stored), std::move(known)});
+  return encode_backup({own_, std::move(stored), std::move(known)});
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file) {
@@ -212,6 +223,208 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
   AuthorityDirectory out(path, read.description);
   BOOST_OUTCOME_TRYV(make_place(path));
   BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger));
+  return out;
+}
+
+// --- decisions ---
+
+template <class T>
+Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& after, WallTime now,
+                                          const Handover<T>& hand_over, const T& what) const {
+  if (after.revocations().size() > kLedgerEntriesMax) {
+    return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) +
+                " revocations, which is its limit; move the nodes to a new cluster label");
+  }
+  Finish finish;
+  if (hand_over) {
+    BOOST_OUTCOME_TRY(finish, hand_over(what));
+  }
+  const bool is_news = before != after;
+  if (is_news) {
+    BOOST_OUTCOME_TRYV(write_ledger(after));
+  }
+  auto finished = finish ? finish() : Fallible<void>(success());
+  if (!is_news) return finished;
+  if (finished) {
+    add_to_authority_log(path_, before, after, now);
+    return finished;
+  }
+  if (const auto undone = write_ledger(before); !undone) {
+    return fail(finished.error().message + "; the ledger still records the decision (" + undone.error().message +
+                "); fix both, then run the same command again");
+  }
+  return finished;
+}
+
+Bundle AuthorityDirectory::issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const {
+  return {root(), label(), issue_credential(key, cluster(), credential_of(entry)), authorities().endorsements(),
+          told.empty() ? ByteVector() : sign_introducers(key, cluster(), entry.id, told)};
+}
+
+Fallible<LedgerEntry> AuthorityDirectory::plan(const Ledger& ledger, const Admission& admission, WallTime now,
+                                               Rng& rng) const {
+  BOOST_OUTCOME_TRY(LedgerEntry entry, plan_admission(ledger, admission, now, rng));
+  if (!own_.has_shared_secret || entry.has_role(kSharedSecretRole)) return entry;
+  if (entry.roles.size() == kRolesMax) {
+    return misuse("a node of a cluster with a shared secret has at most " + std::to_string(kRolesMax - 1) + " roles");
+  }
+  entry.roles.emplace_back(kSharedSecretRole);
+  return entry;
+}
+
+Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
+                                           const Handover<Bundle>& hand_over) const {
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  BOOST_OUTCOME_TRY(const auto entry, plan(known, admission, now, rng));
+  Ledger then = known;
+  if (then.find_id(entry.id) == nullptr) then.make_room(now);
+  then.put(entry);
+  const Bundle bundle = issue(entry, admission.told, key);
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, bundle));
+  return bundle;
+}
+
+Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const SigningKey& key, WallTime now,
+                                               Rng& rng, const Handover<Reissued>& hand_over) const {
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  const LedgerEntry* old = known.find_name(admission.name);
+  if (old == nullptr) return fail("no node has the name '" + admission.name + "' yet; leave --replace out");
+  Ledger then = known;
+  Revocation revocation;
+  bool is_new = false;
+  Admission wanted = admission;
+  if (old->identity == admission.key) {
+    const Revocation* replaced = find_replaced_by(known, old->id);
+    if (replaced == nullptr) {
+      return fail("'" + admission.name + "' belongs to this key already; leave --replace out to renew its credential");
+    }
+    revocation = *replaced;
+  } else {
+    is_new = !known.is_revoked(*old);
+    revocation = make_revocation(old->id, old, is_new ? "" : known.find_revocation(old->id)->reason, now);
+    then.put(revocation);
+    then.forget(old->id);
+    if (!wanted.zone) wanted.zone = old->zone;
+    if (!wanted.roles) wanted.roles = old->roles;
+  }
+  BOOST_OUTCOME_TRY(const auto entry, plan(then, wanted, now, rng));
+  if (is_new) revocation.reason = replaced_reason(entry.id);
+  then.put(revocation);
+  then.put(entry);
+  const Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
+  return out;
+}
+
+AuthorityRecord AuthorityDirectory::sign(const SigningKey& key, const OrderContent& what) const {
+  return sign_record(key, own_.authorities, own_.label, what);
+}
+
+Fallible<void> AuthorityDirectory::write_order(const fs::path& file, const SigningKey& key,
+                                               const OrderContent& what) const {
+  if (!std::visit([](const auto& order) { return is_valid(order); }, what)) return fail(kBadClock);
+  return write_file_atomically(file, encode_record(sign(key, what)), Privacy::open);
+}
+
+Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const {
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  if (const LedgerEntry* entry = known.find_name(word)) return entry->id;
+  if (const auto id = array_from_hex<16>(word)) return *id;
+  std::vector<std::string> names;
+  for (const LedgerEntry& entry : known.entries()) names.push_back(entry.name);
+  const auto near = suggest(word, names);
+  return fail("this authority has admitted no node named '" + word + "'" +
+              (near ? "; did you mean '" + *near + "'?"
+                    : "; give a name of `quorumor authority list`, or an id of `quorumor members --json`"));
+}
+
+Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has_key) const {
+  BOOST_OUTCOME_TRY(const auto id, find_member(admission.name));
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  const LedgerEntry* entry = known.find_id(id);
+  if (entry == nullptr) {
+    return fail("the ledger has no key of " + admission.name + "; admit it with --name, --request and --out");
+  }
+  if (has_key && admission.key != entry->identity) {
+    return fail("the directory holds another key than the ledger has for '" + entry->name +
+                "'; give that node's own directory");
+  }
+  admission.name = entry->name;
+  admission.key = entry->identity;
+  return success();
+}
+
+Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
+                                                     WallTime now, const Handover<AuthorityRecord>& hand_over,
+                                                     bool anew) const {
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  const LedgerEntry* entry = known.find_id(id);
+  const Revocation* before = known.find_revocation(id);
+  const bool is_again = !anew && before != nullptr && (entry == nullptr || known.is_revoked(*entry));
+  const Revocation revocation = is_again ? *before : make_revocation(id, entry, reason, now);
+  if (!is_valid(revocation)) {
+    return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
+                  " printable ASCII characters (and the clock must be right)");
+  }
+  Ledger then = known;
+  then.put(revocation);
+  const AuthorityRecord order = sign(key, revocation);
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order));
+  return order;
+}
+
+Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime now) const {
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  Authorities signers = authorities();
+  signers.endorse_all(evidence.endorsements);
+  Ledger then = known;
+  Learned out;
+  for (const ByteVector& order : evidence.revocations) {
+    if (!is_signed_record(order)) continue;
+    const auto revocation = decode_revocation(content_of(order));
+    if (!revocation || !signers.verify(SignDomain::revocation, content_of(order), signature_of(order))) continue;
+    ++out.verified_revocations;
+    const Revocation* held = then.find_revocation(revocation.value().id);
+    if (held != nullptr && held->serial >= revocation.value().serial) continue;
+    then.put(revocation.value());
+    ++out.revocations;
+  }
+  std::vector<Credential> credentials;
+  for (const ByteVector& each : evidence.credentials) {
+    if (!is_signed_record(each)) continue;
+    auto verified = verify_credential(signers, content_of(each), signature_of(each));
+    if (verified) credentials.push_back(std::move(verified.value().credential));
+  }
+  out.verified_credentials = credentials.size();
+  // Of a name that went from one machine to another, the newest credential has it: the former id is revoked by now.
+  std::sort(credentials.begin(), credentials.end(), [](const Credential& a, const Credential& b) {
+    return std::tie(b.serial, b.id) < std::tie(a.serial, a.id);
+  });
+  for (Credential& credential : credentials) {
+    const LedgerEntry* const held = then.find_id(credential.id);
+    if (held != nullptr && held->serial >= credential.serial) continue;
+    if (held != nullptr && !credential.draws) credential.draws = held->draws;  // only a keymaster's names them
+    const auto is_in_the_way = [&](const LedgerEntry* one) {
+      if (one == nullptr || one->id == credential.id) return false;
+      if (!then.is_revoked(*one) || one->serial > credential.serial) return true;
+      then.forget(NodeId(one->id));
+      return false;
+    };
+    const bool is_new = held == nullptr;
+    if (is_in_the_way(then.find_name(credential.name)) || is_in_the_way(then.find_key(credential.identity)) ||
+        (is_new && !then.has_room(now))) {
+      out.conflicts.push_back(credential.name);
+      continue;
+    }
+    if (is_new) then.make_room(now);
+    then.put(std::move(credential));
+    ++out.credentials;
+  }
+  BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out));
   return out;
 }
 

@@ -56,13 +56,13 @@ class AuthorityDirectory {
   static Fallible<AuthorityDirectory> restore(const std::filesystem::path& path, Bytes backup, const std::string& file);
 
   const std::filesystem::path& path() const noexcept { return path_; }
-  const std::string& label() const noexcept { return label_; }
-  const PublicKey& public_key() const noexcept { return public_key_; }
-  ClusterId cluster() const noexcept { return authorities_.cluster(); }
-  const PublicKey& root() const noexcept { return authorities_.root(); }
-  bool is_standby() const noexcept { return public_key_ != root(); }
+  const std::string& label() const noexcept { return own_.label; }
+  const PublicKey& public_key() const noexcept { return own_.key; }
+  ClusterId cluster() const noexcept { return authorities().cluster(); }
+  const PublicKey& root() const noexcept { return authorities().root(); }
+  bool is_standby() const noexcept { return public_key() != root(); }
   // The root and the standbys from it to this one; for a root, only itself.
-  const Authorities& authorities() const noexcept { return authorities_; }
+  const Authorities& authorities() const noexcept { return own_.authorities; }
   Fallible<bool> is_sealed() const;
 
   Fallible<SigningKey> key(const Passphrase& passphrase) const;
@@ -79,30 +79,38 @@ class AuthorityDirectory {
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
+  // Prepares a renewal: sets the name and the key that the ledger has for `admission.name`, which may be an id. If
+  // `has_key`, the admission's key must be that one.
+  Fallible<void> take_known_key(Admission& admission, bool has_key) const;
   // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
   // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
   // has it as revoked, because the ledger does not know of a pardon: a new record.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
                                    const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
-  // Adds what this ledger lacks, because it is older: the newest credentials that this authority has issued, and its
-  // revocations. Requires: their signatures were verified.
-  struct Learned {
-    std::size_t credentials = 0, revocations = 0;
-    std::vector<std::string> conflicts;  // names that the ledger has given to another id or key since
+  // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
+  // issued, and their revocations. Ignores records with any other signature.
+  struct Evidence {
+    std::vector<ByteVector> endorsements, credentials, revocations;  // signed records from a node's files
   };
-  Fallible<Learned> learn(std::vector<Credential> credentials, const std::vector<Revocation>& revocations,
-                          WallTime now) const;
+  struct Learned {
+    std::size_t verified_credentials = 0, verified_revocations = 0;
+    std::size_t credentials = 0, revocations = 0;  // new to the ledger
+    std::vector<std::string> conflicts;            // names that the ledger has given to another id or key since
+  };
+  Fallible<Learned> learn(const Evidence& evidence, WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
   // authority's.
   AuthorityRecord sign(const SigningKey& key, const OrderContent& what) const;
+  // Signs an order that the ledger does not record (a forced leave or a feature order), and writes it to `file`.
+  Fallible<void> write_order(const std::filesystem::path& file, const SigningKey& key, const OrderContent& what) const;
   // The first three files in one, consistent with each other; as secret as the key that it contains.
   Fallible<WipedBytes> backup() const;
 
  private:
-  AuthorityDirectory(std::filesystem::path path, AuthorityDescription description);
-  AuthorityDescription description() const { return {label_, public_key_, authorities_, has_shared_secret_}; }
+  AuthorityDirectory(std::filesystem::path path, AuthorityDescription own)
+      : path_(std::move(path)), own_(std::move(own)) {}
   Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
-  ByteVector introducers_of(const Admission& admission, const NodeId& id, const SigningKey& key) const;
+  Bundle issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
   Fallible<void> write(Bytes key_file, const Ledger& ledger) const;
@@ -112,10 +120,7 @@ class AuthorityDirectory {
                         const T& what) const;
 
   std::filesystem::path path_;
-  std::string label_;
-  PublicKey public_key_{};
-  Authorities authorities_;
-  bool has_shared_secret_;
+  AuthorityDescription own_;
 };
 
 // Maximum size of a backup: the ledger as a JSON string, and little else.

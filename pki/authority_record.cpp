@@ -1,7 +1,9 @@
 #include "pki/authority_record.h"
 
 #include "crypto/identity/endorsement_list.h"
+#include "crypto/identity/record.h"
 #include "pki/files/file.h"
+#include "pki/handover.h"
 
 namespace quorumor {
 namespace {
@@ -40,13 +42,7 @@ NodeId AuthorityRecord::id() const noexcept {
   return leave != nullptr ? leave->id : NodeId{};
 }
 
-ByteVector AuthorityRecord::rumor() const {
-  ByteVector out(content.size() + signature.size());
-  Writer w(out);
-  w.raw(content);
-  w.raw(signature);
-  return out;
-}
+ByteVector AuthorityRecord::rumor() const { return join_record(content, signature); }
 
 AuthorityRecord sign_record(const SigningKey& authority, const std::string& label, const OrderContent& what) {
   const PublicKey& root = authority.public_key();
@@ -111,9 +107,16 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
 }
 
 Fallible<AuthorityRecord> read_record(const std::string& file) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kAuthorityRecordMax, Privacy::open));
-  if (!bytes) return fail(file + " does not exist");
-  return decode_record(*bytes, file);
+  BOOST_OUTCOME_TRY(const auto bytes, read_existing_file(file, kAuthorityRecordMax, Privacy::open));
+  return decode_record(bytes.view(), file);
+}
+
+Fallible<void> check_order_place(const std::string& path) {
+  BOOST_OUTCOME_TRYV(check_names_file(path));
+  if (!may_exist(path)) return success();
+  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kAuthorityRecordMax, Privacy::open));
+  if (!bytes || decode_record(*bytes, path)) return success();
+  return fail(path + " exists and is not an authority's order; give another name");
 }
 
 }  // namespace quorumor

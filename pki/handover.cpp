@@ -2,9 +2,6 @@
 
 #include "pki/files/file.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <memory>
 #include <system_error>
 
@@ -27,7 +24,7 @@ class StagedFile {
   // A failure speaks of the place that the operator named.
   Fallible<void> stage(Bytes content) {
     BOOST_OUTCOME_TRYV(check_names_file(place_));
-    remove_leftovers(folder(), staged_.filename().string());  // of a process that was killed while it wrote
+    remove_leftovers(folder_of(place_), staged_.filename().string());  // of a process that was killed while it wrote
     auto written = write_file_atomically(staged_, content, Privacy::open);
     is_staged_ = written.has_value();
     if (written) return success();
@@ -43,16 +40,11 @@ class StagedFile {
     if (error) return fail("cannot write " + place_.string() + ": " + error.message());
     is_staged_ = false;
     // It is there, and a crash of the machine at worst takes it back to a command that completes it.
-    const int fd = ::open(folder().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return success();
-    static_cast<void>(::fsync(fd));
-    ::close(fd);
+    static_cast<void>(sync_folder(folder_of(place_)));
     return success();
   }
 
  private:
-  fs::path folder() const { return place_.has_parent_path() ? place_.parent_path() : fs::path("."); }
-
   fs::path place_, staged_;
   bool is_staged_ = false;
 };

@@ -1,6 +1,8 @@
 #include "pki/ledger.h"
 
 #include "base/assert.h"
+#include "base/text.h"
+#include "pki/authority_key.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
 
@@ -8,7 +10,6 @@
 #include <boost/json/value.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <tuple>
 #include <unordered_set>
@@ -60,14 +61,6 @@ std::string line_of(const Item& item) {
   return json::serialize(out) + "\n";
 }
 
-std::optional<std::uint64_t> parse_u64(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  std::uint64_t out = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), out);
-  if (error != std::errc{} || end != text->data() + text->size()) return std::nullopt;
-  return out;
-}
-
 template <class T, class Parse>
 bool take(const json::object& object, std::string_view key, T& out, Parse parse) {
   const auto text = text_at(object, key);
@@ -94,18 +87,18 @@ std::optional<LedgerEntry> parse_entry(std::string_view line) {
   if (!object) return std::nullopt;
   LedgerEntry out;
   const auto same = [](const std::string& text) { return std::optional<std::string>(text); };
-  const auto serial = parse_u64(text_at(*object, "serial"));
+  const auto number = parse_unsigned<std::uint64_t>;
   const bool has_all = take(*object, "id", out.id, array_from_hex<16>) && take(*object, "name", out.name, same) &&
                        take(*object, "zone", out.zone, same) && take_roles(*object, out.roles) &&
-                       take(*object, "key", out.identity, array_from_hex<32>) && serial &&
+                       take(*object, "key", out.identity, array_from_hex<32>) &&
+                       take(*object, "serial", out.serial.value, number) &&
                        take(*object, "not_before", out.not_before, parse_rfc3339) &&
                        take(*object, "not_after", out.not_after, parse_rfc3339);
   if (!has_all) return std::nullopt;
-  out.serial = Serial{*serial};
-  const auto first_draw = parse_u64(text_at(*object, "first_draw"));
-  Digest tip{};
-  if (first_draw && take(*object, "draw_tip", tip, array_from_hex<32>)) {
-    out.draws = DrawOrigin{DrawNumber{*first_draw}, tip};
+  DrawOrigin draws{};
+  if (take(*object, "first_draw", draws.first.value, number) &&
+      take(*object, "draw_tip", draws.tip, array_from_hex<32>)) {
+    out.draws = draws;
   }
   if (line_of(out) != std::string(line) + "\n") return std::nullopt;
   return out;
@@ -115,12 +108,11 @@ std::optional<Revocation> parse_revocation(std::string_view line) {
   const auto object = parse_stored_object(line);
   if (!object) return std::nullopt;
   Revocation out;
-  const auto serial = parse_u64(text_at(*object, "serial"));
   const auto reason = text_at(*object, "reason");
   const bool has_all = take(*object, "revoked", out.id, array_from_hex<16>) &&
-                       take(*object, "at", out.at, parse_rfc3339) && serial && reason;
+                       take(*object, "at", out.at, parse_rfc3339) &&
+                       take(*object, "serial", out.serial.value, parse_unsigned<std::uint64_t>) && reason;
   if (!has_all) return std::nullopt;
-  out.serial = Serial{*serial};
   out.reason = *reason;
   if (!is_valid(out) || line_of(out) != std::string(line) + "\n") return std::nullopt;
   return out;
@@ -168,34 +160,37 @@ bool covers(const Revocation* revocation, const LedgerEntry& entry) noexcept {
   return revocation != nullptr && entry.serial <= revocation->serial;
 }
 
+// The first item whose `field` equals `value`, or nullptr.
+template <class Items, class Field, class Value>
+auto* find_by(Items& items, Field field, const Value& value) noexcept {
+  const auto found = std::find_if(items.begin(), items.end(), [&](const auto& item) { return item.*field == value; });
+  return found == items.end() ? nullptr : &*found;
+}
+
+template <class Item>
+void put_by_id(std::vector<Item>& items, Item item) {
+  Item* const held = find_by(items, &Item::id, item.id);
+  (held != nullptr ? *held : items.emplace_back()) = std::move(item);
+}
+
 Failure damaged(const std::string& file, std::size_t line, const std::string& what) {
-  return fail(file + " line " + std::to_string(line) + ": " + what +
-              "; restore the authority from its latest backup with `quorumor authority restore`");
+  return needs_restore(file + " line " + std::to_string(line) + ": " + what);
 }
 
 }  // namespace
 
 const LedgerEntry* Ledger::find_name(std::string_view name) const noexcept {
-  const auto found =
-      std::find_if(entries_.begin(), entries_.end(), [&](const LedgerEntry& e) { return e.name == name; });
-  return found == entries_.end() ? nullptr : &*found;
+  return find_by(entries_, &LedgerEntry::name, name);
 }
 
 const LedgerEntry* Ledger::find_key(const PublicKey& key) const noexcept {
-  const auto found =
-      std::find_if(entries_.begin(), entries_.end(), [&](const LedgerEntry& e) { return e.identity == key; });
-  return found == entries_.end() ? nullptr : &*found;
+  return find_by(entries_, &LedgerEntry::identity, key);
 }
 
-const LedgerEntry* Ledger::find_id(const NodeId& id) const noexcept {
-  const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const LedgerEntry& e) { return e.id == id; });
-  return found == entries_.end() ? nullptr : &*found;
-}
+const LedgerEntry* Ledger::find_id(const NodeId& id) const noexcept { return find_by(entries_, &LedgerEntry::id, id); }
 
 const Revocation* Ledger::find_revocation(const NodeId& id) const noexcept {
-  const auto found =
-      std::find_if(revocations_.begin(), revocations_.end(), [&](const Revocation& r) { return r.id == id; });
-  return found == revocations_.end() ? nullptr : &*found;
+  return find_by(revocations_, &Revocation::id, id);
 }
 
 bool Ledger::is_revoked(const LedgerEntry& entry) const noexcept { return covers(find_revocation(entry.id), entry); }
@@ -241,25 +236,9 @@ void Ledger::make_room(WallTime now) {
   entries_.erase(first);
 }
 
-void Ledger::put(LedgerEntry entry) {
-  const auto found =
-      std::find_if(entries_.begin(), entries_.end(), [&](const LedgerEntry& e) { return e.id == entry.id; });
-  if (found != entries_.end()) {
-    *found = std::move(entry);
-  } else {
-    entries_.push_back(std::move(entry));
-  }
-}
+void Ledger::put(LedgerEntry entry) { put_by_id(entries_, std::move(entry)); }
 
-void Ledger::put(Revocation revocation) {
-  const auto found = std::find_if(revocations_.begin(), revocations_.end(),
-                                  [&](const Revocation& r) { return r.id == revocation.id; });
-  if (found != revocations_.end()) {
-    *found = std::move(revocation);
-  } else {
-    revocations_.push_back(std::move(revocation));
-  }
-}
+void Ledger::put(Revocation revocation) { put_by_id(revocations_, std::move(revocation)); }
 
 void Ledger::forget(const NodeId& id) {
   QUORUMOR_ASSERT(find_revocation(id) != nullptr);

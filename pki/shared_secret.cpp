@@ -6,10 +6,7 @@
 namespace quorumor {
 
 Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label) {
-  if (!is_valid_label(label)) {
-    return misuse("--label '" + label +
-                  "' is not a valid label; use 1 to 64 characters of a-z, 0-9, '.', '_', '-', '/'");
-  }
+  BOOST_OUTCOME_TRYV(check_label(label));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({secret_file, {}}));
   const Bytes secret = passphrase ? passphrase->view() : Bytes{};
   auto key = authority_from_shared_secret(as_text(secret), label);

@@ -1,7 +1,6 @@
 #include "pki/times.h"
 
-#include <charconv>
-#include <cstdio>
+#include "base/text.h"
 
 namespace quorumor {
 namespace {
@@ -11,15 +10,6 @@ using std::chrono::month;
 using std::chrono::sys_days;
 using std::chrono::year;
 using std::chrono::year_month_day;
-
-// Digits only, all of them; nothing else passes (from_chars alone would take a sign).
-std::optional<std::int64_t> parse_digits(std::string_view text) {
-  std::int64_t out = 0;
-  if (text.empty() || text.find_first_not_of("0123456789") != std::string_view::npos) return std::nullopt;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return out;
-}
 
 }  // namespace
 
@@ -36,7 +26,7 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
     if (kShape[i] == 'd' ? !is_digit : text[i] != kShape[i]) return std::nullopt;
   }
   const auto number = [&](std::size_t at, std::size_t size) {
-    return static_cast<int>(*parse_digits(text.substr(at, size)));
+    return int{*parse_unsigned<std::uint16_t>(text.substr(at, size))};
   };
   const year_month_day date{year{number(0, 4)}, month{static_cast<unsigned>(number(5, 2))},
                             day{static_cast<unsigned>(number(8, 2))}};
@@ -50,9 +40,9 @@ std::optional<WallTime> parse_rfc3339(std::string_view text) {
 
 std::optional<WallTime> parse_time(std::string_view text) {
   if (const auto time = parse_rfc3339(text)) return time;
-  const auto seconds = parse_digits(text);
-  if (!seconds || *seconds > kLatestSecond) return std::nullopt;
-  return wall_from_seconds(*seconds);
+  const auto seconds = parse_unsigned<std::uint64_t>(text);
+  if (!seconds || *seconds > std::uint64_t{kLatestSecond}) return std::nullopt;
+  return wall_from_seconds(static_cast<std::int64_t>(*seconds));
 }
 
 }  // namespace quorumor

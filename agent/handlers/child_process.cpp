@@ -17,21 +17,6 @@
 namespace quorumor {
 namespace {
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) noexcept : fd_(fd) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  int get() const noexcept { return fd_; }
-  int release() noexcept { return std::exchange(fd_, -1); }
-
- private:
-  int fd_;
-};
-
 // How the child differs from this process: its group, signals and descriptors.
 class SpawnOptions {
  public:
@@ -62,7 +47,7 @@ class SpawnOptions {
 };
 
 // The whole input in memory, so that a program that does not read it blocks nobody.
-Fallible<int> input_file(std::string_view input) {
+Fallible<Descriptor> input_file(std::string_view input) {
   Descriptor file(::memfd_create("handler-input", MFD_CLOEXEC));
   while (file.get() >= 0 && !input.empty()) {
     const ssize_t written = ::write(file.get(), input.data(), input.size());
@@ -72,7 +57,7 @@ Fallible<int> input_file(std::string_view input) {
   if (file.get() < 0 || !input.empty() || ::lseek(file.get(), 0, SEEK_SET) != 0) {
     return fail(std::string("no memory for its input: ") + std::strerror(errno));
   }
-  return file.release();
+  return file;
 }
 
 std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
@@ -104,8 +89,7 @@ void keep_exit_statuses() {
 Fallible<ChildProcess> ChildProcess::start(const std::vector<std::string>& command,
                                            const std::vector<std::string>& environment, std::string_view input) {
   keep_exit_statuses();
-  BOOST_OUTCOME_TRY(const int input_fd, input_file(input));
-  const Descriptor in(input_fd);
+  BOOST_OUTCOME_TRY(const Descriptor in, input_file(input));
   int ends[2] = {-1, -1};
   if (::pipe2(ends, O_CLOEXEC) != 0) return fail(std::string("no pipe for its output: ") + std::strerror(errno));
   Descriptor from(ends[0]);
@@ -120,16 +104,14 @@ Fallible<ChildProcess> ChildProcess::start(const std::vector<std::string>& comma
     out.pid_ = -1;
     return fail(std::string("cannot start: ") + std::strerror(error));
   }
-  out.output_ = from.release();
-  out.ended_ = static_cast<int>(::syscall(SYS_pidfd_open, out.pid_, 0));
-  if (out.ended_ < 0) return fail(std::string("cannot watch it, so it was killed: ") + std::strerror(errno));
+  out.output_ = std::move(from);
+  out.ended_ = Descriptor(static_cast<int>(::syscall(SYS_pidfd_open, out.pid_, 0)));
+  if (!out.ended_.is_open()) return fail(std::string("cannot watch it, so it was killed: ") + std::strerror(errno));
   return out;
 }
 
 ChildProcess::ChildProcess(ChildProcess&& other) noexcept
-    : pid_(std::exchange(other.pid_, -1)),
-      output_(std::exchange(other.output_, -1)),
-      ended_(std::exchange(other.ended_, -1)) {}
+    : pid_(std::exchange(other.pid_, -1)), output_(std::move(other.output_)), ended_(std::move(other.ended_)) {}
 
 ChildProcess& ChildProcess::operator=(ChildProcess&& other) noexcept {
   std::swap(pid_, other.pid_);
@@ -143,8 +125,6 @@ ChildProcess::~ChildProcess() {
     kill_group();
     ::waitpid(pid_, nullptr, WNOHANG);  // never waits: a program in a broken file system may not die at all
   }
-  if (output_ >= 0) ::close(output_);
-  if (ended_ >= 0) ::close(ended_);
 }
 
 std::optional<int> ChildProcess::reap() noexcept {
@@ -155,7 +135,7 @@ std::optional<int> ChildProcess::reap() noexcept {
 }
 
 Fallible<void> ChildProcess::detach_output() {
-  const Descriptor pipe(std::exchange(output_, -1));
+  const Descriptor pipe = std::move(output_);
   const Descriptor sink(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   if (sink.get() < 0) return fail(std::string("cannot open /dev/null: ") + std::strerror(errno));
   ::fcntl(pipe.get(), F_SETFL, 0);  // blocking again

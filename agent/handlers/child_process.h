@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/failure.h"
+#include "pki/files/descriptor.h"
 
 #include <sys/types.h>
 
@@ -22,8 +23,10 @@ class ChildProcess {
   ChildProcess& operator=(ChildProcess&& other) noexcept;
   ~ChildProcess();  // kills the group of a program that still runs
 
-  int output() const noexcept { return output_; }    // readable without blocking; standard output and standard error
-  int has_ended() const noexcept { return ended_; }  // a descriptor that is readable once the program has ended
+  int output() const noexcept {
+    return output_.get();
+  }  // readable without blocking; standard output and standard error
+  int has_ended() const noexcept { return ended_.get(); }  // a descriptor; readable once the program has ended
   // The status as waitpid gives it; empty while the program runs.
   std::optional<int> reap() noexcept;
   void kill_group() const noexcept;
@@ -34,7 +37,7 @@ class ChildProcess {
  private:
   ChildProcess() = default;
   pid_t pid_ = -1;  // -1: reaped
-  int output_ = -1, ended_ = -1;
+  Descriptor output_, ended_;
 };
 
 }  // namespace quorumor

@@ -48,9 +48,6 @@ struct HandlerRunner::Shared {
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-  Shared(const Shared&) = delete;
-  Shared& operator=(const Shared&) = delete;
-  ~Shared() { ::close(wake); }
 
   void start_thread();
   void loop();
@@ -67,14 +64,14 @@ struct HandlerRunner::Shared {
   void enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const;
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
-  void notify() const noexcept { static_cast<void>(!::eventfd_write(wake, 1)); }
+  void notify() const noexcept { static_cast<void>(!::eventfd_write(wake.get(), 1)); }
   bool is_idle() const {
     const auto has_work = [](const auto& lane) { return !lane->queue.empty() || lane->member_run || lane->is_running; };
     return members.empty() && std::none_of(lanes.begin(), lanes.end(), has_work);
   }
 
   const Tell tell;
-  const int wake;
+  const Descriptor wake;
   mutable std::mutex mutex;  // guards what follows; held for short steps alone, never while a program is started
   std::condition_variable idle;
   Lanes lanes;
@@ -229,7 +226,7 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
 }
 
 void HandlerRunner::Shared::wait_for_news() {
-  std::vector<pollfd> watched{{wake, POLLIN, 0}};
+  std::vector<pollfd> watched{{wake.get(), POLLIN, 0}};
   std::optional<SteadyClock::time_point> until;
   for (const Running& run : running) {
     watched.push_back({run.process.has_ended(), POLLIN, 0});
@@ -243,7 +240,7 @@ void HandlerRunner::Shared::wait_for_news() {
   }
   ::poll(watched.data(), watched.size(), timeout);
   eventfd_t ignored = 0;
-  static_cast<void>(!::eventfd_read(wake, &ignored));
+  static_cast<void>(!::eventfd_read(wake.get(), &ignored));
 }
 
 bool HandlerRunner::Shared::look_after(Running& run) {

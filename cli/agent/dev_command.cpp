@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/run_with.h"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -218,12 +219,7 @@ void add_dev_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--preset", o->preset, "Timing: lan, wan or local")
       ->capture_default_str()
       ->check(CLI::IsMember({"lan", "wan", "local"}));
-  c->callback([o, &chosen] {
-    chosen = [o] {
-      const Fallible<int> done = dev(*o);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(c, o, chosen, dev);
 }
 
 }  // namespace quorumor

@@ -11,8 +11,6 @@
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
 
-#include "crypto/identity/request.h"
-
 #include <boost/json/value.hpp>
 
 namespace quorumor {
@@ -63,29 +61,11 @@ Fallible<void> check_introducers(const std::vector<std::string>& addresses) {
                 " addresses, about 1,000 characters in all");
 }
 
-Fallible<void> take_request(const std::string& token, Admission& admission) {
-  const auto request = parse_request_token(token);
-  if (request) {
-    admission.key = request.value().key;
-    admission.draw_tip = request.value().tip;
-    return success();
-  }
-  switch (request.error()) {
-    case RequestError::not_a_token:
-      return misuse("--request takes the token that `quorumor node init` printed; it begins with qreq2-");
-    case RequestError::damaged: return fail("the request token is damaged or incomplete; copy the whole line again");
-    case RequestError::bad_key:
-    case RequestError::bad_signature: break;
-  }
-  return fail("the request token is not signed by the key in it, so it is forged; ask the node's owner for the token");
-}
-
 // A mistyped --out must not destroy an identity or somebody's thesis: only an older bundle is replaced, and never a
 // node's own, which is private and is checked when it is installed.
 Fallible<void> check_bundle_place(const std::string& path) {
   BOOST_OUTCOME_TRYV(check_names_file(path));
-  const std::filesystem::path place = path;
-  const auto folder = place.has_parent_path() ? place.parent_path() : std::filesystem::path(".");
+  const auto folder = folder_of(path);
   if (may_exist(folder / "identity")) {
     return fail("--out " + path + " is in a node's directory; give --dir " + shell_word(folder) +
                 " to install the credential there");
@@ -131,23 +111,6 @@ Fallible<void> check_meant(const AdmitOptions& o, const Admission& admission, Wa
   return misuse("nothing is issued (add --force to issue it anyway): " + doubts.front());
 }
 
-// A renewal's key is the one that the ledger bound the name to: nobody has to bring it again.
-Fallible<void> take_known_key(const AuthorityDirectory& authority, Admission& admission, bool has_directory) {
-  BOOST_OUTCOME_TRY(const auto id, authority.find_member(admission.name));
-  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  const LedgerEntry* entry = ledger.find_id(id);
-  if (entry == nullptr) {
-    return fail("the ledger has no key of " + admission.name + "; admit it with --name, --request and --out");
-  }
-  if (has_directory && admission.key != entry->identity) {
-    return fail("the directory holds another key than the ledger has for '" + entry->name +
-                "'; give that node's own directory");
-  }
-  admission.name = entry->name;
-  admission.key = entry->identity;
-  return success();
-}
-
 Fallible<Finish> hand_over_bundle(const AdmitOptions& o, const std::optional<StateDirectory>& node,
                                   const Bundle& bundle) {
   if (!node) return stage_file(o.out, encode_bundle(bundle));
@@ -167,8 +130,7 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
 
 Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority, const Admission& admission,
                       const std::optional<StateDirectory>& node, WallTime now) {
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   SystemRng rng;
   if (o.replace.empty()) {
     const auto hand_over = [&](const Bundle& bundle) { return hand_over_bundle(o, node, bundle); };
@@ -211,7 +173,7 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
   }
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   if (!o.renew.empty()) {
-    BOOST_OUTCOME_TRYV(take_known_key(authority, admission, node.has_value()));
+    BOOST_OUTCOME_TRYV(authority.take_known_key(admission, node.has_value()));
   }
   return issue(o, authority, admission, node, now);
 }
@@ -230,11 +192,10 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
   return out;
 }
 
-int admit(const AdmitOptions& o) {
+Fallible<int> admit(const AdmitOptions& o) {
   const WallTime now = wall_now();
-  const auto admitted = admit_node(o, now);
-  if (!admitted) return report(admitted.error());
-  const Bundle& bundle = admitted.value().bundle;
+  BOOST_OUTCOME_TRY(const auto admitted, admit_node(o, now));
+  const Bundle& bundle = admitted.bundle;
   const Credential& c = bundle.credential.credential;
   auto warnings = admission_warnings(c, now);
   if (c.has_role(kKeymasterRole) && !c.draws) warnings.push_back(keymaster_without_draws(c.name));
@@ -252,7 +213,7 @@ int admit(const AdmitOptions& o) {
   out["not_after"] = to_text(c.not_after);
   const bool installed = !o.dir.empty();
   out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out;
-  if (admitted.value().order) out["replaced"] = {{"id", to_hex(admitted.value().order->id())}, {"order", o.replace}};
+  if (admitted.order) out["replaced"] = {{"id", to_hex(admitted.order->id())}, {"order", o.replace}};
   out["warnings"] = to_array(warnings);
 
   std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +
@@ -263,7 +224,7 @@ int admit(const AdmitOptions& o) {
   if (o.members != 0 && o.introducers.empty() && !o.renew.empty()) {
     text += "  no introducers any more, if it had some: --introduce names them again\n";
   }
-  return print_answer(o.json, text + next_steps(o, admitted.value()), out);
+  return print_answer(o.json, text + next_steps(o, admitted), out);
 }
 
 }  // namespace
@@ -307,7 +268,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       "  quorumor authority admit --authority ~/authority --renew n2 --days 365 --out n2.bundle\n"
       "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --request qreq2-... --out "
       "n2.bundle");
-  add_authority_common(c, o, chosen, admit);
+  run_with(c, o, chosen, admit);
 }
 
 }  // namespace quorumor

@@ -53,19 +53,17 @@ std::string next_steps(const AuthorityOptions& o) {
          "and the same for each other node, without --role keymaster.\n";
 }
 
-int init(const AuthorityOptions& o) {
-  const auto made = make_authority(o);
-  if (!made) return report(made.error());
-  const auto sealed = made.value().is_sealed();
-  if (!sealed) return report(sealed.error());
+Fallible<int> init(const AuthorityOptions& o) {
+  BOOST_OUTCOME_TRY(const auto made, make_authority(o));
+  BOOST_OUTCOME_TRY(const bool sealed, made.is_sealed());
   json::object out;
-  describe(out, made.value());
+  describe(out, made);
   out["dir"] = o.out;
-  out["sealed"] = sealed.value();
+  out["sealed"] = sealed;
   return print_answer(o.json,
                       "Made the authority '" + o.label + "' in " + o.out +
-                          (sealed.value() ? ", its key sealed with the passphrase.\n" : ", its key not sealed.\n") +
-                          "Cluster id " + to_hex(made.value().cluster()) +
+                          (sealed ? ", its key sealed with the passphrase.\n" : ", its key not sealed.\n") +
+                          "Cluster id " + to_hex(made.cluster()) +
                           "\nKeep this directory offline and backed up: anyone who has it controls the cluster.\n" +
                           next_steps(o),
                       out);
@@ -80,7 +78,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
   BOOST_OUTCOME_TRY(const auto content, authority.backup());
   const std::filesystem::path file(o.out);
   // An interrupted backup has left the key there.
-  remove_leftovers(file.has_parent_path() ? file.parent_path() : ".", file.filename().string());
+  remove_leftovers(folder_of(file), file.filename().string());
   BOOST_OUTCOME_TRYV(write_file_atomically(file, content.view(), Privacy::secret));
   json::object out;
   describe(out, authority);
@@ -97,9 +95,7 @@ Fallible<int> back_up(const AuthorityOptions& o) {
 }
 
 Fallible<int> restore(const AuthorityOptions& o) {
-  BOOST_OUTCOME_TRY(auto bytes, read_file(o.from, kBackupBytesMax, Privacy::secret));
-  if (!bytes) return fail(o.from + " does not exist");
-  const WipedBytes content(std::move(*bytes));
+  BOOST_OUTCOME_TRY(const auto content, read_existing_file(o.from, kBackupBytesMax, Privacy::secret));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::restore(o.out, content.view(), o.from));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   json::object out;
@@ -130,7 +126,7 @@ void add_init(CLI::App* group, Chosen& chosen) {
   add_path(c, "--shared-secret-file", o->secret_file,
            "Derive the key from the shared secret in this file, to revoke members of such a cluster");
   c->footer("Example:\n  quorumor authority init --label prod/dc1 --out ~/authority --passphrase-file pass.txt");
-  add_authority_common(c, o, chosen, init);
+  run_with(c, o, chosen, init);
 }
 
 void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
@@ -139,16 +135,21 @@ void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   add_path(c, "--out", o->out, "The file to make, mode 0600")->required();
   c->footer("Example:\n  quorumor authority backup --authority ~/authority --out authority-2026-07-01.backup");
-  add_authority_common(c, o, chosen, [](const AuthorityOptions& options) { return finish(back_up(options)); });
+  run_with(c, o, chosen, back_up);
 
   c = group->add_subcommand("restore", "Make an authority's directory from a backup");
   o = std::make_shared<AuthorityOptions>();
   add_path(c, "--from", o->from, "The backup")->required();
   add_path(c, "--out", o->out, "Directory to make")->required();
-  add_authority_common(c, o, chosen, [](const AuthorityOptions& options) { return finish(restore(options)); });
+  run_with(c, o, chosen, restore);
 }
 
 }  // namespace
+
+Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::string& passphrase_file) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({passphrase_file, {}}));
+  return authority.key(passphrase);
+}
 
 void add_authority_commands(CLI::App& app, Chosen& chosen) {
   auto* group =

@@ -4,8 +4,10 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
+#include "crypto/identity/record.h"
 #include "membership/table/member_log.h"
 #include "pki/files/file.h"
+#include "pki/times.h"
 #include "services/revocation/verdict_file.h"
 
 #include <boost/json/value.hpp>
@@ -18,93 +20,61 @@ struct LearnOptions {
   bool json = false;
 };
 
-// What this authority has signed.
-struct Found {
-  std::vector<Credential> credentials;
-  std::vector<Revocation> revocations;
-};
+using Evidence = AuthorityDirectory::Evidence;
 
-void add_credential(const Authorities& authorities, Bytes record, Found& found) {
-  if (!is_signed_record(record)) return;
-  const Rumor rumor{RumorKind::credential, record, {}};
-  auto verified = verify_credential(authorities, rumor.content(), rumor.signature());
-  if (verified) found.credentials.push_back(std::move(verified.value().credential));
-}
-
-// False: it is no file of verdicts.
-Fallible<bool> read_verdicts(Authorities& authorities, const ClusterId& cluster, Bytes bytes, const std::string& file,
-                             Found& found) {
-  const auto records = decode_verdicts(cluster, bytes);
-  if (!records) {
-    if (records.error() == VerdictFileError::wrong_cluster) return fail(file + " is of another cluster");
-    return false;
-  }
-  authorities.endorse_all(endorsements_of(records.value()));
-  for (const VerdictRecord& held : records.value()) {
-    const Rumor rumor{held.kind, held.record, {}};
-    if (held.kind != RumorKind::revocation || !is_signed_record(held.record)) continue;
-    const auto revocation = decode_revocation(rumor.content());
-    if (!revocation || !authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) continue;
-    found.revocations.push_back(revocation.value());
-  }
-  return true;
-}
-
-Fallible<bool> read_members(const Authorities& authorities, const ClusterId& cluster, Bytes bytes,
-                            const std::string& file, Found& found) {
-  const auto log = decode_members(cluster, bytes);
-  if (!log) {
-    if (log.error() == SnapshotError::wrong_cluster) return fail(file + " is of another cluster");
-    if (log.error() == SnapshotError::other_layout) {
-      return fail(file + " was written by another version of quorumor; run its node with this version first");
+// Adds the signed records of a node's file `verdicts`, `members` or `credential`.
+Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::string& file, Evidence& out) {
+  const Failure foreign = fail(file + " is of another cluster");
+  const auto verdicts = decode_verdicts(cluster, bytes);
+  if (verdicts) {
+    for (const VerdictRecord& held : verdicts.value()) {
+      if (held.kind == RumorKind::endorsement) out.endorsements.push_back(held.record);
+      if (held.kind == RumorKind::revocation) out.revocations.push_back(held.record);
     }
-    return false;
+    return success();
   }
-  for (const SnapshotRecord& member : log.value().snapshot.members) {
-    add_credential(authorities, member.credential, found);
+  if (verdicts.error() == VerdictFileError::wrong_cluster) return foreign;
+  const auto log = decode_members(cluster, bytes);
+  if (log) {
+    for (const SnapshotRecord& member : log.value().snapshot.members) out.credentials.push_back(member.credential);
+    return success();
   }
-  return true;
-}
-
-bool read_own(const Authorities& authorities, Bytes bytes, Found& found) {
+  if (log.error() == SnapshotError::wrong_cluster) return foreign;
+  if (log.error() == SnapshotError::other_layout) {
+    return fail(file + " was written by another version of quorumor; run its node with this version first");
+  }
   const auto bundle = decode_bundle(bytes);
-  if (!bundle) return false;
-  const SignedCredential& own = bundle.value().credential;
-  add_credential(authorities, join_record(own.content, own.signature), found);
-  return true;
+  if (!bundle) return fail(file + " is damaged, or is not a node's `verdicts` or `members` file");
+  out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
+  return success();
 }
 
 // `from`: a node's directory, or a copy of one of the three files in it that matter. A node that knows of no revocation
 // has no file `verdicts`.
-Fallible<Found> read_decisions(const AuthorityDirectory& authority, const std::string& from) {
+Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& from) {
   std::error_code ignored;
   std::vector<std::string> files{from};
   if (std::filesystem::is_directory(from, ignored)) {
     files.clear();
-    for (const char* name : {"verdicts", "members", "credential"}) {  // the first names standby authorities
+    for (const char* name : {"verdicts", "members", "credential"}) {
       files.push_back((std::filesystem::path(from) / name).string());
     }
   }
-  Authorities authorities = authority.authorities();
-  Found out;
+  Evidence out;
   for (const std::string& file : files) {
     BOOST_OUTCOME_TRY(const auto bytes, read_file(file, std::max(kVerdictBytesMax, kMemberLogBytesMax), Privacy::open));
     if (!bytes && files.size() > 1) continue;
     if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
-    BOOST_OUTCOME_TRY(const bool are_verdicts, read_verdicts(authorities, authority.cluster(), *bytes, file, out));
-    if (are_verdicts) continue;
-    BOOST_OUTCOME_TRY(const bool are_members, read_members(authorities, authority.cluster(), *bytes, file, out));
-    if (are_members || read_own(authorities, *bytes, out)) continue;
-    return fail(file + " is damaged, or is not a node's `verdicts` or `members` file");
+    BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
   }
   return out;
 }
 
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(auto found, read_decisions(authority, o.from));
-  const std::size_t credentials = found.credentials.size(), revocations = found.revocations.size();
-  BOOST_OUTCOME_TRY(const auto learned, authority.learn(std::move(found.credentials), found.revocations, wall_now()));
+  BOOST_OUTCOME_TRY(const auto evidence, read_evidence(authority.cluster(), o.from));
+  BOOST_OUTCOME_TRY(const auto learned, authority.learn(evidence, wall_now()));
+  const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +
          "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
@@ -134,7 +104,7 @@ void add_authority_learn(CLI::App* group, Chosen& chosen) {
       "Run this after a restore, to recover decisions made since the backup.\n"
       "Example:\n"
       "  quorumor authority learn --authority ~/authority --from /var/lib/quorumor");
-  add_authority_common(c, o, chosen, [](const LearnOptions& options) { return finish(learn(options)); });
+  run_with(c, o, chosen, learn);
 }
 
 }  // namespace quorumor

@@ -1,8 +1,8 @@
+#include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
-#include "pki/files/passphrase_source.h"
 #include "pki/times.h"
 
 #include <boost/json/value.hpp>
@@ -19,11 +19,6 @@ struct VerdictOptions {
   bool json = false, anew = false;
 };
 
-Fallible<SigningKey> open_key(const AuthorityDirectory& authority, const VerdictOptions& o) {
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  return authority.key(passphrase);
-}
-
 Fallible<int> revoke(const VerdictOptions& o) {
   if (!is_valid_reason(o.reason))
     return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
@@ -31,7 +26,7 @@ Fallible<int> revoke(const VerdictOptions& o) {
   BOOST_OUTCOME_TRYV(check_order_place(o.out));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
-  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const auto hand_over = [&o](const AuthorityRecord& order) { return stage_file(o.out, encode_record(order)); };
   BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew));
   const Revocation& revocation = std::get<Revocation>(record.what);
@@ -63,10 +58,9 @@ Fallible<int> force_leave(const VerdictOptions& o) {
   BOOST_OUTCOME_TRYV(check_order_place(o.out));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
-  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const ForceLeave order{id, Generation{o.generation}, wall_from_seconds(unix_seconds(wall_now()))};
-  if (!is_valid(order)) return fail("the clock is outside 1970 to 2200; set the clock");
-  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, encode_record(authority.sign(key, order)), Privacy::open));
+  BOOST_OUTCOME_TRYV(authority.write_order(o.out, key, order));
   json::object out;
   out["id"] = to_hex(id);
   out["generation"] = std::to_string(o.generation);
@@ -83,11 +77,9 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
   Features out = 0;
   for (const std::string& name : names) {
     const auto feature = parse_feature(name);
-    if (!feature) {
-      std::string known;
-      for (const std::string& each : feature_names(kSupportedFeatures)) known += (known.empty() ? "" : ", ") + each;
-      return misuse("there is no feature '" + name + "'; this release has: " + known);
-    }
+    if (!feature)
+      return misuse("there is no feature '" + name +
+                    "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
     out |= *feature;
   }
   return out;
@@ -97,10 +89,9 @@ Fallible<int> enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
   BOOST_OUTCOME_TRYV(check_order_place(o.out));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto key, open_key(authority, o));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const FeatureOrder order{features, wall_from_seconds(unix_seconds(wall_now()))};
-  if (!is_valid(order)) return fail("the clock is outside 1970 to 2200; set the clock");
-  BOOST_OUTCOME_TRYV(write_file_atomically(o.out, encode_record(authority.sign(key, order)), Privacy::open));
+  BOOST_OUTCOME_TRYV(authority.write_order(o.out, key, order));
   json::object out;
   out["features"] = to_array(feature_names(features));
   out["order"] = o.out;
@@ -124,14 +115,6 @@ void add_places(CLI::App* c, VerdictOptions& o) {
 
 }  // namespace
 
-Fallible<void> check_order_place(const std::string& path) {
-  BOOST_OUTCOME_TRYV(check_names_file(path));
-  if (!may_exist(path)) return success();
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kAuthorityRecordMax, Privacy::open));
-  if (!bytes || decode_record(*bytes, path)) return success();
-  return fail(path + " exists and is not an authority's order; give another name");
-}
-
 void add_authority_orders(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
   auto o = std::make_shared<VerdictOptions>();
@@ -142,7 +125,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");
   c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
-  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(revoke(options)); });
+  run_with(c, o, chosen, revoke);
 
   c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");
   o = std::make_shared<VerdictOptions>();
@@ -154,14 +137,14 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c->footer(
       "Example:\n  quorumor authority force-leave n2 --generation 117653645279101907 --authority ~/authority "
       "--out n2.left");
-  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(force_leave(options)); });
+  run_with(c, o, chosen, force_leave);
 
   c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
   o = std::make_shared<VerdictOptions>();
   c->add_option("FEATURE", o->features, "The features to switch on: protocol-2")->required();
   add_places(c, *o);
   c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
-  add_authority_common(c, o, chosen, [](const VerdictOptions& options) { return finish(enable(options)); });
+  run_with(c, o, chosen, enable);
 }
 
 }  // namespace quorumor

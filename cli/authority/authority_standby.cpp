@@ -19,7 +19,10 @@ struct StandbyOptions {
   bool json = false;
 };
 
-int tell(const StandbyOptions& o, const AuthorityDirectory& standby, bool sealed, std::size_t members, bool refreshed) {
+Fallible<int> tell(const StandbyOptions& o, const AuthorityDirectory& standby, bool refreshed) {
+  BOOST_OUTCOME_TRY(const auto ledger, standby.ledger());
+  BOOST_OUTCOME_TRY(const bool sealed, standby.is_sealed());
+  const std::size_t members = ledger.entries().size();
   json::object out;
   describe(out, standby);
   out["dir"] = o.out;
@@ -49,9 +52,7 @@ Fallible<int> refresh(const StandbyOptions& o, const AuthorityDirectory& authori
   }
   BOOST_OUTCOME_TRY(const auto standby, AuthorityDirectory::open(o.out));
   BOOST_OUTCOME_TRYV(standby.refresh(authority, wall_now()));
-  BOOST_OUTCOME_TRY(const auto ledger, standby.ledger());
-  BOOST_OUTCOME_TRY(const bool sealed, standby.is_sealed());
-  return tell(o, standby, sealed, ledger.entries().size(), true);
+  return tell(o, standby, true);
 }
 
 Fallible<int> endorse(const StandbyOptions& o) {
@@ -60,14 +61,12 @@ Fallible<int> endorse(const StandbyOptions& o) {
   }
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   if (may_exist(std::filesystem::path(o.out) / "authority")) return refresh(o, authority);
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   BOOST_OUTCOME_TRY(const auto sealing, read_passphrase({o.out_passphrase_file, {}}));
   warn_if_weak(sealing);
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto standby, authority.endorse(o.out, key, sealing, wall_now(), rng));
-  BOOST_OUTCOME_TRY(const auto ledger, standby.ledger());
-  return tell(o, standby, sealing.has_value(), ledger.entries().size(), false);
+  return tell(o, standby, false);
 }
 
 }  // namespace
@@ -84,7 +83,7 @@ void add_authority_standby(CLI::App* group, Chosen& chosen) {
   c->footer(
       "Example:\n  quorumor authority endorse --authority ~/authority --out /media/safe/standby "
       "--out-passphrase-file pass.txt");
-  add_authority_common(c, o, chosen, [](const StandbyOptions& options) { return finish(endorse(options)); });
+  run_with(c, o, chosen, endorse);
 }
 
 }  // namespace quorumor

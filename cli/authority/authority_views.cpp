@@ -136,7 +136,7 @@ void add_view(CLI::App* group, Chosen& chosen, const char* name, const char* hel
   auto* c = group->add_subcommand(name, help);
   const auto o = std::make_shared<ViewOptions>();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
-  add_authority_common(c, o, chosen, [run](const ViewOptions& options) { return finish(run(options)); });
+  run_with(c, o, chosen, run);
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
@@ -64,29 +63,11 @@ Fallible<AdminClient> AdminClient::connect(const std::filesystem::path& node_dir
   return client;
 }
 
-AdminClient::AdminClient(AdminClient&& other) noexcept
-    : fd_(std::exchange(other.fd_, -1)),
-      directory_(std::move(other.directory_)),
-      response_(std::move(other.response_)),
-      done_(other.done_) {}
-
-AdminClient& AdminClient::operator=(AdminClient&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  std::swap(directory_, other.directory_);
-  std::swap(response_, other.response_);
-  std::swap(done_, other.done_);
-  return *this;
-}
-
-AdminClient::~AdminClient() {
-  if (fd_ >= 0) close(fd_);
-}
-
 void AdminClient::set_patience(std::chrono::seconds patience) const noexcept {
   timeval time{};
   time.tv_sec = static_cast<time_t>(patience.count());
-  static_cast<void>(setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &time, sizeof time));
-  static_cast<void>(setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &time, sizeof time));
+  static_cast<void>(setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &time, sizeof time));
+  static_cast<void>(setsockopt(socket_.get(), SOL_SOCKET, SO_SNDTIMEO, &time, sizeof time));
 }
 
 Failure AdminClient::broken() const {
@@ -99,7 +80,7 @@ Fallible<void> AdminClient::send_request(std::string_view method, const std::str
   out.append("\r\n").append(body);
   std::string_view left = out;
   while (!left.empty()) {
-    const ssize_t n = send(fd_, left.data(), left.size(), MSG_NOSIGNAL);
+    const ssize_t n = send(socket_.get(), left.data(), left.size(), MSG_NOSIGNAL);
     if (n > 0) {
       left.remove_prefix(static_cast<std::size_t>(n));
     } else if (errno == EPIPE || errno == ECONNRESET) {
@@ -114,7 +95,7 @@ Fallible<void> AdminClient::send_request(std::string_view method, const std::str
 Fallible<void> AdminClient::receive() {
   char buffer[16 * 1024];
   for (;;) {
-    const ssize_t n = recv(fd_, buffer, sizeof buffer, 0);
+    const ssize_t n = recv(socket_.get(), buffer, sizeof buffer, 0);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
       return fail("the agent of " + directory_ + " does not answer; check whether its process is stopped");

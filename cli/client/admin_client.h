@@ -4,6 +4,7 @@
 
 #include "base/failure.h"
 #include "cli/client/http_response.h"
+#include "pki/files/descriptor.h"
 
 #include <chrono>
 #include <filesystem>
@@ -14,9 +15,6 @@ namespace quorumor {
 class AdminClient {
  public:
   static Fallible<AdminClient> connect(const std::filesystem::path& node_directory);
-  AdminClient(AdminClient&& other) noexcept;
-  AdminClient& operator=(AdminClient&& other) noexcept;
-  ~AdminClient();
 
   // The body of a 2xx answer; else a failure with the agent's message. Requires, as does follow: a connection not used
   // yet.
@@ -29,14 +27,14 @@ class AdminClient {
   void set_patience(std::chrono::seconds patience) const noexcept;
 
  private:
-  AdminClient(int fd, std::string directory) : fd_(fd), directory_(std::move(directory)) {}
+  AdminClient(int fd, std::string directory) : socket_(fd), directory_(std::move(directory)) {}
   Fallible<void> send_request(std::string_view method, const std::string& target, std::string_view body);
   Fallible<void> receive();
   Fallible<void> receive_all();
   Failure broken() const;
   Failure refusal();  // of usage if the agent says so
 
-  int fd_ = -1;
+  Descriptor socket_;
   std::string directory_;
   HttpResponseReader response_;
   bool done_ = false;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/failure.h"
-#include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/run_with.h"
 
 #include <boost/json/object.hpp>
 
@@ -31,13 +31,7 @@ std::shared_ptr<Options> add_question(CLI::App& app, Chosen& chosen, const char*
   auto* command = app.add_subcommand(name, help);
   auto o = std::make_shared<Options>();
   add_node_directory(command, o->dir, "The running node's directory")->required();
-  command->add_flag("--json", o->json, "Print JSON");
-  command->callback([o, &chosen, run] {
-    chosen = [o, run] {
-      const Fallible<int> done = run(*o);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(command, o, chosen, run);
   return o;
 }
 

@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 
@@ -7,17 +8,6 @@
 #include <cstdio>
 
 namespace quorumor {
-namespace {
-
-// A path or an argument may hold line breaks and escape sequences; one problem stays one harmless line.
-std::string one_line(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';
-  }
-  return text;
-}
-
-}  // namespace
 
 int report(const Failure& failure) {
   std::fprintf(stderr, "quorumor: %s\n", one_line(failure.message).c_str());

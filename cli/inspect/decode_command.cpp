@@ -153,7 +153,7 @@ void add_decode_command(CLI::App& app, Chosen& chosen) {
       "  quorumor decode n2.bundle\n"
       "  quorumor decode /var/lib/quorumor/ring --json\n"
       "  echo 51a0... | quorumor decode - --dir /var/lib/quorumor");
-  add_node_common(c, o, chosen, decode);
+  run_with(c, o, chosen, decode);
 }
 
 }  // namespace quorumor

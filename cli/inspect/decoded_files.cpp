@@ -27,8 +27,6 @@ namespace json = boost::json;
 constexpr std::array<std::string_view, 5> kSecretMagics = {"QIDEN1", "QAUTH1", "QSEAL1", kSealedIdentity.magic,
                                                            kSealedRing.magic};
 
-bool begins_with(Bytes bytes, std::string_view magic) { return as_text(bytes).substr(0, magic.size()) == magic; }
-
 // A ring, a snapshot and a verdict file name their cluster behind six characters.
 ClusterId cluster_named_in(Bytes bytes) {
   Reader r(bytes);
@@ -232,7 +230,7 @@ const FileFormat* format_of(Bytes file) noexcept {
       {"QCERT", "a certificate", decoded_certificate},
   };
   for (const FileFormat& format : kFormats) {
-    if (begins_with(file, format.magic)) return &format;
+    if (as_text(file).starts_with(format.magic)) return &format;
   }
   return nullptr;
 }
@@ -248,7 +246,7 @@ bool is_plain_text(Bytes bytes) {
 
 bool is_secret_file(Bytes bytes) noexcept {
   return std::any_of(kSecretMagics.begin(), kSecretMagics.end(),
-                     [&](std::string_view magic) { return begins_with(bytes, magic); });
+                     [&](std::string_view magic) { return as_text(bytes).starts_with(magic); });
 }
 
 std::string_view file_format_name(Bytes file) noexcept {

@@ -1,8 +1,7 @@
 // `quorumor verify`: checks a certificate on a machine that need not know the cluster.
 #include "cli/common/answer.h"
-#include "cli/common/cli11.h"
-#include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/run_with.h"
 #include "cli/inspect/certificate_view.h"
 #include "pki/authority_directory.h"
 #include "pki/files/file.h"
@@ -66,14 +65,8 @@ void add_verify_command(CLI::App& app, Chosen& chosen) {
   command->add_option_function<int>(
       "--members", [o](const int& members) { o->members = members; },
       "The cluster's size at the time of a death, if you know it; replaces the census in the file");
-  command->add_flag("--json", o->json, "Print JSON");
   command->footer("Exits with 0 if the verdict follows from the file, with 1 if it does not.");
-  command->callback([o, &chosen] {
-    chosen = [o] {
-      const Fallible<int> done = verify_file(*o);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(command, o, chosen, verify_file);
 }
 
 }  // namespace quorumor

@@ -1,5 +1,6 @@
 #include "cli/node/node_commands.h"
 
+#include "base/text.h"
 #include "cli/common/answer.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/node/own_request.h"
@@ -23,12 +24,6 @@ namespace json = boost::json;
 const char* validity_of(const Credential& c, WallTime now) {
   if (c.not_after < now) return "expired";
   return check_validity(c, now) == Validity::not_yet ? "not yet valid" : "valid";
-}
-
-std::string join_words(const std::vector<std::string>& words) {
-  std::string out;
-  for (const std::string& word : words) out += (out.empty() ? "" : ", ") + word;
-  return out.empty() ? "none" : out;
 }
 
 void describe(json::object& out, const Bundle& bundle, WallTime now) {
@@ -140,9 +135,10 @@ void describe_ring(json::object& out, std::string& text, std::vector<Failure>& p
 std::string credential_text(const Bundle& bundle, WallTime now) {
   const Credential& c = bundle.credential.credential;
   return "name        " + c.name + "\nid          " + to_hex(c.id) + "\nzone        " +
-         (c.zone.empty() ? "none" : c.zone) + "\nroles       " + join_words(c.roles) + "\nlabel       " + bundle.label +
-         "\ncluster id  " + to_hex(bundle.cluster()) + "\nserial      " + std::to_string(c.serial.value) +
-         "\nvalidity    " + validity_of(c, now) + ", " + to_text(c.not_before) + " to " + to_text(c.not_after) + "\n";
+         (c.zone.empty() ? "none" : c.zone) + "\nroles       " + (c.roles.empty() ? "none" : comma_list(c.roles)) +
+         "\nlabel       " + bundle.label + "\ncluster id  " + to_hex(bundle.cluster()) + "\nserial      " +
+         std::to_string(c.serial.value) + "\nvalidity    " + validity_of(c, now) + ", " + to_text(c.not_before) +
+         " to " + to_text(c.not_after) + "\n";
 }
 
 Fallible<int> show(const NodeDirOptions& o) {
@@ -193,9 +189,8 @@ std::string next_start(const std::string& dir, const Bundle& bundle) {
 }
 
 Fallible<Bundle> read_bundle(const std::string& file) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(file, kBundleMax, Privacy::open));
-  if (!bytes) return fail(file + " does not exist");
-  auto bundle = decode_bundle(*bytes);
+  BOOST_OUTCOME_TRY(const auto bytes, read_existing_file(file, kBundleMax, Privacy::open));
+  auto bundle = decode_bundle(bytes.view());
   if (bundle) return std::move(bundle).value();
   if (bundle.error() == CredentialError::bad_signature) {
     return fail(file +
@@ -231,19 +226,19 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
       "Examples:\n"
       "  quorumor node init --dir /var/lib/quorumor\n"
       "  quorumor node init --dir /var/lib/quorumor --shared-secret-file secret.txt --name n1");
-  add_node_common(c, o, chosen, init_node);
+  run_with(c, o, chosen, init_node);
 
   c = group->add_subcommand("install", "Check the authority's bundle and install it");
   o = std::make_shared<NodeDirOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out`")->required();
-  add_node_common(c, o, chosen, install);
+  run_with(c, o, chosen, install);
 
   c = group->add_subcommand("show", "Show the contents of a node's directory, without secrets");
   o = std::make_shared<NodeDirOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   add_passphrase(c, o->passphrase, "Open what is sealed");
-  add_node_common(c, o, chosen, show);
+  run_with(c, o, chosen, show);
   add_node_key_commands(group, chosen);
 }
 

@@ -2,8 +2,8 @@
 // same way.
 #pragma once
 
-#include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/run_with.h"
 #include "crypto/identity/authority.h"
 #include "pki/files/passphrase_source.h"
 
@@ -40,13 +40,7 @@ inline void add_passphrase(CLI::App* command, PassphraseSource& into, const std:
 
 template <class Options, class Run>
 void add_node_common(CLI::App* command, const std::shared_ptr<Options>& o, Chosen& chosen, Run run) {
-  command->add_flag("--json", o->json, "Print JSON");
-  command->callback([o, &chosen, run] {
-    chosen = [o, run] {
-      const Fallible<int> done = run(*o);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(command, o, chosen, run);
 }
 
 }  // namespace quorumor

@@ -69,20 +69,20 @@ void add_node_key_commands(CLI::App* group, Chosen& chosen) {
   auto o = std::make_shared<SealOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   add_passphrase(c, o->passphrase, "Seal");
-  add_node_common(c, o, chosen, seal);
+  run_with(c, o, chosen, seal);
 
   c = group->add_subcommand("unseal", "Make identity and ring plain files again (the agent must be stopped)");
   o = std::make_shared<SealOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   add_passphrase(c, o->passphrase, "Open");
-  add_node_common(c, o, chosen, unseal);
+  run_with(c, o, chosen, unseal);
 
   c = group->add_subcommand("public-key", "Print the identity's public key, for other tools");
   o = std::make_shared<SealOptions>();
   add_node_directory(c, o->dir, "The node's directory")->required();
   c->add_flag("--pem", o->pem, "As PEM (SubjectPublicKeyInfo)");
   c->add_flag("--hex", o->hex, "As 64 hex digits (without --pem)");
-  add_node_common(c, o, chosen, public_key);
+  run_with(c, o, chosen, public_key);
 }
 
 }  // namespace quorumor

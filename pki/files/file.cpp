@@ -21,22 +21,6 @@ namespace fs = std::filesystem;
 constexpr mode_t kOthers = 077;
 constexpr std::string_view kTemporaryMark = ".tmp-";  // between a temporary file's target and its random part
 
-// A descriptor that closes itself. `close` tells whether the last write error was reported there.
-class Descriptor {
- public:
-  explicit Descriptor(int fd) noexcept : fd_(fd) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() { static_cast<void>(close()); }
-  bool is_open() const noexcept { return fd_ >= 0; }
-  int get() const noexcept { return fd_; }
-  int release() noexcept { return std::exchange(fd_, -1); }
-  bool close() noexcept { return fd_ < 0 || ::close(release()) == 0; }
-
- private:
-  int fd_;
-};
-
 Failure os_failure(const std::string& what, const fs::path& path, int error) {
   std::string advice;
   if (error == ENOSPC || error == EDQUOT) advice = "; free some space and try again";
@@ -61,8 +45,6 @@ Failure too_open(const fs::path& path, mode_t mode, const char* right_mode) {
   return fail(path.string() + " is open to others (mode " + octal(mode) + "); run: chmod " + right_mode + " " +
               shell_word(path));
 }
-
-fs::path folder_of(const fs::path& path) { return path.has_parent_path() ? path.parent_path() : fs::path("."); }
 
 // Random, so that neither another process nor somebody who can write to the folder can be there first.
 fs::path temporary_for(const fs::path& path) {
@@ -92,13 +74,6 @@ int write_temporary(const fs::path& temporary, Bytes content, Privacy privacy) {
   if (const int error = write_all(file.get(), content); error != 0) return error;
   if (::fsync(file.get()) != 0) return errno;
   return file.close() ? 0 : errno;
-}
-
-// A rename is only durable once its folder is. Some file systems cannot and say EINVAL: they need not.
-int sync_folder(const fs::path& folder) {
-  Descriptor directory(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory.is_open()) return errno;
-  return ::fsync(directory.get()) == 0 || errno == EINVAL ? 0 : errno;
 }
 
 bool is_replaceable(const fs::path& path) noexcept {
@@ -145,10 +120,9 @@ std::optional<Failure> check_readable(const fs::path& path, const struct stat& s
   return std::nullopt;
 }
 
-int open_existing(const fs::path& path) noexcept {
-  return ::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+Descriptor open_to_overwrite(const fs::path& path) noexcept {
+  return Descriptor(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
 }
-Descriptor open_to_overwrite(const fs::path& path) noexcept { return Descriptor(open_existing(path)); }
 
 // Of a file that has no name any more. Failing changes nothing for the caller: what replaced it is in place.
 void overwrite(const Descriptor& file) noexcept {
@@ -166,6 +140,15 @@ void overwrite(const Descriptor& file) noexcept {
 }
 
 }  // namespace
+
+fs::path folder_of(const fs::path& path) { return path.has_parent_path() ? path.parent_path() : fs::path("."); }
+
+// File systems that cannot sync a folder return EINVAL; they do not need it.
+int sync_folder(const fs::path& folder) {
+  Descriptor directory(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.is_open()) return errno;
+  return ::fsync(directory.get()) == 0 || errno == EINVAL ? 0 : errno;
+}
 
 Fallible<void> write_file_atomically(const fs::path& path, Bytes content, Privacy privacy) {
   if (!path.has_filename()) return fail("cannot write '" + path.string() + "': the path has no file name");
@@ -217,6 +200,12 @@ Fallible<std::optional<ByteVector>> read_file(const fs::path& path, std::size_t 
     return fail(path.string() + " is too large (more than " + std::to_string(limit) + " bytes) or is being written");
   }
   return std::optional<ByteVector>(std::move(out));
+}
+
+Fallible<WipedBytes> read_existing_file(const std::string& path, std::size_t limit, Privacy privacy) {
+  BOOST_OUTCOME_TRY(auto bytes, read_file(path, limit, privacy));
+  if (!bytes) return fail(path + " does not exist");
+  return WipedBytes(std::move(*bytes));
 }
 
 bool may_exist(const fs::path& path) {
@@ -301,21 +290,7 @@ Fallible<FileLock> FileLock::acquire(const fs::path& path, const std::string& bu
     if (errno == EWOULDBLOCK) return fail(busy_message);
     return os_failure("lock", path, errno);
   }
-  return FileLock(file.release());
-}
-
-FileLock::FileLock(FileLock&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-
-FileLock& FileLock::operator=(FileLock&& other) noexcept {
-  if (this != &other) {
-    if (fd_ >= 0) ::close(fd_);
-    fd_ = std::exchange(other.fd_, -1);
-  }
-  return *this;
-}
-
-FileLock::~FileLock() {
-  if (fd_ >= 0) ::close(fd_);
+  return FileLock(std::move(file));
 }
 
 }  // namespace quorumor

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/failure.h"
 #include "crypto/primitives/secret.h"
+#include "pki/files/descriptor.h"
 
 #include <filesystem>
 #include <optional>
@@ -51,6 +52,8 @@ Fallible<void> append_to_file(const std::filesystem::path& path, Bytes content);
 // Empty if the file does not exist. Fails if it is not a regular file, is larger than `limit` bytes, cannot be read, or
 // (secret) belongs to another user, is readable or writable by group or others, or is a symbolic link.
 Fallible<std::optional<ByteVector>> read_file(const std::filesystem::path& path, std::size_t limit, Privacy privacy);
+// The same, but fails if the file does not exist.
+Fallible<WipedBytes> read_existing_file(const std::string& path, std::size_t limit, Privacy privacy);
 // Also true for a dangling link and for a path that cannot be examined, so that a file that may exist is not
 // overwritten.
 bool may_exist(const std::filesystem::path& path);
@@ -65,6 +68,11 @@ void set_aside(const std::filesystem::path& path);
 // holds a lock).
 void remove_leftovers(const std::filesystem::path& folder, const std::string& of = {});
 
+// The folder that holds `path`; "." for a bare name.
+std::filesystem::path folder_of(const std::filesystem::path& path);
+// Makes renames in the folder durable. Returns 0 or the error.
+int sync_folder(const std::filesystem::path& folder);
+
 // The path quoted for a shell, so that a command in a message can be pasted.
 std::string shell_word(const std::filesystem::path& path);
 
@@ -73,13 +81,10 @@ std::string shell_word(const std::filesystem::path& path);
 class FileLock {
  public:
   static Fallible<FileLock> acquire(const std::filesystem::path& path, const std::string& busy_message);
-  FileLock(FileLock&& other) noexcept;
-  FileLock& operator=(FileLock&& other) noexcept;
-  ~FileLock();
 
  private:
-  explicit FileLock(int fd) : fd_(fd) {}
-  int fd_ = -1;
+  explicit FileLock(Descriptor file) : file_(std::move(file)) {}
+  Descriptor file_;
 };
 
 }  // namespace quorumor

@@ -37,9 +37,7 @@ bool is_encrypted(std::string_view text) {
 }  // namespace
 
 Fallible<SigningKey> read_pem_identity(const std::string& file, const Passphrase& passphrase) {
-  BOOST_OUTCOME_TRY(auto bytes, read_file(file, kPemMax, Privacy::secret));
-  if (!bytes) return fail(file + " does not exist");
-  const WipedBytes content(std::move(*bytes));
+  BOOST_OUTCOME_TRY(const auto content, read_existing_file(file, kPemMax, Privacy::secret));
   return parse_pem_identity(as_text(content.view()), file, passphrase);
 }
 

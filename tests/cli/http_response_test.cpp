@@ -21,6 +21,8 @@ TEST_CASE("an answer is the same however the socket cuts it") {
   };
   static const Case kCases[] = {
       {kFixed, 202, "hello"},
+      {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 200, ""},
+      {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n0\r\n\r\n0\r\n\r\n", 200, "0\r\n"},
       {kChunked, 200, "hello, world\n"},
       {"HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n", 404, ""},
       {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nA\r\n0123456789\r\n0\r\nTrailer: x\r\n\r\n", 200,
@@ -55,6 +57,17 @@ TEST_CASE("chunks come out as they arrive, before the stream ends") {
   CHECK(reader.body() == "bc");
 }
 
+TEST_CASE("a stream has no limit on the sum of its chunks") {
+  HttpResponseReader reader;
+  reader.feed("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+  const std::string chunk = "100000\r\n" + std::string(0x100000, 'x') + "\r\n";
+  for (std::uint64_t sum = 0; sum <= HttpResponseReader::kLengthMax; sum += 0x100000) {
+    REQUIRE(reader.feed(chunk) == Status::need_more);
+    REQUIRE(reader.body().size() == 0x100000);
+    reader.body().clear();
+  }
+}
+
 TEST_CASE("what no agent sends is refused") {
   static const std::string kBad[] = {
       "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n",
@@ -68,7 +81,7 @@ TEST_CASE("what no agent sends is refused") {
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n",
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n10000001\r\n",
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n\r\n",
-      "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n",
+      "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0",
       "HTTP/1.1 200 OK\r\nX: " + std::string(HttpResponseReader::kHeaderMax, 'x'),
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + std::string(HttpResponseReader::kHeaderMax + 1, '0'),
   };

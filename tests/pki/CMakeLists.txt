@@ -1,1 +1,1 @@
-quorumor_test(pki LINKS quorumor_pki quorumor_node_io_store LABELS slow)
+quorumor_test(pki LINKS quorumor_pki LABELS slow)

@@ -2,6 +2,8 @@
 
 #include "authority_fixture.h"
 
+#include "crypto/identity/record.h"
+
 using namespace quorumor;
 using namespace quorumor::test;
 
@@ -218,13 +220,22 @@ TEST_CASE("learn: a ledger from a backup gets back what was decided since") {
 
   const auto restored = AuthorityDirectory::restore(f.folder / "restored", backup.value().view(), "the backup");
   REQUIRE(restored.has_value());
-  const Revocation revocation = std::get<Revocation>(order.value().what);
+  const auto by = [&](const SigningKey& signer, const Credential& credential) {
+    const SignedCredential issued = issue_credential(signer, authority.cluster(), credential);
+    return join_record(issued.content, issued.signature);
+  };
   Credential taken = n2;  // a name that the restored ledger has given away
   taken.id[0] ^= std::byte{1};
-  taken.identity[0] ^= std::byte{1};
+  taken.identity = SigningKey::generate(f.rng).public_key();
   taken.name = "n1";
   taken.serial = Serial{1};
-  const auto learned = restored.value().learn({n2, n1, taken}, {revocation}, f.now);
+  const SigningKey stranger = SigningKey::generate(f.rng);
+  const ByteVector forged = authority.sign(stranger, order.value().what).rumor();
+  const auto ignored = restored.value().learn({{}, {by(stranger, n2), ByteVector(3)}, {forged, ByteVector(3)}}, f.now);
+  CHECK(ignored.value().verified_credentials + ignored.value().verified_revocations == 0);
+  CHECK(restored.value().ledger().value().entries().size() == 1);
+  const auto learned =
+      restored.value().learn({{}, {by(key, n2), by(key, n1), by(key, taken)}, {order.value().rumor()}}, f.now);
   REQUIRE(learned.has_value());
   CHECK(learned.value().credentials == 1);
   CHECK(learned.value().revocations == 1);
@@ -237,7 +248,7 @@ TEST_CASE("learn: a ledger from a backup gets back what was decided since") {
   // A machine was replaced since: its name goes to the new id, whose credential is newer.
   Credential successor = taken;
   successor.serial = Serial{n1.serial.value + 100};
-  REQUIRE(restored.value().learn({successor, n1}, {}, f.now).value().credentials == 1);
+  REQUIRE(restored.value().learn({{}, {by(key, successor), by(key, n1)}, {}}, f.now).value().credentials == 1);
   CHECK(restored.value().ledger().value().find_name("n1")->id == successor.id);
 }
 

@@ -1,11 +1,12 @@
 #include "node/io/store/host_port.h"
 
+#include "base/text.h"
+
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <string_view>
 
@@ -96,9 +97,9 @@ Fallible<HostPort> parse_host_port(const std::string& text, const std::string& w
   } else {
     if (colon == std::string::npos || colon + 1 == text.size()) return refused("the port is missing");
     out.host = text.substr(0, colon);
-    const char* const end = text.data() + text.size();
-    const auto [last, error] = std::from_chars(text.data() + colon + 1, end, out.port);
-    if (error != std::errc{} || last != end) return refused("the port is not a number from 0 to 65535");
+    const auto port = parse_unsigned<std::uint16_t>(std::string_view(text).substr(colon + 1));
+    if (!port) return refused("the port is not a number from 0 to 65535");
+    out.port = *port;
   }
   const bool is_bracketed = out.host.size() >= 2 && out.host.front() == '[' && out.host.back() == ']';
   if (is_bracketed) out.host = out.host.substr(1, out.host.size() - 2);
