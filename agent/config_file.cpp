@@ -2,6 +2,7 @@
 
 #include "agent/handler_settings.h"
 #include "base/suggest.h"
+#include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/runtime/own_tags.h"
 #include "pki/files/file.h"
@@ -151,7 +152,7 @@ void apply_preset(const std::vector<GivenSetting>& file, const std::vector<Given
     }
   }
   out.settings.config = config_of_preset(out.settings.preset);
-  for (const ConfigKey& key : kConfigKeys) out.origins[std::string(key.name)] = "preset " + out.settings.preset;
+  for (const ConfigKey& key : declared_settings()) out.origins[std::string(key.name)] = "preset " + out.settings.preset;
 }
 
 // Ranges have been checked value by value; what is left is values that do not fit each other. The line is that of the

@@ -6,6 +6,7 @@
 #include "defense/sampling/groups.h"
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
+#include "node/core/services.h"
 #include "node/io/runtime/event_rules.h"
 
 #include <array>
@@ -106,19 +107,14 @@ constexpr Setting kClusterSettings[] = {
 static_assert(std::size(kClusterSettings) + 1 == field_count<ClusterParameters>(),
               "a member of ClusterParameters has no entry in kClusterSettings");
 
-constexpr auto make_all() {
-  constexpr auto core_setting = [](const ConfigKey& key) { return Setting("", key.name, &key, key.doc); };
-  return [core_setting]<std::size_t... A, std::size_t... C, std::size_t... K, std::size_t... E, std::size_t... B>(
-      std::index_sequence<A...>, std::index_sequence<C...>, std::index_sequence<K...>, std::index_sequence<E...>,
-      std::index_sequence<B...>) {
-    return std::array{kAgentSettings[A]..., core_setting(kConfigKeys[C])..., kKeySettings[K]..., kEventSettings[E]...,
-                      kClusterSettings[B]...};
+std::vector<Setting> make_all() {
+  std::vector<Setting> all(std::begin(kAgentSettings), std::end(kAgentSettings));
+  for (const ConfigKey& key : declared_settings()) all.emplace_back("", key.name, &key, key.doc);
+  for (const auto table : std::array<std::span<const Setting>, 3>{kKeySettings, kEventSettings, kClusterSettings}) {
+    all.insert(all.end(), table.begin(), table.end());
   }
-  (std::make_index_sequence<std::size(kAgentSettings)>(), std::make_index_sequence<std::size(kConfigKeys)>(),
-   std::make_index_sequence<std::size(kKeySettings)>(), std::make_index_sequence<std::size(kEventSettings)>(),
-   std::make_index_sequence<std::size(kClusterSettings)>());
+  return all;
 }
-constexpr auto kSettings = make_all();
 
 // An empty text is a value: none.
 bool may_be_empty(std::string_view table, std::string_view key) { return table == kKeys || key == kAsnDatabase; }
@@ -371,10 +367,13 @@ std::optional<std::string> Setting::text(const AgentSettings& settings) const {
   return out + "]";
 }
 
-std::span<const Setting> all_settings() { return kSettings; }
+std::span<const Setting> all_settings() {
+  static const std::vector<Setting> all = make_all();
+  return all;
+}
 
 const Setting* find_setting(std::string_view table, std::string_view key) {
-  for (const Setting& setting : kSettings) {
+  for (const Setting& setting : all_settings()) {
     if (setting.table() == table && setting.key() == key) return &setting;
   }
   return nullptr;

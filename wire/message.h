@@ -35,7 +35,7 @@ enum class MessageKind : std::uint8_t {
   epoch_key,
   answer
 };
-inline constexpr std::size_t kMessageKinds = 10;
+inline constexpr std::size_t kMessageKinds = 10;  // services have further ones: is_service_kind
 
 // What a member tells whoever has sent a query (services/events/queries.h). Wire values.
 enum class AnswerStatus : std::uint8_t {
@@ -75,12 +75,12 @@ struct Belief {
 struct WantItem {
   RumorKind kind = RumorKind::core;
   NodeId id{};
-  std::uint64_t coordinate = 0;  // announcement: its epoch, not 0; event: its sequence; else 0
+  std::uint64_t coordinate = 0;  // announcement: its epoch, not 0; event: its sequence; a service's: any; else 0
 
   // True if decode_message accepts the item; no other may be sent.
   bool is_valid() const noexcept {
     if (kind == RumorKind::announcement) return coordinate != 0;
-    return quorumor::is_valid(kind) && (kind == RumorKind::event || coordinate == 0);
+    return quorumor::is_valid(kind) && (kind == RumorKind::event || is_service_kind(kind) || coordinate == 0);
   }
   friend bool operator==(const WantItem&, const WantItem&) = default;
 };
@@ -106,6 +106,7 @@ struct Message {
   boost::container::static_vector<WantItem, limits::kWants> wants;  // none: the message only carries rumors
   Epoch epoch;                                                      // epoch_key_request, epoch_key
   Bytes epoch_key;                                                  // 32 bytes
+  Bytes payload;                                                    // a service's kind
   // answer: `sequence` is that of the query's event
   AnswerStatus status = AnswerStatus::received;
   bool is_receipt = false;    // the asker has got the answer of this status

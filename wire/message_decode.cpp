@@ -66,6 +66,13 @@ bool read_kind(schema::Message::Reader from, Message& to) {
       return to.epoch.value != 0;
     case schema::Message::EPOCH_KEY: to.kind = MessageKind::epoch_key; return read_epoch_key(from.getEpochKey(), to);
     case schema::Message::ANSWER: to.kind = MessageKind::answer; return read_answer(from.getAnswer(), to);
+    case schema::Message::SERVICE: {
+      const schema::ServiceMessage::Reader service = from.getService();
+      to.kind = MessageKind{service.getKind()};
+      if (!is_service_kind(to.kind)) break;
+      to.payload = from_data(service.getPayload());
+      return true;
+    }
   }
   to.kind = MessageKind::want;
   to.is_unknown = true;

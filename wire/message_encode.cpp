@@ -37,6 +37,12 @@ void write_wants(const Message& from, schema::Message::Builder to) {
 
 void write_kind(const Message& from, schema::Message::Builder to) {
   if (from.is_unknown) return segment::set_reserved_member(to, kMessageTagOffset);
+  if (is_service_kind(from.kind)) {
+    schema::ServiceMessage::Builder service = to.initService();
+    service.setKind(static_cast<std::uint8_t>(from.kind));
+    if (!from.payload.empty()) service.setPayload(to_data(from.payload));
+    return;
+  }
   switch (from.kind) {
     case MessageKind::ping: return to.setPing();
     case MessageKind::ack: return to.setAck();
@@ -78,7 +84,7 @@ std::size_t kind_size(const Message& message) noexcept {
     case MessageKind::epoch_key: return struct_size<schema::EpochKey>() + padded(message.epoch_key.size());
     case MessageKind::answer: return struct_size<schema::Answer>() + padded(message.answer.size());
   }
-  return 0;
+  return struct_size<schema::ServiceMessage>() + padded(message.payload.size());
 }
 
 bool has_sound_parts(const Message& m) noexcept {
@@ -91,7 +97,7 @@ bool has_sound_parts(const Message& m) noexcept {
     case MessageKind::epoch_key_request: return m.epoch.value != 0;
     case MessageKind::epoch_key: return m.epoch.value != 0 && m.epoch_key.size() == 32;
     case MessageKind::answer: return m.has_sound_answer();
-    default: return true;
+    default: return m.kind < MessageKind{kMessageKinds} || is_service_kind(m.kind);
   }
 }
 

@@ -31,6 +31,7 @@ struct Message {
     epochKeyRequest @14 :EpochKeyRequest;
     epochKey @15 :EpochKey;
     answer @18 :Answer;          # to the query with this sequence
+    service @20 :ServiceMessage; # protocol 2
   }
   rumors @16 :List(Rumor);
   nextEvent @17 :UInt32;         # the low half of the sequence of the sender's next event; uses former padding
@@ -70,6 +71,11 @@ struct Answer {
   receipt @1 :Bool;    # from the asker: it has got the answer of this status
   payload @2 :Data;    # what a handler says
   truncated @3 :Bool;  # the payload is only the beginning of the answer
+}
+
+struct ServiceMessage {
+  kind @0 :UInt8;    # 64 to 127
+  payload @1 :Data;
 }
 
 # Inside a long frame.

@@ -48,11 +48,18 @@ enum class RumorKind : std::uint8_t {  // wire values, in order of dependency ex
 inline constexpr unsigned kRumorKinds = 11;
 // Never assigned. The simulator sends it, to keep the skipping of unknown kinds tested.
 inline constexpr RumorKind kReservedRumor{0xff};
-// A kind of a later release: receivers skip it.
-constexpr bool is_unknown(RumorKind kind) noexcept { return static_cast<unsigned>(kind) > kRumorKinds; }
-constexpr bool is_valid(RumorKind kind) noexcept {
-  return static_cast<unsigned>(kind) >= 1 && static_cast<unsigned>(kind) <= kRumorKinds;
+// Kinds of rumors and of messages that a service defines for itself. Their content is opaque to this layer, and only
+// members that speak protocol 2 are sent them.
+inline constexpr std::uint8_t kFirstServiceKind = 64, kLastServiceKind = 127;
+template <class Kind>
+constexpr bool is_service_kind(Kind kind) noexcept {
+  return kind >= Kind{kFirstServiceKind} && kind <= Kind{kLastServiceKind};
 }
+constexpr bool is_valid(RumorKind kind) noexcept {
+  return (kind >= RumorKind{1} && kind <= RumorKind{kRumorKinds}) || is_service_kind(kind);
+}
+// A kind of a later release: receivers skip it.
+constexpr bool is_unknown(RumorKind kind) noexcept { return kind != RumorKind{0} && !is_valid(kind); }
 // The order of the kinds in one datagram: a record that is needed to judge another comes before it. So endorsements
 // come first, because a standby authority's signature is not accepted without them. Feature orders follow, because
 // a body with fields is not accepted without one.
@@ -95,7 +102,7 @@ constexpr SizeRange content_size(RumorKind kind) noexcept {
     case RumorKind::endorsement: return {kEndorsementContent, kEndorsementContent};
     case RumorKind::features: return {kFeatureOrderContentMin, kFeatureOrderContentMax};
   }
-  return {1, 0};
+  return {1, is_service_kind(kind) ? limits::kBody - limits::kSignature : 0};
 }
 // The same for a whole record: content || signature, or content alone where there is none.
 constexpr bool is_record_size(RumorKind kind, std::size_t size) noexcept {

@@ -84,12 +84,16 @@ void add_own_fields(json::object& out, const Message& m) {
       break;
     default: break;
   }
+  if (!is_service_kind(m.kind)) return;
+  out["kind"] = static_cast<int>(m.kind);
+  out["payload"] = text_or_hex(m.payload);
 }
 
 json::object message_json(const Message& m) {
   json::object out;
   out["format"] = "message";
-  out["message"] = m.is_unknown ? "unknown" : kDecodedMessages[static_cast<std::size_t>(m.kind)];
+  const char* const name = is_service_kind(m.kind) ? "service" : kDecodedMessages[static_cast<std::size_t>(m.kind)];
+  out["message"] = m.is_unknown ? "unknown" : name;
   if (m.skipped != 0) out["unknown_rumors"] = m.skipped;
   out["sequence"] = std::to_string(m.sequence.value);
   add_own_fields(out, m);

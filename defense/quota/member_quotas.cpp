@@ -1,15 +1,20 @@
 #include "defense/quota/member_quotas.h"
 
-#include "membership/parts/budgets.h"
-
 namespace quorumor {
+
+MemberQuotas::MemberQuotas(const MemberTable& table, std::span<const Budget> budgets, const Duration& period,
+                           const std::size_t& live)
+    : budgets_(budgets), refused_at_(table), period_(period), live_(live) {
+  for (const Budget& budget : budgets) {
+    QUORUMOR_ASSERT(static_cast<std::size_t>(budget.channel) == buckets_.size() && buckets_.size() < kChannelsMost);
+    buckets_.push_back(std::make_unique<PerMember<Bucket>>(table));
+  }
+}
 
 void MemberQuotas::set_rates() const {
   rates_for_ = live_;
   rates_.clear();
-  for (std::size_t i = 0; i < kChannels; ++i) {
-    rates_.push_back(budgets::of(static_cast<Channel>(i), {period_, live_}));
-  }
+  for (const Budget& budget : budgets_) rates_.push_back(budget.rate({period_, live_}));
 }
 
 }  // namespace quorumor

@@ -21,10 +21,11 @@
 
 #include "base/gcra.h"
 #include "crypto/identity/authorities.h"
+#include "membership/parts/budgets.h"
 #include "membership/parts/quotas.h"
 #include "membership/table/per_member.h"
 
-#include <utility>
+#include <memory>
 #include <vector>
 
 namespace quorumor {
@@ -40,11 +41,9 @@ class MemberQuotas final : public Quotas {
   static constexpr Duration kFloodedFor = 10s;
 
   // Keeps references: the detector's period, and the number of live members.
-  MemberQuotas(const MemberTable& table, const Duration& period, const std::size_t& live)
-      : buckets_(make(table, std::make_index_sequence<kChannels>{})),
-        refused_at_(table),
-        period_(period),
-        live_(live) {}
+  // `budgets`: indexed by Channel.
+  MemberQuotas(const MemberTable& table, std::span<const Budget> budgets, const Duration& period,
+               const std::size_t& live);
 
   bool allows(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) const override {
     return is_lifted_ || buckets(channel)[member].spent.allows(now, rate(channel), units);
@@ -96,22 +95,16 @@ class MemberQuotas final : public Quotas {
   void lift() noexcept { is_lifted_ = true; }
   bool is_lifted() const noexcept override { return is_lifted_; }
   // All members together, those included that have left the table.
-  const std::array<std::uint64_t, kChannels>& refused() const noexcept { return refused_; }
+  const std::array<std::uint64_t, kChannelsMost>& refused() const noexcept { return refused_; }
 
  private:
   struct Bucket {
     Gcra spent;
     std::uint32_t used = 0, refused = 0;
   };
-  using Buckets = std::array<PerMember<Bucket>, kChannels>;
-
-  template <std::size_t... I>
-  static Buckets make(const MemberTable& table, std::index_sequence<I...>) {
-    return {(static_cast<void>(I), PerMember<Bucket>(table))...};
-  }
-  PerMember<Bucket>& buckets(Channel channel) noexcept { return buckets_[static_cast<std::size_t>(channel)]; }
+  PerMember<Bucket>& buckets(Channel channel) noexcept { return *buckets_[static_cast<std::size_t>(channel)]; }
   const PerMember<Bucket>& buckets(Channel channel) const noexcept {
-    return buckets_[static_cast<std::size_t>(channel)];
+    return *buckets_[static_cast<std::size_t>(channel)];
   }
   bool refuse(Instant now, const Member& member, Channel channel, bool is_proven = true) {
     ++buckets(channel).own(member).refused;
@@ -128,10 +121,11 @@ class MemberQuotas final : public Quotas {
   }
   void set_rates() const;
 
-  Buckets buckets_;
+  std::span<const Budget> budgets_;
+  std::vector<std::unique_ptr<PerMember<Bucket>>> buckets_;
   PerMember<Instant> refused_at_;
   Gcra checks_, tolerated_;
-  std::array<std::uint64_t, kChannels> refused_{};
+  std::array<std::uint64_t, kChannelsMost> refused_{};
   bool is_lifted_ = false;
   const Duration& period_;
   const std::size_t& live_;

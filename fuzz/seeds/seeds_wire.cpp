@@ -32,6 +32,13 @@ void make_messages(Rng& rng) {
     m.rumors.push_back(test::random_rumor(static_cast<RumorKind>(kind), rng, storage));
     save_message("rumor_" + std::to_string(kind), m);
   }
+  Message of_service;
+  of_service.kind = MessageKind{kFirstServiceKind};
+  of_service.newest_epoch = Epoch{1};
+  of_service.payload = as_bytes("payload");
+  const ByteVector record(limits::kSignature + 1);
+  of_service.rumors.push_back({RumorKind{kFirstServiceKind}, record, {}});
+  save_message("service", of_service);
   for (const bool reply : {false, true}) {
     test::DatagramBuffer out;
     const Introduction introduction{reply, test::random_rumor(RumorKind::credential, rng, storage).record,

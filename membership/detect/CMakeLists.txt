@@ -1,2 +1,2 @@
 # Probes at others, and what follows from them.
-quorumor_room(membership/detect LINKS quorumor_services_sync)
+quorumor_room(membership/detect LINKS quorumor_membership_intake)

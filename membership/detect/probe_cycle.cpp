@@ -35,7 +35,8 @@ void ProbeCycle::begin_period() {
       behind > s_.config.probe_interval ? s_.now + s_.config.probe_interval : period_at_ + s_.config.probe_interval;
   // A member that gossip missed learns of this node's events from its frames alone: as long as any are live, all
   // members are contacted.
-  s_.sampler.on_period(events_.has_own());
+  const auto needs_all = [](const Services::Entry& entry) { return entry.service->needs_all_members(); };
+  s_.sampler.on_period(std::ranges::any_of(s_.services.all(), needs_all));
   ping_a_lost_one();
   ask_for_parts();
   meet_those_heard_of();

@@ -6,7 +6,6 @@
 
 #include "membership/detect/probes.h"
 #include "membership/state/transitions.h"
-#include "services/events/events.h"
 
 #include <deque>
 
@@ -15,10 +14,10 @@ namespace quorumor {
 class ProbeCycle {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
-                                UsesTable, ReadsContacts, UsesPolicy, UsesCounters, UsesEffects>;
+                                UsesTable, ReadsContacts, UsesPolicy, UsesCounters, UsesEffects, ReadsServices>;
 
-  ProbeCycle(const Needs& needs, Events& events, Sender& sender, Probes& probes, Transitions& transitions)
-      : s_(needs), events_(events), sender_(sender), probes_(probes), transitions_(transitions) {}
+  ProbeCycle(const Needs& needs, Sender& sender, Probes& probes, Transitions& transitions)
+      : s_(needs), sender_(sender), probes_(probes), transitions_(transitions) {}
 
   void start();
   void on_timer();
@@ -45,7 +44,6 @@ class ProbeCycle {
   void prove_one();
 
   Needs s_;
-  const Events& events_;
   Sender& sender_;
   Probes& probes_;
   Transitions& transitions_;

@@ -161,8 +161,8 @@ void Probes::try_stream(Flight& probe) {
   if (probe.kind == ProbeKind::cycle) s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, false, false});
   const Member* target = s_.table.find(probe.target);
   const auto endpoint = target != nullptr && s_.config.stream_probe ? endpoint_of(s_, *target) : std::nullopt;
-  const bool dialled = endpoint && sessions_.dial(*endpoint, Sessions::Purpose::probe, probe.fails_at - s_.now,
-                                                  probe.kind == ProbeKind::last);
+  const bool dialled =
+      endpoint && streams_.dial_probe(*endpoint, probe.fails_at - s_.now, probe.kind == ProbeKind::last);
   probe.dialled = probe.dialled || dialled;
   probe.stream_tried = dialled || probe.kind != ProbeKind::last;  // a last probe tries again
 }

@@ -29,11 +29,12 @@
 
 #include "membership/detect/address_conflicts.h"
 #include "membership/detect/return_path.h"
+#include "membership/parts/service.h"
+#include "membership/parts/stream_prober.h"
 #include "membership/spread/sender.h"
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"
 #include "membership/table/round_trips.h"
-#include "services/sync/sessions.h"
 
 #include <algorithm>
 #include <vector>
@@ -49,14 +50,15 @@ class Probes {
   static constexpr std::chrono::seconds kBeginning{5};  // of a process
   static constexpr int kBeginnersPatience = 4;          // times the usual timeouts
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable,
-                                UsesContacts, UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable, UsesContacts,
+                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
 
-  Probes(const Needs& needs, Transitions& transitions, Sender& sender, Sessions& sessions)
+  Probes(const Needs& needs, Transitions& transitions, Sender& sender, StreamProber& streams)
       : s_(needs),
         transitions_(transitions),
         sender_(sender),
-        sessions_(sessions),
+        streams_(streams),
         return_path_(needs.links.secret("quorumor sequences")),
         conflicts_(needs) {}
 
@@ -87,7 +89,10 @@ class Probes {
 
   const AddressConflicts& conflicts() const noexcept { return conflicts_; }
   const RoundTrips& round_trips(const Member& with) const noexcept { return round_trips_[with]; }
-  void add_round_trip(const Member& with, Duration took) { round_trips_.own(with).add(took); }
+  void add_round_trip(const Member& with, Duration took) {
+    round_trips_.own(with).add(took);
+    s_.services.tell(&Service::on_round_trip, with, took);
+  }
 
   // An introduction to a proven endpoint may follow every unanswered ping; to an unproven one, once in ten seconds.
   bool may_introduce(const Member& to) const noexcept;
@@ -141,7 +146,7 @@ class Probes {
   Needs s_;
   const Transitions& transitions_;
   Sender& sender_;
-  Sessions& sessions_;
+  StreamProber& streams_;
   ReturnPath return_path_;
   AddressConflicts conflicts_;
   PerMember<RoundTrips> round_trips_{s_.table};

@@ -1,2 +1,2 @@
 # Rumors in.
-quorumor_room(membership/intake LINKS quorumor_services_revocation quorumor_services_events quorumor_services_keys)
+quorumor_room(membership/intake LINKS quorumor_membership_state)

@@ -31,8 +31,7 @@ WayBack::Answer FrameIntake::take(const Opened& frame, const Message& message, c
   Wants missing;
   apply_rumors(sender, message, missing);
   ask(sender, missing, from);
-  intake_.events().on_stated(sender, message.next_event);
-  keys_.on_stated(sender, from);
+  s_.services.tell(&Service::on_frame, sender, from, message);
   return intake_.on_belief(sender, message.belief, message.kind == MessageKind::ack);
 }
 
@@ -48,7 +47,7 @@ void FrameIntake::note_sender(const Opened& frame, const Message& message) {
   if (contact.stated.stands_before(stated)) contact.stated = stated;
   const bool agrees = message.digest == pair_digest(s_, sender) || reaper_.follows(sender, message.digest);
   if (digests_.note(s_.now, sender, agrees, was_probed)) s_.effects.post(SyncWished{sender.id()});
-  if (was_probed) intake_.events().repair().on_ack(sender, message.event_summary);
+  if (was_probed) s_.services.tell(&Service::on_awaited_frame, sender, message);
 }
 
 void FrameIntake::apply_rumors(const Member& sender, const Message& message, Wants& missing) {
@@ -73,11 +72,10 @@ void FrameIntake::apply_rumors(const Member& sender, const Message& message, Wan
     const WantItem depends_on = intake_.missing();
     if (is_late(depends_on)) continue;
     want(depends_on.kind, depends_on.id);
-    // Where its credential is missing, its core most often is too: both are asked for before the event itself.
-    const bool needs_core = rumor.kind == RumorKind::accusation || rumor.kind == RumorKind::event;
-    // An announcement has no number here: it waits for its signer's credential, and is not asked for again.
-    want(needs_core ? RumorKind::core : rumor.kind, depends_on.id);
-    if (rumor.kind == RumorKind::event) want(rumor.kind, depends_on.id, intake_.events().waiting().coordinate);
+    // Where its credential is missing, its core most often is too: both are asked for before the rumor itself.
+    const bool has_number = intake_.coordinate() != 0;
+    want(rumor.kind == RumorKind::accusation || has_number ? RumorKind::core : rumor.kind, depends_on.id);
+    if (has_number) want(rumor.kind, depends_on.id, intake_.coordinate());
   }
 }
 

@@ -10,17 +10,16 @@
 #include "membership/intake/intake.h"
 #include "membership/spread/pen.h"
 #include "membership/state/reaper.h"
-#include "services/keys/key_exchange.h"
 
 namespace quorumor {
 
 class FrameIntake {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, UsesContacts, ReadsVerdicts, UsesQuotas,
-                                UsesCounters, UsesLinks, UsesEffects, UsesPolicy>;
+                                UsesCounters, UsesLinks, UsesEffects, UsesPolicy, UsesServices>;
 
-  FrameIntake(const Needs& needs, Reaper& reaper, Sender& sender, Intake& intake, KeyExchange& keys)
-      : s_(needs), reaper_(reaper), sender_(sender), intake_(intake), keys_(keys) {}
+  FrameIntake(const Needs& needs, Reaper& reaper, Sender& sender, Intake& intake)
+      : s_(needs), reaper_(reaper), sender_(sender), intake_(intake) {}
 
   struct Opened {
     Member* sender = nullptr;
@@ -70,7 +69,6 @@ class FrameIntake {
   Reaper& reaper_;
   Sender& sender_;
   Intake& intake_;
-  KeyExchange& keys_;
   Pen pen_;
   std::vector<Pen::Waiting> released_;                 // scratch
   bool has_met_forgery_ = false;                       // in this datagram

@@ -24,6 +24,7 @@ bool says_only_that_it_lives(const Member& member, const Core& core) noexcept {
 
 IntakeResult Intake::take(const Rumor& rumor, const NodeId* sender) {
   told_by_ = sender;
+  coordinate_ = 0;
   const IntakeResult result = count(judge(rumor));
   told_by_ = nullptr;
   // What has no sender here came in an introduction or a hello, which spread nothing.
@@ -40,15 +41,15 @@ IntakeResult Intake::judge(const Rumor& rumor) {
     case RumorKind::core: return core(rumor, told_by_);
     case RumorKind::body: return body(rumor);
     case RumorKind::accusation: return accusation(rumor);
-    case RumorKind::event: return event(rumor);
-    case RumorKind::announcement: return announcement(rumor);
-    case RumorKind::revocation:
-    case RumorKind::endorsement:
-    case RumorKind::force_leave:
-    case RumorKind::features:
-    case RumorKind::proof: return revocations_.take(rumor);
+    default: break;
   }
-  return IntakeResult::refused;
+  Service* const owner = s_.services.owner_of(rumor.kind);
+  if (owner == nullptr) return ++s_.counters.unknown_rumors, IntakeResult::known;
+  RumorOffer offer{rumor, told_by_, passed_over_};
+  const IntakeResult result = owner->on_rumor(offer);
+  missing_ = offer.missing;
+  coordinate_ = offer.coordinate;
+  return result;
 }
 
 IntakeResult Intake::count(IntakeResult result) noexcept {
@@ -59,19 +60,6 @@ IntakeResult Intake::count(IntakeResult result) noexcept {
     case IntakeResult::forged:
     case IntakeResult::refused: ++s_.counters.rumors_refused; break;
   }
-  return result;
-}
-
-IntakeResult Intake::event(const Rumor& rumor) {
-  const IntakeResult result = events_.take(rumor, told_by_, passed_over_);
-  if (result == IntakeResult::orphaned) missing_ = events_.missing();
-  return result;
-}
-
-IntakeResult Intake::announcement(const Rumor& rumor) {
-  if (is_announced_by_copy(s_, rumor)) return IntakeResult::known;
-  const IntakeResult result = epochs_.take(rumor);
-  if (result == IntakeResult::orphaned) missing_ = epochs_.missing();
   return result;
 }
 
@@ -121,7 +109,7 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   s_.snapshot_dirty = true;
   // Of a revoked id it is held and not passed on: its name is for operators, its key checks what it once announced.
   Member& member = *s_.table.find(id);
-  revocations_.on_credential(member, restoring_);
+  s_.services.tell(&Service::on_credential, member, restoring_);
   if (!restoring_) s_.effects.post(RecordHeld{RumorKind::credential, member.id()});
   if (!restoring_ && !is_revoked(member) && is_passed_on(id)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
   return IntakeResult::accepted;
@@ -187,9 +175,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   if (s_.contacts[member].link != Links::kNone) s_.links.put(core.id, core.session_key);
   if (before && before->generation != core.at.generation) {
     s_.contacts.on_restart(member);
-    epochs_.on_restart(member);
-    // Members that know a flooder's new process take no events of its former one.
-    if (s_.quotas.floods(s_.now, member)) s_.queue.erase_about(core.id, RumorKind::event);
+    s_.services.tell(&Service::on_restart, member);
   }
 
   const bool restarts = before && before->generation != core.at.generation && member.is_live();

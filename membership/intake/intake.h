@@ -6,14 +6,12 @@
 #include "membership/intake/late_claims.h"
 #include "membership/intake/rankings.h"
 #include "membership/parts/intake_result.h"
+#include "membership/parts/service.h"
 #include "membership/state/own_renewal.h"
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
 #include "membership/state/way_back.h"
 #include "membership/table/snapshot.h"
-#include "services/events/events.h"
-#include "services/keys/epochs.h"
-#include "services/revocation/revocations.h"
 
 namespace quorumor {
 
@@ -22,25 +20,16 @@ class Intake {
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsAddresses, UsesTable,
                                 UsesContacts, UsesMuting, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesHealth,
                                 UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, ReadsSilent, UsesSnapshot,
-                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, ReadsRing>;
+                                UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, ReadsRing, UsesServices>;
 
-  Intake(const Needs& needs, SelfClaim& self, OwnRenewal& renewal, Transitions& transitions, Revocations& revocations,
-         Events& events, Epochs& epochs, LateClaims& late)
-      : s_(needs),
-        self_(self),
-        renewal_(renewal),
-        transitions_(transitions),
-        revocations_(revocations),
-        events_(events),
-        epochs_(epochs),
-        late_(late) {}
+  Intake(const Needs& needs, SelfClaim& self, OwnRenewal& renewal, Transitions& transitions, LateClaims& late)
+      : s_(needs), self_(self), renewal_(renewal), transitions_(transitions), late_(late) {}
 
   // From a frame or a stream of an authenticated member, or an introduction; `sender`: whose, if known. If the result
   // is `orphaned`, `missing()` names what to ask the sender for.
   IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr);
   const WantItem& missing() const noexcept { return missing_; }
-  Events& events() noexcept { return events_; }
-  Revocations& revocations() noexcept { return revocations_; }
+  std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again
 
   // Takes this node's own signed accusation, and treats it like any other.
   void accuse(const Accusation& accusation, const ByteVector& record);
@@ -83,8 +72,6 @@ class Intake {
   IntakeResult core(const Rumor& rumor, const NodeId* sender = nullptr);
   IntakeResult body(const Rumor& rumor);
   IntakeResult accusation(const Rumor& rumor);
-  IntakeResult event(const Rumor& rumor);
-  IntakeResult announcement(const Rumor& rumor);
   void tell_restart(const Member& member);
   IntakeResult apply_core(Member& member, const Rumor& rumor, const Core& core, const Digest& digest, bool is_spread);
   void hold(const AccusedSubject& subject, Bearer& bearer);
@@ -106,13 +93,11 @@ class Intake {
   SelfClaim& self_;
   OwnRenewal& renewal_;
   Transitions& transitions_;
-  Revocations& revocations_;
-  Events& events_;
-  Epochs& epochs_;
   LateClaims& late_;
   WayBack back_{s_, self_};
   Rankings rankings_{s_};
   WantItem missing_;
+  std::uint64_t coordinate_ = 0;
   const NodeId* told_by_ = nullptr;  // during `take`: who has passed the record on
   bool restoring_ = false;
   bool returns_ = false;    // the credential is taken in spite of a floor

@@ -1,5 +1,5 @@
-// Every budget of what one member may make this node do, one for each channel (quotas.h). Buckets are separate, so a
-// flood on one channel uses up no other channel's budget, nor that of another member.
+// The membership protocol's budgets of what one member may make this node do, one for each channel (quotas.h). Buckets
+// are separate, so a flood on one channel uses up no other channel's budget, nor that of another member.
 //
 //  * frames: above it a frame is dropped after authentication, before it is decoded (`over_limit`). The busiest honest
 //    peer sends 70 a second: gossip every 20 ms under backlog, probes, acks, relays, answers.
@@ -25,13 +25,6 @@
 //  * accusations, by accuser, in subjects that it accuses again: above it they are dropped unverified. After
 //    two refutations an accuser does not count for ten minutes, so little is lost. An honest observer accuses a member
 //    again and again only if that member's datagrams do not arrive, and that member refutes: its own node allows less.
-//  * events, by origin: above it they are dropped unverified, and fetched later (services/events/events.h). All members
-//    share 50 a second in the long run, so that it does not matter how many of them flood; a member of a small cluster
-//    has 10. Its own node allows less, because jitter on the way makes bursts.
-//  * answers, by the peer that answers a query, or confirms an answer: above it they are dropped, and sent again. An
-//    honest peer answers a query twice, and its own node has 16 queries under way at most.
-//  * knocks, by the member that asks: short answers to an address that it claims and has not proven. A thousand members
-//    that answer a liar's queries send 16 KB a second to an address that is not its own.
 //
 // Honest members spread their requests over all others. So the long-run rate of relays and wants shrinks in a large
 // cluster (`Crowd`); bursts do not.
@@ -56,6 +49,12 @@ struct Crowd {
   }
 };
 
+struct Budget {
+  Channel channel;        // a service takes the first free number
+  std::string_view name;  // in `quorumor peers` and metrics
+  Rate (*rate)(const Crowd&);
+};
+
 namespace budgets {
 
 inline constexpr Rate kFrames{200, 1s, 400};
@@ -68,9 +67,7 @@ inline constexpr Rate kClaims{1, 10s, 24};
 inline constexpr Rate kRefutations{1, 1s, 5};
 inline constexpr Rate kAccusations{1, 10s, 24};
 inline constexpr Rate kOwnAccusations{1, 12s, 18};  // of members that have refuted this node
-inline constexpr Rate kAnswers{16, 1s, 64};
-inline constexpr Rate kKnocks{1, 10s, 4};
-inline constexpr Rate kRefusals{1, 60s, 5};  // refused strangers that operators are told of, per reason
+inline constexpr Rate kRefusals{1, 60s, 5};         // refused strangers that operators are told of, per reason
 
 constexpr Rate pings(const Crowd& c) {
   // In the smallest clusters a peer's probes alone take one a period; each second ping after a loss comes on top.
@@ -80,39 +77,26 @@ constexpr Rate hints(const Crowd& c) { return {1, 2 * c.period * c.over(8, 5), 1
 constexpr Rate relays(const Crowd& c) { return {2, c.period * c.over(6, 12), 60}; }
 constexpr Rate wants(const Crowd& c) { return {2, Duration{1s} * c.over(4, 12), c.live < 16 ? 40U : 12U}; }
 
-constexpr Rate events(const Crowd& c) { return {50, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 100}; }
-constexpr Rate own_events(const Crowd& c) { return {40, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 50}; }
-// The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
-// origin has room for in the store (services/events/event_store.h).
-constexpr Rate event_backlog(const Crowd& c) {
-  const std::int64_t sharing = std::max<std::int64_t>(c.over(1, 500), 5);
-  return {50, Duration{1s} * sharing,
-          static_cast<std::uint32_t>(std::min<std::int64_t>(100 + 50 * 3600 / sharing, 4608))};
-}
-// Events that syncs send to one peer: enough for the backlogs of four busy origins at once.
-inline constexpr Rate kEventsSynced{256, 1s, 16'384};
-
-constexpr Rate of(Channel channel, const Crowd& crowd) {
-  switch (channel) {
-    case Channel::frames: return kFrames;
-    case Channel::pings: return pings(crowd);
-    case Channel::hints: return hints(crowd);
-    case Channel::relays: return relays(crowd);
-    case Channel::wants: return wants(crowd);
-    case Channel::keys: return kKeys;
-    case Channel::news: return kNews;
-    case Channel::forgeries: return kForgeries;
-    case Channel::syncs: return kSyncs;
-    case Channel::claims: return kClaims;
-    case Channel::refutations: return kRefutations;
-    case Channel::accusations: return kAccusations;
-    case Channel::answers: return kAnswers;
-    case Channel::events: break;
-  }
-  return events(crowd);
+template <const Rate& Fixed>
+constexpr Rate always(const Crowd&) {
+  return Fixed;
 }
 
-static_assert(own_events({}).burst() < events({}).burst(), "an honest origin stays below what others take");
+inline constexpr Budget kOfMembership[] = {
+    {Channel::frames, "frames", always<kFrames>},
+    {Channel::pings, "pings", pings},
+    {Channel::hints, "hints", hints},
+    {Channel::relays, "relays", relays},
+    {Channel::wants, "wants", wants},
+    {Channel::keys, "keys", always<kKeys>},
+    {Channel::news, "news", always<kNews>},
+    {Channel::forgeries, "forgeries", always<kForgeries>},
+    {Channel::syncs, "syncs", always<kSyncs>},
+    {Channel::claims, "claims", always<kClaims>},
+    {Channel::refutations, "refutations", always<kRefutations>},
+    {Channel::accusations, "accusations", always<kAccusations>},
+};
+
 static_assert(pings({1s, 1000}).burst() > 3 * 18, "a last probe pings 18 times at most (membership/detect/probes.h)");
 static_assert(relays({}).burst() + pings({}).burst() + wants({}).burst() < kFrames.burst(),
               "requests alone must not use up a peer's frames");

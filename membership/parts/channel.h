@@ -19,10 +19,9 @@ enum class Channel : std::uint8_t {
   syncs,
   claims,
   refutations,
-  accusations,
-  events,
-  answers
-};
+  accusations
+};  // services declare further ones
+inline constexpr std::size_t kChannelsMost = 24;
 inline constexpr std::size_t kChannels = 14;
 constexpr const char* to_string(Channel channel) noexcept {
   constexpr std::array<const char*, kChannels> kNames = {"frames",      "pings",       "hints",     "relays", "wants",

@@ -13,7 +13,12 @@
 namespace quorumor {
 
 struct ConfigKey {
-  using Member = std::variant<Duration Config::*, unsigned Config::*, std::size_t Config::*, bool Config::*>;
+  // A service's setting has no member in Config, only a default.
+  struct OfService {
+    std::int64_t initial;
+    bool is_duration;
+  };
+  using Member = std::variant<Duration Config::*, unsigned Config::*, std::size_t Config::*, bool Config::*, OfService>;
   std::string_view name;
   Member member;
   std::int64_t least, most;  // nanoseconds if the member is a Duration; 0 and 1 if it is a bool
@@ -28,11 +33,18 @@ struct ConfigKey {
       : name(n), member(m), least(from), most(to), doc(d) {}
   constexpr ConfigKey(std::string_view n, bool Config::*m, std::string_view d)
       : name(n), member(m), least(0), most(1), doc(d) {}
+  constexpr ConfigKey(std::string_view n, Duration initial, Duration from, Duration to, std::string_view d)
+      : name(n), member(OfService{initial.count(), true}), least(from.count()), most(to.count()), doc(d) {}
+  constexpr ConfigKey(std::string_view n, std::int64_t initial, std::int64_t from, std::int64_t to, std::string_view d)
+      : name(n), member(OfService{initial, false}), least(from), most(to), doc(d) {}
 
-  bool is_duration() const noexcept { return std::holds_alternative<Duration Config::*>(member); }
+  bool is_duration() const noexcept {
+    const auto* own = std::get_if<OfService>(&member);
+    return own != nullptr ? own->is_duration : std::holds_alternative<Duration Config::*>(member);
+  }
   bool is_flag() const noexcept { return std::holds_alternative<bool Config::*>(member); }
-  std::int64_t read(const Config& config) const noexcept;         // in the unit of `least`; saturates at the maximum
-  void write(Config& config, std::int64_t value) const noexcept;  // requires: least <= value <= most
+  std::int64_t read(const Config& config) const noexcept;  // in the unit of `least`; saturates at the maximum
+  void write(Config& config, std::int64_t value) const;    // requires: least <= value <= most
   bool allows(std::int64_t value) const noexcept { return value >= least && value <= most; }
   std::string text(std::int64_t value) const;  // "500ms", "4", "true"
   std::string range() const;                   // "20ms to 1m", "0 to 16", "true or false"
@@ -119,6 +131,6 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "more pings per second ask who holds the new key."},
 };
 
-static_assert(std::size(kConfigKeys) == field_count<Config>(), "a member of Config has no entry in kConfigKeys");
+static_assert(std::size(kConfigKeys) + 1 == field_count<Config>(), "a member of Config has no entry in kConfigKeys");
 
 }  // namespace quorumor

@@ -43,6 +43,7 @@ class LocalHealth;
 class Provisional;
 class RumorQueue;
 class Sampler;
+class Services;
 
 template <class... Parts>
 struct Needs : Parts... {
@@ -74,6 +75,7 @@ QUORUMOR_PART(Config, Config, config);
 QUORUMOR_PART(PublicRng, Drbg, public_rng);  // for values that may be visible on the wire
 QUORUMOR_PART(SecretRng, Drbg, secret_rng);  // for values that must stay secret
 QUORUMOR_PART(Sampler, Sampler, sampler);    // draws the members that this node contacts
+QUORUMOR_PART(Services, Services, services);
 QUORUMOR_PART(Ring, Keyring, ring);
 QUORUMOR_PART(Table, MemberTable, table);
 QUORUMOR_PART(Contacts, Contacts, contacts);

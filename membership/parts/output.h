@@ -151,7 +151,7 @@ struct Persist {
   ByteVector bytes;  // generation: 8 bytes little-endian; ring: a secret (Keyring::serialize); members: snapshot.h;
                      // verdicts: verdict_file.h; credential: renewal_file.h
 };
-inline constexpr std::size_t kPersistKinds = 5;
+inline constexpr std::size_t kPersistKinds = 9;  // the last four are for files that services declare
 
 // What becomes of a query of this node: an answer, or its end. The end is the last of a query.
 struct QueryNews {

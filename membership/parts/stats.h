@@ -80,11 +80,12 @@ struct Counters {
   std::uint64_t keys_requested = 0;  // from peers, by this node
   std::uint64_t keys_taken = 0;      // received from a peer, and new to this node
   std::uint64_t keys_given = 0;
-  std::uint64_t keys_refused = 0;    // to peers that are not entitled, or are over their limit
-  std::uint64_t rotations = 0;       // announced by this node
-  std::uint64_t retirements = 0;     // announced by this node
-  std::uint64_t epochs_retired = 0;  // retirements applied
-  std::uint64_t epochs_wiped = 0;    // keys wiped from memory and disk
+  std::uint64_t keys_refused = 0;               // to peers that are not entitled, or are over their limit
+  std::uint64_t rotations = 0;                  // announced by this node
+  std::uint64_t retirements = 0;                // announced by this node
+  std::uint64_t epochs_retired = 0;             // retirements applied
+  std::uint64_t epochs_wiped = 0;               // keys wiped from memory and disk
+  std::array<std::uint64_t, 48> of_services{};  // the counters of all declared services, in their order
 };
 
 // Two members that claim the same address (membership/detect/address_conflicts.h).
@@ -95,7 +96,7 @@ struct AddressConflict {
 
 struct Stats {
   Counters counters;
-  std::array<std::uint64_t, kChannels>
+  std::array<std::uint64_t, kChannelsMost>
       over_budget{};  // by Channel: what members were refused (defense/quota/member_quotas.h)
   Epoch epoch;        // the newest epoch whose key is held; 0: none
   std::size_t ring_live = 0, ring_keys = 0, ring_retired = 0;  // live epochs; those with keys; retired, still readable
@@ -135,7 +136,7 @@ struct Stats {
 struct PeerView {
   NodeId id{};
   std::string_view name;
-  std::array<ChannelUse, kChannels> channels;
+  std::array<ChannelUse, kChannelsMost> channels;
 };
 
 // A member as queries return it. Valid until the next call into the core.

@@ -21,6 +21,7 @@ Message& Sender::blank(MessageKind kind, Sequence sequence) {
   blank_.kind = kind;
   blank_.sequence = sequence;
   blank_.event_summary = 0;
+  blank_.payload = {};
   blank_.rumors.clear();
   blank_.wants.clear();
   return blank_;
@@ -48,6 +49,12 @@ const Keyring::Entry* Sender::entry_for(const Member& to) const noexcept {
   }
   if (last != nullptr) return last;
   return s_.ring.lowest_with_key();
+}
+
+bool Sender::spread(const RumorKey& key, const Rumor& rumor) {
+  if (!has_all(cluster_features(s_), kProtocol2)) return false;
+  s_.queue.push(key, rumor);
+  return true;
 }
 
 void Sender::fill_header(Member& to, Message& message) {
@@ -141,6 +148,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : endpoint_of(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
+  if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
   const Links::Handle link = link_to(s_, to);
   if (link == Links::kNone) return false;
@@ -173,7 +181,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   s_.out.transmit(*address, used);
   ++s_.counters.datagrams_out;
   s_.counters.bytes_out += used;
-  ++s_.counters.messages_out[static_cast<std::size_t>(message.kind)];
+  if (!is_service_kind(message.kind)) ++s_.counters.messages_out[static_cast<std::size_t>(message.kind)];
   return true;
 }
 

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "membership/parts/needs.h"
+#include "membership/spread/rumor_key.h"
 
 #include <array>
 
@@ -63,8 +64,11 @@ class Sender {
   };
   // The longest datagram that `to` may be sent at this address now.
   std::size_t most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept;
-  // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call.
+  // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call,
+  // or a service's kind for a member of protocol 1.
   bool send(Member& to, Message& message, const Options& options);
+  // Queues a verified rumor of a service's kind for gossip. False while the cluster admits members of protocol 1.
+  bool spread(const RumorKey& key, const Rumor& rumor);
   // Sends only if there is at least one rumor to tell `to`. The carrier is an empty Want.
   bool gossip(Member& to);
   // Seals a message without rumors for `to`, to be carried by a relay. Empty if there is no key for `to`.

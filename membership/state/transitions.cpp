@@ -1,5 +1,6 @@
 #include "membership/state/transitions.h"
 
+#include "membership/parts/service.h"
 #include "membership/table/precedence.h"
 #include "membership/table/suspicion.h"
 
@@ -110,6 +111,7 @@ void Transitions::on_failed(Member& member) {
 void Transitions::tell_failed(const Member& member, bool was_failed, const char* reason) {
   if (member.is_failed() == was_failed) return;
   s_.event(was_failed ? Event::Kind::member_recovered : Event::Kind::member_failed, member, reason);
+  s_.services.tell(&Service::on_member, member);
 }
 
 void Transitions::on_heard(Member& member) {
@@ -351,6 +353,7 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
   standing_.on_state(member, before);
   if (!appeared) note(member, reason);
   s_.event(event_of(state), member, reason, std::nullopt, std::move(cause));
+  s_.services.tell(&Service::on_member, member);
   if (!is_out)
     tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "back with a newer claim");
   // Nobody who hears of it from now on takes in what it said, the accused among them: it could not be refuted.

@@ -33,9 +33,10 @@ class Transitions {
  public:
   static constexpr std::size_t kHistory = 8;  // transitions of a member that are remembered
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSecretRng, ReadsRing, UsesTable, ReadsContacts,
-                                ReadsMuting, ReadsVerdicts, ReadsAblation, UsesPolicy, ReadsJoined, UsesLive,
-                                UsesUnanswering, UsesCensus, UsesSnapshot, UsesSyncs, UsesOutputs, UsesEffects>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSecretRng, ReadsRing, UsesTable, ReadsContacts,
+                      ReadsMuting, ReadsVerdicts, ReadsAblation, UsesPolicy, ReadsJoined, UsesLive, UsesUnanswering,
+                      UsesCensus, UsesSnapshot, UsesSyncs, UsesOutputs, UsesEffects, UsesServices>;
 
   explicit Transitions(const Needs& needs) : s_(needs) {}
 

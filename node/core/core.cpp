@@ -13,13 +13,6 @@ namespace {
 constexpr Duration kSnapshotInterval = 10s;
 // After a delivery the snapshot is due sooner, because a crash before the write repeats the event.
 constexpr Duration kDeliveryInterval = 1s;
-// What others have sent of the authority's words is written at most this often: a cluster that has many learns them in
-// a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
-constexpr Duration kVerdictInterval = 1s;
-
-void keep_earlier(std::optional<Instant>& best, std::optional<Instant> candidate) {
-  if (candidate && (!best || *candidate < *best)) best = candidate;
-}
 
 }  // namespace
 
@@ -88,7 +81,7 @@ void NodeCore::Impl::persist() {
     const bool is_first = std::exchange(is_first_epoch, false);
     if (!own.is_on_disk(ring_written)) state.out.push(Persist{Persist::What::ring, is_first, state.ring.serialize()});
   }
-  if (revocations.is_unwritten() && (state.now >= verdicts_at || state.silent)) persist_verdicts(false);
+  state.services.tell(&Service::on_call_end);
   if (state.snapshot_dirty && state.now >= snapshot_due()) {
     state.snapshot_dirty = false;
     snapshot_at = state.now + kSnapshotInterval;
@@ -101,25 +94,18 @@ void NodeCore::Impl::persist() {
   }
 }
 
-// An announcement and a generation are this node's once they are on disk. The authority's word is true whatever the
-// disk says: it stays in force, and is written again.
+// An announcement and a generation are this node's once they are on disk.
 void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
   if (what == Persist::What::ring) keymaster.on_written(on_disk);
   if (what == Persist::What::generation) self.on_written(on_disk);
   if (what == Persist::What::credential) renewal.on_written(on_disk);
-  if (what == Persist::What::verdicts && !on_disk) revocations.note_unwritten();
+  for (const auto& [declaration, service] : state.services.all()) {
+    if (declaration->file && declaration->file->slot == what) service->on_written(on_disk);
+  }
   if (what == Persist::What::members && !on_disk) {  // the file is gone: changes cannot follow what is not there
     writer.whole_bytes = 0;
     state.snapshot_dirty = true;
   }
-}
-
-void NodeCore::Impl::persist_verdicts(bool before_sending) {
-  revocations.note_written();
-  verdicts_at = state.now + kVerdictInterval;
-  const auto what = Persist::What::verdicts;
-  const auto& endorsements = state.authorities.endorsements();
-  state.out.push(Persist{what, before_sending, encode_verdicts(state.cluster, state.verdicts, endorsements)});
 }
 
 std::optional<Instant> NodeCore::Impl::earliest() const {
@@ -129,7 +115,6 @@ std::optional<Instant> NodeCore::Impl::earliest() const {
     if constexpr (requires { m.next_deadline(); }) keep_earlier(best, m.next_deadline());
   });
   if (state.snapshot_dirty) keep_earlier(best, snapshot_due());
-  if (revocations.is_unwritten()) keep_earlier(best, verdicts_at);
   return best;
 }
 
@@ -170,7 +155,7 @@ NodeCore::~NodeCore() = default;
 std::span<const Output> NodeCore::start(Instant now) {
   impl_->begin(now);
   Impl& i = *impl_;
-  i.revocations.start();
+  i.state.services.tell(&Service::on_start);
   if (i.state.silent) return i.end();
   if (const auto doubt = doubt_of_own_clock(i.state)) i.state.event(Event::Kind::clock_warning, *i.state.self, *doubt);
   i.probe_cycle.start();

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/address_range.h"
+#include "base/failure.h"
 #include "crypto/keys/keyring.h"
 #include "defense/sampling/groups.h"
 #include "membership/parts/authority_errors.h"
@@ -21,6 +22,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -56,16 +58,17 @@ struct CoreOptions {
   std::uint32_t members_told =
       0;  // by the authority, when it admitted this node (crypto/identity/introducers.h); 0: none
   WallTime members_told_at;
-  Generation generation;                // already on disk; greater than any used before
-  std::optional<Keyring> ring;          // from disk; empty for a new node
-  Snapshot snapshot;                    // from disk; candidates and floors, each verified again before use
-  std::vector<VerdictRecord> verdicts;  // from disk; verified again
-  std::vector<Endpoint> advertise;      // 1 to 4; sent to other members
-  std::vector<Endpoint> seeds;          // addresses to join through; tried for ever
-  std::vector<AddressRange> networks;   // at most Groups::kRangesMost; each is a group (defense/sampling/groups.h)
-  Groups::SystemOf system_of;           // may be empty: addresses are not grouped by autonomous system
-  ByteVector metadata;                  // at most limits::kMetadata
-  ByteArray<32> entropy{};              // all randomness comes from this
+  Generation generation;                      // already on disk; greater than any used before
+  std::optional<Keyring> ring;                // from disk; empty for a new node
+  Snapshot snapshot;                          // from disk; candidates and floors, each verified again before use
+  std::vector<VerdictRecord> verdicts;        // from disk; verified again
+  std::map<Persist::What, ByteVector> files;  // from disk; those that services declare, checked
+  std::vector<Endpoint> advertise;            // 1 to 4; sent to other members
+  std::vector<Endpoint> seeds;                // addresses to join through; tried for ever
+  std::vector<AddressRange> networks;  // at most Groups::kRangesMost; each is a group (defense/sampling/groups.h)
+  Groups::SystemOf system_of;          // may be empty: addresses are not grouped by autonomous system
+  ByteVector metadata;                 // at most limits::kMetadata
+  ByteArray<32> entropy{};             // all randomness comes from this
   Software software{};
 };
 
@@ -151,6 +154,9 @@ class NodeCore {
   Result<std::span<const Output>, RenewError> renew(Instant now, const SignedCredential& credential);
   // The authority's word on how many members live, from a newer bundle: as CoreOptions::members_told.
   std::span<const Output> tell_members(Instant now, std::uint32_t members, WallTime told_at);
+  // Runs a command that a service has declared (services.h), and sets `answer` to its text for the operator.
+  Fallible<std::span<const Output>> command(Instant now, std::string_view name, std::string_view argument,
+                                            std::string& answer);
   // At most limits::kMetadata bytes; false otherwise.
   bool set_metadata(Instant now, Bytes metadata);
 

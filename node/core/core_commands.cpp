@@ -135,7 +135,7 @@ Result<std::span<const Output>, VerdictError> NodeCore::Impl::bring(Instant now,
 
 Result<std::span<const Output>, VerdictError> NodeCore::Impl::settle_order() {
   // Who brought it may go now: it must not be lost if this process ends before it has told anybody.
-  if (revocations.is_unwritten()) persist_verdicts(true);
+  revocations.persist(true);
   return end();
 }
 
@@ -198,6 +198,20 @@ Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId
   if (!begun) return NoSync::busy;
   stream = *begun;
   return i.end();
+}
+
+Fallible<std::span<const Output>> NodeCore::command(Instant now, std::string_view name, std::string_view argument,
+                                                    std::string& answer) {
+  impl_->begin(now);
+  for (const auto& [declaration, service] : impl_->state.services.all()) {
+    for (std::size_t i = 0; i < declaration->commands.size(); ++i) {
+      if (declaration->commands[i].name != name) continue;
+      if (impl_->state.silent) return fail(to_string(NoSync::ending));
+      BOOST_OUTCOME_TRY(answer, service->on_command(i, argument));
+      return impl_->end();
+    }
+  }
+  return misuse("no service has this command");
 }
 
 const char* to_string(NoSync why) noexcept {

@@ -103,7 +103,7 @@ void NodeCore::for_each_peer(Instant now, const std::function<void(const PeerVie
   for (const auto& m : s.table.all()) {
     PeerView v;
     bool is_known = false;
-    for (std::size_t i = 0; i < kChannels; ++i) {
+    for (std::size_t i = 0; i < declared_budgets().size(); ++i) {
       v.channels[i] = s.quotas.use_of(now, *m, static_cast<Channel>(i));
       is_known = is_known || v.channels[i].used != 0 || v.channels[i].refused != 0;
     }

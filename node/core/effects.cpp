@@ -33,19 +33,21 @@ struct Consequences {
     if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
   }
   void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }
-  void operator()(const RevocationHeld&) const { i.epochs.on_revocation(); }
-  void operator()(const TwoStories& e) const { i.revocations.convict(e); }
   void operator()(const MemberForgotten& e) const {
     if (Member* const member = i.state.table.find(e.member)) i.forget(*member);
   }
-  void operator()(const EventsHeld&) const { i.order.tell_ready(); }
+  template <class OfServices>
+  void operator()(const OfServices&) const {}
 };
 
 }  // namespace
 
 void NodeCore::Impl::settle() {
   do {
-    while (const auto effect = state.effects.next()) std::visit(Consequences{*this}, *effect);
+    while (const auto effect = state.effects.next()) {
+      std::visit(Consequences{*this}, *effect);
+      state.services.tell(&Service::on_effect, *effect);
+    }
   } while (tell_ring());
 }
 

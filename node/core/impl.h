@@ -9,10 +9,12 @@
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
 #include "node/core/registry.h"
+#include "services/events/event_service.h"
 #include "services/events/queries.h"
 #include "services/joining/joiner.h"
 #include "services/joining/roll_call.h"
 #include "services/joining/second_look.h"
+#include "services/keys/key_service.h"
 #include "services/keys/keymaster/keymaster.h"
 #include "services/revocation/revocations.h"
 
@@ -24,25 +26,25 @@ struct NodeCore::Impl {
 
   NodeParts state;
   // In order of dependency (registry.h).
-  using Machines =
-      RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Revocations, Sender, EventStore, Deliveries,
-                 EventGaps, QuorumEvents, EventSequencer, Events, Queries, Epochs, LateClaims, Intake, KeyExchange,
-                 FrameIntake, Sessions, Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser,
-                 Watch, Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
+  using Machines = RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Sender, DeclaredServices, Epochs,
+                              LateClaims, Intake, KeyExchange, KeyService, FrameIntake, Sessions, Probes, OwnLeave,
+                              HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch, Gossiper, Relayer,
+                              Receiver, Anchors, Joiner, RollCall, SecondLook>;
   Machines machines{state};
   SelfClaim& self = machines.get<SelfClaim>();
   OwnRenewal& renewal = machines.get<OwnRenewal>();
   Transitions& transitions = machines.get<Transitions>();
   Reaper& reaper = machines.get<Reaper>();
-  Revocations& revocations = machines.get<Revocations>();
+  Revocations& revocations = state.services.get<Revocations>();
   Sender& sender = machines.get<Sender>();
-  EventStore& event_store = machines.get<EventStore>();
-  Deliveries& deliveries = machines.get<Deliveries>();
-  EventGaps& gaps = machines.get<EventGaps>();
-  QuorumEvents& quorum_events = machines.get<QuorumEvents>();
-  EventSequencer& order = machines.get<EventSequencer>();
-  Events& events = machines.get<Events>();
-  Queries& queries = machines.get<Queries>();
+  EventService& event_service = state.services.get<EventService>();
+  EventStore& event_store = event_service.store;
+  Deliveries& deliveries = event_service.deliveries;
+  EventGaps& gaps = event_service.gaps;
+  QuorumEvents& quorum_events = event_service.quorum;
+  EventSequencer& order = event_service.order;
+  Events& events = event_service.events;
+  Queries& queries = state.services.get<Queries>();
   Epochs& epochs = machines.get<Epochs>();
   LateClaims& late = machines.get<LateClaims>();
   Intake& intake = machines.get<Intake>();
@@ -68,7 +70,6 @@ struct NodeCore::Impl {
   std::uint64_t ring_written = 0;  // the version on disk
   bool is_first_epoch = false;     // this call created the cluster's first epoch, which is not on disk yet
   Instant snapshot_at;
-  Instant verdicts_at;
   MemberWriter writer{state.table};
   bool writes_snapshots = true;  // false for a simulated node without a disk: n snapshots of n * 600 bytes
 
@@ -86,7 +87,6 @@ struct NodeCore::Impl {
   void note_due();
   Instant snapshot_due() const noexcept;
   void persist();
-  void persist_verdicts(bool before_sending);
   void on_written(Persist::What what, bool on_disk);
   Snapshot snapshot() const;  // member_writer.cpp, as the next five
   ByteVector next_members();

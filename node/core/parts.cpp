@@ -27,6 +27,7 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       members_told_at(options.members_told_at),
       census(options.snapshot.heard_peak),
       out(kOutputsMax),
+      files(std::move(options.files)),
       now(start),
       wall_offset(wall.time_since_epoch() - start.time_since_epoch()) {
   ByteVector record = join_record(options.credential.content, options.credential.signature);

@@ -8,6 +8,7 @@
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
 #include "node/core/core.h"
+#include "node/core/services.h"
 #include "services/keys/epoch_pace.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
@@ -35,7 +36,7 @@ struct NodeParts {
   MemberTable table;
   Contacts contacts{table};
   PerMember<Muting> muting{table};
-  MemberQuotas quotas{table, config.probe_interval, live};
+  MemberQuotas quotas{table, declared_budgets(), config.probe_interval, live};
   Floors floors;
   Verdicts verdicts;
   RumorQueue queue;
@@ -49,6 +50,8 @@ struct NodeParts {
   Census census;
   Outputs out;
   Effects effects;
+  Services services;
+  std::map<Persist::What, ByteVector> files;  // until the services have taken them
 
   Instant now;
   Duration wall_offset{};

@@ -152,7 +152,8 @@ bool Receiver::may_ping(const Member& member) {
 
 void Receiver::apply(const FrameIntake::Opened& frame, const Endpoint& from, const Message& message) {
   Member& member = *frame.sender;
-  if (!message.is_unknown) ++s_.counters.messages_in[static_cast<std::size_t>(message.kind)];
+  if (!message.is_unknown && !is_service_kind(message.kind))
+    ++s_.counters.messages_in[static_cast<std::size_t>(message.kind)];
   const WayBack::Answer answer = frames_.take(frame, message, from);
   const bool is_ping = message.kind == MessageKind::ping;
   if (is_ping && !may_ping(member)) return drop(DropReason::over_limit);
@@ -173,7 +174,7 @@ void Receiver::act(Member& member, const Endpoint& from, const EntryName& under,
   switch (message.kind) {
     case MessageKind::ping: {
       Message& ack = sender_.blank(MessageKind::ack, message.sequence);
-      ack.event_summary = intake_.events().store().summary();
+      s_.services.tell(&Service::fill_ack, ack);
       sender_.send(member, ack, options);
       return ask_for_body(member, from);
     }
@@ -192,17 +193,13 @@ void Receiver::act(Member& member, const Endpoint& from, const EntryName& under,
     case MessageKind::relayed:
       if (!relayer_.accept(member, from, message)) drop(DropReason::unexpected);
       return;
-    case MessageKind::epoch_key_request:
-      if (!keys_.on_request(member, from, message.epoch)) drop(DropReason::over_limit);
-      return;
-    case MessageKind::epoch_key:
-      if (!keys_.on_key(message.epoch, message.epoch_key)) drop(DropReason::unexpected);
-      return;
-    case MessageKind::answer:
-      if (!s_.quotas.take(s_.now, member, Channel::answers)) return drop(DropReason::over_limit);
-      queries_.on_message(member, from, message);
-      return challenge(member, from);  // a long answer goes to a proven address alone
+    default: break;
   }
+  const auto result = s_.services.receive(s_, member, from, message);
+  if (!result) ++s_.counters.unknown_messages;
+  if (result == MessageResult::prove_sender) challenge(member, from);
+  if (result == MessageResult::over_limit) drop(DropReason::over_limit);
+  if (result == MessageResult::unexpected) drop(DropReason::unexpected);
 }
 
 bool Receiver::claims(const Member& member, const Endpoint& endpoint) const noexcept {
@@ -227,7 +224,9 @@ void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const M
     s_.contacts.own(member).proven = from;
   }
   const bool agrees = probes_.wants_digests() && message.digest == pair_digest(s_, member);
-  if (probes_.on_ack(member, message.sequence, true, agrees)) epochs_.on_probe_acked(member, epoch);
+  if (probes_.on_ack(member, message.sequence, true, agrees)) {
+    s_.services.tell(&Service::on_probe_acked, member, epoch);
+  }
   if (!options.with_own_core) return leave_.on_ack(member);
   options.gossip = false;  // it believes something old of us
   sender_.send(member, sender_.blank(MessageKind::want), options);
@@ -272,16 +271,12 @@ void Receiver::answer_want(Member& member, const Endpoint& from, const Message& 
     budget -= size;
     answer.rumors.push_back(rumor);
   };
-  std::vector<ByteVector> announcements;  // the views point there; allocates only where epochs are asked for
   for (const WantItem& item : message.wants) {
-    if (item.kind == RumorKind::revocation || item.kind == RumorKind::force_leave) {
-      const Rumor verdict = intake_.revocations().find(item);
-      if (!verdict.record.empty()) add(item.kind, verdict.record);
+    if (Service* const owner = s_.services.owner_of(item.kind)) {
+      owner->on_want(item, [&](const Rumor& rumor) {
+        if (!rumor.record.empty()) add(rumor.kind, rumor.record, rumor.payload);
+      });
       continue;
-    }
-    if (item.kind == RumorKind::announcement && announcements.empty()) {
-      announcements = announcements_since(s_.ring, Epoch{item.coordinate});
-      for (const ByteVector& record : announcements) add(item.kind, record);
     }
     const Member* about = s_.table.find(item.id);
     if (about == nullptr) continue;
@@ -298,10 +293,6 @@ void Receiver::answer_want(Member& member, const Endpoint& from, const Message& 
       for (std::size_t i = 0; i < witnesses.size(); ++i) {
         add(item.kind, *witnesses[(first + i) % witnesses.size()].record);
       }
-    }
-    if (item.kind == RumorKind::event) {
-      const Rumor event = intake_.events().find(item.id, Sequence{item.coordinate});
-      if (!event.record.empty()) add(item.kind, event.record, event.payload);
     }
   }
   if (!answer.rumors.empty()) sender_.send(member, answer, options);

@@ -8,7 +8,6 @@
 #include "membership/detect/relayer.h"
 #include "membership/detect/watch.h"
 #include "membership/table/per_member.h"
-#include "services/events/queries.h"
 
 namespace quorumor {
 
@@ -21,22 +20,13 @@ class Receiver {
   static constexpr std::uint32_t kIntroductionMost =
       MemberQuotas::kChecksOfOne + 1;  // the credential's, and the core's
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesPublicRng, ReadsRing, UsesLinks, UsesTable, UsesContacts,
-                                ReadsVerdicts, UsesQuotas, UsesPolicy, UsesCounters, ReadsConfig, ReadsSilent>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsSelf, UsesPublicRng, ReadsRing, UsesLinks, UsesTable, UsesContacts,
+                      ReadsVerdicts, UsesQuotas, UsesPolicy, UsesCounters, ReadsConfig, ReadsSilent, UsesServices>;
 
-  Receiver(const Needs& needs, Sender& sender, Intake& intake, FrameIntake& frames, Probes& probes, OwnLeave& leave,
-           Relayer& relayer, Watch& watch, Epochs& epochs, KeyExchange& keys, Queries& queries)
-      : s_(needs),
-        sender_(sender),
-        intake_(intake),
-        frames_(frames),
-        probes_(probes),
-        leave_(leave),
-        relayer_(relayer),
-        watch_(watch),
-        epochs_(epochs),
-        keys_(keys),
-        queries_(queries) {}
+  Receiver(const Needs& needs, Sender& sender, FrameIntake& frames, Probes& probes, OwnLeave& leave, Relayer& relayer,
+           Watch& watch)
+      : s_(needs), sender_(sender), frames_(frames), probes_(probes), leave_(leave), relayer_(relayer), watch_(watch) {}
 
   // False: nothing in the datagram was authenticated, and only counters have changed.
   bool on_datagram(const Endpoint& from, Bytes datagram);
@@ -75,15 +65,11 @@ class Receiver {
 
   Needs s_;
   Sender& sender_;
-  Intake& intake_;
   FrameIntake& frames_;
   Probes& probes_;
   OwnLeave& leave_;
   Relayer& relayer_;
   Watch& watch_;
-  Epochs& epochs_;
-  KeyExchange& keys_;
-  Queries& queries_;
   PerMember<Told> told_{s_.table};
   std::vector<NodeId> observers_;  // scratch
   SourceShares introductions_{s_.links.secret("quorumor introductions"), kIntroductions, 256};

@@ -36,11 +36,11 @@ class Registry<Parts, Last, Earlier...> : public Registry<Parts, Earlier...> {
   explicit Registry(Parts& parts) : Before(parts), last_(make<0>(parts, *this)) {}
 
   template <class M>
-  static constexpr bool has = std::is_same_v<M, Last> || Before::template has<M>;
+  static constexpr bool has = std::is_base_of_v<M, Last> || Before::template has<M>;
 
   template <class M>
   M& get() noexcept {
-    if constexpr (std::is_same_v<M, Last>)
+    if constexpr (std::is_base_of_v<M, Last>)
       return last_;
     else
       return Before::template get<M>();
@@ -59,7 +59,7 @@ class Registry<Parts, Last, Earlier...> : public Registry<Parts, Earlier...> {
   }
 
  private:
-  // Converts to the machine that a constructor asks for, if it has been constructed.
+  // Converts to the machine or interface that a constructor asks for, if it has been constructed.
   struct Any {
     template <class M>
     requires(Before::template has<M>) operator M&() const noexcept { return before.template get<M>(); }

@@ -1,9 +1,9 @@
 #include "services/events/events.h"
 
 #include "base/duration_text.h"
-#include "membership/parts/budgets.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
+#include "services/events/budgets.h"
 
 #include <algorithm>
 
@@ -176,7 +176,7 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
   if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
   if (is_fresh(event) && !is_delivered(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
     if (origin == nullptr) return false;
-    s_.quotas.admits(s_.now, *origin, Channel::events, 1, is_by_origin);
+    s_.quotas.admits(s_.now, *origin, kEventChannel, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
       s_.queue.erase_about(event.origin, RumorKind::event);
       store_.trim(event.origin, EventGaps::kDoubted);
@@ -234,8 +234,8 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   }
   if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
   deliver(event, origin);
-  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, Channel::events)) return;
-  s_.quotas.take(s_.now, *origin, Channel::events);
+  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, kEventChannel)) return;
+  s_.quotas.take(s_.now, *origin, kEventChannel);
   pass_on(event, *origin, rumor);
 }
 
@@ -252,7 +252,7 @@ void Events::deliver(const EventHeader& event, Member* origin) {
 // hurry. Otherwise each member would send the question to eight others while the answers are on their way.
 void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor) {
   const bool is_told = event.policy == EventPolicy::question && &origin != s_.self && s_.live <= kDirectMost;
-  const auto purpose = is_told ? RumorQueue::Purpose::excess : purpose_of(s_, origin, Channel::events);
+  const auto purpose = is_told ? RumorQueue::Purpose::excess : purpose_of(s_, origin, kEventChannel);
   const auto left = event.at + event.ttl + kSkew - s_.wall_now();
   s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
 }

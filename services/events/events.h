@@ -66,9 +66,6 @@ class Events {
   IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr, Bytes forgotten = {});
   const WantItem& missing() const noexcept { return missing_; }
   const WantItem& waiting() const noexcept { return waiting_; }
-  // An authenticated frame of the origin's current generation states that its next event will have this sequence (low
-  // half).
-  void on_stated(Member& origin, std::uint32_t next) { gaps_.on_stated(origin, next); }
   EventRepair& repair() noexcept { return repair_; }
 
   const EventStore& store() const noexcept { return store_; }

@@ -1,7 +1,8 @@
 #include "services/events/queries.h"
 
 #include "base/utf8.h"
-#include "membership/parts/budgets.h"
+#include "services/events/budgets.h"
+#include "services/events/event_service.h"
 
 #include <algorithm>
 #include <map>
@@ -22,7 +23,18 @@ Bytes truncate(Bytes answer) {
   return answer.first(limits::kAnswer);
 }
 
+constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, kAnswerChannel}};
+constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::always<budgets::kAnswers>}};
+
 }  // namespace
+
+constexpr ServiceDeclaration Queries::kDeclaration{.name = "queries",
+                                                   .make = make_service<Queries>,
+                                                   .messages = kQueryMessages,
+                                                   .budgets = kQueryBudgets};
+
+Queries::Queries(const ServiceHost& host)
+    : s_(host), sender_(host.sender), events_(host.services.get<EventService>().events) {}
 
 // --- asking --------------------------------------------------------------------------------------------------------
 
@@ -170,8 +182,8 @@ void Queries::on_receipt(const Member& from, const Message& receipt) {
   });
 }
 
-void Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
-  if (message.is_receipt) return on_receipt(from, message);
+MessageResult Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
+  if (message.is_receipt) return on_receipt(from, message), MessageResult::prove_sender;
   if (!take(from, message.sequence, message.status, message.answer, message.is_truncated))
     ++s_.counters.answers_refused;
   // For whatever came: a member must not send again what nobody waits for.
@@ -184,6 +196,7 @@ void Queries::on_message(Member& from, const Endpoint& at, const Message& messag
   options.to = at;
   options.gossip = false;
   sender_.send(from, receipt, options);
+  return MessageResult::prove_sender;  // a long answer goes to a proven address alone
 }
 
 // --- time ----------------------------------------------------------------------------------------------------------

@@ -23,14 +23,16 @@
 // from this node. When those are full, the oldest to the asker that has the most gives way.
 #pragma once
 
+#include "membership/parts/service.h"
 #include "membership/spread/sender.h"
 #include "services/events/events.h"
 #include "services/events/selection.h"
 
 namespace quorumor {
 
-class Queries {
+class Queries final : public Service {
  public:
+  static const ServiceDeclaration kDeclaration;
   static constexpr std::size_t kOpenMost = 16;
   static constexpr std::size_t kSendingMost = 64;
   static constexpr unsigned kToldMost = 5;
@@ -40,17 +42,17 @@ class Queries {
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, UsesCounters, ReadsNextEvent,
                                 ReadsLive, UsesOutputs>;
 
-  Queries(const Needs& needs, Sender& sender, Events& events) : s_(needs), sender_(sender), events_(events) {}
+  explicit Queries(const ServiceHost& host);
 
   // The error that prevents the query, and then nothing has changed.
   std::optional<BroadcastError> ask(const Question& question);
   // This node's own answer to a query that it was told of. A payload over limits::kAnswer is truncated, and marked so.
   void answer(const Event& query, AnswerStatus status, Bytes payload);
   // An answer to a query of this node, or a receipt for one of this node's answers.
-  void on_message(Member& from, const Endpoint& at, const Message& message);
+  MessageResult on_message(Member& from, const Endpoint& at, const Message& message) override;
 
-  void on_timer();
-  std::optional<Instant> next_deadline() const;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
   std::size_t open() const noexcept { return open_.size(); }        // at most kOpenMost
   std::size_t sending() const noexcept { return sending_.size(); }  // at most kSendingMost
   bool is_sending_to(const NodeId& asker) const noexcept;

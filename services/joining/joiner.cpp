@@ -4,6 +4,7 @@
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
+#include "services/keys/keys.h"
 
 #include <algorithm>
 

@@ -9,6 +9,13 @@ namespace quorumor {
 
 namespace {
 
+// What others have sent of the authority's words is written at most this often: a cluster that has many learns them in
+// a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
+constexpr Duration kVerdictInterval = 1s;
+
+constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
+                                        RumorKind::endorsement, RumorKind::features};
+
 std::string reason_of(const Rumor& record) {
   if (record.kind == RumorKind::proof) {
     const auto proof = decode_proof(record.content());
@@ -20,6 +27,24 @@ std::string reason_of(const Rumor& record) {
 }
 
 }  // namespace
+
+// A start reads the file before it constructs the core, to refuse a node that is itself revoked.
+constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
+                                                       .make = make_service<Revocations>,
+                                                       .rumors = kVerdictRumors,
+                                                       .file = StoredFile{Persist::What::verdicts, "verdicts",
+                                                                          kVerdictBytesMax}};
+
+void Revocations::persist(bool before_sending) {
+  if (!std::exchange(unwritten_, false)) return;
+  write_at_ = s_.now + kVerdictInterval;
+  s_.out.push(Persist{Persist::What::verdicts, before_sending,
+                      encode_verdicts(s_.cluster, s_.verdicts, s_.authorities.endorsements())});
+}
+
+void Revocations::on_call_end() {
+  if (s_.now >= write_at_ || s_.silent) persist(false);
+}
 
 // --- the boot ----------------------------------------------------------------------------------------------------
 
@@ -67,7 +92,7 @@ void Revocations::on_ring() {
   }
 }
 
-void Revocations::start() {
+void Revocations::on_start() {
   on_ring();
   for (const auto& m : s_.table.all()) {
     bind(*m);
@@ -260,10 +285,11 @@ void Revocations::on_credential(Member& member, bool restoring) {
   if (!restoring) apply(member);
 }
 
-Rumor Revocations::find(const WantItem& item) const noexcept {
-  if (item.kind == RumorKind::force_leave) return s_.verdicts.force_leave_of(item.id);
+void Revocations::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
+  if (item.kind == RumorKind::force_leave) add(s_.verdicts.force_leave_of(item.id));
+  if (item.kind != RumorKind::revocation) return;
   const Rumor of_id = s_.verdicts.revocation_of(item.id);
-  return of_id.record.empty() ? s_.verdicts.revocation_by_digest(item.id) : of_id;
+  add(of_id.record.empty() ? s_.verdicts.revocation_by_digest(item.id) : of_id);
 }
 
 std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {

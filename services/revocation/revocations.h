@@ -39,6 +39,7 @@
 #include "base/gcra.h"
 #include "membership/parts/authority_errors.h"
 #include "membership/parts/intake_result.h"
+#include "membership/parts/service.h"
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"
@@ -49,31 +50,35 @@ namespace quorumor {
 // What the reason of an eviction by a proof begins with.
 inline constexpr const char* kProven = "proven to have signed";
 
-class Revocations {
+class Revocations final : public Service {
  public:
+  static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, UsesAuthorities, ReadsSelf, ReadsRing, UsesTable,
                                 UsesVerdicts, UsesQueue, UsesCounters, ReadsAblation, ReadsJoined, ReadsLeaving,
                                 UsesSilent, UsesSnapshot, UsesOutputs, UsesEffects>;
 
-  Revocations(const Needs& needs, SelfClaim& self, Transitions& transitions)
-      : s_(needs), self_(self), transitions_(transitions) {}
+  explicit Revocations(const ServiceHost& host) : s_(host), self_(host.self_claim), transitions_(host.transitions) {}
 
   // --- the boot ---
   // Restores the records from disk: verifies them again, and drops those not signed by the authority. Call it before
   // any member is restored. `endorsements`: from this node's own bundle, which may contain some that are not on disk.
   void restore(const std::vector<VerdictRecord>& records, const std::vector<ByteVector>& endorsements);
   // The first call after a boot: reports the consequences of the restored records.
-  void start();
+  void on_start() override;
 
   // --- rumors ---
   // Requires: a revocation, a force-leave, a proof, an endorsement or a feature order.
   IntakeResult take(const Rumor& rumor);
+  IntakeResult on_rumor(RumorOffer& offer) override { return take(offer.rumor); }
   // Two verified records of a member contradict each other: makes the proof, and treats it like one that others send.
   void convict(const TwoStories& met);
+  void on_effect(const Effect& effect) override {
+    if (const auto* met = std::get_if<TwoStories>(&effect)) convict(*met);
+  }
   // A credential was accepted, for a new member or as a replacement: applies the verdicts held for its id.
-  void on_credential(Member& member, bool restoring);
+  void on_credential(Member& member, bool restoring) override;
   // The answer to a Want: by id, or for a revocation by the first 16 bytes of its digest.
-  Rumor find(const WantItem& item) const noexcept;
+  void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
 
   // --- an operator's commands ---
   // A record that was already held is spread again. Empty on success.
@@ -83,16 +88,18 @@ class Revocations {
   // --- epochs ---
   bool knows(const Digest& revocation) const noexcept { return s_.verdicts.knows(revocation); }
   // The next announcement need not name revocations that the ring's announcements already name.
-  void on_ring();
+  void on_ring() override;
   // The revocations that the next announcement must name: those that no announcement has named yet, as far as this
   // process knows.
   std::vector<Digest> unannounced() const { return s_.verdicts.unannounced(kAnnouncedRevocationsMax); }
 
   // --- persistence ---
-  // True if the records have changed since they were last written.
-  bool is_unwritten() const noexcept { return unwritten_; }
-  void note_written() noexcept { unwritten_ = false; }
-  void note_unwritten() noexcept { unwritten_ = true; }  // the write failed
+  // Writes the records, if they have changed since they were last written.
+  void persist(bool before_sending);
+  void on_call_end() override;
+  // A verdict is true whatever the disk says: it stays in force, and is written again.
+  void on_written(bool on_disk) override { unwritten_ = unwritten_ || !on_disk; }
+  std::optional<Instant> next_deadline() const override { return unwritten_ ? std::optional(write_at_) : std::nullopt; }
 
  private:
   IntakeResult revocation(const Rumor& rumor);
@@ -116,6 +123,7 @@ class Revocations {
   PerMember<Gcra> copies_{s_.table};
   Gcra copies_of_unknown_;
   bool unwritten_ = false;
+  Instant write_at_;
   bool full_ = false;  // the last take was refused for lack of room
 };
 

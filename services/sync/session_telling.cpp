@@ -1,6 +1,6 @@
 // Sends this side's part of a session to the peer, one chunk at a time.
-#include "membership/parts/budgets.h"
 #include "membership/parts/cluster_features.h"
+#include "services/events/budgets.h"
 #include "services/keys/epoch_rules.h"
 #include "services/keys/provisional.h"
 #include "services/sync/foreign_exchange.h"
@@ -127,7 +127,7 @@ void Sessions::begin_part(Session& session) {
     // Without those that are gone; but with the peer's own past, and with whoever has left an event behind.
     for (auto it = all.rbegin(); it != all.rend(); ++it) {
       const NodeId id = (*it)->id();
-      const EventStore::Origin* const origin = intake_.events().store().origin(id);
+      const EventStore::Origin* const origin = event_store_.origin(id);
       if (!(*it)->omitted || id == session.peer || (origin != nullptr && !origin->events.empty())) {
         part.members.push_back(id_prefix(id));
       }
@@ -184,7 +184,7 @@ void Sessions::sum_up(Session& session) {
     const bool is_shown = !member->omitted || (session.differences && session.differences->was_told(*member));
     if (is_shown) part.accused.push_back(member->id());
   }
-  const EventStore& store = intake_.events().store();
+  const EventStore& store = event_store_;
   std::vector<std::uint64_t>& held = session.peer_events;
   std::sort(held.begin(), held.end());
   for (const EventKey& key : store.keys()) {
@@ -252,7 +252,7 @@ void Sessions::add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t&
 // beyond the peer's budget wait for another sync.
 void Sessions::add_events(Session& session, StreamMessage& chunk, std::size_t size) {
   OwnPart& part = *session.part;
-  const EventStore& store = intake_.events().store();
+  const EventStore& store = event_store_;
   const Member* const peer = s_.table.find(session.peer);
   const auto add = [&](const Rumor& rumor) {
     chunk.rumors.push_back(rumor);

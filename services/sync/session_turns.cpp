@@ -99,7 +99,7 @@ bool Sessions::describe(Session& session, std::size_t& size) {
   if (!session.differences) return true;
   const bool is_told = session.differences->is_told();
   if (!part.unlisted) {
-    const EventStore& store = intake_.events().store();
+    const EventStore& store = event_store_;
     part.unlisted.emplace();
     for (const EventKey& key : store.keys()) {
       part.unlisted->push_back(event_digest(session.tree_key, store.find(key)->record));

@@ -17,6 +17,8 @@
 #pragma once
 
 #include "membership/intake/frame_intake.h"
+#include "membership/parts/stream_prober.h"
+#include "services/events/event_service.h"
 #include "services/sync/refusal_notes.h"
 #include "services/sync/session_log.h"
 
@@ -27,7 +29,7 @@ namespace quorumor {
 class Reconciliation;
 struct OwnPart;
 
-class Sessions {
+class Sessions final : public StreamProber {
  public:
   static constexpr std::size_t kRecordsMax = 8 * kLinksMax;  // taken from one peer in one session
   // Of those records, how many may have a bad signature. (A datagram is abandoned at the first one, since no honest
@@ -42,10 +44,11 @@ class Sessions {
 
   using Purpose = StreamPurpose;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
-                                UsesRing, UsesTable, UsesContacts, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue,
-                                UsesCounters, ReadsJoined, ReadsSilent, UsesSyncs, UsesGrafts, UsesPace,
-                                UsesProvisional, UsesForeign, UsesOutputs, UsesEffects, UsesOldKey, ReadsSoftware>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf, UsesRing,
+                      UsesTable, UsesContacts, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesCounters,
+                      ReadsJoined, ReadsSilent, UsesSyncs, UsesGrafts, UsesPace, UsesProvisional, UsesForeign,
+                      UsesOutputs, UsesEffects, UsesOldKey, ReadsSoftware, ReadsServices>;
 
   Sessions(const Needs& needs, Reaper& reaper, Intake& intake, FrameIntake& frames);
   ~Sessions();
@@ -57,6 +60,9 @@ class Sessions {
   // stream, because its failure decides whether a member is declared dead.
   bool dial(const Endpoint& to, Purpose purpose, std::optional<Duration> deadline = std::nullopt,
             bool last_probe = false);
+  bool dial_probe(const Endpoint& to, Duration deadline, bool is_last) override {
+    return dial(to, Purpose::probe, deadline, is_last);
+  }
   // Dials for a join (SyncCause::seed) or a sync. Returns the stream under which `log` will have its report; empty as
   // `dial` is false.
   std::optional<StreamId> begin(const Endpoint& to, SyncCause cause);
@@ -116,6 +122,7 @@ class Sessions {
   Reaper& reaper_;
   Intake& intake_;
   FrameIntake& frames_;
+  const EventStore& event_store_ = s_.services.get<EventService>().store;
   std::map<StreamId, std::unique_ptr<Session>> sessions_;
   std::vector<std::unique_ptr<Session>> finished_;  // kept until the next call: outputs point into their buffers
   StreamId next_outbound_ = 1;

@@ -1,6 +1,7 @@
 // list, show, keys: what there is to run and to write.
 #include "cli/common/table.h"
 #include "membership/parts/config_keys.h"
+#include "node/core/services.h"
 #include "sim/adversary/adversary.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/library.h"
@@ -73,7 +74,7 @@ int keys() {
                 std::string(key.doc).c_str());
   }
   std::puts("\n[config]: the settings of every node, over the preset");
-  for (const ConfigKey& key : kConfigKeys) {
+  for (const ConfigKey& key : declared_settings()) {
     std::printf("  %-20s %s. %s\n", std::string(key.name).c_str(), key.range().c_str(), std::string(key.doc).c_str());
   }
   std::puts(

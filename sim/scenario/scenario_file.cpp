@@ -2,6 +2,7 @@
 
 #include "base/suggest.h"
 #include "membership/parts/config_keys.h"
+#include "node/core/services.h"
 #include "sim/scenario/figures.h"
 #include "sim/scenario/keys.h"
 
@@ -31,7 +32,7 @@ const ScenarioKey* find_key(std::string_view table, std::string_view name) {
 }
 
 Complaint set_config(const TomlEntry& e, Config& config) {
-  for (const ConfigKey& key : kConfigKeys) {
+  for (const ConfigKey& key : declared_settings()) {
     if (key.name != e.key) continue;
     std::uint64_t number = 0;
     bool flag = false;
@@ -50,7 +51,7 @@ Complaint set_config(const TomlEntry& e, Config& config) {
     return wrong;
   }
   std::vector<std::string> words;
-  for (const ConfigKey& key : kConfigKeys) words.emplace_back(key.name);
+  for (const ConfigKey& key : declared_settings()) words.emplace_back(key.name);
   const auto near = suggest(e.key, words);
   return "is not a setting of a node" + (near ? "; did you mean '" + *near + "'?" : std::string());
 }

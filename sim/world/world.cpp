@@ -57,6 +57,9 @@ void World::read_disk(const Node& node, CoreOptions& options) const {
     QUORUMOR_ASSERT(verdicts.has_value());
     options.verdicts = std::move(verdicts.value());
   }
+  for (const ServiceDeclaration* service : declared_services()) {
+    if (service->file) options.files[service->file->slot] = node.disk.file(service->file->slot);
+  }
 }
 
 void World::start(Index index, bool bootstrap) {

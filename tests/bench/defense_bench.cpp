@@ -119,7 +119,7 @@ void budgets_of_a_ping(benchmark::State& state) {
   }
   const Duration period = 1s;
   const std::size_t live = 1000;
-  MemberQuotas quotas(table, period, live);
+  MemberQuotas quotas(table, budgets::kOfMembership, period, live);
   Instant now{100s};
   std::size_t next = 0;
   for (auto step : state) {

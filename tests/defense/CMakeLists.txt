@@ -1,5 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp)
-quorumor_test(defense HOT SOURCES ${sources} LINKS quorumor_defense_quorum quorumor_defense_quota quorumor_defense_sampling quorumor_defense_certificate)
+quorumor_test(defense HOT SOURCES ${sources} LINKS quorumor_node_core)
 
 # The bounds of all committees, computed again by another program.
 add_executable(committee_table committee_table.cpp)

@@ -1,6 +1,7 @@
 #include "defense/quota/member_quotas.h"
 
-#include "membership/parts/budgets.h"
+#include "node/core/services.h"
+#include "services/events/budgets.h"
 
 #include <doctest/doctest.h>
 
@@ -12,7 +13,7 @@ struct QuotasLab {
   MemberTable table;
   Duration period = 1s;
   std::size_t live = 8;
-  MemberQuotas quotas{table, period, live};
+  MemberQuotas quotas{table, declared_budgets(), period, live};
   Instant now{100s};
   std::uint64_t last = 0;
 
@@ -33,19 +34,19 @@ struct QuotasLab {
 }  // namespace
 
 TEST_CASE("quotas: a flood uses up one channel of one member") {
-  for (std::size_t flooded = 0; flooded < kChannels; ++flooded) {
+  for (std::size_t flooded = 0; flooded < declared_budgets().size(); ++flooded) {
     QuotasLab lab;
     const Member& liar = lab.add();
     const Member& honest = lab.add();
     const auto channel = static_cast<Channel>(flooded);
-    CAPTURE(to_string(channel));
-    const std::uint32_t burst = budgets::of(channel, {1s, 8}).burst();
+    CAPTURE(declared_budgets()[flooded].name);
+    const std::uint32_t burst = declared_budgets()[flooded].rate({1s, 8}).burst();
     CHECK(lab.flood(liar, channel) == burst);
     CHECK(lab.quotas.refused()[flooded] == 1000 - burst);
     CHECK(lab.quotas.use_of(lab.now, liar, channel).used == burst);
     CHECK(lab.quotas.use_of(lab.now, liar, channel).refused == 1000 - burst);
     CHECK(lab.quotas.use_of(lab.now, liar, channel).share == 1.0);
-    for (std::size_t other = 0; other < kChannels; ++other) {
+    for (std::size_t other = 0; other < declared_budgets().size(); ++other) {
       if (other != flooded) CHECK(lab.quotas.allows(lab.now, liar, static_cast<Channel>(other)));
       CHECK(lab.quotas.take(lab.now, honest, static_cast<Channel>(other)));
     }
@@ -59,11 +60,11 @@ TEST_CASE("quotas: an origin that sends all that its own node allows has not use
   const Member& liar = lab.add();
   Gcra own;
   for (int i = 0; i < 3000; ++i, lab.now += 100ms) {
-    lab.quotas.take(lab.now, liar, Channel::events);
-    if (own.take(lab.now, budgets::own_events({1s, lab.live}))) lab.quotas.take(lab.now, honest, Channel::events);
-    CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, honest, Channel::events));
+    lab.quotas.take(lab.now, liar, kEventChannel);
+    if (own.take(lab.now, budgets::own_events({1s, lab.live}))) lab.quotas.take(lab.now, honest, kEventChannel);
+    CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, honest, kEventChannel));
   }
-  CHECK(lab.quotas.is_nearly_used(lab.now, liar, Channel::events));
+  CHECK(lab.quotas.is_nearly_used(lab.now, liar, kEventChannel));
   CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, liar, Channel::claims));
 }
 

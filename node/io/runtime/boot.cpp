@@ -2,6 +2,7 @@
 
 #include "crypto/primitives/drbg.h"
 #include "defense/proof/equivocation.h"
+#include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "pki/files/system_rng.h"
@@ -122,6 +123,10 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   out.core.credential = std::move(bundle.credential);
   BOOST_OUTCOME_TRY(out.core.verdicts, directory.verdicts(out.core.cluster));
   BOOST_OUTCOME_TRYV(check_not_evicted(out.core));
+  for (const ServiceDeclaration* service : declared_services()) {
+    if (!service->file || service->file->is_sound == nullptr) continue;
+    BOOST_OUTCOME_TRY(out.core.files[service->file->slot], directory.service_file(out.core.cluster, *service->file));
+  }
   BOOST_OUTCOME_TRYV(directory.migrate(out.core.cluster, out.notes));
   BOOST_OUTCOME_TRY(out.core.ring, directory.ring(out.core.cluster));
   std::string note;

@@ -1,6 +1,7 @@
 #include "node/io/runtime/persister.h"
 
 #include "crypto/primitives/secret.h"
+#include "node/core/services.h"
 #include "node/io/clock.h"
 
 #include <boost/asio/post.hpp>
@@ -22,10 +23,9 @@ Fallible<void> write(const StateDirectory& directory, Persist::What what, Bytes 
     }
     case Persist::What::ring: return directory.store_ring(bytes);
     case Persist::What::members: return directory.store_snapshot(bytes);
-    case Persist::What::verdicts: return directory.store_verdicts(bytes);
     case Persist::What::credential: return directory.store_renewal(bytes);
+    default: return directory.store_service_file(*declared_file(what), bytes);
   }
-  return success();
 }
 
 }  // namespace
@@ -91,7 +91,7 @@ void Persister::queue(Persist::What what, Bytes bytes) {
   if (closed_) return;
   const auto kind = static_cast<std::size_t>(what);
   Slot& slot = slots_[kind];
-  if (!is_member_change(bytes)) {
+  if (what != Persist::What::members || !is_member_change(bytes)) {
     wipe(slot.bytes);
     slot.bytes.clear();
   }

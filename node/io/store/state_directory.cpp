@@ -1,6 +1,7 @@
 #include "node/io/store/state_directory.h"
 
 #include "crypto/identity/request.h"
+#include "membership/parts/service.h"
 #include "membership/state/renewal_file.h"
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
@@ -209,8 +210,16 @@ Fallible<std::vector<VerdictRecord>> StateDirectory::verdicts(const ClusterId& c
       "and start with --join of a member that you trust: this node learns the revocations again from that member");
 }
 
-Fallible<void> StateDirectory::store_verdicts(Bytes encoded) const {
-  return write_file_atomically(path_ / kVerdicts, encoded, Privacy::secret);
+Fallible<ByteVector> StateDirectory::service_file(const ClusterId& cluster, const StoredFile& declared) const {
+  const fs::path file = path_ / declared.name;
+  BOOST_OUTCOME_TRY(const auto bytes, read_file(file, declared.bytes_max, Privacy::secret));
+  if (!bytes) return ByteVector{};
+  if (declared.is_sound(cluster, *bytes)) return to_vector(*bytes);
+  return fail(file.string() + " is damaged or belongs to another cluster; restore it from a backup, or move it away");
+}
+
+Fallible<void> StateDirectory::store_service_file(const StoredFile& declared, Bytes content) const {
+  return write_file_atomically(path_ / declared.name, content, Privacy::secret);
 }
 
 Fallible<std::optional<Generation>> StateDirectory::generation() const {

@@ -7,8 +7,7 @@
 //   members      the snapshot and its changes (membership/table/member_log.h); damaged: set aside, reported, costs only
 //                speed; a torn end is passed over
 //   verdicts     the authority's revocations and force-leaves (services/revocation/verdict_file.h); damaged is a clear
-//   error,
-//                because without this file a revoked member would be let in again
+//                error, because without this file a revoked member would be let in again
 //   request      the node's request for admission (cli/node/own_request.h); no secret; damaged counts as missing
 //   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
 //   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
@@ -29,6 +28,8 @@
 #include <string>
 
 namespace quorumor {
+
+struct StoredFile;
 
 inline constexpr const char* kRequestFile = "request";
 
@@ -72,7 +73,9 @@ class StateDirectory {
   // Replaces the file, or appends to it if this is a change (is_member_change).
   Fallible<void> store_snapshot(Bytes encoded) const;
   Fallible<std::vector<VerdictRecord>> verdicts(const ClusterId& cluster) const;
-  Fallible<void> store_verdicts(Bytes encoded) const;
+  // The file that a service declares; empty if there is none yet.
+  Fallible<ByteVector> service_file(const ClusterId& cluster, const StoredFile& declared) const;
+  Fallible<void> store_service_file(const StoredFile& declared, Bytes content) const;
   // max(persisted + 1, wall clock ms) << 16 | 16 random bits, persisted before it is returned. `persisted` is
   // the stored value's upper 48 bits.
   Fallible<Generation> next_generation(WallTime wall, Rng& rng) const;

@@ -1,4 +1,5 @@
 // What a node does otherwise while a member floods it, or about that member: acks, questions for events, syncs.
+#include "services/events/budgets.h"
 #include "support/labs/detector_lab.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"

@@ -3,6 +3,7 @@
 #include "defense/proof/equivocation.h"
 #include "helpers.h"
 #include "node/core/parts.h"
+#include "node/core/services.h"
 
 using namespace quorumor;
 using test::check_message;
@@ -159,7 +160,9 @@ TEST_CASE("a node that knows that it is revoked does not start, until it has a c
     Verdicts held;
     held.add(r, revocation_digest(content),
              join_record(content, signer.sign(SignDomain::revocation, bundle.cluster(), content)));
-    REQUIRE(directory.store_verdicts(encode_verdicts(bundle.cluster(), held)).has_value());
+    REQUIRE(
+        directory.store_service_file(*declared_file(Persist::What::verdicts), encode_verdicts(bundle.cluster(), held))
+            .has_value());
   };
   RuntimeOptions options = options_for(path);
   options.join = {"127.0.0.1:7000"};
@@ -203,7 +206,9 @@ TEST_CASE("a node whose key a proof convicts does not start, whatever its serial
     REQUIRE(proof);
     Verdicts held;
     held.add(*conviction_of(*proof), encode_proof(*proof));
-    REQUIRE(directory.store_verdicts(encode_verdicts(bundle.cluster(), held)).has_value());
+    REQUIRE(
+        directory.store_service_file(*declared_file(Persist::What::verdicts), encode_verdicts(bundle.cluster(), held))
+            .has_value());
   };
   RuntimeOptions options = options_for(path);
   options.join = {"127.0.0.1:7000"};

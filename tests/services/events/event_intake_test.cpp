@@ -1,6 +1,6 @@
 // Which events a node takes, rumor by rumor, from an authenticated peer that lies; which it holds, asks for and
 // answers.
-#include "membership/parts/budgets.h"
+#include "services/events/budgets.h"
 #include "support/labs/event_lab.h"
 #include "support/open_frame.h"
 

@@ -1,6 +1,6 @@
 // An application's events in a cluster: once everywhere, also for who was away or joins late.
 #include "services/events/events.h"
-#include "membership/parts/budgets.h"
+#include "services/events/budgets.h"
 #include "support/labs/support.h"
 
 #include <algorithm>

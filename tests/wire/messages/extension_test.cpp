@@ -45,6 +45,24 @@ TEST_CASE("golden vectors of a body with fields and of feature orders") {
   CHECK(skipped_fields(order) == 1);
 }
 
+TEST_CASE("a service's message and rumor keep their kind and content; other kinds are not encoded") {
+  const ByteVector record(limits::kSignature + 1);
+  for (const unsigned kind : {63U, 64U, 127U, 128U}) {
+    CAPTURE(kind);
+    Message sent;
+    sent.kind = static_cast<MessageKind>(kind);
+    sent.newest_epoch = Epoch{1};
+    sent.payload = as_bytes("nine byte");
+    const bool is_service = kind == 64 || kind == 127;
+    if (is_service) sent.rumors.push_back({static_cast<RumorKind>(kind), record, {}});
+    test::DatagramBuffer buffer;
+    const Bytes plain = encode_message(sent, buffer.bytes());
+    REQUIRE(plain.size() == (is_service ? test::size_with_rumors(sent) : 0));
+    Message received;
+    if (is_service) CHECK((decode_message(plain, received) && test::same(sent, received)));
+  }
+}
+
 TEST_CASE("extension fields of a body") {
   struct Row {
     const char* what;
@@ -138,7 +156,7 @@ TEST_CASE("a message of an unknown kind keeps its header and its rumors") {
   test::RawSegment raw;
   const std::size_t root = raw.add_root(7, 2);
   raw.words[root] = 9;  // newest epoch
-  raw.words[root + 6] = std::uint64_t{kMessageKinds} << 16;
+  raw.words[root + 6] = std::uint64_t{kMessageKinds + 1} << 16;
   raw.add_bytes(root + 7, as_bytes("content of a later release"));
   raw.add_small_rumors(root + 8, 2);
   Message read;

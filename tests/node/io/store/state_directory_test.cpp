@@ -1,7 +1,8 @@
 #include "node/io/store/state_directory.h"
-#include "membership/state/renewal_file.h"
 
 #include "helpers.h"
+#include "membership/state/renewal_file.h"
+#include "node/core/services.h"
 
 #include <unistd.h>
 
@@ -278,7 +279,8 @@ TEST_CASE("verdicts: damage is an error that says what to do, for losing them wo
   const Digest digest = revocation_digest(record);
   record.resize(record.size() + limits::kSignature);
   held.add(r, digest, record);
-  REQUIRE(n.directory.store_verdicts(encode_verdicts(n.cluster, held)).has_value());
+  REQUIRE(n.directory.store_service_file(*declared_file(Persist::What::verdicts), encode_verdicts(n.cluster, held))
+              .has_value());
   CHECK(mode_of(n.file("verdicts")) == 0600);
   const auto read = n.directory.verdicts(n.cluster);
   REQUIRE(read.has_value());

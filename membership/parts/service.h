@@ -1,0 +1,179 @@
+// The interface between the membership protocol and the services on top of it. A service declares what it uses in a
+// ServiceDeclaration and overrides the hooks that it needs. The core knows services only through `Services`.
+// docs/ARCHITECTURE.md has an example.
+#pragma once
+
+#include "base/failure.h"
+#include "base/function_ref.h"
+#include "membership/parts/budgets.h"
+#include "membership/parts/config_keys.h"
+#include "membership/parts/intake_result.h"
+#include "membership/parts/needs.h"
+
+namespace quorumor {
+
+class SelfClaim;
+class Sender;
+class Service;
+class Transitions;
+struct ServiceHost;
+
+struct MessageRule {
+  MessageKind kind;
+  std::optional<Channel> budget = {};  // charged to the sender before the service sees the message
+};
+
+struct ServiceCounter {
+  std::string_view name;  // unique among all counters
+  std::string_view help;
+};
+
+struct ServiceCommand {
+  std::string_view name;  // unique among all commands
+  std::string_view doc;
+};
+
+// One file in the node's directory. The service writes it with a Persist output for `slot`.
+struct StoredFile {
+  Persist::What slot;
+  std::string_view name;
+  std::size_t bytes_max;
+  // A node does not start with a file that fails this check. nullptr: the file is read by other means.
+  bool (*is_sound)(const ClusterId& cluster, Bytes content) = nullptr;
+};
+
+// Kinds, channels and slots are fixed numbers that no two services may share. New kinds start at kFirstServiceKind.
+struct ServiceDeclaration {
+  std::string_view name;
+  std::unique_ptr<Service> (*make)(const ServiceHost& host) = nullptr;
+  std::span<const RumorKind> rumors = {};
+  std::span<const MessageRule> messages = {};
+  std::optional<std::uint8_t> stream_channel = {};
+  std::span<const Budget> budgets = {};
+  std::span<const ServiceCounter> counters = {};
+  std::span<const ConfigKey> settings = {};
+  std::optional<StoredFile> file = {};
+  std::span<const ServiceCommand> commands = {};
+};
+
+// What a service is constructed from. It converts to the service's own, narrower Needs.
+struct ServiceHost : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration,
+                           ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, UsesVerdicts,
+                           UsesQuotas, UsesQueue, UsesSampler, UsesPolicy, UsesPublicRng, UsesSecretRng, UsesCounters,
+                           UsesNextEvent, ReadsAblation, ReadsLive, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
+                           UsesOldKey, UsesOutputs, UsesEffects, UsesServices> {
+  SelfClaim& self_claim;
+  Transitions& transitions;
+  Sender& sender;
+  std::span<std::uint64_t> own_counters;  // in the order of the declaration
+  Bytes own_file;                         // empty if there is none; valid only during construction
+};
+
+template <class Implementation>
+std::unique_ptr<Service> make_service(const ServiceHost& host) {
+  return std::make_unique<Implementation>(host);
+}
+
+// One rumor on its way in. The record's size is checked, its content and signature are not.
+struct RumorOffer {
+  const Rumor& rumor;
+  const NodeId* sender = nullptr;  // the member that passed it on, if known
+  Bytes forgotten_credential;      // the last one that was offered for a forgotten member; not verified
+  WantItem missing = {};           // set with the result `orphaned`: the record that the rumor depends on
+  std::uint64_t coordinate = 0;    // set with it: how to ask for the rumor itself again
+};
+
+enum class MessageResult : std::uint8_t {
+  taken,
+  prove_sender,  // taken, and the core checks that the sender owns the address
+  over_limit,
+  unexpected
+};
+
+class Service {
+ public:
+  Service() = default;
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+  virtual ~Service() = default;
+
+  // --- the declared kinds and commands ---
+  virtual IntakeResult on_rumor(RumorOffer&) { return IntakeResult::refused; }
+  // A peer asks for a rumor. Views passed to `add` must stay valid until the call into the core ends.
+  virtual void on_want(const WantItem&, FunctionRef<void(const Rumor&)> /*add*/) {}
+  // The sender is authenticated. The payload is not checked.
+  virtual MessageResult on_message(Member&, const Endpoint&, const Message&) { return MessageResult::unexpected; }
+  // `command` indexes the declaration's commands. Returns text for the operator. On failure nothing has changed.
+  virtual Fallible<std::string> on_command(std::size_t /*command*/, std::string_view /*argument*/) { return fail(""); }
+
+  // --- members ---
+  // The member's state or its `failed` flag has changed. The hook must not change any member's state.
+  virtual void on_member(const Member&) {}
+  virtual void on_credential(Member&, bool /*is_restored*/) {}
+  virtual void on_restart(const Member&) {}  // it has a new process
+  virtual void on_erase(const Member&) {}    // it is about to be removed from the table
+  virtual void on_round_trip(const Member&, Duration) {}
+
+  // --- frames ---
+  // Any authenticated frame, after its rumors. Without an endpoint, a relay carried it.
+  virtual void on_frame(Member&, const std::optional<Endpoint>&, const Message&) {}
+  // A frame from a member that this node was waiting for, before its rumors.
+  virtual void on_awaited_frame(const Member&, const Message&) {}
+  virtual void on_probe_acked(const Member&, Epoch /*under*/) {}
+  virtual void fill_ack(Message&) const {}
+  // True while this node must probe all members, and not only its partial view.
+  virtual bool needs_all_members() const noexcept { return false; }
+
+  // --- this node ---
+  virtual void on_start() {}
+  virtual void on_ring() {}  // keys have changed
+  virtual void on_gap() {}   // the process was paused
+  virtual void on_effect(const Effect&) {}
+  virtual void on_timer() {}  // also called for the deadlines of others
+  virtual std::optional<Instant> next_deadline() const { return std::nullopt; }
+  virtual void on_call_end() {}  // the place to push a Persist that can wait
+  // The result of a write of the declared file with before_sending.
+  virtual void on_written(bool /*on_disk*/) {}
+};
+
+inline void keep_earlier(std::optional<Instant>& best, std::optional<Instant> candidate) noexcept {
+  if (candidate && (!best || *candidate < *best)) best = candidate;
+}
+
+// The running services of one node, and which of them owns each kind.
+class Services {
+ public:
+  struct Entry {
+    const ServiceDeclaration* declaration;
+    Service* service;
+  };
+
+  // Requires: no other service has one of its kinds. Both arguments must outlive all calls.
+  void add(const ServiceDeclaration& declaration, Service& service);
+  std::span<const Entry> all() const noexcept { return entries_; }
+
+  // Calls a hook of each service, in the order in which they were added.
+  template <class Hook, class... Arguments>
+  void tell(Hook hook, Arguments&&... arguments) const {
+    for (const Entry& entry : entries_) (entry.service->*hook)(arguments...);
+  }
+  // Requires: the service has been added.
+  template <class Implementation>
+  Implementation& get() const noexcept {
+    return static_cast<Implementation&>(find(Implementation::kDeclaration));
+  }
+
+  // nullptr if no service has declared the kind.
+  Service* owner_of(RumorKind kind) const noexcept;
+  // Charges the budget and passes the message on. Empty if no service has declared its kind.
+  std::optional<MessageResult> receive(const Needs<ReadsClock, UsesQuotas>& node, Member& sender, const Endpoint& from,
+                                       const Message& message) const;
+
+ private:
+  Service& find(const ServiceDeclaration& declaration) const noexcept;
+  std::pair<Service*, const MessageRule*> rule_of(MessageKind kind) const noexcept;
+
+  std::vector<Entry> entries_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,18 @@
+// The services of this program. Each may use the ones before it.
+#include "node/core/services.h"
+#include "services/events/event_service.h"
+#include "services/events/queries.h"
+#include "services/revocation/revocations.h"
+
+namespace quorumor {
+
+std::span<const ServiceDeclaration* const> declared_services() noexcept {
+  static constexpr std::array kServices{
+      &Revocations::kDeclaration,
+      &EventService::kDeclaration,
+      &Queries::kDeclaration,
+  };
+  return kServices;
+}
+
+}  // namespace quorumor

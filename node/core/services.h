@@ -1,0 +1,33 @@
+// The services that every node runs (service_list.cpp), and the tables that follow from their declarations.
+#pragma once
+
+#include "membership/parts/service.h"
+
+namespace quorumor {
+
+struct NodeParts;
+
+std::span<const ServiceDeclaration* const> declared_services() noexcept;
+// The membership protocol's entries come first, then those of each service.
+std::span<const ConfigKey> declared_settings();
+std::span<const Budget> declared_budgets();  // indexed by Channel
+// nullptr if no service stores a file in this slot.
+const StoredFile* declared_file(Persist::What slot) noexcept;
+
+// Constructs and owns the declared services. To the core it is one machine (registry.h).
+class DeclaredServices {
+ public:
+  DeclaredServices(NodeParts& parts, SelfClaim& self, Transitions& transitions, Sender& sender);
+
+  void on_timer() { services_.tell(&Service::on_timer); }
+  void on_gap() { services_.tell(&Service::on_gap); }
+  void on_ring() { services_.tell(&Service::on_ring); }
+  void on_erase(const Member& member) { services_.tell(&Service::on_erase, member); }
+  std::optional<Instant> next_deadline() const;
+
+ private:
+  Services& services_;
+  std::vector<std::unique_ptr<Service>> owned_;
+};
+
+}  // namespace quorumor

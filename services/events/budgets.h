@@ -1,0 +1,39 @@
+// Rate limits of events and queries.
+//
+//  * events, by origin: above it they are dropped unverified, and fetched later (events.h). All members share 50 a
+//    second in the long run, so that it does not matter how many of them flood; a member of a small cluster has 10. Its
+//    own node allows less, because jitter on the way makes bursts.
+//  * answers, by the peer that answers a query, or confirms an answer: above it they are dropped, and sent again. An
+//    honest peer answers a query twice, and its own node has 16 queries under way at most.
+//  * knocks, by the member that asks: short answers to an address that it claims and has not proven. A thousand members
+//    that answer a liar's queries send 16 KB a second to an address that is not its own.
+#pragma once
+
+#include "membership/parts/budgets.h"
+
+namespace quorumor {
+
+inline constexpr Channel kEventChannel{12};
+inline constexpr Channel kAnswerChannel{13};
+
+namespace budgets {
+
+inline constexpr Rate kAnswers{16, 1s, 64};
+inline constexpr Rate kKnocks{1, 10s, 4};
+
+constexpr Rate events(const Crowd& c) { return {50, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 100}; }
+constexpr Rate own_events(const Crowd& c) { return {40, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 50}; }
+// The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
+// origin has room for in the store (services/events/event_store.h).
+constexpr Rate event_backlog(const Crowd& c) {
+  const std::int64_t sharing = std::max<std::int64_t>(c.over(1, 500), 5);
+  return {50, Duration{1s} * sharing,
+          static_cast<std::uint32_t>(std::min<std::int64_t>(100 + 50 * 3600 / sharing, 4608))};
+}
+// Events that syncs send to one peer: enough for the backlogs of four busy origins at once.
+inline constexpr Rate kEventsSynced{256, 1s, 16'384};
+
+static_assert(own_events({}).burst() < events({}).burst(), "an honest origin stays below what others take");
+
+}  // namespace budgets
+}  // namespace quorumor

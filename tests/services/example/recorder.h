@@ -1,0 +1,72 @@
+// A service that uses what the example leaves out: a rumor kind, a budget, a stored file and the hooks.
+#pragma once
+
+#include "membership/parts/service.h"
+#include "membership/spread/sender.h"
+
+#include <set>
+
+namespace quorumor {
+
+struct Recorder final : Service {
+  static constexpr Rate kRate{1, 1h, 3};
+  static constexpr Budget kBudgets[] = {{Channel{14}, "records", budgets::always<kRate>}};
+  static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, kBudgets[0].channel}};
+  static constexpr RumorKind kRumors[] = {RumorKind{kLastServiceKind}};
+  static constexpr ServiceCommand kCommands[] = {{"record", "Spread and store a text."}};
+  static constexpr StoredFile kFile{Persist::What{5}, "recorded", 200, [](const ClusterId&, Bytes content) {
+                                      return content.size() > limits::kSignature;
+                                    }};
+  static constexpr ServiceDeclaration kDeclaration{.name = "recorder",
+                                                   .make = make_service<Recorder>,
+                                                   .rumors = kRumors,
+                                                   .messages = kMessages,
+                                                   .budgets = kBudgets,
+                                                   .file = kFile,
+                                                   .commands = kCommands};
+
+  explicit Recorder(const ServiceHost& host) : s(host), sender(host.sender), record(to_vector(host.own_file)) {}
+
+  Fallible<std::string> on_command(std::size_t /*command*/, std::string_view text) override {
+    if (!hold(join_record(as_bytes(text), {}))) return fail("the cluster is of protocol 1");
+    return std::string();
+  }
+  IntakeResult on_rumor(RumorOffer& offer) override {
+    if (equal(record, offer.rumor.record)) return IntakeResult::known;
+    return hold(offer.rumor.record) ? IntakeResult::accepted : IntakeResult::refused;
+  }
+  MessageResult on_message(Member& /*sender*/, const Endpoint& /*from*/, const Message& message) override {
+    payloads.emplace_back(as_text(message.payload));
+    return MessageResult::taken;
+  }
+  void on_member(const Member& member) override {
+    seen.insert(std::string(member.credential->credential.name) + " " +
+                (member.is_failed() ? "failed" : to_string(member.state)));
+  }
+  void on_round_trip(const Member& /*member*/, Duration took) override { round_trip = took; }
+  void on_ring() override { epoch = s.ring.newest()->epoch(); }
+  void on_written(bool on_disk) override { written = on_disk; }
+  void on_timer() override {
+    if (alarm && s.now >= *alarm) rang_at = s.now, alarm.reset();
+  }
+  std::optional<Instant> next_deadline() const override { return alarm; }
+
+  bool hold(Bytes offered) {
+    if (!sender.spread({kRumors[0], {}, {}}, {kRumors[0], offered, {}})) return false;
+    record = to_vector(offered);
+    s.out.push(Persist{kFile.slot, true, record});
+    return true;
+  }
+
+  Needs<ReadsClock, ReadsRing, UsesOutputs> s;
+  Sender& sender;
+  ByteVector record;
+  std::vector<std::string> payloads;
+  std::set<std::string> seen;
+  Duration round_trip{};
+  Epoch epoch;
+  std::optional<bool> written;
+  std::optional<Instant> alarm, rang_at;
+};
+
+}  // namespace quorumor

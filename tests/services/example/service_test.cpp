@@ -1,0 +1,127 @@
+// The service interface, in a program whose list of services also has Greeting and Recorder (CMakeLists.txt).
+#include "services/example/greeting/greeting.h"
+#include "services/example/recorder.h"
+#include "support/labs/support.h"
+
+namespace quorumor {
+namespace {
+
+struct ServiceLab {
+  explicit ServiceLab(unsigned protocol = 2) {
+    world.set_parameters({.features = initial_features(protocol)});
+    test::form_cluster(world, 4);
+  }
+  // The answer, or the failure's message.
+  std::string run(std::size_t node, std::string_view command, std::string_view argument) {
+    std::string answer;
+    world.act(node, [&](NodeCore& core) -> std::span<const Output> {
+      const auto outputs = core.command(world.now(), command, argument, answer);
+      if (outputs) return outputs.value();
+      answer = outputs.error().message;
+      return {};
+    });
+    world.run_for(50ms);
+    return answer;
+  }
+  void send(std::size_t from, std::size_t to, MessageKind kind, std::string_view payload) {
+    world.act(from, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      Message& message = impl.sender.blank(kind);
+      message.payload = as_bytes(payload);
+      REQUIRE(impl.sender.send(*impl.state.table.find(world.id(to)), message, {}));
+      return impl.end();
+    });
+    world.run_for(50ms);
+  }
+  std::uint64_t greetings(std::size_t node) {
+    std::size_t at = 0;
+    for (const auto* service : declared_services()) {
+      if (service == &Greeting::kDeclaration) break;
+      at += service->counters.size();
+    }
+    return world.core(node).stats().counters.of_services[at];
+  }
+  Recorder& recorder(std::size_t node) { return CoreAccess::impl(world.core(node)).state.services.get<Recorder>(); }
+
+  sim::World world{39};
+};
+
+TEST_CASE("example service: its command sends its message, which the receiver counts") {
+  ServiceLab lab;
+  CHECK(lab.run(0, "greet", "n2") == "greeted n2");
+  CHECK(lab.greetings(2) == 1);
+  CHECK(lab.greetings(1) == 0);
+  CHECK(lab.run(1, "greet", "nobody") == "no other member has that name");
+  CHECK(lab.run(1, "wave", "n2") == "no service has this command");
+}
+
+TEST_CASE("example service: its setting has a default, and is among the node's settings") {
+  ServiceLab lab;
+  REQUIRE(lab.run(0, "greet", "n2") == "greeted n2");
+  CHECK(lab.run(0, "greet", "n2").starts_with("the last greeting"));
+  const auto key = std::ranges::find(declared_settings(), "greeting_pause", &ConfigKey::name);
+  REQUIRE(key != declared_settings().end());
+  CHECK(key->range() == "0s to 1h");
+  key->write(CoreAccess::impl(lab.world.core(1)).state.config, 0);
+  CHECK(lab.run(1, "greet", "n2") == "greeted n2");
+  CHECK(lab.run(1, "greet", "n2") == "greeted n2");
+}
+
+TEST_CASE("services: a member of protocol 1 is sent none of their messages or rumors") {
+  ServiceLab lab(1);
+  Member& old = *CoreAccess::impl(lab.world.core(0)).state.table.find(lab.world.id(2));
+  HeldBody body = *old.body;
+  body.features = 0;
+  old.body = body;
+  CHECK(lab.run(0, "greet", "n2") == "that member cannot be greeted");
+  CHECK(lab.run(0, "greet", "n1") == "greeted n1");
+  CHECK(lab.run(0, "record", "x") == "the cluster is of protocol 1");
+}
+
+TEST_CASE("services: a kind that no service declares is skipped and counted") {
+  ServiceLab lab;
+  lab.send(0, 1, MessageKind{100}, "x");
+  CHECK(test::offer(lab.world, 1, RumorKind{100}, ByteVector(70)) == IntakeResult::known);
+  const Stats stats = lab.world.core(1).stats();
+  CHECK(stats.counters.unknown_messages == 1);
+  CHECK(stats.counters.unknown_rumors == 1);
+  CHECK(test::dropped(stats, DropReason::malformed) == 0);
+}
+
+TEST_CASE("services: a declared budget limits each sender") {
+  ServiceLab lab;
+  for (const char* payload : {"a", "b", "c", "d"}) lab.send(0, 1, Recorder::kMessages[0].kind, payload);
+  lab.send(2, 1, Recorder::kMessages[0].kind, "e");
+  CHECK(lab.recorder(1).payloads == std::vector<std::string>{"a", "b", "c", "e"});
+  CHECK(lab.world.core(1).stats().over_budget[14] == 1);
+}
+
+TEST_CASE("services: a rumor reaches all members, and the stored file survives a restart") {
+  ServiceLab lab;
+  REQUIRE(lab.run(0, "record", "hello").empty());
+  lab.world.run_for(2s);
+  CHECK(lab.recorder(3).written == true);
+  lab.world.restart(3);
+  for (std::size_t node = 0; node < 4; ++node) CHECK(as_text(lab.recorder(node).record).starts_with("hello"));
+}
+
+TEST_CASE("services: hooks report members, round trips, keys and deadlines") {
+  ServiceLab lab;
+  Recorder& recorder = lab.recorder(1);
+  const Instant alarm = lab.world.now() + 12'345ms;
+  recorder.alarm = alarm;
+  lab.world.crash(3);
+  lab.world.run_for(90s);
+  CHECK(recorder.rang_at == alarm);
+  CHECK(recorder.seen.contains("n2 alive"));
+  CHECK(recorder.seen.contains("n3 suspect"));
+  CHECK(recorder.seen.contains("n3 failed"));
+  CHECK(recorder.round_trip > Duration{});
+  lab.world.act(0, [&](NodeCore& core) { return core.rotate(lab.world.now()).value(); });
+  lab.world.run_for(5s);
+  CHECK(recorder.epoch == Epoch{2});
+}
+
+}  // namespace
+}  // namespace quorumor
