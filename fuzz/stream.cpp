@@ -1,12 +1,14 @@
 // StreamReader over any bytes, and decode_stream_message over the frames that it cuts. The first input byte picks
 // the cap and the size of the pieces that the stream arrives in. Frames must not depend on the pieces; a message
-// that is accepted must encode again to something that decodes to the same fields.
+// that is accepted must encode again to something that decodes to the same fields. Each frame is also read as a frame
+// of a connection with channels.
 #include "../tests/wire/messages/message_samples.h"
 
 #include "base/codec.h"
 #include "message_mutator.h"
 #include "reasons.h"
 #include "target.h"
+#include "wire/channel_frame.h"
 #include "wire/first_frame.h"
 
 using namespace quorumor;
@@ -16,6 +18,8 @@ namespace {
 auto messages =
     fuzz::Reasons::of<DecodeError>("decode_stream_message", {{{DecodeError::misaligned, DecodeError::too_large},
                                                               "StreamReader cuts no such frame"}});
+
+auto channel_frames = fuzz::Reasons::of<ChannelFrameError>("decode_channel_frame");
 
 struct Got {
   StreamReader::Status status;
@@ -55,6 +59,17 @@ void check_message(Bytes frame) {
   check_first(first, Bytes(encoded).subspan(4));
 }
 
+void check_channel_frame(Bytes frame) {
+  const auto first = channel_frames.note(decode_channel_frame(frame));
+  if (!first) return;
+  ByteVector encoded;
+  append_channel_frame(first.value(), encoded);
+  QUORUMOR_ASSERT(encoded.size() <= kChannelLengthSize + frame.size());
+  const ChannelFrame second = decode_channel_frame(Bytes(encoded).subspan(kChannelLengthSize)).value();
+  QUORUMOR_ASSERT(second.type == first.value().type && second.channel == first.value().channel);
+  QUORUMOR_ASSERT(second.credit == first.value().credit && equal(second.message, first.value().message));
+}
+
 void check_refusal(Refusal reason) {
   ByteVector encoded;
   append_refusal(reason, encoded);
@@ -75,6 +90,7 @@ std::vector<Got> read_in_pieces(Bytes stream, std::size_t cap, std::size_t piece
       out.push_back({next.status, to_vector(next.frame), next.refusal});
       if (next.status == StreamReader::Status::frame) {
         check_message(next.frame);
+        check_channel_frame(next.frame);
         std::vector<std::uint64_t> storage;
         QUORUMOR_ASSERT(!open_first_frame(next.frame, {}, true, {}, storage));  // nobody has sealed it
       }
@@ -130,5 +146,6 @@ FUZZ_TARGET(stream, mutate_frame) {
   const std::size_t cap = first % 2 == 0 ? limits::kStreamUnauthenticated : limits::kStreamMessage;
   const std::size_t piece = 1 + first / 2;
   const Bytes stream = input.subspan(1);
+  check_channel_frame(stream);  // of a size that StreamReader does not cut
   QUORUMOR_ASSERT(read_in_pieces(stream, cap, piece) == read_in_pieces(stream, cap, input.size()));
 }

@@ -3,6 +3,7 @@
 #include "envelope_keys.h"
 #include "record_choice.h"
 #include "seeds.h"
+#include "wire/channel_frame.h"
 
 namespace quorumor::fuzz {
 namespace {
@@ -83,6 +84,23 @@ void make_streams(Rng& rng) {
   }
 }
 
+void make_channel_frames() {
+  const auto framed = [](const ChannelFrame& frame) {
+    ByteVector out{std::byte{0xff}};
+    append_channel_frame(frame, out);
+    return out;
+  };
+  ByteVector message = framed({ChannelFrame::Type::message, 1, as_bytes("a message")});
+  save("stream/channel_message", message);
+  save("stream/channel_credit", framed({ChannelFrame::Type::credit, 1, {}, 65'536}));
+  save("stream/channel_too_short", Bytes(message).first(1 + kChannelLengthSize));
+  constexpr std::size_t kValueAt = 1 + kChannelLengthSize + 4;
+  store_le<std::uint32_t>(&message[kValueAt], 17);
+  save("stream/channel_wrong_size", message);
+  store_le<std::uint32_t>(&message[kValueAt], kChannelMessageMax + 1);
+  save("stream/channel_too_large", message);
+}
+
 // Frames that the target's receiver can open; and inputs that choose each change of a frame.
 void make_envelopes(Rng& rng) {
   const ClusterId cluster = fixed("cluster");
@@ -148,6 +166,7 @@ void make_wire_seeds() {
   auto rng = test::test_rng("seeds");
   make_messages(rng);
   make_streams(rng);
+  make_channel_frames();
   make_envelopes(rng);
   make_records(rng);
   make_models();
