@@ -36,6 +36,7 @@ struct Hello {
   // content || signature each, in an order in which each is signed by the root or one before it.
   boost::container::static_vector<Bytes, kEndorsedMax> endorsements{};
   Features features = 0;  // as stated; see supported_features
+  bool channels = false;  // channel frames follow the hellos (channel_frame.h); the server repeats the flag
 };
 struct RingEntryView {
   Bytes announcement;  // content || signature

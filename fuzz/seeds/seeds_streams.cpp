@@ -7,6 +7,7 @@
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "stream_end.h"
+#include "wire/channel_frame.h"
 #include "wire/first_frame.h"
 
 namespace quorumor::fuzz {
@@ -185,6 +186,16 @@ void make_refused_hellos() {
   StreamMessage later = hello_with(own);
   later.hello.version_min = later.hello.version_max = limits::kVersion + 1;
   save_hello("version", later);
+  StreamMessage with_channels = hello_with(own);
+  with_channels.hello.channels = true;
+  ByteVector frame;
+  append_channel_frame({ChannelFrame::Type::message, 1, as_bytes("a message")}, frame);
+  Speech()
+      .say(Way::dialling, with_channels)
+      .say(Way::raw, frame)
+      .say(Way::dialling, with_channels)
+      .say(StreamKind::done)
+      .save_as("channels");
   const ByteVector revocation = sim::sign_revocation(r.world, kInsider);
   Speech()
       .say(Way::dialling, hello_with(own))

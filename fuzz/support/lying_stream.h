@@ -53,7 +53,7 @@ class LyingStream {
           decode_stream_message(std::as_bytes(std::span(words)).first(bytes.size()), message).has_value();
       bytes = is_message ? framed(message, said.way != Said::Way::stream, records) : framed(bytes);
     }
-    has_raw_ = has_raw_ || said.way == Said::Way::raw || bytes.empty();
+    has_raw_ = has_raw_ || said.way == Said::Way::raw || bytes.empty() || message.hello.channels;
     // No record is shorter than its signature.
     checks_of_news_ += kChecksOfRecord * (said.plain.size() / limits::kSignature);
     for (std::size_t i = 0; i <= said.again && listener_.is_open(); ++i) {
@@ -92,7 +92,8 @@ class LyingStream {
       heard_.kinds.see(message.kind);
     }
   }
-  // Raw bytes may hide what follows them from the listener: it waits for the rest of a frame.
+  // Raw bytes may hide what follows them from the listener: it waits for the rest of a frame. A connection with
+  // channels skips the messages of a session.
   void count(const StreamMessage& message) {
     rings_ += message.kind == StreamKind::ring ? 1 : 0;
     turns_ += message.kind == StreamKind::done ? 1 : 0;

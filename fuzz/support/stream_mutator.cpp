@@ -17,7 +17,7 @@ void drop_or_repeat(List& list, std::size_t most, Draw& draw) {
 }
 
 void change_hello(Hello& hello, const StreamMessage& other, std::deque<ByteVector>& kept, Draw& draw) {
-  switch (draw.below(7)) {
+  switch (draw.below(8)) {
     case 0: hello.version_min = static_cast<std::uint8_t>(1 + draw.below(3)); break;
     case 1: hello.version_max = static_cast<std::uint8_t>(hello.version_min + draw.below(3)); break;
     case 2: hello.probe = !hello.probe; break;
@@ -26,6 +26,7 @@ void change_hello(Hello& hello, const StreamMessage& other, std::deque<ByteVecto
       if (!other.hello.credential.empty()) hello.credential = other.hello.credential;
       break;
     case 5: drop_or_repeat(hello.endorsements, hello.endorsements.capacity(), draw); break;
+    case 6: hello.channels = !hello.channels; break;
     default:
       kept.push_back(to_vector(hello.credential));
       change_record(kept.back(), {}, draw);

@@ -46,7 +46,7 @@ struct StreamEnded {
   bool needs_ring = false;        // a probe found that the peer has no ring: it needs another member to sync with it
   bool shows_other_keys = false;  // for a probe: this node does not know the server's newest epoch
   std::string name;               // if by_us: the name in the credential, if an authority has signed it
-  std::string clocks;             // if by_us and time was the reason: both times (services/sync/handshake.h)
+  std::string clocks;             // if by_us and time was the reason: both times (membership/streams/handshake.h)
 };
 
 // This node needs a sync with this member, which has records that gossip does not bring.

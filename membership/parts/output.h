@@ -36,6 +36,7 @@ struct StreamRequest {
   // send: the peer has authenticated. Until then an inbound stream counts as a stranger's, and ends at once when the
   // core closes it.
   bool authenticated = false;
+  bool lasting = false;  // send: the driver no longer limits the stream's lifetime
 };
 
 struct StreamEvent {

@@ -7,6 +7,9 @@ namespace quorumor {
 void Services::add(const ServiceDeclaration& declaration, Service& service) {
   for (const RumorKind kind : declaration.rumors) QUORUMOR_ASSERT(is_valid(kind) && owner_of(kind) == nullptr);
   for (const MessageRule& rule : declaration.messages) QUORUMOR_ASSERT(rule_of(rule.kind).first == nullptr);
+  for (const Entry& entry : entries_) {
+    QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);
+  }
   entries_.push_back({&declaration, &service});
 }
 

@@ -12,6 +12,7 @@
 
 namespace quorumor {
 
+class Channels;
 class SelfClaim;
 class Sender;
 class Service;
@@ -90,6 +91,8 @@ enum class MessageResult : std::uint8_t {
   unexpected
 };
 
+enum class Reading : std::uint8_t { taken, paused };
+
 class Service {
  public:
   Service() = default;
@@ -123,6 +126,12 @@ class Service {
   virtual void fill_ack(Message&) const {}
   // True while this node must probe all members, and not only its partial view.
   virtual bool needs_all_members() const noexcept { return false; }
+
+  // --- the declared stream channel (membership/streams/channels.h) ---
+  // The payload is not checked. After `paused`, the same message comes again when the service calls Channels::resume.
+  virtual Reading on_channel_message(const Member&, Bytes) { return Reading::taken; }
+  virtual void on_channel_room(const Member&) {}    // a send to it returned `full`, and any message fits now
+  virtual void on_channel_closed(const NodeId&) {}  // messages to it and from it may be lost
 
   // --- this node ---
   virtual void on_start() {}
@@ -163,6 +172,10 @@ class Services {
     return static_cast<Implementation&>(find(Implementation::kDeclaration));
   }
 
+  // Requires: the core is constructed.
+  Channels& channels() const noexcept { return *channels_; }
+  void set_channels(Channels& channels) noexcept { channels_ = &channels; }
+
   // nullptr if no service has declared the kind.
   Service* owner_of(RumorKind kind) const noexcept;
   // Charges the budget and passes the message on. Empty if no service has declared its kind.
@@ -174,6 +187,7 @@ class Services {
   std::pair<Service*, const MessageRule*> rule_of(MessageKind kind) const noexcept;
 
   std::vector<Entry> entries_;
+  Channels* channels_ = nullptr;
 };
 
 }  // namespace quorumor

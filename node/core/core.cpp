@@ -174,7 +174,7 @@ std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from,
 
 std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const StreamEvent& event) {
   impl_->begin(now);
-  impl_->sessions.on_stream(stream, event);
+  impl_->connections.on_stream(stream, event);
   return impl_->end();
 }
 

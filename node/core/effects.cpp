@@ -7,7 +7,7 @@ namespace {
 struct Consequences {
   CoreAccess::Impl& i;
 
-  void operator()(const MemberEvicted& e) const { i.sessions.drop(e.member); }
+  void operator()(const MemberEvicted& e) const { i.connections.drop(e.member); }
 
   void operator()(const StreamEnded& e) const {
     if (e.succeeded) i.intake.on_stream_over(e.peer);

@@ -5,6 +5,7 @@
 
 #include "membership/spread/gossiper.h"
 #include "membership/state/reaper.h"
+#include "membership/streams/channels.h"
 #include "node/core/member_writer.h"
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
@@ -27,9 +28,9 @@ struct NodeCore::Impl {
   NodeParts state;
   // In order of dependency (registry.h).
   using Machines = RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Sender, DeclaredServices, Epochs,
-                              LateClaims, Intake, KeyExchange, KeyService, FrameIntake, Sessions, Probes, OwnLeave,
-                              HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch, Gossiper, Relayer,
-                              Receiver, Anchors, Joiner, RollCall, SecondLook>;
+                              LateClaims, Intake, KeyExchange, KeyService, FrameIntake, Connections, Channels, Sessions,
+                              Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch,
+                              Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
   Machines machines{state};
   SelfClaim& self = machines.get<SelfClaim>();
   OwnRenewal& renewal = machines.get<OwnRenewal>();
@@ -50,6 +51,7 @@ struct NodeCore::Impl {
   Intake& intake = machines.get<Intake>();
   KeyExchange& keys = machines.get<KeyExchange>();
   FrameIntake& frames = machines.get<FrameIntake>();
+  Connections& connections = machines.get<Connections>();
   Sessions& sessions = machines.get<Sessions>();
   Probes& probes = machines.get<Probes>();
   OwnLeave& leave = machines.get<OwnLeave>();

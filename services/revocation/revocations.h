@@ -11,7 +11,7 @@
 //   node out, revoke it.
 // * A revoked node that receives the record stops sending and reports it (Event::revoked). Only the record has this
 //   effect, because anybody can send a refusal. So a member that refuses the node shows it the record: over TLS before
-//   the refusal (sessions.cpp), over UDP once a second (receiver.cpp).
+//   the refusal (connections.cpp), over UDP once a second (receiver.cpp).
 //
 // * Proof (two stories under one identity key, defense/proof/equivocation.h): evicts like a revocation, without the
 //   authority. This node makes a proof as soon as the second story reaches it, and checks all three signatures of a

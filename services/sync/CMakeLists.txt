@@ -1,2 +1,2 @@
-# Streams between members that have authenticated each other.
-quorumor_room(services/sync LINKS quorumor_membership_intake quorumor_services_events quorumor_services_keys)
+# Joins, syncs and probes on authenticated connections.
+quorumor_room(services/sync LINKS quorumor_membership_streams quorumor_services_events quorumor_services_keys)

@@ -1,6 +1,8 @@
-#include "services/sync/handshake.h"
+#include "services/sync/sessions.h"
+
+#include "services/sync/own_part.h"
 #include "services/sync/ring_exchange.h"
-#include "services/sync/session.h"
+#include "services/sync/turns.h"
 
 #include <algorithm>
 
@@ -16,379 +18,370 @@ bool shows_other_keys(const Keyring& ring, const std::vector<Rumor>& rumors) {
 
 }  // namespace
 
-Sessions::Sessions(const Needs& needs, Reaper& reaper, Intake& intake, FrameIntake& frames)
-    : s_(needs), reaper_(reaper), intake_(intake), frames_(frames) {}
+struct Sessions::Session {
+  Session(Connection& on, Purpose of, SyncCause because) : connection(on), purpose(of), cause(because) {}
+
+  const NodeId& peer() const noexcept { return connection.peer.id; }  // NodeId{} until it has authenticated
+  Side side() const noexcept {
+    if (purpose == Purpose::probe) return connection.is_inbound() ? Side::probed : Side::probing;
+    return connection.is_inbound() ? Side::server : Side::client;
+  }
+
+  Connection& connection;
+  Purpose purpose;
+  SyncCause cause;
+  Turn turn = first_turn(side());
+  Comparison comparison;
+  std::optional<OwnPart> part;  // set once this side's first part has begun
+  bool tells_all = false;       // a server whose client knows no member but itself
+  bool peer_describes = false;  // in this turn of the peer's
+  std::size_t turns = 0;        // the peer's, that are over
+  std::size_t records = 0;      // records and digests taken from the peer
+  std::size_t forged = 0;       // of those, records with a bad signature
+  std::size_t old_keys = 0;     // and those that do not verify and name a former key (signed_by.h)
+  bool was_given_ring = false;  // by the peer: once is enough
+
+  // Findings that are reported when the session ends (StreamEnded, SyncReport).
+  std::uint64_t bytes_in = 0, bytes_out = 0;
+  std::size_t learned = 0;
+  bool succeeded = false;
+  bool peer_has_ring = false;     // the peer has sent a ring with at least one epoch
+  bool needs_ring = false;        // a probed server has no ring
+  bool owes_core = false;         // the peer suspects this node, and this stream does not send it this node's core
+  bool shows_other_keys = false;  // a probe found an epoch that this node does not know
+};
+
+Sessions::Sessions(const Needs& needs, Connections& connections, Reaper& reaper, Intake& intake, FrameIntake& frames)
+    : s_(needs), connections_(connections), reaper_(reaper), intake_(intake), frames_(frames) {
+  connections.add_user(*this);
+}
 Sessions::~Sessions() = default;
+
+// --- the beginning -------------------------------------------------------------------------------------------------
+
+Sessions::Session& Sessions::add(Connection& connection, Purpose purpose, SyncCause cause) {
+  return *sessions_.emplace(connection.id, std::make_unique<Session>(connection, purpose, cause)).first->second;
+}
 
 bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration> deadline, bool last_probe) {
   const std::size_t most = s_.config.streams_max;
   std::size_t probes = 0, slow = 0;
   for (const auto& [id, session] : sessions_) {
-    if (!session->inbound && session->endpoint == to) {
-      const bool is_slow = s_.now - session->moved_at >= kSlow;
+    if (session->connection.is_inbound()) continue;
+    if (session->connection.endpoint == to) {
+      const bool is_slow = s_.now - session->connection.moved_at >= kSlow;
       if (purpose != Purpose::join || !is_slow || ++slow > 1) return false;
     }
-    probes += !session->inbound && session->purpose == Purpose::probe ? 1 : 0;
+    probes += session->purpose == Purpose::probe ? 1 : 0;
   }
-  const bool is_spare = purpose == Purpose::probe && !last_probe && sessions_.size() >= most / 2;
-  if (s_.silent || sessions_.size() >= most || (is_spare && probes >= most / 8)) return false;
-  auto session = std::make_unique<Session>();
-  session->id = next_outbound_++;
-  session->endpoint = to;
-  session->purpose = purpose;
-  session->cause = purpose == Purpose::join ? SyncCause::seed : SyncCause::digests;
-  session->began = session->moved_at = s_.now;
-  session->deadline = s_.now + std::min(deadline.value_or(s_.config.stream_deadline), s_.config.stream_deadline);
-  StreamRequest request;
-  request.action = StreamRequest::Action::dial;
-  request.id = session->id;
-  request.to = to;
-  s_.out.push(request);
-  ++s_.counters.streams_out;
-  sessions_.emplace(session->id, std::move(session));
+  const bool is_spare = purpose == Purpose::probe && !last_probe && connections_.size() >= most / 2;
+  Connection* const connection = is_spare && probes >= most / 8 ? nullptr : connections_.dial(to, *this);
+  if (connection == nullptr) return false;
+  if (deadline) connection->deadline = std::min(connection->deadline, s_.now + *deadline);
+  add(*connection, purpose, purpose == Purpose::join ? SyncCause::seed : SyncCause::digests);
   return true;
 }
 
 std::optional<StreamId> Sessions::begin(const Endpoint& to, SyncCause cause) {
   if (!dial(to, cause == SyncCause::seed ? Purpose::join : Purpose::sync)) return std::nullopt;
-  const StreamId id = next_outbound_ - 1;
-  sessions_.at(id)->cause = cause;
+  const auto& [id, session] = *std::prev(sessions_.lower_bound(kInboundStream));  // the newest dial
+  session->cause = cause;
   return id;
 }
 
-void Sessions::on_stream(StreamId id, const StreamEvent& event) {
-  finished_.clear();
-  auto found = sessions_.find(id);
-  if (event.kind == StreamEvent::Kind::connected && found == sessions_.end() && (id & kInboundStream) != 0) {
-    auto session = std::make_unique<Session>();
-    session->id = id;
-    session->inbound = true;
-    session->endpoint = event.peer;
-    session->began = session->moved_at = s_.now;
-    session->deadline = s_.now + s_.config.stream_deadline;
-    ++s_.counters.streams_in;
-    found = sessions_.emplace(id, std::move(session)).first;
-  }
-  if (found == sessions_.end()) return;
-  Session& session = *found->second;
-  switch (event.kind) {
-    case StreamEvent::Kind::connected:
-      if (!session.advance(Step::connected)) return;
-      session.exporter = event.exporter;
-      if (session.inbound && (s_.silent || sessions_.size() > s_.config.streams_max)) {
-        return refuse(session, Refusal::busy);
-      }
-      if (!session.inbound) {
-        append_hello(session, session.purpose == Purpose::probe);
-        send(session);
-      }
-      return;
-    case StreamEvent::Kind::data: return on_data(session, event.data);
-    case StreamEvent::Kind::drained:
-      session.moved_at = s_.now;
-      session.draining = false;
-      wipe(session.out);
-      session.out.clear();
-      proceed(session);
-      return;
-    case StreamEvent::Kind::closed: session.turn = Turn::closed; return finish(session, false, std::nullopt);
-  }
+void Sessions::on_connected(Connection& connection) {
+  Hello wishes;
+  wishes.probe = sessions_.at(connection.id)->purpose == Purpose::probe;
+  wishes.wants_all = !wishes.probe && s_.table.size() == 1;
+  connections_.append_hello(connection, wishes);
+  connections_.send(connection);
 }
 
-void Sessions::on_data(Session& session, Bytes data) {
-  session.moved_at = s_.now;
-  if (has_met(session.turn) && session.purpose != Purpose::probe) {
-    s_.counters.sync_bytes_in += data.size();
-    session.bytes_in += data.size();
-  }
-  for (;;) {
-    const StreamReader::Next next = session.reader.next(data);
-    switch (next.status) {
-      case StreamReader::Status::need_more: return;
-      case StreamReader::Status::bad_length: return refuse(session, Refusal::malformed);
-      case StreamReader::Status::refusal: return finish(session, false, next.refusal);
-      case StreamReader::Status::frame: break;
-    }
-    if (!on_frame(session, next.frame)) return;
-  }
+// A probe ends with its answer: it keeps no place, and may decide about a death.
+bool Sessions::admits(const Credential& peer, const Hello& hello) {
+  const Member* const member = s_.table.find(peer.id);
+  if (member == nullptr || hello.probe) return true;
+  if (!s_.quotas.take(s_.now, *member, Channel::syncs)) return false;
+  connections_.make_room_for(peer.id);
+  return true;
 }
 
-// False once the session has ended: it must not be touched again.
-bool Sessions::on_frame(Session& session, Bytes frame) {
-  if (!has_met(session.turn)) {  // nothing in a first frame is parsed before it has been opened
-    const auto plain = open_first_frame(frame, s_.cluster, !session.inbound, session.exporter, session.first_frame);
-    if (!plain) return refuse(session, Refusal::could_not_open), false;
-    frame = *plain;
-  }
-  if (!decode_stream_message(frame, message_)) return refuse(session, Refusal::malformed), false;
-  if (has_met(session.turn)) {
-    if (!skip_unknown(session)) return false;
-    if (message_.is_unknown) return true;
-  }
-  const bool is_hello = message_.kind == StreamKind::hello;
-  if (is_hello && session.inbound && message_.hello.probe) session.purpose = Purpose::probe;  // as its client says
-  const auto next = next_turn(session.turn, session.side(), step_of(message_.kind));
-  if (!next) return refuse(session, Refusal::malformed), false;
-  if (is_hello && !meet(session, message_.hello)) return false;
+void Sessions::on_open(Connection& connection, const Hello& hello) {
+  connection.deadline = s_.now + s_.config.sync_deadline;
+  if (!connection.is_inbound()) return;
+  Session& session = add(connection, hello.probe ? Purpose::probe : Purpose::join, SyncCause::peer);
+  session.tells_all = hello.wants_all;
+  Hello wishes;
+  wishes.probe = hello.probe;
+  connections_.append_hello(connection, wishes);
+  if (!hello.probe) return send_next_chunk(session);
+  connection.deadline = s_.now + s_.config.stream_deadline;
+  append_probe_answer(s_, session.peer(), connection.out);
+  connections_.send(connection);  // the client closes
+}
+
+std::size_t Sessions::count_with(const NodeId& peer) const noexcept {
+  const auto is_with_peer = [&](const auto& entry) { return entry.second->peer() == peer; };
+  return static_cast<std::size_t>(std::count_if(sessions_.begin(), sessions_.end(), is_with_peer));
+}
+
+// --- the peer's turn -----------------------------------------------------------------------------------------------
+
+void Sessions::on_frame(Connection& connection, Bytes frame) {
+  Session& session = *sessions_.at(connection.id);
+  if (!decode_stream_message(frame, message_)) return refuse(session);
+  // What the decoder has skipped costs the peer only its share of kRecordsMax.
+  const std::size_t unknown_frames = message_.is_unknown ? 1 : 0;
+  s_.counters.unknown_stream_frames += unknown_frames;
+  s_.counters.unknown_rumors += message_.skipped;
+  session.records += unknown_frames + message_.skipped;
+  if (session.records > kRecordsMax) return refuse(session);
+  if (message_.is_unknown) return;
+  const auto next = next_turn(session.turn, message_.kind);
+  if (!next) return refuse(session);
   // Its revocation may have come a moment ago, by this very stream.
-  const Member* const peer = has_met(session.turn) ? s_.table.find(session.peer) : nullptr;
-  if (peer != nullptr && is_revoked(*peer)) return refuse(session, Refusal::revoked), false;
+  const Member* const peer = s_.table.find(session.peer());
+  if (peer != nullptr && is_revoked(*peer)) return refuse(session, Refusal::revoked);
   session.turn = *next;
-  return apply(session);
-}
-
-// A message in its turn; `session.turn` is what follows from it.
-bool Sessions::apply(Session& session) {
-  if (session.turn == Turn::dismissed) return on_dismissal(session);
   switch (message_.kind) {
-    case StreamKind::hello: return answer_hello(session, message_.hello), true;
+    case StreamKind::hello: return;  // never in turn
     case StreamKind::ring: return on_ring(session);
     case StreamKind::rumors: return on_rumors(session, message_.rumors);
-    case StreamKind::belief:
-      if (++session.records > kRecordsMax) return refuse(session, Refusal::malformed), false;
-      on_belief(session, message_.belief);
-      return true;
+    case StreamKind::belief: return on_belief(session, message_.belief);
     case StreamKind::tree: return on_tree(session);
     case StreamKind::done:
     case StreamKind::over: return on_done(session);
   }
-  return false;
 }
 
 // The client of a sync tells its core afterwards, on this very stream. All others have told theirs, or never do.
 void Sessions::on_belief(Session& session, const Belief& belief) {
-  const Member* const peer = s_.table.find(session.peer);
+  if (++session.records > kRecordsMax) return refuse(session);
+  const Member* const peer = s_.table.find(session.peer());
   if (peer == nullptr) return;
   const bool owes_core = intake_.on_belief(*peer, belief) != WayBack::Answer::nothing;
   session.owes_core = owes_core && session.side() != Side::client;
 }
 
-// What this side does of itself, once the driver has sent what it was given.
-bool Sessions::proceed(Session& session) {
-  if (session.draining) return true;
-  if (session.turn == Turn::telling) {
-    if (is_peer_too_old(session)) return refuse(session, Refusal::unknown_version), false;
-    send_next_chunk(session);
-  }
-  if (session.turn != Turn::closing || session.draining) return true;
-  return finish(session, true, std::nullopt), false;
-}
-
-// A server whose client is revoked shows it that record instead of a hello: the one thing that needs no sender.
-bool Sessions::on_dismissal(Session& session) {
-  if (!is_shown_revocation(message_)) return refuse(session, Refusal::malformed), false;
-  for (const Rumor& rumor : message_.rumors) intake_.take(rumor);
-  return true;
-}
-
-// Has the peer proven who it is? If not, it is refused.
-bool Sessions::meet(Session& session, const Hello& hello) {
-  // Without them the credential may mean nothing. They bear an authority's signature themselves, so they are taken
-  // whatever becomes of the rest.
-  for (const Bytes record : hello.endorsements) intake_.take({RumorKind::endorsement, record, {}});
-  const auto credential = check_hello(s_, hello, !session.inbound, session.exporter);
-  if (!credential) {
-    if (session.inbound && credential.error() == Refusal::revoked) {
-      const auto shown = show_revocation(s_, hello, session.exporter);
-      if (shown) append_first_frame(*shown, s_.cluster, true, session.exporter, session.out);
-    }
-    session.refused = refused_server(s_, hello, credential.error());
-    return refuse(session, credential.error()), false;
-  }
-  const NodeId& peer = credential.value().credential.id;
-  if (session.inbound && !admits(session, peer)) return refuse(session, Refusal::busy), false;
-  session.peer = peer;
-  session.peer_features = supported_features(hello.version_max, hello.features);
-  return true;
-}
-
-// A probe ends with its answer: it keeps no place, and may decide about a death.
-bool Sessions::admits(const Session& session, const NodeId& peer) {
-  const Member* const member = s_.table.find(peer);
-  if (member == nullptr || session.purpose == Purpose::probe) return true;
-  if (!s_.quotas.take(s_.now, *member, Channel::syncs)) return false;
-  make_room_for(peer);
-  return true;
-}
-
-void Sessions::make_room_for(const NodeId& peer) {
-  Session* oldest = nullptr;  // ids rise
-  std::size_t held = 0;
-  for (const auto& [id, session] : sessions_) {
-    if (!session->inbound || !has_met(session->turn) || session->peer != peer) continue;
-    if (held++ == 0) oldest = session.get();
-  }
-  if (held >= kOfPeerMost) finish(*oldest, false, std::nullopt);
-}
-
-void Sessions::answer_hello(Session& session, const Hello& hello) {
-  session.reader.set_cap(limits::kStreamMessage);
-  session.deadline = s_.now + s_.config.sync_deadline;
-  s_.floors.readmit(session.peer);
-  intake_.take({RumorKind::credential, hello.credential, {}});
-  if (!is_peer_too_old(session)) intake_.on_stream_of(session.peer);
-  if (!session.inbound) return;
-  session.tells_all = hello.wants_all;
-  append_hello(session, hello.probe);
-  if (session.turn == Turn::answered) return answer_probe(session);
-  send_next_chunk(session);
-}
-
-void Sessions::append_hello(Session& session, bool probe) {
-  StreamMessage hello = make_hello(s_, session.inbound, session.exporter, probe);
-  hello.hello.wants_all = !session.inbound && !probe && s_.table.size() == 1;
-  append_first_frame(hello, s_.cluster, session.inbound, session.exporter, session.out);
-}
-
 // Of two that authenticate, whoever holds a ring gives it: a server that has lost its own takes its client's. Whatever
 // it is told so, unasked, is as good as what a joiner is told by the member that it dials: accept_ring judges both.
-bool Sessions::on_ring(Session& session) {
+void Sessions::on_ring(Session& session) {
   if (session.turn == Turn::closing) {  // a probe's server has none, and can open no datagram
     session.needs_ring = message_.ring.entries.empty();
-    return finish(session, false, std::nullopt), false;
+    return connections_.close(session.connection);
   }
-  if (std::exchange(session.was_given_ring, true)) return refuse(session, Refusal::malformed), false;
+  if (std::exchange(session.was_given_ring, true)) return refuse(session);
   if (!message_.ring.entries.empty()) session.peer_has_ring = true;
-  if (!accept_ring(s_, message_.ring, session.peer)) return refuse(session, Refusal::malformed), false;
-  return true;
+  if (!accept_ring(s_, message_.ring, session.peer())) refuse(session);
 }
 
-bool Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
+void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
   session.records += rumors.size();
-  if (session.records > kRecordsMax) return refuse(session, Refusal::malformed), false;
+  if (session.records > kRecordsMax) return refuse(session);
+  Comparison& comparison = session.comparison;
   for (const Rumor& rumor : rumors) {
     const bool may_have_old_key = session.old_keys < kForgedMost;  // else such a record is dropped unread
     s_.has_met_old_key = !may_have_old_key;
-    const IntakeResult result = frames_.take(session.peer, rumor);
+    const IntakeResult result = frames_.take(session.peer(), rumor);
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
     if (result == IntakeResult::forged) note_forged(session, rumor);
-    if (session.forged > kForgedMost) return refuse(session, Refusal::malformed), false;
-    if (rumor.kind == RumorKind::event && session.peer_events.size() < EventStore::kMost) {
-      session.peer_events.push_back(event_digest(session.tree_key, rumor.record));  // so it is not sent back
+    if (session.forged > kForgedMost) return refuse(session);
+    if (rumor.kind == RumorKind::event && comparison.peer_events.size() < EventStore::kMost) {
+      comparison.peer_events.push_back(comparison.event_digest(rumor.record));  // so it is not sent back
     }
     if (rumor.kind != RumorKind::core) continue;
     if (result == IntakeResult::known) on_known_core(session, rumor);
     if (result == IntakeResult::accepted) ++session.learned;
   }
-  if (session.turn != Turn::closing) return true;
+  if (session.turn != Turn::closing) return;
   session.shows_other_keys = shows_other_keys(s_.ring, rumors);  // a probe's answer ends with its claim
-  return finish(session, true, std::nullopt), false;
+  succeed(session);
+}
+
+// The peer has told a claim that is no news here. Either it lacks what this node has of the member: a newer claim, or
+// that it is gone and forgotten. Or it objects: it holds a member for alive that this node omits.
+void Sessions::on_known_core(Session& session, const Rumor& rumor) {
+  const auto core = decode_core(rumor.content());
+  std::optional<Reconciliation>& known = session.comparison.differences;
+  if (!known || !core || core.value().id == s_.id()) return;
+  const std::uint64_t id = id_prefix(core.value().id);
+  Member* const member = s_.table.find(core.value().id);
+  if (member == nullptr) {
+    if (s_.floors.find(core.value().id) != nullptr) known->deny(id);
+  } else if (member->core && core.value().at < member->core->core.at) {
+    known->tell(id);
+  } else if (known->omits(id)) {
+    reaper_.on_objection(*member);
+  }
 }
 
 // It costs the peer's reputation, as in a datagram (defense/sampling/member_sampler.h).
 void Sessions::note_forged(Session& session, const Rumor& rumor) {
   session.forged += rumor.kind == RumorKind::proof ? kChecksOfProof : 1;
-  if (const Member* const peer = s_.table.find(session.peer)) s_.quotas.take(s_.now, *peer, Channel::forgeries);
+  if (const Member* const peer = s_.table.find(session.peer())) s_.quotas.take(s_.now, *peer, Channel::forgeries);
+}
+
+void Sessions::on_tree(Session& session) {
+  const std::vector<std::uint64_t>& events = message_.tree.events;
+  std::vector<std::uint64_t>& peer_events = session.comparison.peer_events;
+  session.records += message_.tree.entries() - events.size();
+  if (session.records > kRecordsMax) return refuse(session);
+  if (!message_.tree.branches.empty()) session.peer_describes = true;
+  if (peer_events.size() + events.size() > 2 * EventStore::kMost) return refuse(session);
+  peer_events.insert(peer_events.end(), events.begin(), events.end());
+  if (!differences(session).take(message_.tree)) return refuse(session);
+  settle_omitted(session);
+}
+
+Reconciliation& Sessions::differences(Session& session) {
+  Comparison& comparison = session.comparison;
+  if (!comparison.differences) {
+    keyed_hash(comparison.tree_key, session.connection.exporter, "quorumor digest tree", {});
+    comparison.differences.emplace(DigestTree(leaves_of(s_.table, comparison.tree_key, s_.id(), session.peer())));
+  }
+  return *comparison.differences;
+}
+
+// Of the members that one side shows and the other holds for gone (membership/state/reaper.h).
+void Sessions::settle_omitted(Session& session) {
+  Reconciliation& known = differences(session);
+  for (const std::uint64_t id : known.denied()) {
+    Member* const member = s_.table.find_prefix(id);
+    if (member != nullptr && !reaper_.agrees(*member)) known.tell(id);
+  }
+  // A peer that shows whom this node has forgotten is asked for its claim, which may be newer, and told that it is
+  // gone.
+  const TreeView& tree = message_.tree;
+  std::size_t listed = 0, digest = 0;
+  for (const TreeView::Branch& branch : tree.branches) {
+    if (branch.below == 0) {
+      for (std::size_t i = 0; i < branch.members; ++i) {
+        const std::uint64_t id = tree.ids[listed + i];
+        const bool is_shown = tree.digests[digest + i] != DigestTree::kOmitted;
+        if (is_shown && s_.floors.has_prefix(id) && s_.table.find_prefix(id) == nullptr) known.deny(id);
+      }
+      listed += branch.members;
+    }
+    digest += branch.digests();
+  }
+}
+
+void Sessions::on_done(Session& session) {
+  note_peer_address(session.connection);
+  if (session.turn == Turn::closing) return succeed(session);  // the peer has read everything
+  if (++session.turns > kTurnsMost) return refuse(session);
+  session.comparison.is_peer_told = !std::exchange(session.peer_describes, false);
+  proceed(session);
 }
 
 // A TLS session with its address proves an endpoint that the peer claims.
-void Sessions::note_peer_address(Session& session) {
-  Member* peer = s_.table.find(session.peer);
+void Sessions::note_peer_address(const Connection& connection) {
+  Member* peer = s_.table.find(connection.peer.id);
   if (peer == nullptr || !peer->body || s_.contacts[*peer].proven) return;
+  const Endpoint& seen = connection.endpoint;
   for (const Endpoint& claimed : peer->body->endpoints) {
-    const bool same_address = claimed.family == session.endpoint.family && claimed.address == session.endpoint.address;
-    if (session.inbound ? same_address : claimed == session.endpoint) {
+    const bool same_address = claimed.family == seen.family && claimed.address == seen.address;
+    if (connection.is_inbound() ? same_address : claimed == seen) {
       s_.contacts.own(*peer).proven = claimed;
       return;
     }
   }
 }
 
-void Sessions::send(Session& session) {
-  StreamRequest request;
-  request.action = StreamRequest::Action::send;
-  request.id = session.id;
-  request.bytes = session.out;
-  request.authenticated = has_met(session.turn);
-  if (has_met(session.turn) && session.purpose != Purpose::probe) {
-    s_.counters.sync_bytes_out += session.out.size();
-    session.bytes_out += session.out.size();
-  }
-  session.draining = true;
-  s_.out.push(request);
+// --- this side's turn ----------------------------------------------------------------------------------------------
+
+void Sessions::on_drained(Connection& connection) { proceed(*sessions_.at(connection.id)); }
+
+// What this side does of itself, once the driver has sent what it was given.
+void Sessions::proceed(Session& session) {
+  if (session.connection.is_draining) return;
+  if (session.turn == Turn::closing) return succeed(session);
+  if (session.turn != Turn::telling) return;
+  // A feature may have been switched on since the peer's hello, and a client accepts some hellos only to listen.
+  if (!connections_.has_features(session.connection)) return refuse(session, Refusal::unknown_version);
+  send_next_chunk(session);
 }
 
-void Sessions::refuse(Session& session, Refusal reason) {
-  if (session.inbound) {
-    ++s_.counters.streams_refused;
-    tell_refusal(session, reason);
-    if (!session.draining) {
-      append_refusal(reason, session.out);
-      send(session);
-    }
+void Sessions::send_next_chunk(Session& session) {
+  Connection& connection = session.connection;
+  if (!session.part) {
+    intake_.adapt_own_claim();  // the keyring may have come in this very call
+    session.part.emplace(s_, event_store_, events_sent_, session.comparison, session.peer());
+    session.part->begin(connection.peer_features, session.tells_all, connection.out);
+    if (connection.is_inbound() && !session.tells_all) differences(session).begin();
   }
-  session.refused_by_us = !session.inbound;
-  session.refused_for = reason;
-  finish(session, false, session.inbound ? std::optional<Refusal>{} : reason);
+  if (const auto end = session.part->append_chunk(connection.out)) {
+    session.turn = *end == StreamKind::over ? Turn::closing : Turn::listening;
+  }
+  connections_.send(connection);
 }
 
-void Sessions::tell_refusal(const Session& session, Refusal reason) {
-  if (s_.silent) return;
-  const auto left_out = notes_.admit(reason, s_.now);
-  if (!left_out) return;
-  Event e;
-  e.kind = Event::Kind::peer_refused;
-  e.endpoint = session.endpoint;
-  const Member* const peer = has_met(session.turn) ? s_.table.find(session.peer) : nullptr;
-  e.name = peer != nullptr ? std::string(peer->credential->credential.name) : session.refused.name;
-  e.refusal = reason;
-  if (*left_out > 0) e.reason = "and " + std::to_string(*left_out) + " more since the last such line";
-  s_.out.push(std::move(e));
+void Sessions::on_traffic(Connection& connection, std::size_t bytes_in, std::size_t bytes_out) {
+  Session& session = *sessions_.at(connection.id);
+  if (session.purpose == Purpose::probe) return;
+  s_.counters.sync_bytes_in += bytes_in;
+  s_.counters.sync_bytes_out += bytes_out;
+  session.bytes_in += bytes_in;
+  session.bytes_out += bytes_out;
 }
 
-void Sessions::finish(Session& session, bool succeeded, std::optional<Refusal> refusal) {
-  if (session.turn != Turn::closed) {  // else the driver knows
-    StreamRequest request;
-    request.action = StreamRequest::Action::close;
-    request.id = session.id;
-    s_.out.push(request);
-  }
-  report(session, succeeded, refusal);
-  const bool synced = succeeded && session.purpose != Purpose::probe;
+// --- the end -------------------------------------------------------------------------------------------------------
+
+void Sessions::refuse(Session& session, Refusal reason) { connections_.refuse(session.connection, reason); }
+
+void Sessions::succeed(Session& session) {
+  session.succeeded = true;
+  connections_.close(session.connection);
+}
+
+void Sessions::on_closed(Connection& connection) {
+  const auto ended = sessions_.extract(connection.id);
+  const Session& session = *ended.mapped();
+  if (session.purpose != Purpose::probe) report(session);
+  const bool synced = session.succeeded && session.purpose != Purpose::probe;
   if (synced) ++s_.counters.syncs;
   if (synced) confirm_alike(session);
   // Who has no ring has seen nothing of the cluster either: another side of the story is still missing.
-  if (synced && session.peer_has_ring) s_.note_synced(session.peer);
-  if (!session.inbound || synced) {
-    s_.effects.post(StreamEnded{session.endpoint, session.purpose, succeeded, refusal, session.peer, session.inbound,
-                                session.refused_by_us, session.peer_has_ring, session.needs_ring,
-                                session.shows_other_keys, session.refused.name, session.refused.clocks});
+  if (synced && session.peer_has_ring) s_.note_synced(session.peer());
+  if (!connection.is_inbound() || synced) {
+    s_.effects.post(StreamEnded{connection.endpoint, session.purpose, session.succeeded, connection.refusal,
+                                session.peer(), connection.is_inbound(), connection.refused_here, session.peer_has_ring,
+                                session.needs_ring, session.shows_other_keys, connection.refused.name,
+                                connection.refused.clocks});
   }
-  if (succeeded && session.owes_core) s_.effects.post(SyncWished{session.peer});
-  const auto found = sessions_.find(session.id);
-  finished_.push_back(std::move(found->second));
-  sessions_.erase(found);
+  if (session.succeeded && session.owes_core) s_.effects.post(SyncWished{session.peer()});
 }
 
-std::size_t Sessions::count_with(const NodeId& peer) const noexcept {
-  std::size_t n = 0;
-  for (const auto& [id, session] : sessions_) n += has_met(session->turn) && session->peer == peer ? 1 : 0;
-  return n;
-}
-
-void Sessions::drop(const NodeId& peer) {
-  for (auto it = sessions_.begin(); it != sessions_.end();) {
-    Session& session = *it->second;
-    ++it;  // finish erases the session's own entry
-    if (peer == s_.id() || (has_met(session.turn) && session.peer == peer)) finish(session, false, std::nullopt);
+// What both sides hold is as good as told. So a restarted node hears that its snapshot's members are known.
+void Sessions::confirm_alike(const Session& session) {
+  if (!session.comparison.differences) return;
+  for (const std::uint64_t id : session.comparison.differences->alike()) {
+    const Member* const member = s_.table.find_prefix(id);
+    if (member == nullptr || member->state != MemberState::unknown || !member->core) continue;
+    intake_.take({RumorKind::core, member->core->record, {}});
   }
 }
 
-void Sessions::on_timer() {
-  finished_.clear();
-  for (auto it = sessions_.begin(); it != sessions_.end();) {
-    Session& session = *it->second;
-    ++it;  // finish erases the session's own entry
-    if (s_.now >= session.deadline) finish(session, false, std::nullopt);
-  }
-}
-
-std::optional<Instant> Sessions::next_deadline() const {
-  std::optional<Instant> next;
-  for (const auto& [id, session] : sessions_) {
-    if (!next || session->deadline < *next) next = session->deadline;
-  }
-  return next;
+void Sessions::report(const Session& session) {
+  const Connection& connection = session.connection;
+  SyncReport out;
+  out.stream = connection.id;
+  out.cause = session.cause;
+  out.peer = session.peer();
+  const Member* const peer = s_.table.find(session.peer());
+  if (peer != nullptr) out.name = peer->credential->credential.name;
+  out.endpoint = connection.endpoint;
+  out.began = connection.began;
+  out.ended = s_.now;
+  out.bytes_in = session.bytes_in;
+  out.bytes_out = session.bytes_out;
+  out.told = session.part ? session.part->members_told() : 0;
+  out.learned = session.learned;
+  out.rounds = session.turns;
+  out.succeeded = session.succeeded;
+  out.refusal = connection.refusal;
+  out.refused_here = connection.refused_here;
+  log_.add(std::move(out));
 }
 
 }  // namespace quorumor

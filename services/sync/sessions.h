@@ -1,25 +1,22 @@
-// Streams for joins and syncs (PROTOCOL section 7). Order: the client's hello, the server's hello; then the server's
+// Joins, syncs and probes on authenticated connections (PROTOCOL section 7). After the hellos come the server's
 // revocations, ring, both members' claims as it holds them, and its tree of members; then the same from the client, and
 // in turns only what differs (reconciliation.h). So the client knows its own past (the floors that others hold for it)
 // before it sends its own claim. A client that knows no member but itself is told all at once. Either side may lack a
 // ring and take the other's, so a wiped node is let in whichever side dials.
 //
-// A table defines which side may send what, and when (turns.h). Nothing from a peer that has not authenticated is
-// believed. Its refusal ends this session and has no other effect.
+// This class takes what the peer sends. A table defines which side may send what, and when (turns.h), and OwnPart
+// builds what this side sends.
 //
-// A member has two inbound streams at most: another one takes the place of its oldest. It may begin a sync as often as
-// Channel::syncs allows.
+// A member may begin a sync as often as Channel::syncs allows.
 //
-// Bounds: `streams_max` sessions; 4 KiB and `stream_deadline` until authenticated; then 64 KiB per message, and
-// kRecordsMax records and digests, kTurnsMost turns and `sync_deadline` per session. Each session has one chunk in
-// flight: the next is built when the driver has drained it. A session holds 16 bytes for each member while it compares,
-// and 16 for each live event.
+// Bounds: kRecordsMax records and digests, kTurnsMost turns and `sync_deadline` per session. A session holds 16 bytes
+// for each member while it compares, and 16 for each live event.
 #pragma once
 
 #include "membership/intake/frame_intake.h"
 #include "membership/parts/stream_prober.h"
+#include "membership/streams/connections.h"
 #include "services/events/event_service.h"
-#include "services/sync/refusal_notes.h"
 #include "services/sync/session_log.h"
 
 #include <map>
@@ -27,9 +24,8 @@
 namespace quorumor {
 
 class Reconciliation;
-struct OwnPart;
 
-class Sessions final : public StreamProber {
+class Sessions final : public StreamProber, private ConnectionUser {
  public:
   static constexpr std::size_t kRecordsMax = 8 * kLinksMax;  // taken from one peer in one session
   // Of those records, how many may have a bad signature. (A datagram is abandoned at the first one, since no honest
@@ -37,20 +33,18 @@ class Sessions final : public StreamProber {
   // other keys since, or whose authority's endorsement is not held here.
   static constexpr std::size_t kForgedMost = 256;
   static constexpr std::size_t kChecksOfProof = 64;  // what it costs to find that a proof proves nothing
-  static constexpr std::size_t kOfPeerMost = 2;      // inbound
   static constexpr Duration kSlow = 2s;
   // Of each side. Two full tables need 4: each turn goes one digit deeper at least, and ids are random.
   static constexpr std::size_t kTurnsMost = 10;
 
   using Purpose = StreamPurpose;
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf, UsesRing,
-                      UsesTable, UsesContacts, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesCounters,
-                      ReadsJoined, ReadsSilent, UsesSyncs, UsesGrafts, UsesPace, UsesProvisional, UsesForeign,
-                      UsesOutputs, UsesEffects, UsesOldKey, ReadsSoftware, ReadsServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesRing, UsesTable,
+                                UsesContacts, ReadsFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesCounters,
+                                ReadsJoined, UsesSyncs, UsesGrafts, UsesPace, UsesProvisional, UsesForeign, UsesOutputs,
+                                UsesEffects, UsesOldKey, ReadsSoftware, ReadsServices>;
 
-  Sessions(const Needs& needs, Reaper& reaper, Intake& intake, FrameIntake& frames);
+  Sessions(const Needs& needs, Connections& connections, Reaper& reaper, Intake& intake, FrameIntake& frames);
   ~Sessions();
 
   // False at the limit, or if a session to `to` is in progress; but a join on which nothing has moved for kSlow
@@ -67,67 +61,46 @@ class Sessions final : public StreamProber {
   // `dial` is false.
   std::optional<StreamId> begin(const Endpoint& to, SyncCause cause);
   const SessionLog& log() const noexcept { return log_; }
-  void on_stream(StreamId id, const StreamEvent& event);
-  // Ends every stream with this peer; if `peer` is this node itself, ends all streams.
-  void drop(const NodeId& peer);
-  void on_erase(const Member& peer) { drop(peer.id()); }
   std::size_t count_with(const NodeId& peer) const noexcept;  // authenticated ones
-  void on_timer();
-  std::optional<Instant> next_deadline() const;
-  std::size_t running() const noexcept { return sessions_.size(); }  // at most streams_max
 
  private:
   struct Session;
-  void on_data(Session& session, Bytes data);
-  bool on_frame(Session& session, Bytes frame);
-  bool skip_unknown(Session& session);
-  bool is_peer_too_old(const Session& session) const noexcept;
-  bool apply(Session& session);
+  bool serves(const Hello& hello) const override { return !hello.channels; }
+  bool admits(const Credential& peer, const Hello& hello) override;
+  void on_connected(Connection& connection) override;
+  void on_open(Connection& connection, const Hello& hello) override;
+  void on_frame(Connection& connection, Bytes frame) override;
+  void on_drained(Connection& connection) override;
+  void on_traffic(Connection& connection, std::size_t bytes_in, std::size_t bytes_out) override;
+  void on_closed(Connection& connection) override;
+
+  Session& add(Connection& connection, Purpose purpose, SyncCause cause);
   void on_belief(Session& session, const Belief& belief);
-  bool on_dismissal(Session& session);
-  bool meet(Session& session, const Hello& hello);
-  bool admits(const Session& session, const NodeId& peer);
-  void make_room_for(const NodeId& peer);
-  void answer_hello(Session& session, const Hello& hello);
-  bool on_ring(Session& session);
-  void append_hello(Session& session, bool probe);
-  bool on_rumors(Session& session, const std::vector<Rumor>& rumors);
-  void answer_probe(Session& session);
-  bool proceed(Session& session);
-  void begin_part(Session& session);
-  void send_next_chunk(Session& session);
-  void end_turn(Session& session);
-  Reconciliation& differences(Session& session);
-  bool on_tree(Session& session);
-  void settle_omitted(Session& session);
+  void on_ring(Session& session);
+  void on_rumors(Session& session, const std::vector<Rumor>& rumors);
   void on_known_core(Session& session, const Rumor& rumor);
-  void confirm_alike(const Session& session);
-  bool on_done(Session& session);
-  bool describe(Session& session, std::size_t& size);
-  bool is_retold(const Session& session, const Member& member) const;
-  void sum_up(Session& session);
-  bool add_verdicts(OwnPart& part, StreamMessage& chunk, std::size_t& size);
-  void add_members(Session& session, StreamMessage& chunk, std::size_t& size);
-  void add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t& size);
-  void add_events(Session& session, StreamMessage& chunk, std::size_t size);
-  void send(Session& session);
-  void refuse(Session& session, Refusal reason);
-  void tell_refusal(const Session& session, Refusal reason);
-  void finish(Session& session, bool succeeded, std::optional<Refusal> refusal);
-  void report(const Session& session, bool succeeded, std::optional<Refusal> refusal);
   void note_forged(Session& session, const Rumor& rumor);
-  void note_peer_address(Session& session);
+  void on_tree(Session& session);
+  Reconciliation& differences(Session& session);
+  void settle_omitted(Session& session);
+  void on_done(Session& session);
+  void note_peer_address(const Connection& connection);
+  void proceed(Session& session);
+  void send_next_chunk(Session& session);
+  // Both destroy the session.
+  void refuse(Session& session, Refusal reason = Refusal::malformed);
+  void succeed(Session& session);
+  void confirm_alike(const Session& session);
+  void report(const Session& session);
 
   Needs s_;
+  Connections& connections_;
   Reaper& reaper_;
   Intake& intake_;
   FrameIntake& frames_;
   const EventStore& event_store_ = s_.services.get<EventService>().store;
-  std::map<StreamId, std::unique_ptr<Session>> sessions_;
-  std::vector<std::unique_ptr<Session>> finished_;  // kept until the next call: outputs point into their buffers
-  StreamId next_outbound_ = 1;
+  std::map<StreamId, std::unique_ptr<Session>> sessions_;  // outbound from the dial, inbound from the client's hello
   StreamMessage message_;
-  RefusalNotes notes_;
   SessionLog log_;
   PerMember<Gcra> events_sent_{s_.table};  // budgets::kEventsSynced
 };

@@ -1,9 +1,8 @@
-// Defines which side of a stream may send what, and when (PROTOCOL section 7), as a table in turns.cpp. A message that
-// the table does not list is out of turn and ends the session, in one place (Sessions::on_frame), whatever the peer.
+// Defines which side of a session may send what after the hellos (PROTOCOL section 7), as a table in turns.cpp. A
+// message that the table does not list is out of turn and ends the session, in one place (Sessions::on_frame).
 //
 //   a sync: client                server         a probe: client                server
-//   greeting   -- hello -->       greeting       greeting   -- hello -->        greeting
-//   listening  <-- hello, part -- telling        asking     <-- hello, answer -- answered
+//   listening  <-- part --        telling        asking     <-- answer --       answered
 //   telling    -- part -->        listening      closing
 //   listening  <-- part --        telling
 //   ...                           closing
@@ -20,44 +19,17 @@
 namespace quorumor {
 
 enum class Turn : std::uint8_t {
-  dialling,   // the driver has not connected yet
-  greeting,   // waiting for the peer's hello
-  dismissed,  // a server has shown this client its revocation; waiting for the refusal
   telling,    // this side sends its part, one chunk at a time
   listening,  // the peer sends its part
   asking,     // a probe's client waits for the answer
   answered,   // a probe's server has sent everything; the client closes
-  closing,    // everything is sent; this side's last bytes may still be in transit
-  closed      // by the driver
+  closing     // everything is sent; this side's last bytes may still be in transit
 };
 
-// An inbound stream is `server` until the client's hello asks for a probe.
 enum class Side : std::uint8_t { client, server, probing, probed };
 
-enum class Step : std::uint8_t {
-  hello,  // first the steps that the peer takes: the kinds of stream messages
-  ring,
-  rumors,
-  done,
-  belief,
-  tree,
-  over,
-  connected,  // by the driver
-  told,       // this side's own `done` has been handed to the driver
-  ended       // or its own `over`
-};
-inline Step step_of(StreamKind kind) noexcept { return static_cast<Step>(kind); }
-static_assert(static_cast<int>(Step::hello) == static_cast<int>(StreamKind::hello) &&
-              static_cast<int>(Step::ring) == static_cast<int>(StreamKind::ring) &&
-              static_cast<int>(Step::rumors) == static_cast<int>(StreamKind::rumors) &&
-              static_cast<int>(Step::done) == static_cast<int>(StreamKind::done) &&
-              static_cast<int>(Step::belief) == static_cast<int>(StreamKind::belief) &&
-              static_cast<int>(Step::tree) == static_cast<int>(StreamKind::tree) &&
-              static_cast<int>(Step::over) == static_cast<int>(StreamKind::over));
-
-// Empty: out of turn.
-std::optional<Turn> next_turn(Turn turn, Side side, Step step) noexcept;
-// True if the peer has authenticated by then.
-bool has_met(Turn turn) noexcept;
+Turn first_turn(Side side) noexcept;
+// The turn after the peer has sent this kind of message. Empty: out of turn.
+std::optional<Turn> next_turn(Turn turn, StreamKind kind) noexcept;
 
 }  // namespace quorumor

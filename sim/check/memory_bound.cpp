@@ -101,7 +101,7 @@ std::size_t memory_of(const World& world, World::Index node) {
   out += s.queue.bytes() + s.queue.size() * kQueued;
   out += impl.frames.waiting() * (sizeof(Pen::Waiting) + limits::kDatagram);
   out += Links::memory_bound(s.links.size(), s.links.active()) - Links::memory_bound(0, 0);
-  out += impl.sessions.running() * kSession;
+  out += impl.connections.size() * kSession;
   out += impl.event_store.bytes() + impl.event_store.size() * kEvent + impl.event_store.origins() * kOrigin;
   out += impl.deliveries.origins() * kOrigin + impl.deliveries.ranges() * kRange;
   out += impl.quorum_events.bytes();
@@ -140,7 +140,7 @@ std::string find_overflow(const World& world, World::Index node) {
   check("pen's places", impl.frames.waiting(), Pen::kHeldMax);
   check("late claims", impl.late.size(), LateClaims::kMost);
   check("links", s.links.size(), kLinksMax);
-  check("streams", impl.sessions.running(), s.config.streams_max);
+  check("streams", impl.connections.size(), s.config.streams_max);
   check("probes", impl.probes.running(), Probes::kProbesMost);
   check("live events", impl.event_store.size(), EventStore::kMost);
   check("origins of live events", impl.event_store.origins(), EventStore::kOriginsMost);

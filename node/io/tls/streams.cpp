@@ -152,6 +152,7 @@ void Streams::carry_out(const StreamRequest& request) {
     entry.stranger = false;
     admission_.proven(request.id);
   }
+  if (request.lasting) stream->make_lasting();
   stream->send(request.bytes);
 }
 

@@ -8,6 +8,9 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 
+#include <netinet/tcp.h>
+#include <utility>
+
 namespace quorumor {
 
 namespace asio = boost::asio;
@@ -92,6 +95,13 @@ void TlsStream::send(Bytes bytes) {
   }
   queued_.insert(queued_.end(), bytes.begin(), bytes.end());
   write();
+}
+
+void TlsStream::make_lasting() {
+  if (state_ != State::open || std::exchange(lasting_, true)) return;
+  deadline_.expires_at(asio::steady_timer::time_point::max());
+  const int unsent_max = kReadSize;  // a failure costs only latency
+  ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
 }
 
 void TlsStream::write() {

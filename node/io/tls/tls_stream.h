@@ -3,7 +3,7 @@
 //  * Opening: one deadline covers TCP connect and TLS handshake. If the peer has no ALPN or exporter, the stream is
 //    closed.
 //  * Open: reads of at most 16 KiB; one write at a time; `drained` when TLS has taken everything that was sent. A
-//    maximum lifetime ends a stream whose peer stalls, independently of the core.
+//    maximum lifetime ends a stream whose peer stalls, independently of the core, unless the core makes it lasting.
 //  * The core closes: data sent before still goes out (the last byte of a refusal is its reason), then close_notify,
 //    then TCP's half close. What the peer still sends is read and discarded: closing with unread data would reset the
 //    connection, and the peer would lose that last byte. All within `linger`. No more events.
@@ -52,6 +52,9 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void connect(const Endpoint& to);
   void accept(const Endpoint& from);
   void send(Bytes bytes);
+  // Lifts the maximum lifetime of an open stream. Also keeps the kernel's queue of unsent bytes short, so that the core
+  // decides which channel goes next.
+  void make_lasting();
   enum class Farewell : std::uint8_t { none, full };
   void close(Farewell farewell = Farewell::full);  // by the core
   void finish();                                   // ends at once, for any cause: the owner gets `closed`
@@ -81,6 +84,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   StreamTimes times_;
   State state_ = State::opening;
   bool reading_ = false;
+  bool lasting_ = false;
   Farewell farewell_ = Farewell::full;
   Endpoint peer_;
   ByteVector read_buffer_;

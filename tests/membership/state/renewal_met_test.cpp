@@ -1,7 +1,7 @@
 // A newer credential that others meet before its owner has it, or while its owner is away: it excludes nobody. What the
 // owner signs under the older one counts until it is known to use the newer one, and an owner that meets it uses it.
+#include "membership/streams/handshake.h"
 #include "node/core/impl.h"
-#include "services/sync/handshake.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 

@@ -1,7 +1,7 @@
 // A credential is renewed while the node runs: the same NodeId, the same process, its streams and frames go on. What
 // others make of one before its owner has it: renewal_met_test.cpp.
+#include "membership/streams/handshake.h"
 #include "node/core/impl.h"
-#include "services/sync/handshake.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 

@@ -1,6 +1,6 @@
 // What happens to a cluster over years: restored backups, stepped clocks, a full member table.
+#include "membership/streams/handshake.h"
 #include "membership/table/floor_record.h"
-#include "services/sync/handshake.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 

@@ -1,7 +1,7 @@
 // A standby authority takes over: what it signs counts as what the root signed, for everybody, at once, by every way
 // that a node can hear of it; and nobody but an authority can make one.
+#include "membership/streams/handshake.h"
 #include "node/core/impl.h"
-#include "services/sync/handshake.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 

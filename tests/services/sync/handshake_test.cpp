@@ -1,5 +1,5 @@
 // Hellos and rings between two states, without streams: every way of not being who one says.
-#include "services/sync/handshake.h"
+#include "membership/streams/handshake.h"
 #include "node/core/parts.h"
 #include "services/sync/ring_exchange.h"
 

@@ -1,4 +1,4 @@
-// The whole table of turns, as text: for each side and turn what may come, and what follows. Nothing else may.
+// The whole table of turns, as text: for each turn what may come, and what follows. Nothing else may.
 #include "services/sync/turns.h"
 
 #include <doctest/doctest.h>
@@ -8,50 +8,28 @@
 
 using namespace quorumor;
 
-namespace {
-
-constexpr std::array kTurnNames{"dialling", "greeting", "dismissed", "telling", "listening",
-                                "asking",   "answered", "closing",   "closed"};
-constexpr std::array kStepNames{"hello", "ring", "rumors",    "done", "belief",
-                                "tree",  "over", "connected", "told", "ended"};
-
-std::string table_of(Side side) {
-  std::string out = "\n";
+TEST_CASE("a peer may send only while this side listens, or waits for the answer to a probe") {
+  constexpr std::array kTurnNames{"telling", "listening", "asking", "answered", "closing"};
+  constexpr std::array kKindNames{"hello", "ring", "rumors", "done", "belief", "tree", "over"};
+  static_assert(kKindNames.size() == kStreamKinds);
+  std::string table = "\n";
   for (std::size_t turn = 0; turn < kTurnNames.size(); ++turn) {
     std::string line;
-    for (std::size_t step = 0; step < kStepNames.size(); ++step) {
-      const auto next = next_turn(static_cast<Turn>(turn), side, static_cast<Step>(step));
-      if (next) line += std::string(" ") + kStepNames[step] + ">" + kTurnNames[static_cast<std::size_t>(*next)];
+    for (std::size_t kind = 0; kind < kKindNames.size(); ++kind) {
+      const auto next = next_turn(static_cast<Turn>(turn), static_cast<StreamKind>(kind));
+      if (next) line += std::string(" ") + kKindNames[kind] + ">" + kTurnNames[static_cast<std::size_t>(*next)];
     }
-    if (!line.empty()) out += kTurnNames[turn] + (":" + line) + "\n";
+    if (!line.empty()) table += kTurnNames[turn] + (":" + line) + "\n";
   }
-  return out;
-}
-
-}  // namespace
-
-TEST_CASE("who syncs: the server tells its part first, then the client, until one of them says that it is over") {
-  CHECK(table_of(Side::client) == R"(
-dialling: connected>greeting
-greeting: hello>listening rumors>dismissed
-telling: told>listening ended>closing
+  CHECK(table == R"(
 listening: ring>listening rumors>listening done>telling belief>listening tree>listening over>closing
-)");
-  CHECK(table_of(Side::server) == R"(
-dialling: connected>greeting
-greeting: hello>telling
-telling: told>listening ended>closing
-listening: ring>listening rumors>listening done>telling belief>listening tree>listening over>closing
-)");
-}
-
-TEST_CASE("who probes: a belief and one claim, or an empty ring, and nothing from the client but its hello") {
-  CHECK(table_of(Side::probing) == R"(
-dialling: connected>greeting
-greeting: hello>asking rumors>dismissed
 asking: ring>closing rumors>closing belief>asking
 )");
-  CHECK(table_of(Side::probed) == R"(
-greeting: hello>answered
-)");
+}
+
+TEST_CASE("the server of a sync tells its part first, and the client of a probe sends nothing but its hello") {
+  CHECK(first_turn(Side::server) == Turn::telling);
+  CHECK(first_turn(Side::client) == Turn::listening);
+  CHECK(first_turn(Side::probing) == Turn::asking);
+  CHECK(first_turn(Side::probed) == Turn::answered);
 }

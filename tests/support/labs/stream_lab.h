@@ -25,8 +25,11 @@ struct StreamLab : DetectorLab {
     connect();
   }
   void dial(Sessions::Purpose purpose) {
+    dial([&](Impl& i) { REQUIRE(i.sessions.dial(f.person(kPeer).endpoint, purpose)); });
+  }
+  void dial(const std::function<void(Impl&)>& cause) {
     forget();
-    act([&](Impl& i) { REQUIRE(i.sessions.dial(f.person(kPeer).endpoint, purpose)); });
+    act(cause);
     REQUIRE_FALSE(dials.empty());
     id = dials.front().id;
     connect();
@@ -46,7 +49,7 @@ struct StreamLab : DetectorLab {
     append_first_frame(message, f.cluster(), !is_inbound(), exporter_, bytes);
     feed(StreamEvent::Kind::data, bytes);
   }
-  enum class Greeting : std::uint8_t { sync, wants_all, probe };
+  enum class Greeting : std::uint8_t { sync, wants_all, probe, channels };
   void greet(Greeting greeting = Greeting::sync) {
     const Person& peer = f.person(kPeer);
     StreamMessage hello;
@@ -55,22 +58,13 @@ struct StreamLab : DetectorLab {
     hello.hello.credential = peer.credential_record;
     hello.hello.probe = greeting == Greeting::probe;
     hello.hello.wants_all = greeting == Greeting::wants_all;
+    hello.hello.channels = greeting == Greeting::channels;
     hello.hello.proof =
         peer.identity.sign(SignDomain::session, f.cluster(), session_proof_content(!is_inbound(), exporter_));
     say_first(hello);
   }
   void drain() { feed(StreamEvent::Kind::drained); }
   bool heard_of(StreamKind kind) const { return std::count(told.begin(), told.end(), kind) > 0; }
-
- private:
-  bool is_inbound() const { return (id & kInboundStream) != 0; }
-  void connect() {
-    told.clear();
-    refusal.reset();
-    closed = is_greeted_ = false;
-    reader_ = StreamReader(limits::kStreamMessage);
-    feed(StreamEvent::Kind::connected);
-  }
   void feed(StreamEvent::Kind kind, Bytes data = {}) {
     StreamEvent event;
     event.kind = kind;
@@ -88,6 +82,16 @@ struct StreamLab : DetectorLab {
       read(request->bytes);
     }
     if (has_sent && drains && !closed) drain();
+  }
+
+ private:
+  bool is_inbound() const { return (id & kInboundStream) != 0; }
+  void connect() {
+    told.clear();
+    refusal.reset();
+    closed = is_greeted_ = false;
+    reader_ = StreamReader(limits::kStreamMessage);
+    feed(StreamEvent::Kind::connected);
   }
   void read(Bytes bytes) {
     for (;;) {

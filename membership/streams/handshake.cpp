@@ -1,4 +1,4 @@
-#include "services/sync/handshake.h"
+#include "membership/streams/handshake.h"
 
 #include "base/duration_text.h"
 #include "membership/parts/cluster_features.h"
@@ -21,8 +21,8 @@ bool is_replaced(const Needs<ReadsTable, ReadsFloors>& state, const Credential& 
 }
 
 // The features that a peer's hello must have. An order always binds. This node's epochs may be the wrong chain, so a
-// client still listens to a server that lacks their features: it may show the right one (ring_exchange.h). The session
-// ends before the client's own turn unless the chain has changed (Sessions::is_peer_too_old).
+// client still listens to a server that lacks their features: it may show the right one. The client sends nothing
+// after its hello unless the chain has changed (Connections::has_features).
 Features required_features(const Needs<ReadsRing, ReadsVerdicts>& state, bool listens) noexcept {
   return listens ? state.verdicts.features() : cluster_features(state);
 }
@@ -44,6 +44,15 @@ StreamMessage make_hello(
   return out;
 }
 
+std::optional<Refusal> credential_refusal(const Needs<ReadsClock, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
+                                          const Credential& c) {
+  // A credential of a higher serial than what was revoked is a pardon.
+  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
+  const Validity validity = check_validity(c, state.wall_now());
+  if (validity == Validity::valid) return std::nullopt;
+  return validity == Validity::expired ? Refusal::expired : Refusal::not_yet_valid;
+}
+
 Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
                                                           ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
                                               const Hello& hello, bool from_server, const ByteArray<32>& exporter) {
@@ -58,13 +67,7 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
     return credential.error() == CredentialError::bad_signature ? Refusal::unknown_authority : Refusal::malformed;
   }
   const Credential& c = credential.value().credential;
-  // A credential of a higher serial than what was revoked is a pardon.
-  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
-  switch (check_validity(c, state.wall_now())) {
-    case Validity::valid: break;
-    case Validity::expired: return Refusal::expired;
-    case Validity::not_yet: return Refusal::not_yet_valid;
-  }
+  if (const auto refusal = credential_refusal(state, c)) return *refusal;
   // Our own id: a seed list that names this very node, or a clone. Neither is the other side's fault for good.
   if (c.id == state.id()) return Refusal::busy;
   if (!verify(c.identity, SignDomain::session, state.cluster, session_proof_content(from_server, exporter),
@@ -72,21 +75,6 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
     return Refusal::bad_proof;
   }
   return std::move(credential.value());
-}
-
-void append_belief(const Needs<ReadsTable, ReadsFloors>& state, const NodeId& peer, ByteVector& out) {
-  const Member* member = state.table.find(peer);
-  const Floor* floor = state.floors.find(peer);
-  StreamMessage message;
-  message.kind = StreamKind::belief;
-  if (member != nullptr && member->core) {
-    message.belief = {member->core->core.at.generation, member->core->core.at.incarnation, member->state};
-  } else if (floor != nullptr) {
-    message.belief = {floor->at.generation, floor->at.incarnation, MemberState::dead};
-  } else {
-    return;
-  }
-  append_stream_message(message, out);
 }
 
 std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, ReadsCluster, ReadsVerdicts>& state,

@@ -20,11 +20,9 @@ StreamMessage make_hello(
 Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAuthorities, ReadsCluster, ReadsSelf,
                                                           ReadsTable, ReadsFloors, ReadsVerdicts, ReadsRing>& state,
                                               const Hello& hello, bool from_server, const ByteArray<32>& exporter);
-
-// Appends this side's belief of the peer, which goes after this side's hello and before any record. Why: a peer that
-// can only be reached by streams has no other way to learn that it is suspected, or that it was forgotten. Appends
-// nothing if nothing is known of the peer's claims.
-void append_belief(const Needs<ReadsTable, ReadsFloors>& state, const NodeId& peer, ByteVector& out);
+// Empty if a verified credential is valid now, and neither revoked nor replaced by one for another key.
+std::optional<Refusal> credential_refusal(const Needs<ReadsClock, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
+                                          const Credential& c);
 
 // The revocation that a server shows a client before refusing it as revoked, after the endorsements that its signature
 // may need. Why: a refusal is one byte that anybody can send; the signed record proves the revocation to the client.

@@ -1,11 +1,10 @@
-// Sends this side's part of a session to the peer, one chunk at a time.
+#include "services/sync/own_part.h"
+
 #include "membership/parts/cluster_features.h"
 #include "services/events/budgets.h"
 #include "services/keys/epoch_rules.h"
 #include "services/keys/provisional.h"
 #include "services/sync/foreign_exchange.h"
-#include "services/sync/handshake.h"
-#include "services/sync/session.h"
 
 #include <algorithm>
 
@@ -85,6 +84,24 @@ void append_ring(const RingGiving& state, ByteVector& out) {
   if (!retirement.rumors.empty()) append_stream_message(retirement, out);
 }
 
+// This side's belief of the peer goes after the hello and before any record. Why: a peer that can only be reached by
+// streams has no other way to learn that it is suspected, or that it was forgotten. Appends nothing if nothing is known
+// of the peer's claims.
+void append_belief(const Needs<ReadsTable, ReadsFloors>& state, const NodeId& peer, ByteVector& out) {
+  const Member* member = state.table.find(peer);
+  const Floor* floor = state.floors.find(peer);
+  StreamMessage message;
+  message.kind = StreamKind::belief;
+  if (member != nullptr && member->core) {
+    message.belief = {member->core->core.at.generation, member->core->core.at.incarnation, member->state};
+  } else if (floor != nullptr) {
+    message.belief = {floor->at.generation, floor->at.incarnation, MemberState::dead};
+  } else {
+    return;
+  }
+  append_stream_message(message, out);
+}
+
 // The claim of a probe's client that is held here, so that a client that is wrong about itself hears of it. And the
 // announcement of the newest epoch whose key is held: where datagrams do not open, nothing else says that this node has
 // other keys.
@@ -116,97 +133,114 @@ void append_reserved(ByteVector& out) {
 
 // Both members' claims are told in any case, so the trees leave them out: a claim is often new since the last sync, and
 // its owner may not know its own past.
-void Sessions::begin_part(Session& session) {
-  intake_.adapt_own_claim();  // the keyring may have come in this very call
-  if (may_send_reserved(s_, session.peer_features)) append_reserved(session.out);
-  append_belief(s_, session.peer, session.out);
-  OwnPart& part = session.part.emplace();
+void OwnPart::begin(Features peer_features, bool tells_all, ByteVector& out) {
+  if (may_send_reserved(s_, peer_features)) append_reserved(out);
+  append_belief(s_, peer_, out);
   const auto& all = s_.table.all();
-  if (session.tells_all) {
-    part.members.reserve(all.size());
+  if (tells_all) {
+    members_.reserve(all.size());
     // Without those that are gone; but with the peer's own past, and with whoever has left an event behind.
     for (auto it = all.rbegin(); it != all.rend(); ++it) {
       const NodeId id = (*it)->id();
-      const EventStore::Origin* const origin = event_store_.origin(id);
-      if (!(*it)->omitted || id == session.peer || (origin != nullptr && !origin->events.empty())) {
-        part.members.push_back(id_prefix(id));
+      const EventStore::Origin* const origin = store_.origin(id);
+      if (!(*it)->omitted || id == peer_ || (origin != nullptr && !origin->events.empty())) {
+        members_.push_back(id_prefix(id));
       }
     }
     return;
   }
   for (const Member* const member : all) {
-    if (member->renewal() != nullptr) part.renewed.push_back(id_prefix(member->id()));
+    if (member->renewal() != nullptr) renewed_.push_back(id_prefix(member->id()));
   }
-  part.members = {id_prefix(session.peer), id_prefix(s_.id())};
-  if (session.inbound) differences(session).begin();
+  members_ = {id_prefix(peer_), id_prefix(s_.id())};
 }
 
 // Revocations and force-leaves; the ring; credential, core, body of as many members as fit one message; then the tree's
 // branches that differ. Once none does: accusations, then the live events that the peer does not hold. What does not
 // fit waits for the next chunk: a full one ends each loop.
-void Sessions::send_next_chunk(Session& session) {
-  if (!session.part) begin_part(session);
-  OwnPart& part = *session.part;
-  if (session.differences) {
-    const auto found = session.differences->found();
-    part.members.insert(part.members.begin(), found.begin(), found.end());
+std::optional<StreamKind> OwnPart::append_chunk(ByteVector& out) {
+  if (comparison_.differences) {
+    const auto found = comparison_.differences->found();
+    members_.insert(members_.begin(), found.begin(), found.end());
   }
   StreamMessage chunk;
   chunk.kind = StreamKind::rumors;
   std::size_t size = 0;
-  const bool are_verdicts_told = add_verdicts(part, chunk, size);
-  if (are_verdicts_told && !part.is_ring_told) {
-    append_if_any(chunk, session.out);
+  const bool are_verdicts_told = add_verdicts(chunk, size);
+  if (are_verdicts_told && !is_ring_told_) {
+    append_if_any(chunk, out);
     size = 0;
-    append_ring(s_, session.out);  // without a ring, an empty one: the peer gives its own, whichever of the two dialled
-    part.is_ring_told = true;
+    append_ring(s_, out);  // without a ring, an empty one: the peer gives its own, whichever of the two dialled
+    is_ring_told_ = true;
   }
-  if (are_verdicts_told) add_members(session, chunk, size);
-  if (part.are_members_told() && describe(session, size)) {
-    if (!part.describes && !std::exchange(part.is_summed_up, true)) sum_up(session);
-    add_accusations(part, chunk, size);
-    if (part.accused.empty()) add_events(session, chunk, size);
-    if (part.accused.empty() && part.events.empty()) {
-      append_if_any(chunk, session.out);
-      end_turn(session);
+  if (are_verdicts_told) add_members(chunk, size);
+  const bool is_described = is_ring_told_ && renewed_.empty() && members_.empty() && describe(out, size);
+  if (is_described) {
+    if (!describes_ && !std::exchange(is_summed_up_, true)) sum_up();
+    add_accusations(chunk, size);
+    if (accused_.empty()) add_events(chunk, size);
+  }
+  append_if_any(chunk, out);
+  if (!is_described || !accused_.empty() || !events_.empty()) return std::nullopt;
+  return end_turn(out);
+}
+
+// Describes this side's branches that differ, and asks for members; lists the live events that it holds. True once all
+// is said.
+bool OwnPart::describe(ByteVector& out, std::size_t& size) {
+  if (!comparison_.differences) return true;
+  const bool is_told = comparison_.differences->is_told();
+  if (!unlisted_) {
+    unlisted_.emplace();
+    for (const EventKey& key : store_.keys()) {
+      unlisted_->push_back(comparison_.event_digest(store_.find(key)->record));
     }
   }
-  append_if_any(chunk, session.out);
-  send(session);
+  std::vector<std::uint64_t>& events = *unlisted_;
+  if (is_told && events.empty()) return true;
+  if (size >= limits::kStreamMessage / 2) return false;
+  StreamMessage message;
+  message.kind = StreamKind::tree;
+  const auto listed = events.end() - static_cast<std::ptrdiff_t>(std::min(events.size(), TreeView::kEventsMost));
+  message.tree.events.assign(listed, events.end());
+  events.erase(listed, events.end());
+  comparison_.differences->describe(message.tree, limits::kStreamMessage / 2 - size);
+  describes_ = describes_ || !message.tree.branches.empty();
+  asks_ = asks_ || !is_told;
+  size += stream_message_size(message);
+  append_stream_message(message, out);
+  return comparison_.differences->is_told() && events.empty();
 }
 
 // What goes last, because each accusation needs its accuser's records. Of a member that is gone only to a peer that
 // still shows it.
-void Sessions::sum_up(Session& session) {
-  OwnPart& part = *session.part;
+void OwnPart::sum_up() {
   for (const Member* const member : s_.table.unsettled()) {
     if (member->evidence().witnesses().empty() || is_revoked(*member)) continue;
-    const bool is_shown = !member->omitted || (session.differences && session.differences->was_told(*member));
-    if (is_shown) part.accused.push_back(member->id());
+    const bool is_shown = !member->omitted || (comparison_.differences && comparison_.differences->was_told(*member));
+    if (is_shown) accused_.push_back(member->id());
   }
-  const EventStore& store = event_store_;
-  std::vector<std::uint64_t>& held = session.peer_events;
+  std::vector<std::uint64_t>& held = comparison_.peer_events;
   std::sort(held.begin(), held.end());
-  for (const EventKey& key : store.keys()) {
-    if (part.events.size() == budgets::kEventsSynced.burst()) break;
-    const std::uint64_t digest = event_digest(session.tree_key, store.find(key)->record);
-    if (!std::binary_search(held.begin(), held.end(), digest)) part.events.push_back(key);
+  for (const EventKey& key : store_.keys()) {
+    if (events_.size() == budgets::kEventsSynced.burst()) break;
+    const std::uint64_t digest = comparison_.event_digest(store_.find(key)->record);
+    if (!std::binary_search(held.begin(), held.end(), digest)) events_.push_back(key);
   }
-  std::reverse(part.events.begin(), part.events.end());
+  std::reverse(events_.begin(), events_.end());
 }
 
 // True once all are told. What is learned meanwhile is told as well: they are counted, not listed.
-bool Sessions::add_verdicts(OwnPart& part, StreamMessage& chunk, std::size_t& size) {
-  while (part.verdicts_told < s_.verdicts.size()) {
+bool OwnPart::add_verdicts(StreamMessage& chunk, std::size_t& size) {
+  while (verdicts_told_ < s_.verdicts.size()) {
     if (size >= kChunk || chunk.rumors.size() == limits::kStreamRumors) return false;
-    chunk.rumors.push_back(s_.verdicts.at(part.verdicts_told++));
+    chunk.rumors.push_back(s_.verdicts.at(verdicts_told_++));
     size += rumor_size(chunk.rumors.back());
   }
   return true;
 }
 
-void Sessions::add_members(Session& session, StreamMessage& chunk, std::size_t& size) {
-  OwnPart& part = *session.part;
+void OwnPart::add_members(StreamMessage& chunk, std::size_t& size) {
   const auto has_room = [&] { return size < kChunk && chunk.rumors.size() + 4 < limits::kStreamRumors; };
   const auto add = [&](RumorKind kind, Bytes record) {
     chunk.rumors.push_back({kind, record, {}});
@@ -216,15 +250,15 @@ void Sessions::add_members(Session& session, StreamMessage& chunk, std::size_t& 
     add(RumorKind::credential, member.credential->record);
     if (member.renewal() != nullptr) add(RumorKind::credential, member.renewal()->record);
   };
-  for (; !part.renewed.empty() && has_room(); part.renewed.pop_back()) {
-    const Member* const member = s_.table.find_prefix(part.renewed.back());
+  for (; !renewed_.empty() && has_room(); renewed_.pop_back()) {
+    const Member* const member = s_.table.find_prefix(renewed_.back());
     if (member != nullptr) add_credentials(*member);
   }
-  while (!part.members.empty() && has_room()) {
-    const Member* const member = s_.table.find_prefix(part.members.back());
-    part.members.pop_back();
-    if (member == nullptr || is_retold(session, *member)) continue;
-    if (member != s_.self && member->id() != session.peer) ++session.told;
+  while (!members_.empty() && has_room()) {
+    const Member* const member = s_.table.find_prefix(members_.back());
+    members_.pop_back();
+    if (member == nullptr || is_retold(*member)) continue;
+    if (member != s_.self && member->id() != peer_) ++members_told_;
     add_credentials(*member);
     if (is_revoked(*member)) continue;  // all that it has signed is refused
     if (member->core) add(RumorKind::core, member->core->record);
@@ -232,14 +266,22 @@ void Sessions::add_members(Session& session, StreamMessage& chunk, std::size_t& 
   }
 }
 
+// True if the member has changed since this side compared it: then the peer has just told it, or gossip tells
+// everybody.
+bool OwnPart::is_retold(const Member& member) const {
+  if (!comparison_.differences) return false;
+  const auto leaf = leaf_of(member, comparison_.tree_key);
+  return leaf && comparison_.differences->has_changed(*leaf);
+}
+
 // A batch is told once for each of its subjects: the receiver drops what it holds unverified.
-void Sessions::add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t& size) {
-  while (!part.accused.empty()) {
-    const Member* member = s_.table.find(part.accused.back());
+void OwnPart::add_accusations(StreamMessage& chunk, std::size_t& size) {
+  while (!accused_.empty()) {
+    const Member* member = s_.table.find(accused_.back());
     const std::size_t witnesses = member != nullptr ? member->evidence().witnesses().size() : 0;
     // All of one subject's in one chunk, as far as they fit: the rest is for the next sync.
     if (!chunk.rumors.empty() && (size >= kChunk || chunk.rumors.size() + witnesses > limits::kStreamRumors)) return;
-    part.accused.pop_back();
+    accused_.pop_back();
     for (std::size_t i = 0; i < witnesses && size < kChunk + kChunk / 2; ++i) {
       if (chunk.rumors.size() == limits::kStreamRumors) break;
       chunk.rumors.push_back({RumorKind::accusation, *member->evidence().witnesses()[i].record, {}});
@@ -250,41 +292,42 @@ void Sessions::add_accusations(OwnPart& part, StreamMessage& chunk, std::size_t&
 
 // The peer may not know an origin that is gone, so that origin's credential goes right before its first event. Events
 // beyond the peer's budget wait for another sync.
-void Sessions::add_events(Session& session, StreamMessage& chunk, std::size_t size) {
-  OwnPart& part = *session.part;
-  const EventStore& store = event_store_;
-  const Member* const peer = s_.table.find(session.peer);
+void OwnPart::add_events(StreamMessage& chunk, std::size_t size) {
+  const Member* const peer = s_.table.find(peer_);
   const auto add = [&](const Rumor& rumor) {
     chunk.rumors.push_back(rumor);
     size += rumor_size(rumor);
   };
-  while (!part.events.empty() && size < kChunk && chunk.rumors.size() + 2 <= limits::kStreamRumors) {
-    const EventKey key = part.events.back();
-    part.events.pop_back();
-    const EventStore::Held* const event = store.find(key);
+  while (!events_.empty() && size < kChunk && chunk.rumors.size() + 2 <= limits::kStreamRumors) {
+    const EventKey key = events_.back();
+    events_.pop_back();
+    const EventStore::Held* const event = store_.find(key);
     if (event == nullptr) continue;
-    if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::kEventsSynced)) return part.events.clear();
+    if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::kEventsSynced)) return events_.clear();
     const Member* const origin = s_.table.find(key.origin);
-    if (part.origins.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
-      add({RumorKind::credential, store.origin(key.origin)->credential->record, {}});
+    if (origins_.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
+      add({RumorKind::credential, store_.origin(key.origin)->credential->record, {}});
     }
     add(event->rumor());
   }
 }
 
-// That it is there; what it believes of the client, so that a client that is wrong about itself hears so; its epoch.
-// A server without a ring shows that instead: then it needs a sync, and nothing else from it would be of use.
-void Sessions::answer_probe(Session& session) {
-  session.deadline = s_.now + s_.config.stream_deadline;
-  if (s_.ring.newest_with_key() == nullptr) {
+StreamKind OwnPart::end_turn(ByteVector& out) {
+  StreamMessage end;
+  end.kind = is_summed_up_ && !asks_ && comparison_.is_peer_told ? StreamKind::over : StreamKind::done;
+  append_stream_message(end, out);
+  describes_ = asks_ = false;
+  return end.kind;
+}
+
+void append_probe_answer(const OwnPart::Needs& state, const NodeId& client, ByteVector& out) {
+  if (state.ring.newest_with_key() == nullptr) {
     StreamMessage none;
     none.kind = StreamKind::ring;
-    append_stream_message(none, session.out);
-    return send(session);
+    return append_stream_message(none, out);
   }
-  append_belief(s_, session.peer, session.out);
-  append_claim(s_, session.peer, session.out);
-  send(session);  // it closes
+  append_belief(state, client, out);
+  append_claim(state, client, out);
 }
 
 }  // namespace quorumor

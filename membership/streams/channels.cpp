@@ -1,0 +1,213 @@
+#include "membership/streams/channels.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool may_have_channels(const Member& member) noexcept {
+  return member.core && !is_revoked(member) && member.state != MemberState::dead && member.state != MemberState::left &&
+         member.state != MemberState::evicted;
+}
+
+Hello channel_wishes() {
+  Hello wishes;
+  wishes.channels = true;
+  return wishes;
+}
+
+}  // namespace
+
+Channels::Channels(const Needs& needs, Connections& connections) : s_(needs), connections_(connections) {
+  connections.add_user(*this);
+  s_.services.set_channels(*this);
+}
+
+SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
+  if (message.size() > kChannelMessageMax) return SendResult::too_large;
+  if (&to == s_.self || !may_have_channels(to) || s_.silent) return SendResult::unreachable;
+  auto found = links_.find(to.id());
+  if (found == links_.end()) {
+    const auto endpoint = endpoint_of(s_, to);
+    if (!endpoint || !to.body) return SendResult::unreachable;
+    if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
+    const bool may_dial = make_room(true) && dials_.own(to).take(s_.now, kDials);
+    Connection* const connection = may_dial ? connections_.dial(*endpoint, *this) : nullptr;
+    if (connection == nullptr) return SendResult::no_connection;
+    found = links_.emplace(to.id(), Link{connection, true}).first;
+  }
+  if (!found->second.multiplexer.send(channel, message)) return SendResult::full;
+  flush(found->second);
+  return SendResult::queued;
+}
+
+void Channels::resume(const NodeId& from, ChannelId channel) {
+  const auto found = links_.find(from);
+  if (found == links_.end() || !found->second.paused[channel]) return;
+  found->second.paused.reset(channel);
+  check_at_ = s_.now;
+}
+
+// True if the share has room for one more link. Otherwise its longest idle connection gets an early deadline, which
+// any traffic cancels.
+bool Channels::make_room(bool is_dialled) {
+  std::size_t used = 0;
+  Connection* idlest = nullptr;
+  for (const auto& [id, link] : links_) {
+    if (link.is_dialled != is_dialled) continue;
+    ++used;
+    Connection* const candidate = link.connection;
+    if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
+  }
+  if (used < std::max<std::size_t>(1, s_.config.streams_max / (is_dialled ? 8 : 4))) return true;
+  if (idlest != nullptr)
+    idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
+  return false;
+}
+
+bool Channels::admits(const Credential& peer, const Hello&) {
+  const Member* const member = s_.table.find(peer.id);
+  if (member == nullptr || !may_have_channels(*member) || (!links_.contains(peer.id) && !make_room(false)))
+    return false;
+  connections_.make_room_for(peer.id);
+  return true;
+}
+
+void Channels::on_connected(Connection& connection) {
+  connections_.append_hello(connection, channel_wishes());
+  connections_.send(connection);
+}
+
+void Channels::on_open(Connection& connection, const Hello& hello) {
+  const Member* const peer = s_.table.find(connection.peer.id);
+  if (peer == nullptr || !may_have_channels(*peer)) return connections_.close(connection);
+  if (connection.is_inbound()) return accept(connection, *peer);
+  // A server without channels has ignored the flag, and has begun a sync.
+  if (!hello.channels) return connections_.refuse(connection, Refusal::unknown_version);
+  const auto found = links_.find(connection.peer.id);
+  if (found == links_.end() || found->second.connection != &connection) {  // another member has that address
+    return connections_.close(connection);
+  }
+  open(found->second, *peer);
+  serve(found->first, found->second);
+}
+
+void Channels::open(Link& link, const Member& peer) {
+  link.generation = peer.core->core.at.generation;
+  link.opened_at = s_.now;
+  link.connection->is_lasting = true;
+}
+
+// True if the peer will get this node's hello, and give up its own dial for it. The peer's hello may be delayed until
+// after its answer.
+bool Channels::is_own_dial_preferred(const NodeId& peer, const Link& link) const {
+  const Connection& own = *link.connection;
+  if (own.is_inbound() || own.stage == Connection::Stage::dialling || peer < s_.id()) return false;
+  return !own.is_open() || s_.now < link.opened_at + s_.config.stream_deadline;
+}
+
+void Channels::accept(Connection& connection, const Member& member) {
+  const NodeId peer = member.id();
+  Link& link = links_[peer];
+  // The losing dial gets no answer. A refusal could overtake this node's hello, and the peer would drop its queue.
+  if (link.connection != nullptr && is_own_dial_preferred(peer, link)) return;
+  Connection* const previous = std::exchange(link.connection, &connection);
+  const bool was_open = previous != nullptr && previous->is_open();
+  if (previous != nullptr) connections_.close(*previous);
+  if (was_open) link = Link{&connection, link.is_dialled};
+  open(link, member);
+  connections_.append_hello(connection, channel_wishes());
+  flush(link);
+  if (was_open) report_closed(peer);
+  serve(peer, link);
+}
+
+// A dial has no authenticated peer yet, so the search is by connection.
+Channels::LinkMap::iterator Channels::link_of(const Connection& connection) {
+  return std::find_if(links_.begin(), links_.end(), [&](const auto& e) { return e.second.connection == &connection; });
+}
+
+void Channels::on_frame(Connection& connection, Bytes bytes) {
+  const auto found = link_of(connection);
+  const auto frame = decode_channel_frame(bytes);
+  if (found == links_.end() || !frame) return connections_.refuse(connection, Refusal::malformed);
+  const ChannelFrame::Type type = frame.value().type;
+  const auto is_owner = [&](const auto& entry) { return entry.declaration->stream_channel == frame.value().channel; };
+  const auto services = s_.services.all();
+  if ((type != ChannelFrame::Type::message && type != ChannelFrame::Type::credit) ||
+      std::none_of(services.begin(), services.end(), is_owner)) {
+    ++s_.counters.unknown_stream_frames;
+    return;
+  }
+  if (!found->second.multiplexer.receive(frame.value())) return connections_.refuse(connection, Refusal::malformed);
+  connection.deadline = s_.now + kIdle;
+  serve(found->first, found->second);
+}
+
+void Channels::on_drained(Connection& connection) {
+  if (const auto found = link_of(connection); found != links_.end()) serve(found->first, found->second);
+}
+
+void Channels::on_timer() {
+  if (s_.now < check_at_) return;
+  check_at_ = s_.now + kCheckInterval;
+  for (auto it = links_.begin(); it != links_.end();) {
+    const NodeId id = it->first;
+    serve(id, it->second);
+    it = links_.upper_bound(id);
+  }
+}
+
+// The peer, if the handshake would still accept it and it runs the same process.
+const Member* Channels::entitled_peer(const NodeId& id, const Link& link) const {
+  const Member* const member = s_.table.find(id);
+  if (s_.silent || member == nullptr || !may_have_channels(*member)) return nullptr;
+  const Connection& connection = *link.connection;
+  if (!connection.is_open()) return member;
+  const bool is_valid = !credential_refusal(s_, connection.peer) && connections_.has_features(connection);
+  return is_valid && member->core->core.at.generation == link.generation ? member : nullptr;
+}
+
+// Does all that is possible on a link: delivers, sends, and tells services of room. It may close the link.
+void Channels::serve(const NodeId& id, Link& link) {
+  const Member* const peer = entitled_peer(id, link);
+  if (peer == nullptr) return connections_.close(*link.connection);
+  for (const auto& [declaration, service] : s_.services.all()) {
+    if (!declaration->stream_channel) continue;
+    const ChannelId channel = *declaration->stream_channel;
+    while (const auto message = link.paused[channel] ? std::nullopt : link.multiplexer.peek(channel)) {
+      link.paused[channel] = service->on_channel_message(*peer, *message) == Reading::paused;
+      if (!link.paused[channel]) link.multiplexer.pop(channel);
+    }
+  }
+  flush(link);
+  for (const auto& [declaration, service] : s_.services.all()) {
+    const auto& channel = declaration->stream_channel;
+    if (channel && link.multiplexer.take_room(*channel)) service->on_channel_room(*peer);
+  }
+}
+
+void Channels::flush(Link& link) {
+  Connection& connection = *link.connection;
+  if (!connection.is_lasting || connection.is_draining) return;
+  link.multiplexer.fill(connection.out);
+  if (connection.out.empty()) return;
+  connection.deadline = s_.now + kIdle;
+  connections_.send(connection);
+}
+
+void Channels::on_closed(Connection& connection) {
+  const auto found = link_of(connection);
+  if (found == links_.end()) return;
+  const NodeId peer = found->first;
+  links_.erase(found);
+  report_closed(peer);
+}
+
+void Channels::report_closed(const NodeId& peer) {
+  for (const auto& [declaration, service] : s_.services.all()) {
+    if (declaration->stream_channel) service->on_channel_closed(peer);
+  }
+}
+
+}  // namespace quorumor

@@ -1,0 +1,96 @@
+// Lasting, full-duplex connections to members, with one channel for each service (docs/protocol/channels.md).
+//
+//     switch (s_.services.channels().send(member, kChannel, bytes)) { ... }
+//
+// The first message to a member opens the connection. Messages of one channel arrive once and in order, until the
+// connection closes. Then on_channel_closed tells each service, and undelivered messages are lost. No hook is called
+// from within `send` or `resume`.
+//
+//  * Two members share one connection. If both dial at once, the dial of the lower id wins, and no message is lost.
+//  * A connection closes after kIdle without traffic, and when its peer is gone, restarts or loses its credential.
+//  * Dialled connections use an eighth of `streams_max` at most, and accepted ones a quarter. So joins, syncs and
+//  probes
+//    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
+//    longest idle connection closes after kIdleCrowded.
+//
+// An attacker can still: keep one accepted connection busy for each identity that it has, and send on it as fast as
+// services take the messages. A service must limit the work that its messages cause.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/service.h"
+#include "membership/streams/connections.h"
+#include "membership/streams/multiplexer.h"
+
+#include <bitset>
+#include <map>
+
+namespace quorumor {
+
+enum class SendResult : std::uint8_t {
+  queued,
+  full,           // the channel's queue is full; on_channel_room or on_channel_closed follows
+  too_large,      // more than kChannelMessageMax
+  unsupported,    // the member's release has no channels
+  unreachable,    // the member is gone, is this node, or has no usable address
+  no_connection,  // too many connections or recent dials; try again in a few seconds
+};
+
+class Channels final : private ConnectionUser {
+ public:
+  static constexpr Duration kIdle = 60s;
+  static constexpr Duration kIdleCrowded = 2s;
+  static constexpr Duration kCheckInterval = 1s;  // between checks that each peer is still entitled
+  static constexpr Rate kDials{1, 2s, 4};         // to one member
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
+                                ReadsFloors, ReadsVerdicts, ReadsSilent, UsesCounters, UsesServices>;
+
+  Channels(const Needs& needs, Connections& connections);
+
+  // Copies the message. Requires: `channel` is the calling service's stream_channel.
+  SendResult send(const Member& to, ChannelId channel, Bytes message);
+  // Delivers again after the service has returned Reading::paused. Until then the member can send one window at most.
+  void resume(const NodeId& from, ChannelId channel);
+
+  void on_timer();
+  std::optional<Instant> next_deadline() const { return links_.empty() ? std::nullopt : std::optional(check_at_); }
+  std::size_t size() const noexcept { return links_.size(); }
+
+ private:
+  struct Link {
+    Connection* connection = nullptr;
+    bool is_dialled = false;  // which share it uses; it keeps its share when the peer's connection replaces this one
+    Generation generation{};  // of the peer when the connection opened
+    Instant opened_at{};
+    Multiplexer multiplexer{};
+    std::bitset<256> paused{};  // by channel
+  };
+  using LinkMap = std::map<NodeId, Link>;
+
+  bool serves(const Hello& hello) const override { return hello.channels; }
+  bool admits(const Credential& peer, const Hello& hello) override;
+  void on_connected(Connection& connection) override;
+  void on_open(Connection& connection, const Hello& hello) override;
+  void on_frame(Connection& connection, Bytes bytes) override;
+  void on_drained(Connection& connection) override;
+  void on_closed(Connection& connection) override;
+
+  bool make_room(bool is_dialled);
+  bool is_own_dial_preferred(const NodeId& peer, const Link& link) const;
+  void accept(Connection& connection, const Member& member);
+  void open(Link& link, const Member& peer);
+  LinkMap::iterator link_of(const Connection& connection);
+  const Member* entitled_peer(const NodeId& id, const Link& link) const;
+  void serve(const NodeId& id, Link& link);
+  void flush(Link& link);
+  void report_closed(const NodeId& peer);
+
+  Needs s_;
+  Connections& connections_;
+  LinkMap links_;
+  PerMember<Gcra> dials_{s_.table};
+  Instant check_at_;
+};
+
+}  // namespace quorumor

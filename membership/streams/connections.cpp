@@ -1,0 +1,212 @@
+#include "membership/streams/connections.h"
+
+#include "membership/parts/cluster_features.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+Connection& Connections::add(StreamId id, const Endpoint& endpoint) {
+  Connection& connection = *connections_.emplace(id, std::make_unique<Connection>()).first->second;
+  connection.id = id;
+  connection.endpoint = endpoint;
+  connection.began = connection.moved_at = s_.now;
+  connection.deadline = s_.now + s_.config.stream_deadline;
+  ++(connection.is_inbound() ? s_.counters.streams_in : s_.counters.streams_out);
+  return connection;
+}
+
+Connection* Connections::dial(const Endpoint& to, ConnectionUser& user) {
+  if (s_.silent || size() >= s_.config.streams_max) return nullptr;
+  Connection& connection = add(next_outbound_++, to);
+  connection.user = &user;
+  s_.out.push(StreamRequest{StreamRequest::Action::dial, connection.id, to, {}});
+  return &connection;
+}
+
+void Connections::on_stream(StreamId id, const StreamEvent& event) {
+  removed_.clear();
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) {
+    if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) {
+      on_connected(add(id, event.peer), event);
+    }
+    return;
+  }
+  Connection& connection = *found->second;
+  switch (event.kind) {
+    case StreamEvent::Kind::connected: return on_connected(connection, event);
+    case StreamEvent::Kind::data: return on_data(connection, event.data);
+    case StreamEvent::Kind::closed: return remove(connection);
+    case StreamEvent::Kind::drained:
+      connection.moved_at = s_.now;
+      connection.is_draining = false;
+      wipe(connection.out);
+      connection.out.clear();
+      if (connection.is_open()) connection.user->on_drained(connection);
+  }
+}
+
+void Connections::on_connected(Connection& connection, const StreamEvent& event) {
+  if (connection.stage != Connection::Stage::dialling) return;
+  connection.stage = Connection::Stage::greeting;
+  connection.exporter = event.exporter;
+  if (!connection.is_inbound()) return connection.user->on_connected(connection);
+  if (s_.silent || size() > s_.config.streams_max) refuse(connection, Refusal::busy);
+}
+
+void Connections::on_data(Connection& connection, Bytes data) {
+  connection.moved_at = s_.now;
+  if (connection.is_open()) connection.user->on_traffic(connection, data.size(), 0);
+  while (connection.stage != Connection::Stage::closed) {
+    const StreamReader::Next next = connection.reader.next(data);
+    switch (next.status) {
+      case StreamReader::Status::need_more: return;
+      case StreamReader::Status::bad_length: return refuse(connection, Refusal::malformed);
+      case StreamReader::Status::refusal: connection.refusal = next.refusal; return close(connection);
+      case StreamReader::Status::frame: break;
+    }
+    connection.is_open() ? connection.user->on_frame(connection, next.frame) : on_first_frame(connection, next.frame);
+  }
+}
+
+// Nothing in a first frame is parsed before it has been opened.
+void Connections::on_first_frame(Connection& connection, Bytes frame) {
+  std::vector<std::uint64_t> storage;
+  const auto plain = open_first_frame(frame, s_.cluster, !connection.is_inbound(), connection.exporter, storage);
+  if (!plain) return refuse(connection, Refusal::could_not_open);
+  StreamMessage message;
+  if (connection.stage != Connection::Stage::greeting || !decode_stream_message(*plain, message)) {
+    return refuse(connection, Refusal::malformed);
+  }
+  if (message.kind == StreamKind::hello) return on_hello(connection, message.hello);
+  // A server shows a revoked client that record instead of a hello. The record is signed, so it needs no sender.
+  if (connection.is_inbound() || !is_shown_revocation(message)) return refuse(connection, Refusal::malformed);
+  connection.stage = Connection::Stage::dismissed;
+  for (const Rumor& rumor : message.rumors) intake_.take(rumor);
+}
+
+void Connections::on_hello(Connection& connection, const Hello& hello) {
+  // The credential may depend on the endorsements. An authority has signed them, so they are taken in any case.
+  for (const Bytes record : hello.endorsements) intake_.take({RumorKind::endorsement, record, {}});
+  auto checked = check_hello(s_, hello, !connection.is_inbound(), connection.exporter);
+  if (!checked) {
+    if (connection.is_inbound() && checked.error() == Refusal::revoked) {
+      const auto shown = show_revocation(s_, hello, connection.exporter);
+      if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
+    }
+    connection.refused = refused_server(s_, hello, checked.error());
+    return refuse(connection, checked.error());
+  }
+  Credential& peer = checked.value().credential;
+  if (connection.is_inbound()) {
+    const auto user = std::find_if(users_.begin(), users_.end(), [&](const auto* u) { return u->serves(hello); });
+    if (user == users_.end() || !(*user)->admits(peer, hello)) return refuse(connection, Refusal::busy);
+    connection.user = *user;
+  }
+  connection.stage = Connection::Stage::open;
+  connection.peer = std::move(peer);
+  connection.peer_features = supported_features(hello.version_max, hello.features);
+  connection.reader.set_cap(limits::kStreamMessage);
+  s_.floors.readmit(connection.peer.id);
+  intake_.take({RumorKind::credential, hello.credential, {}});
+  if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
+  connection.user->on_open(connection, hello);
+}
+
+void Connections::make_room_for(const NodeId& client) {
+  Connection* oldest = nullptr;  // ids rise
+  std::size_t held = 0;
+  for (const auto& [id, connection] : connections_) {
+    if (!connection->is_inbound() || !connection->is_open() || connection->peer.id != client) continue;
+    ++held;
+    if (oldest == nullptr && !connection->is_lasting) oldest = connection.get();
+  }
+  if (held >= kOfPeerMost && oldest != nullptr) close(*oldest);
+}
+
+bool Connections::has_features(const Connection& connection) const noexcept {
+  return has_all(connection.peer_features, cluster_features(s_));
+}
+
+void Connections::append_hello(Connection& connection, const Hello& wishes) {
+  StreamMessage message = make_hello(s_, connection.is_inbound(), connection.exporter, wishes.probe);
+  message.hello.wants_all = wishes.wants_all;
+  message.hello.channels = wishes.channels;
+  append_first_frame(message, s_.cluster, connection.is_inbound(), connection.exporter, connection.out);
+}
+
+void Connections::send(Connection& connection) {
+  if (connection.is_open()) connection.user->on_traffic(connection, 0, connection.out.size());
+  connection.is_draining = true;
+  s_.out.push(StreamRequest{
+      StreamRequest::Action::send, connection.id, {}, connection.out, connection.is_open(), connection.is_lasting});
+}
+
+void Connections::refuse(Connection& connection, Refusal reason) {
+  if (connection.is_inbound()) {
+    ++s_.counters.streams_refused;
+    report_refusal(connection, reason);
+    if (!connection.is_draining) {
+      append_refusal(reason, connection.out);
+      send(connection);
+    }
+  }
+  connection.refusal = reason;
+  connection.refused_here = true;
+  close(connection);
+}
+
+void Connections::report_refusal(const Connection& connection, Refusal reason) {
+  if (s_.silent) return;
+  const auto left_out = notes_.admit(reason, s_.now);
+  if (!left_out) return;
+  Event e;
+  e.kind = Event::Kind::peer_refused;
+  e.endpoint = connection.endpoint;
+  const Member* const peer = connection.is_open() ? s_.table.find(connection.peer.id) : nullptr;
+  e.name = peer != nullptr ? std::string(peer->credential->credential.name) : connection.refused.name;
+  e.refusal = reason;
+  if (*left_out > 0) e.reason = "and " + std::to_string(*left_out) + " more since the last such line";
+  s_.out.push(std::move(e));
+}
+
+void Connections::close(Connection& connection) {
+  s_.out.push(StreamRequest{StreamRequest::Action::close, connection.id, {}, {}});
+  remove(connection);
+}
+
+void Connections::remove(Connection& connection) {
+  connection.stage = Connection::Stage::closed;
+  removed_.push_back(std::move(connections_.extract(connection.id).mapped()));
+  if (connection.user != nullptr) connection.user->on_closed(connection);
+}
+
+// A user may dial or close other connections when it hears that one was closed, so the search starts again by id.
+template <class Predicate>
+void Connections::close_if(const Predicate& predicate) {
+  for (auto it = connections_.begin(); it != connections_.end();) {
+    const StreamId id = it->first;
+    if (predicate(*it->second)) close(*it->second);
+    it = connections_.upper_bound(id);
+  }
+}
+
+void Connections::drop(const NodeId& peer) {
+  close_if([&](const Connection& c) { return peer == s_.id() || (c.is_open() && c.peer.id == peer); });
+}
+
+void Connections::on_timer() {
+  if (s_.out.list().empty()) removed_.clear();  // otherwise an earlier machine may have sent on one of them
+  close_if([&](const Connection& connection) { return s_.now >= connection.deadline; });
+}
+
+std::optional<Instant> Connections::next_deadline() const {
+  std::optional<Instant> next;
+  for (const auto& [id, connection] : connections_) {
+    if (!next || connection->deadline < *next) next = connection->deadline;
+  }
+  return next;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,132 @@
+// Authenticates the peers of TLS streams, and passes each connection to the protocol that runs on it (its user).
+//
+// The client sends its hello first (handshake.h). The server verifies it, and picks the user that serves it. That user
+// answers with the server's hello. Nothing from a peer that has not authenticated is believed: its refusal ends the
+// connection and has no other effect.
+//
+// Bounds: `streams_max` connections; 4 KiB for a frame and `stream_deadline` until the peer has authenticated; then
+// 64 KiB for a frame, and the deadline that the user sets. A connection has one batch of bytes in flight: the user
+// builds the next one when the driver has drained it.
+#pragma once
+
+#include "membership/intake/intake.h"
+#include "membership/streams/handshake.h"
+#include "membership/streams/refusal_notes.h"
+
+#include <map>
+#include <memory>
+
+namespace quorumor {
+
+class ConnectionUser;
+
+struct Connection {
+  enum class Stage : std::uint8_t {
+    dialling,   // the driver has not connected yet
+    greeting,   // waiting for the peer's hello
+    dismissed,  // the server has shown this client its revocation; waiting for the refusal
+    open,       // the peer has authenticated
+    closed
+  };
+  ~Connection() { wipe(out); }  // it may hold epoch keys
+  bool is_inbound() const noexcept { return (id & kInboundStream) != 0; }
+  bool is_open() const noexcept { return stage == Stage::open; }
+
+  // The user writes these three.
+  Instant deadline;         // the connection is closed then
+  ByteVector out;           // the next batch; it must not change while `is_draining`
+  bool is_lasting = false;  // from the next batch on, the driver does not limit the connection's lifetime
+
+  StreamId id = 0;
+  Stage stage = Stage::dialling;
+  ConnectionUser* user = nullptr;  // of an inbound connection: set when it opens
+  Endpoint endpoint;               // the address dialled, or the address that the peer connected from
+  Instant began;
+  Instant moved_at;  // the last bytes that came or went, or the beginning
+  bool is_draining = false;
+  ByteArray<32> exporter{};
+  StreamReader reader{limits::kStreamUnauthenticated};
+  Credential peer;  // set when the connection opens
+  Features peer_features = 0;
+  std::optional<Refusal> refusal;  // why the connection was closed, if either side said so
+  bool refused_here = false;       // this side said it
+  RefusedServer refused;
+};
+
+// A protocol that runs on connections. Any hook may close its connection, which stays valid until the core's call ends.
+class ConnectionUser {
+ public:
+  // True if this user serves a client with this hello.
+  virtual bool serves(const Hello& hello) const = 0;
+  // True if there is room for this authenticated client. Otherwise it is refused as busy.
+  virtual bool admits(const Credential& peer, const Hello& hello) = 0;
+  // A dial has connected: the user must send the client's hello.
+  virtual void on_connected(Connection& connection) = 0;
+  // The peer has authenticated. On an inbound connection, the user's first batch starts with the server's hello.
+  virtual void on_open(Connection& connection, const Hello& hello) = 0;
+  virtual void on_frame(Connection& connection, Bytes frame) = 0;
+  // These two are called only while the connection is open.
+  virtual void on_drained(Connection& connection) = 0;
+  virtual void on_traffic(Connection& /*connection*/, std::size_t /*bytes_in*/, std::size_t /*bytes_out*/) {}
+  // The last call for a connection, whichever side closed it.
+  virtual void on_closed(Connection& connection) = 0;
+
+ protected:
+  ~ConnectionUser() = default;
+};
+
+class Connections {
+ public:
+  static constexpr std::size_t kOfPeerMost = 2;  // inbound
+
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf, ReadsRing,
+                      ReadsTable, UsesFloors, ReadsVerdicts, UsesCounters, ReadsSilent, UsesOutputs>;
+
+  Connections(const Needs& needs, Intake& intake) : s_(needs), intake_(intake) {}
+  // Called by each user's constructor.
+  void add_user(ConnectionUser& user) { users_.push_back(&user); }
+
+  // Returns nullptr at the limit, or if this node is silent.
+  Connection* dial(const Endpoint& to, ConnectionUser& user);
+  // For a user that admits a client: if the client has kOfPeerMost connections, closes the oldest that is not lasting.
+  void make_room_for(const NodeId& client);
+  // Appends this side's hello to `out`. `wishes` has the flags that say what will run on the connection.
+  void append_hello(Connection& connection, const Hello& wishes);
+  // Hands `out` to the driver. Requires: the connection is not draining.
+  void send(Connection& connection);
+  void close(Connection& connection);
+  // Closes the connection. A server also tells its client and its operator why.
+  void refuse(Connection& connection, Refusal reason);
+  // True if the peer has every feature that the cluster has switched on, which may change after the hello.
+  bool has_features(const Connection& connection) const noexcept;
+
+  void on_stream(StreamId id, const StreamEvent& event);
+  // Closes every connection with this peer. If `peer` is this node itself, closes all connections.
+  void drop(const NodeId& peer);
+  void on_erase(const Member& peer) { drop(peer.id()); }
+  void on_timer();
+  std::optional<Instant> next_deadline() const;
+  std::size_t size() const noexcept { return connections_.size(); }  // at most streams_max
+
+ private:
+  Connection& add(StreamId id, const Endpoint& endpoint);
+  void on_connected(Connection& connection, const StreamEvent& event);
+  void on_data(Connection& connection, Bytes data);
+  void on_first_frame(Connection& connection, Bytes frame);
+  void on_hello(Connection& connection, const Hello& hello);
+  void report_refusal(const Connection& connection, Refusal reason);
+  void remove(Connection& connection);
+  template <class Predicate>
+  void close_if(const Predicate& predicate);
+
+  Needs s_;
+  Intake& intake_;
+  std::vector<ConnectionUser*> users_;
+  std::map<StreamId, std::unique_ptr<Connection>> connections_;
+  std::vector<std::unique_ptr<Connection>> removed_;  // kept until a later call: outputs point into their buffers
+  StreamId next_outbound_ = 1;
+  RefusalNotes notes_;
+};
+
+}  // namespace quorumor

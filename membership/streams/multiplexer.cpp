@@ -1,0 +1,84 @@
+#include "membership/streams/multiplexer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+
+void Multiplexer::Frames::push(ChannelId id, Bytes message) {
+  if (size() == 0 || bytes_.size() + channel_frame_size(message.size()) > bytes_.capacity()) {
+    bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(std::exchange(head_, 0)));
+  }
+  append_channel_frame({ChannelFrame::Type::message, id, message}, bytes_);
+}
+
+Bytes Multiplexer::Frames::front() const noexcept {
+  return Bytes(bytes_).subspan(head_, kChannelLengthSize + load_le<std::uint32_t>(&bytes_[head_]));
+}
+
+bool Multiplexer::send(ChannelId id, Bytes message) {
+  Lane& lane = lanes_[id];
+  if (lane.outbox.size() + channel_frame_size(message.size()) > kQueueMax) {
+    lane.was_full = true;
+    return false;
+  }
+  lane.outbox.push(id, message);
+  return true;
+}
+
+bool Multiplexer::take_room(ChannelId id) {
+  const auto found = lanes_.find(id);
+  if (found == lanes_.end() || found->second.outbox.size() > kQueueMax / 2) return false;
+  return std::exchange(found->second.was_full, false);
+}
+
+Multiplexer::Lane* Multiplexer::next_lane() noexcept {
+  Lane* next = nullptr;
+  for (auto& [id, lane] : lanes_) {
+    const bool can_send = lane.outbox.size() > 0 && lane.outbox.front().size() <= lane.credit;
+    if (can_send && (next == nullptr || lane.served < next->served)) next = &lane;
+  }
+  return next;
+}
+
+void Multiplexer::fill(ByteVector& out) {
+  for (auto& [id, lane] : lanes_) {
+    if (lane.owed < kCreditMin) continue;
+    const auto credit = static_cast<std::uint32_t>(std::exchange(lane.owed, 0));
+    append_channel_frame({ChannelFrame::Type::credit, id, {}, credit}, out);
+  }
+  for (Lane* lane = next_lane(); lane != nullptr && out.size() < kBatch; lane = next_lane()) {
+    const Bytes frame = lane->outbox.front();
+    out.insert(out.end(), frame.begin(), frame.end());
+    lane->outbox.pop();
+    lane->credit -= frame.size();
+    clock_ = std::max(clock_, lane->served);
+    lane->served = clock_ + frame.size();
+  }
+}
+
+bool Multiplexer::receive(const ChannelFrame& frame) {
+  Lane& lane = lanes_[frame.channel];
+  if (frame.type == ChannelFrame::Type::credit) {
+    if (frame.credit > kChannelWindow - lane.credit) return false;
+    lane.credit += frame.credit;
+    return true;
+  }
+  if (lane.owed + lane.inbox.size() + channel_frame_size(frame.message.size()) > kChannelWindow) return false;
+  lane.inbox.push(frame.channel, frame.message);
+  return true;
+}
+
+std::optional<Bytes> Multiplexer::peek(ChannelId id) const {
+  const auto found = lanes_.find(id);
+  if (found == lanes_.end() || found->second.inbox.size() == 0) return std::nullopt;
+  return decode_channel_frame(found->second.inbox.front().subspan(kChannelLengthSize)).value().message;
+}
+
+void Multiplexer::pop(ChannelId id) {
+  Lane& lane = lanes_.at(id);
+  lane.owed += lane.inbox.front().size();
+  lane.inbox.pop();
+}
+
+}  // namespace quorumor

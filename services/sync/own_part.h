@@ -1,0 +1,76 @@
+// Builds this side's part of a session, one chunk at a time (docs/protocol/sync.md, "Turns"). The order is revocations,
+// ring, members, differences, accusations, events. So the peer knows the revoked members before it gets the ring's
+// keys, and each accuser before its accusations.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/needs.h"
+#include "services/events/event_store.h"
+#include "services/sync/reconciliation.h"
+
+#include <set>
+
+namespace quorumor {
+
+// What a session has found out about the differences between its two sides.
+struct Comparison {
+  // By this value two sides compare their live events. The key is the session's, so nobody can sign two events that
+  // have the same.
+  std::uint64_t event_digest(Bytes record) const { return siphash(tree_key, record); }
+
+  std::optional<Reconciliation> differences;  // set once either side describes its tree
+  DigestTree::Key tree_key{};                 // set then
+  std::vector<std::uint64_t> peer_events;     // the live events that the peer holds, by keyed hash
+  bool is_peer_told = false;                  // the peer has told all that this side lacks, as far as it knows
+};
+
+class OwnPart {
+ public:
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, ReadsVerdicts,
+                                ReadsForeign, ReadsProvisional, ReadsSoftware>;
+
+  // `events_sent` holds budgets::kEventsSynced for each peer. Requires: the references outlive this object.
+  OwnPart(const Needs& needs, const EventStore& store, PerMember<Gcra>& events_sent, Comparison& comparison,
+          const NodeId& peer)
+      : s_(needs), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
+
+  // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself.
+  void begin(Features peer_features, bool tells_all, ByteVector& out);
+  // Appends the next chunk. If it is the last of this turn, returns the message that it ends with: `done` or `over`.
+  std::optional<StreamKind> append_chunk(ByteVector& out);
+  std::size_t members_told() const noexcept { return members_told_; }  // other than the two sides
+
+ private:
+  bool add_verdicts(StreamMessage& chunk, std::size_t& size);
+  void add_members(StreamMessage& chunk, std::size_t& size);
+  bool is_retold(const Member& member) const;
+  bool describe(ByteVector& out, std::size_t& size);
+  void sum_up();
+  void add_accusations(StreamMessage& chunk, std::size_t& size);
+  void add_events(StreamMessage& chunk, std::size_t size);
+  StreamKind end_turn(ByteVector& out);
+
+  Needs s_;
+  const EventStore& store_;
+  PerMember<Gcra>& events_sent_;
+  Comparison& comparison_;
+  NodeId peer_;
+  std::size_t verdicts_told_ = 0, members_told_ = 0;
+  bool is_ring_told_ = false;
+  std::vector<std::uint64_t>
+      renewed_;  // members with a credential that no leaf covers yet; prefixes of ids, last first
+  std::vector<std::uint64_t> members_;  // likewise
+  bool describes_ = false;              // this turn describes branches: the peer may still turn out to lack members
+  bool asks_ = false;                   // this turn needs an answer
+  std::optional<std::vector<std::uint64_t>> unlisted_;  // digests of live events that the peer is yet to be shown
+  bool is_summed_up_ = false;                           // accusations and events are being told, or have been
+  std::vector<NodeId> accused_;
+  std::vector<EventKey> events_;  // last first
+  std::set<NodeId> origins_;      // whose events have been sent, after a credential if necessary
+};
+
+// Appends the answer to a probe: this side's belief of the client, so that a client that is wrong about itself hears
+// so, and its epoch. A server without a ring shows that instead: it needs a sync, and has nothing else of use.
+void append_probe_answer(const OwnPart::Needs& state, const NodeId& client, ByteVector& out);
+
+}  // namespace quorumor

@@ -1,0 +1,1 @@
+quorumor_test(membership_streams MEMO COUNTS_MEMORY LINKS quorumor_test_labs)

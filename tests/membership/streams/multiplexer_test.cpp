@@ -1,0 +1,166 @@
+#include "membership/streams/multiplexer.h"
+
+#include "support/allocations.h"
+#include "wire/stream.h"
+
+#include <doctest/doctest.h>
+
+#include <array>
+#include <deque>
+#include <random>
+
+using namespace quorumor;
+
+namespace {
+
+// Two multiplexers and the stream between them.
+struct Pipe {
+  Multiplexer sender, receiver;
+  std::array<std::size_t, 4> carried{};  // message bytes, by channel
+  ByteVector batch;
+  StreamReader reader{limits::kStreamMessage};
+
+  // Returns false if there was nothing to carry.
+  bool carry(Multiplexer& from, Multiplexer& to) {
+    batch.clear();
+    from.fill(batch);
+    for (Bytes in = batch; !in.empty();) {
+      const ChannelFrame frame = decode_channel_frame(reader.next(in).frame).value();
+      if (!to.receive(frame)) FAIL("an honest peer was refused");
+      carried.at(frame.channel) += frame.message.size();
+    }
+    return !batch.empty();
+  }
+  bool forward() { return carry(sender, receiver); }
+  bool back() { return carry(receiver, sender); }
+  void fill_queue(ChannelId id, Bytes message) {
+    while (sender.send(id, message)) continue;
+  }
+  void read_all(ChannelId id) {
+    while (receiver.peek(id)) receiver.pop(id);
+  }
+  // Keeps both queues full and the reader up to date.
+  void run(std::size_t batches, Bytes of_first, Bytes of_second) {
+    for (std::size_t i = 0; i < batches; ++i) {
+      if (!of_first.empty()) fill_queue(1, of_first);
+      if (!of_second.empty()) fill_queue(2, of_second);
+      forward();
+      read_all(1);
+      read_all(2);
+      back();
+    }
+  }
+};
+
+const ByteVector kLargest(kChannelMessageMax), kSmall(1000);
+
+}  // namespace
+
+TEST_CASE("a full queue refuses a message, and reports once that the largest message fits again") {
+  Pipe pipe;
+  CHECK_FALSE(pipe.sender.take_room(1));
+  pipe.fill_queue(1, kSmall);
+  CHECK(pipe.sender.send(2, kSmall));
+  CHECK_FALSE(pipe.sender.take_room(1));
+  while (!pipe.sender.take_room(1)) REQUIRE(pipe.forward());
+  CHECK_FALSE(pipe.sender.take_room(1));
+  CHECK(pipe.sender.send(1, kLargest));
+}
+
+TEST_CASE("a channel stops at its window until the reader takes messages, and other channels go on") {
+  Pipe pipe;
+  do {
+    pipe.fill_queue(1, kSmall);
+  } while (pipe.forward());
+  CHECK(pipe.carried[1] == kChannelWindow / channel_frame_size(kSmall.size()) * kSmall.size());
+  CHECK_FALSE(pipe.back());
+  REQUIRE(pipe.sender.send(2, kLargest));
+  CHECK(pipe.forward());
+  CHECK(pipe.carried[2] == kLargest.size());
+  pipe.read_all(1);
+  CHECK(pipe.back());
+  CHECK(pipe.forward());
+}
+
+TEST_CASE("busy channels get equal bytes whatever their message sizes, and an idle channel saves up nothing") {
+  Pipe pipe;
+  pipe.run(50, kLargest, {});
+  pipe.carried = {};
+  pipe.run(100, kLargest, kSmall);
+  const auto [less, more] = std::minmax(pipe.carried[1], pipe.carried[2]);
+  CHECK(less > 50 * Multiplexer::kBatch);
+  CHECK(more - less < more / 25);
+}
+
+TEST_CASE("a message on a quiet channel is in the next batch") {
+  Pipe pipe;
+  for (std::size_t sent = 1; sent <= 20; ++sent) {
+    pipe.run(3 + sent % 2, kLargest, kLargest);
+    REQUIRE(pipe.sender.send(3, kSmall));
+    pipe.run(1, kLargest, kLargest);
+    CHECK(pipe.carried[3] == sent * kSmall.size());
+  }
+}
+
+TEST_CASE("a peer may use its whole window and no more, also with empty messages") {
+  for (const std::size_t size : {std::size_t{0}, kChannelMessageMax}) {
+    Multiplexer receiver;
+    const ChannelFrame frame{ChannelFrame::Type::message, 1, Bytes(kLargest).first(size)};
+    std::size_t taken = 0;
+    for (; taken <= kChannelWindow && receiver.receive(frame); ++taken) receiver.pop(1);  // no credit is sent
+    CHECK(taken == kChannelWindow / channel_frame_size(size));
+  }
+}
+
+TEST_CASE("a peer may return only the credit that was used") {
+  Pipe pipe;
+  const auto credit = [&](std::size_t bytes) {
+    return pipe.sender.receive({ChannelFrame::Type::credit, 1, {}, static_cast<std::uint32_t>(bytes)});
+  };
+  CHECK_FALSE(credit(1));
+  REQUIRE(pipe.sender.send(1, kSmall));
+  pipe.forward();
+  CHECK_FALSE(credit(channel_frame_size(kSmall.size()) + 1));
+  CHECK(credit(channel_frame_size(kSmall.size())));
+  CHECK_FALSE(credit(0xffffffff));
+}
+
+TEST_CASE("steady traffic allocates nothing") {
+  Pipe pipe;
+  pipe.run(50, kLargest, kSmall);
+  const test::Allocations allocations;
+  pipe.run(50, kLargest, kSmall);
+  CHECK(allocations.count() == 0);
+}
+
+TEST_CASE("model: in any order of operations each channel delivers what a plain queue would") {
+  Pipe pipe;
+  std::array<std::deque<ByteVector>, 4> model;
+  std::mt19937 rng(1);
+  const auto read_one = [&](ChannelId id) {
+    const auto message = pipe.receiver.peek(id);
+    if (!message) return false;
+    REQUIRE(equal(*message, model[id].at(0)));
+    model[id].pop_front();
+    pipe.receiver.pop(id);
+    return true;
+  };
+  for (std::size_t step = 0; step < 4000; ++step) {
+    const auto id = static_cast<ChannelId>(rng() % model.size());
+    const auto what = rng() % 8;
+    if (what < 4) {
+      ByteVector message(rng() % (what == 0 ? 20 : kChannelMessageMax + 1), static_cast<std::byte>(step));
+      if (pipe.sender.send(id, message)) model[id].push_back(std::move(message));
+    }
+    if (what == 4) pipe.forward();
+    if (what == 5) pipe.back();
+    if (what > 5) read_one(id);
+  }
+  do {
+    for (ChannelId id = 0; id < 4; ++id) {
+      while (read_one(id)) continue;
+    }
+    pipe.back();
+  } while (pipe.forward());
+  for (const auto& rest : model) CHECK(rest.empty());
+}
