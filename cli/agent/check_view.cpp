@@ -2,10 +2,10 @@
 
 #include "base/duration_text.h"
 #include "cli/client/admin_views.h"
-#include "cli/client/json_fields.h"
 #include "cli/common/table.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
@@ -15,96 +15,91 @@ namespace {
 
 constexpr std::int64_t kClockDoubted = 3'600'000;  // ms: a warning of the last hour counts
 
-std::string counted(std::int64_t n, const char* one, const char* several) {
+std::string counted(std::integral auto n, const char* one, const char* several) {
   return std::to_string(n) + " " + (n == 1 ? one : several);
 }
 
-CheckResult quorum_of(const json::object& status) {
-  const json::object& o = inner(status, "observers");
-  if (!is_true(status, "joined")) return {"cluster", false, "this node has not joined; see `quorumor status`"};
-  if (const json::object& deaths = inner(status, "declares_deaths"); !deaths.empty() && !is_true(deaths, "allowed")) {
-    return {"quorum", false, "this node cannot declare deaths: " + text(deaths, "message")};
+CheckResult quorum_of(const api::Status& status) {
+  const api::Observers& o = status.observers;
+  if (!status.joined) return {"cluster", false, "this node has not joined; see `quorumor status`"};
+  if (const auto& deaths = status.declares_deaths; deaths && !deaths->allowed) {
+    return {"quorum", false, "this node cannot declare deaths: " + text(deaths->message)};
   }
-  if (!is_true(o, "quorum")) return {"quorum", false, "too few members are alive to declare anybody dead"};
-  return {"quorum", true, text(o, "k") + " of " + text(o, "m") + " observers must agree on a death"};
+  if (!o.quorum) return {"quorum", false, "too few members are alive to declare anybody dead"};
+  return {"quorum", true, text(o.k) + " of " + text(o.m) + " observers must agree on a death"};
 }
 
-CheckResult suspects_of(const json::object& status, std::int64_t most) {
-  const json::object& counts = inner(status, "counts");
-  const std::int64_t found = number(counts, "suspect") + number(counts, "unreachable");
-  if (const std::int64_t failed = number(inner(status, "failed"), "alive"); failed > 0 && found + failed > most) {
+CheckResult suspects_of(const api::Status& status, std::int64_t most) {
+  const std::size_t found = api::value_at(status.counts, "suspect") + api::value_at(status.counts, "unreachable");
+  if (const std::size_t failed = status.failed.alive; failed > 0 && std::cmp_greater(found + failed, most)) {
     return {"suspects", false,
             counted(found + failed, "member is", "members are") +
                 " suspect, unreachable or failed; see `quorumor members`"};
   }
-  return {"suspects", found <= most,
+  return {"suspects", std::cmp_less_equal(found, most),
           found == 0 ? "no member is in doubt"
                      : counted(found, "member is", "members are") + " suspect or unreachable; see `quorumor members`"};
 }
 
-CheckResult keymasters_of(const json::object& status) {
-  if (!status.contains("keymasters_alive")) return {"keymasters", true, "this agent does not report them"};
-  if (const auto* problem = status.if_contains("rotation_problem"); problem != nullptr && problem->is_string()) {
-    return {"keymasters", false, text(status, "rotation_problem")};
-  }
-  const std::int64_t alive = number(status, "keymasters_alive");
+CheckResult keymasters_of(const api::Status& status) {
+  if (!status.keymasters_alive) return {"keymasters", true, "this agent does not report them"};
+  if (status.rotation_problem) return {"keymasters", false, text(status.rotation_problem)};
+  const std::size_t alive = *status.keymasters_alive;
   return {"keymasters", alive > 0,
           alive > 0 ? counted(alive, "keymaster is", "keymasters are") + " alive" : kNoKeymaster};
 }
 
-CheckResult credential_of(const json::object& status, std::int64_t least) {
-  const json::object& credential = inner(status, "credential");
-  const std::int64_t days = number(credential, "days_left");
+CheckResult credential_of(const api::Status& status, std::int64_t least) {
+  const std::int64_t days = status.credential.days_left;
   return {"credential", days >= least,
           (days < 0 ? "has expired" : "valid for " + counted(days, "day", "days")) + ", until " +
-              text(credential, "not_after")};
+              text(status.credential.not_after)};
 }
 
-CheckResult epoch_of(const json::object& keys, const std::optional<Duration>& most) {
+CheckResult epoch_of(const api::Keys& keys, const std::optional<Duration>& most) {
   std::int64_t age = -1;
-  for (const json::value& one : inner_array(keys, "epochs")) {
-    if (one.is_object() && text(one.get_object(), "state") == "newest") age = number(one.get_object(), "age_ms");
+  for (const api::KeyEpoch& epoch : keys.epochs) {
+    if (epoch.state == "newest") age = epoch.age_ms;
   }
   if (age < 0) return {"epoch", false, "this node holds no key of the cluster"};
   const bool is_well = !most || std::chrono::milliseconds(age) <= *most;
   return {"epoch", is_well, "the cluster's key is " + format_age(age) + " old"};
 }
 
-CheckResult disk_of(const json::object& status, std::optional<std::uint64_t> free, std::int64_t least_mb) {
-  const json::object& disk = inner(status, "disk");
-  if (is_true(disk, "failing")) return {"disk", false, "cannot write: " + text(inner(disk, "last_failure"), "message")};
+CheckResult disk_of(const api::Status& status, std::optional<std::uint64_t> free, std::int64_t least_mb) {
+  const api::DiskFailure last = status.disk.last_failure.value_or(api::DiskFailure{});
+  if (status.disk.failing) return {"disk", false, "cannot write: " + text(last.message)};
   if (!free) return {"disk", false, "cannot tell how much room is left"};
   constexpr std::uint64_t kMegabyte = 1'000'000;
   return {"disk", *free >= static_cast<std::uint64_t>(least_mb) * kMegabyte, format_bytes(*free) + " free"};
 }
 
-CheckResult census_of(const json::object& status) {
-  const json::object& census = inner(status, "census");
-  if (status.contains("holds_all_members") && !is_true(status, "holds_all_members")) {
+CheckResult census_of(const api::Status& status) {
+  if (!status.holds_all_members.value_or(true)) {
     return {"members", false, "no room for all members: this node declares nobody dead; raise members_max"};
   }
-  const bool is_well = census.empty() || is_true(census, "knows_enough");
+  const bool is_well = !status.census || status.census->knows_enough;
   return {"members", is_well,
           is_well ? "this node knows enough of its cluster"
-                  : "possibly eclipsed: this node knows a small part of about " + text(census, "members") + " members"};
+                  : "possibly eclipsed: this node knows a small part of about " + text(status.census->members) +
+                        " members"};
 }
 
-CheckResult reachable_of(const json::object& status) {
-  if (!is_true(status, "often_accused")) return {"address", true, "others seldom find this node silent"};
+CheckResult reachable_of(const api::Status& status) {
+  if (!status.often_accused) return {"address", true, "others seldom find this node silent"};
   return {"address", false,
-          "others find this node silent again and again: can they reach it at " + list(status, "advertised") + "?"};
+          "others find this node silent again and again: can they reach it at " + text(status.advertised) + "?"};
 }
 
-CheckResult clock_of(const json::object& status) {
-  const json::object& warning = inner(status, "clock_warning");
-  if (warning.empty()) return {"clock", true, "no clock was found wrong"};
-  const std::int64_t age = number(warning, "age_ms");
-  return {"clock", age > kClockDoubted, format_age(age) + " ago: " + text(warning, "message")};
+CheckResult clock_of(const api::Status& status) {
+  const auto& warning = status.clock_warning;
+  if (!warning) return {"clock", true, "no clock was found wrong"};
+  const std::int64_t age = warning->age_ms;
+  return {"clock", age > kClockDoubted, format_age(age) + " ago: " + text(warning->message)};
 }
 
-CheckResult kernel_of(const json::object& status, double most_percent) {
-  const std::int64_t lost = number(inner(status, "driver"), "datagrams_lost");
-  const std::int64_t came = number(inner(status, "counters"), "datagrams_in") + lost;
+CheckResult kernel_of(const api::Status& status, double most_percent) {
+  const std::uint64_t lost = status.driver.datagrams_lost.value(), came = status.counters.datagrams_in.value() + lost;
   const double percent = came == 0 ? 0 : 100.0 * static_cast<double>(lost) / static_cast<double>(came);
   return {"kernel", percent <= most_percent,
           "dropped " + std::to_string(lost) + " of " + counted(came, "datagram", "datagrams")};
@@ -112,9 +107,9 @@ CheckResult kernel_of(const json::object& status, double most_percent) {
 
 }  // namespace
 
-std::vector<CheckResult> find_faults(const json::object& status, const json::object& keys,
+std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits) {
-  const std::int64_t health = number(status, "health");
+  const std::int64_t health = status.health;
   return {quorum_of(status),
           suspects_of(status, limits.suspects),
           census_of(status),
@@ -128,11 +123,11 @@ std::vector<CheckResult> find_faults(const json::object& status, const json::obj
           kernel_of(status, limits.lost_percent)};
 }
 
-CheckResult find_closed_paths(const json::array& others) {
+CheckResult find_closed_paths(const api::Members& others) {
   std::int64_t direct = 0, answering = 0;
-  for (const json::value& one : others) {
-    if (!one.is_object() || text(one.get_object(), "state") == "dead") continue;
-    const std::string path = text(one.get_object(), "answers");
+  for (const api::Member& member : others) {
+    if (member.state == "dead") continue;
+    const std::string path = text(member.answers);
     answering += path == "direct" || path == "relay" || path == "tls" ? 1 : 0;
     direct += path == "direct" ? 1 : 0;
   }
@@ -151,9 +146,7 @@ std::string findings_text(const std::vector<CheckResult>& findings) {
   std::stable_partition(sorted.begin(), sorted.end(), [](const CheckResult& f) { return !f.is_well; });
   std::string out;
   for (const CheckResult& f : sorted) {
-    std::string subject = f.subject;
-    subject.resize(std::max<std::size_t>(subject.size(), 12), ' ');
-    out += std::string(f.is_well ? "ok      " : "FAILED  ") + subject + printable(f.text) + "\n";
+    out += std::string(f.is_well ? "ok      " : "FAILED  ") + padded(f.subject, 12) + printable(f.text) + "\n";
   }
   return out;
 }

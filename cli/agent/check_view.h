@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/time.h"
+#include "node/api/json/objects.h"
 
-#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
 #include <optional>
@@ -28,12 +28,12 @@ struct CheckResult {
 };
 
 // `disk_free`: bytes, empty if unknown.
-std::vector<CheckResult> find_faults(const boost::json::object& status, const boost::json::object& keys,
+std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
 // Whether the others answer this node themselves, by UDP, or a firewall has them use relays or TLS. `others`: as the
 // agent lists members, without this node and those that are gone. Half of them may: a link between two is not this
 // node's fault.
-CheckResult find_closed_paths(const boost::json::array& others);
+CheckResult find_closed_paths(const api::Members& others);
 // "ok      quorum  ..." a line each, faults first.
 std::string findings_text(const std::vector<CheckResult>& findings);
 bool is_all_well(const std::vector<CheckResult>& findings);

@@ -2,8 +2,6 @@
 // has none, and the payloads of applications' events are taken out.
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
-#include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "pki/files/file.h"
 #include "quorumor/version.h"
@@ -37,7 +35,7 @@ std::string machine_text() {
 }
 
 // A line for each entry, without what applications have sent.
-std::string lines_without_payloads(const boost::json::array& events) {
+std::string lines_without_payloads(const std::vector<boost::json::value>& events) {
   std::string out;
   for (boost::json::value event : events) {
     boost::json::value* const user = event.is_object() ? event.get_object().if_contains("user_event") : nullptr;
@@ -69,13 +67,12 @@ class DebugBundle {
 };
 
 Fallible<void> explain_members(DebugBundle& bundle, const std::string& members) {
-  BOOST_OUTCOME_TRY(const auto all, parse_members(members));
+  BOOST_OUTCOME_TRY(const auto all, read_answer<api::Members>(members));
   std::size_t explained = 0;
-  for (const boost::json::value& value : all) {
-    if (!value.is_object() || text(value.get_object(), "state") == "alive" || explained == kExplained) continue;
+  for (const api::Member& member : all) {
+    if (member.state == "alive" || explained == kExplained) continue;
     ++explained;
-    const std::string id = text(value.get_object(), "id");
-    BOOST_OUTCOME_TRYV(bundle.save("why-" + text(value.get_object(), "name") + ".json", "/v1/why?name=" + id));
+    BOOST_OUTCOME_TRYV(bundle.save("why-" + member.name + ".json", "/v1/why?name=" + member.id));
   }
   return success();
 }
@@ -91,13 +88,9 @@ Fallible<int> write_bundle(const BundleOptions& o) {
   BOOST_OUTCOME_TRYV(bundle.save("keys.json", "/v1/keys"));
   BOOST_OUTCOME_TRYV(bundle.save("metrics.txt", "/v1/metrics"));
   BOOST_OUTCOME_TRYV(explain_members(bundle, members));
-  BOOST_OUTCOME_TRY(const std::string body, ask_agent(o.dir, "GET", "/v1/history"));
-  BOOST_OUTCOME_TRY(const auto history, parse_json(body));
-  if (history.is_object()) {
-    BOOST_OUTCOME_TRYV(
-        bundle.write("events.ndjson", lines_without_payloads(inner_array(history.get_object(), "events"))));
-    BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", lines_without_payloads(inner_array(history.get_object(), "log"))));
-  }
+  BOOST_OUTCOME_TRY(const auto history, ask_for<api::History>(o.dir, "/v1/history"));
+  BOOST_OUTCOME_TRYV(bundle.write("events.ndjson", lines_without_payloads(history.events)));
+  BOOST_OUTCOME_TRYV(bundle.write("log.ndjson", lines_without_payloads(history.log)));
   BOOST_OUTCOME_TRYV(bundle.write("machine.txt", machine_text()));
   boost::json::object out;
   out["directory"] = o.out;

@@ -1,6 +1,5 @@
 #include "cli/agent/dev_cluster.h"
-#include "cli/client/admin_client.h"
-#include "cli/client/admin_views.h"
+#include "cli/client/asking.h"
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
@@ -20,8 +19,6 @@
 
 namespace quorumor {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::chrono::milliseconds kTick{400};
 constexpr std::chrono::milliseconds kFirstTick{50};
@@ -108,14 +105,8 @@ bool tell_ended(DevCluster& cluster) {
 }
 
 std::string first_listening(const std::filesystem::path& node) {
-  const auto body = ask_agent(node, "GET", "/v1/status");
-  if (!body) return "";
-  const auto status = parse_status(body.value());
-  if (!status) return "";
-  const json::value* list = status.value().if_contains("listening");
-  if (list == nullptr || !list->is_array() || list->get_array().empty()) return "";
-  const json::value& first = list->get_array().front();
-  return first.is_string() ? std::string(first.get_string().data(), first.get_string().size()) : "";
+  const auto status = ask_status(node);
+  return status && !status.value().listening.empty() ? status.value().listening.front() : "";
 }
 
 // Nothing: interrupted.
@@ -130,16 +121,9 @@ Fallible<std::optional<std::string>> wait_for_first(DevCluster& cluster, const I
 }
 
 // What of the table counts as a change: names and states, not ages.
-std::string shape_of(const json::array& members) {
+std::string shape_of(const api::Members& members) {
   std::string out;
-  for (const json::value& value : members) {
-    const json::object* member = value.if_object();
-    if (member == nullptr) continue;
-    for (const char* key : {"name", "state"}) {
-      const json::value* field = member->if_contains(key);
-      if (field != nullptr && field->is_string()) out.append(field->get_string().c_str()).append(" ");
-    }
-  }
+  for (const api::Member& member : members) out += member.name + " " + member.state + " ";
   return out;
 }
 
@@ -171,8 +155,7 @@ int watch(DevCluster& cluster, const Interrupt& interrupt) {
       if (viewer == nullptr && node.pid > 0) viewer = &node;
     }
     if (viewer == nullptr) return report(fail("all agents have ended"));
-    const auto body = ask_agent(viewer->directory, "GET", "/v1/members");
-    const auto members = body ? parse_members(body.value()) : Fallible<json::array>(body.error());
+    const auto members = ask_members(viewer->directory);
     if (!members) continue;  // it is just ending: the next round sees that
     const std::string shape = shape_of(members.value());
     if (shape == shown) continue;

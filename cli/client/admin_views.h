@@ -1,12 +1,12 @@
-// Converts the agent's JSON to text for people. Fields that are missing or of another type are shown as "-" or 0, so
-// that an older or newer agent does not crash a command.
+// Converts the agent's answers to text for people.
 #pragma once
 
 #include "base/failure.h"
+#include "base/text.h"
+#include "node/api/json/objects.h"
 
-#include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
-
+#include <algorithm>
+#include <concepts>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,13 +16,28 @@ namespace quorumor {
 inline constexpr const char* kNoKeymaster =
     "no keymaster is alive, so the cluster key cannot rotate; start one, or admit one with `--role keymaster`";
 
-Fallible<boost::json::object> parse_status(std::string_view text);
-// The "error" field of a document; if it has none, the start of the text.
-std::string error_of(std::string_view text);
+// A field for display: "-" if it is empty or missing.
+inline std::string text(const std::string& field) { return field.empty() ? "-" : field; }
+std::string text(std::integral auto field) { return std::to_string(field); }
+inline std::string text(const api::Texts& field) { return text(comma_list(field)); }
+template <class T>
+std::string text(const std::optional<T>& field) {
+  return field ? text(*field) : "-";
+}
 
-std::string status_text(const boost::json::object& status);
-// How one address to join by does, from the status's `seeds`.
-std::string seed_line(const boost::json::object& seed);
+// With spaces on the right, to at least this width.
+inline std::string padded(std::string word, std::size_t width) {
+  return word.append(width - std::min(width, word.size()), ' ');
+}
+
+// Null if the text is not JSON.
+boost::json::value parse_or_null(std::string_view from);
+// The "error" field of a document; if it has none, the start of the text.
+std::string error_of(std::string_view from);
+
+std::string status_text(const api::Status& status);
+// The state of one join address.
+std::string seed_line(const api::Seed& seed);
 
 struct EventView {
   std::string kind;   // "dead", ...; empty for the stream's own last line

@@ -1,9 +1,6 @@
 #include "cli/client/asking.h"
 
 #include "base/names.h"
-#include "cli/client/admin_client.h"
-#include "cli/client/admin_views.h"
-#include "cli/client/json_fields.h"
 #include "pki/files/file.h"
 
 #include <cerrno>
@@ -21,21 +18,35 @@ Fallible<int> print_all(const std::string& text) {
   return 0;
 }
 
-Fallible<boost::json::object> ask_status(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/status"));
-  return parse_status(body);
+Fallible<api::Members> ask_members(const std::string& dir) {
+  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, "GET", "/v1/members"));
+  return read_answer<api::Members>(answer);
 }
 
-Fallible<boost::json::object> ask_why(const std::string& dir, const std::string& member) {
-  if (!is_valid_name(member)) {
-    return misuse("'" + member + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
-  }
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/why?name=" + member));
-  return parse_status(body);
+Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended) {
+  BOOST_OUTCOME_TRY(const auto line, client.next_line());
+  if (!line) return fail(ended);
+  BOOST_OUTCOME_TRY(auto entry, read_answer<api::Received<api::Error>>(*line));
+  if (entry.error) return fail(text(entry.error));
+  return boost::json::value(std::move(entry.source));
 }
 
-Fallible<int> exit_if_joined(const std::string& dir, const boost::json::object& status) {
-  if (is_true(status, "joined")) return 0;
+Fallible<void> check_member_name(const std::string& name) {
+  if (is_valid_name(name)) return success();
+  return misuse("'" + name + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
+}
+
+Fallible<api::Received<api::Status>> ask_status(const std::string& dir) {
+  return ask_for<api::Status>(dir, "/v1/status");
+}
+
+Fallible<api::Received<api::Why>> ask_why(const std::string& dir, const std::string& member) {
+  BOOST_OUTCOME_TRYV(check_member_name(member));
+  return ask_for<api::Why>(dir, "/v1/why?name=" + member);
+}
+
+Fallible<int> exit_if_joined(const std::string& dir, const api::Status& status) {
+  if (status.joined) return 0;
   return fail(
       "this node has not joined a cluster; the agent's log says why, and so do the 'seed' lines of `quorumor "
       "status --dir " +

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "base/failure.h"
+#include "cli/client/admin_client.h"
+#include "cli/client/admin_views.h"
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
-
-#include <boost/json/object.hpp>
 
 #include <memory>
 #include <string>
@@ -16,13 +16,32 @@ namespace quorumor {
 bool print_now(const std::string& text);
 Fallible<int> print_all(const std::string& text);
 
+// Fails only if the answer is no JSON object, or no array where T is one.
+template <class T>
+Fallible<T> read_answer(std::string_view answer) {
+  const boost::json::value value = parse_or_null(answer);
+  if (api::IsObject<T> ? value.is_object() : value.is_array()) return api::from_json<T>(value);
+  return fail("the agent's answer is not the expected JSON; use the same version of quorumor as the agent");
+}
+
+template <class T>
+Fallible<api::Received<T>> ask_for(const std::string& dir, const std::string& target, std::string_view method = "GET",
+                                   std::string_view body = {}) {
+  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, method, target, body));
+  return read_answer<api::Received<T>>(answer);
+}
+Fallible<api::Members> ask_members(const std::string& dir);
+// The next line of a stream. Fails with `ended` at the end of the stream, or with the error that the line reports.
+Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended);
+Fallible<void> check_member_name(const std::string& name);
+
 // The agent's status. What a node answers before it has joined is printed all the same; the exit code is for those who
 // wait for it.
-Fallible<boost::json::object> ask_status(const std::string& dir);
-Fallible<int> exit_if_joined(const std::string& dir, const boost::json::object& status);
+Fallible<api::Received<api::Status>> ask_status(const std::string& dir);
+Fallible<int> exit_if_joined(const std::string& dir, const api::Status& status);
 // What the agent knows of the member with this name or id, its `id` among that. The agent chooses between members of
 // one name, so that all commands mean the same member. A usage error if `member` is no valid name.
-Fallible<boost::json::object> ask_why(const std::string& dir, const std::string& member);
+Fallible<api::Received<api::Why>> ask_why(const std::string& dir, const std::string& member);
 
 // Adds a command whose options have a `dir` and a `json`; `run` gets them. Add more options by
 // app.get_subcommand(name).

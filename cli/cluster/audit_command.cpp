@@ -1,12 +1,7 @@
 // `quorumor audit`: a member's whole story at one node, with the evidence for its last verdict.
-#include "cli/client/admin_client.h"
-#include "cli/client/admin_views.h"
-#include "cli/client/json_fields.h"
+#include "cli/client/asking.h"
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
-#include "cli/common/cli11.h"
-#include "cli/common/commands.h"
-#include "cli/common/path_option.h"
 #include "cli/inspect/certificate_view.h"
 #include "pki/files/file.h"
 
@@ -15,8 +10,6 @@
 #include <memory>
 
 namespace quorumor {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -45,28 +38,27 @@ std::string evidence_text(const AuditOptions& o, const std::string& authority, c
 
 Fallible<int> audit(const AuditOptions& o) {
   if (!is_valid_name(o.name)) return misuse("'" + o.name + "' is not a member's name or id");
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/audit?name=" + o.name));
-  BOOST_OUTCOME_TRY(auto told, parse_status(body));
-  const json::object& why = inner(told, "why");
-  const std::string authority = text(told, "authority");
+  BOOST_OUTCOME_TRY(auto told, ask_for<api::Audit>(o.dir, "/v1/audit?name=" + o.name));
+  const api::Why& why = told.why;
+  const std::string authority = text(told.authority);
   const auto key = array_from_hex<32>(authority);
-  const auto certificate = from_hex(text(told, "certificate"));
-  if (!key || (!certificate && !is_null(told, "certificate"))) return fail("the agent's answer is damaged");
+  const auto certificate = from_hex(text(told.certificate));
+  if (!key || (!certificate && told.certificate)) return fail("the agent's answer is damaged");
   if (!certificate) {
     if (!o.out.empty()) {
-      return fail(o.name + " is " + text(why, "state") + ", and the agent has not declared it dead since it started; " +
+      return fail(o.name + " is " + text(why.state) + ", and the agent has not declared it dead since it started; " +
                   "there is nothing to certify");
     }
     const std::string none = "\nEvidence: none; this node holds no death, leave or eviction of it.\n";
-    return print_answer(o.json, why_text(why) + none, told);
+    return print_answer(o.json, why_text(why) + none, told.source);
   }
   const CertificateReport report = check_certificate(*key, *certificate);
   if (!o.out.empty()) {
     BOOST_OUTCOME_TRYV(write_certificate(o.out, *certificate));
   }
   const std::string shown = why_text(why) + evidence_text(o, authority, report);
-  told["evidence"] = certificate_json(report);
-  return print_answer(o.json, shown, told);
+  told.source["evidence"] = certificate_json(report);
+  return print_answer(o.json, shown, told.source);
 }
 
 }  // namespace
@@ -78,13 +70,7 @@ void add_audit_command(CLI::App& app, Chosen& chosen) {
   command->add_option("NAME", o->name, "A member's name, or its id")->required();
   add_node_directory(command, o->dir, "The running node's directory")->required();
   add_path(command, "--out", o->out, "Also write the evidence to this file, for `quorumor verify`");
-  command->add_flag("--json", o->json, "Print JSON");
-  command->callback([o, &chosen] {
-    chosen = [o] {
-      const Fallible<int> done = audit(*o);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(command, o, chosen, audit);
 }
 
 }  // namespace quorumor

@@ -1,7 +1,6 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
 #include "cli/cluster/peers_view.h"
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
@@ -13,8 +12,6 @@
 #include "base/names.h"
 #include "membership/parts/output.h"
 #include "wire/limits.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <charconv>
 #include <cstdio>
@@ -40,13 +37,13 @@ struct ClientOptions {
 
 Fallible<int> status(const ClientOptions& o) {
   BOOST_OUTCOME_TRY(const auto object, ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(print_all(o.json ? json::serialize(object) + "\n" : status_text(object)));
+  BOOST_OUTCOME_TRYV(print_all(o.json ? api::json_text(object) + "\n" : status_text(object)));
   return exit_if_joined(o.dir, object);
 }
 
 Fallible<int> why(const ClientOptions& o) {
   BOOST_OUTCOME_TRY(const auto object, ask_why(o.dir, o.name));
-  return print_all(o.json ? json::serialize(object) + "\n" : why_text(object));
+  return print_all(o.json ? api::json_text(object) + "\n" : why_text(object));
 }
 
 // Counts become rates by two answers: a second apart, or while somebody watches, longer.
@@ -55,20 +52,19 @@ Fallible<int> peers(const ClientOptions& o) {
   std::string id;
   if (o.is_named) {
     BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
-    id = text(member, "id");
+    id = text(member.id);
   }
-  const auto ask = [&]() -> Fallible<json::object> {
-    BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/peers"));
-    BOOST_OUTCOME_TRY(json::object all, parse_status(body));
+  const auto ask = [&]() -> Fallible<api::Received<api::Peers>> {
+    BOOST_OUTCOME_TRY(auto all, ask_for<api::Peers>(o.dir, "/v1/peers"));
     if (!o.is_named || keep_peer(all, id)) return all;
     return fail(o.name + " has sent nothing to this node; `quorumor peers --dir " + shell_word(o.dir) +
                 "` lists the members that have");
   };
-  BOOST_OUTCOME_TRY(json::object before, ask());
-  if (o.json) return print_all(json::serialize(before) + "\n");
+  BOOST_OUTCOME_TRY(auto before, ask());
+  if (o.json) return print_all(api::json_text(before) + "\n");
   for (std::chrono::seconds pause = kOnce;; pause = kWatching) {
     std::this_thread::sleep_for(pause);
-    BOOST_OUTCOME_TRY(json::object now, ask());
+    BOOST_OUTCOME_TRY(auto now, ask());
     const auto seconds = static_cast<double>(pause.count());
     const std::string shown = o.is_named ? peer_text(before, now, seconds) : peers_text(before, now, seconds);
     if (!o.watch) return print_all(shown);

@@ -2,13 +2,10 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "node/api/address.h"
 #include "node/io/store/host_port.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 #include <thread>
@@ -18,7 +15,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::chrono::milliseconds kPause{100};  // between two looks at the agent's status
+constexpr std::chrono::milliseconds kSeedPause{100};  // between two looks at the agent's status
 
 struct JoinFlags {
   std::string dir, timeout = "20s";
@@ -26,70 +23,67 @@ struct JoinFlags {
   bool json = false;
 };
 
-using Seeds = std::vector<json::object>;  // one for each address, as in the agent's status
+using Seeds = std::vector<api::Received<api::Seed>>;  // one for each address, as in the agent's status
 
 // Those that the agent has not listed yet have an address only.
-Seeds seeds_of(const json::object& status, const std::vector<std::string>& addresses) {
+Seeds seeds_of(const api::Status& status, const std::vector<std::string>& addresses) {
   Seeds out;
   for (const std::string& address : addresses) {
-    json::object found{{"address", address}, {"member", nullptr},  {"self", false},
-                       {"pending", 1},       {"failure", nullptr}, {"failed_at", nullptr}};
-    for (const json::value& seed : inner_array(status, "seeds")) {
-      if (seed.is_object() && text(seed.get_object(), "address") == address) found = seed.get_object();
+    out.push_back({{.address = address, .pending = 1}});
+    for (const auto& seed : status.seeds) {
+      if (seed.address == address) out.back() = seed;
     }
-    out.push_back(std::move(found));
   }
   return out;
 }
 
-bool is_reached(const json::object& seed) { return !is_null(seed, "member"); }
-bool is_another(const json::object& seed) { return is_reached(seed) && !is_true(seed, "self"); }
+bool is_reached(const api::Seed& seed) { return seed.member.has_value(); }
+bool is_another(const api::Seed& seed) { return is_reached(seed) && !seed.self; }
 
 // `before`: the same address before this command; what failed then says nothing.
-bool has_failed(const json::object& seed, const json::object& before) {
-  return !is_null(seed, "failure") && text(seed, "failed_at") != text(before, "failed_at");
+bool has_failed(const api::Seed& seed, const api::Seed& before) {
+  return seed.failure && seed.failed_at != before.failed_at;
 }
 
 // A name has failed only when all its addresses have.
-bool is_settled(const json::object& seed, const json::object& before) {
-  return is_reached(seed) || (has_failed(seed, before) && number(seed, "pending") == 0);
+bool is_settled(const api::Seed& seed, const api::Seed& before) {
+  return is_reached(seed) || (has_failed(seed, before) && seed.pending == 0);
 }
 
-Fallible<Seeds> wait_for(const JoinFlags& o, const std::vector<std::string>& addresses, const Seeds& before) {
+Fallible<Seeds> wait_for_seeds(const JoinFlags& o, const std::vector<std::string>& addresses, const Seeds& before) {
   const auto until = std::chrono::steady_clock::now() + *parse_duration(o.timeout);
   for (;;) {
-    BOOST_OUTCOME_TRY(const json::object status, ask_status(o.dir));
+    BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
     Seeds now = seeds_of(status, addresses);
     for (std::size_t i = 0; i < now.size(); ++i) {
       if (is_reached(now[i]) || has_failed(now[i], before[i])) continue;
-      now[i]["failure"] = now[i]["failed_at"] = nullptr;
+      now[i].failure = now[i].failed_at = std::nullopt;
+      now[i].source = api::to_object(now[i], now[i].source);
     }
     const bool is_over = std::equal(now.begin(), now.end(), before.begin(), is_settled);
     if (is_over || std::chrono::steady_clock::now() >= until) return now;
-    std::this_thread::sleep_for(kPause);
+    std::this_thread::sleep_for(kSeedPause);
   }
 }
 
 Fallible<int> join(const JoinFlags& o) {
   std::vector<std::string> addresses;
-  json::array endpoints;
   for (const std::string& given : o.addresses) {
     BOOST_OUTCOME_TRY(const auto address, complete_address(given, "address"));
     BOOST_OUTCOME_TRYV(parse_seed(address, "address"));
-    endpoints.emplace_back(address);
     addresses.push_back(address);
   }
-  BOOST_OUTCOME_TRY(const json::object before, ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/join", json::serialize(json::object{{"endpoints", endpoints}})));
-  BOOST_OUTCOME_TRY(const Seeds seeds, wait_for(o, addresses, seeds_of(before, addresses)));
+  BOOST_OUTCOME_TRY(const auto before, ask_status(o.dir));
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/join", api::json_text(api::JoinBody{addresses})));
+  BOOST_OUTCOME_TRY(const Seeds seeds, wait_for_seeds(o, addresses, seeds_of(before, addresses)));
   std::string shown;
-  for (const json::object& seed : seeds) shown += seed_line(seed) + "\n";
+  for (const api::Seed& seed : seeds) shown += seed_line(seed) + "\n";
   if (!std::all_of(seeds.begin(), seeds.end(), is_reached)) {
     shown += "The agent goes on trying. `quorumor status --dir " + shell_word(o.dir) + "` shows how it goes.\n";
   }
   json::object out;
   out["accepted"] = true;
-  out["seeds"] = json::array(seeds.begin(), seeds.end());
+  out["seeds"] = api::to_json(seeds);
   const int printed = print_answer(o.json, shown, out);
   return std::any_of(seeds.begin(), seeds.end(), is_another) ? printed : 1;
 }

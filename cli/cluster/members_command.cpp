@@ -1,15 +1,10 @@
 // `members`, `forget` and `tags`: who is in the cluster, and what each says about itself.
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "node/api/json/requests.h"
-
-#include "base/names.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <unistd.h>
 
@@ -63,11 +58,10 @@ Fallible<int> list_members(const MembersOptions& o) {
   const std::string clear = ::isatty(STDOUT_FILENO) == 1 ? "\x1b[H\x1b[J" : "";
   MembersWatch watch;
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
-    BOOST_OUTCOME_TRY(const auto all, parse_members(body));
-    const boost::json::array shown = filter_members(all, filter);
+    BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir));
+    const api::Members shown = filter_members(all, filter);
     const auto table = [&] { return o.watch ? watch.next(shown, o.detailed) : members_text(shown, o.detailed); };
-    const std::string text = o.json ? boost::json::serialize(shown) + "\n" : table();
+    const std::string text = o.json ? api::json_text(shown) + "\n" : table();
     if (!o.watch) {
       BOOST_OUTCOME_TRYV(print_all(text));
       break;
@@ -85,9 +79,7 @@ struct ForgetOptions {
 };
 
 Fallible<int> forget(const ForgetOptions& o) {
-  if (!is_valid_name(o.name)) {
-    return misuse("'" + o.name + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
-  }
+  BOOST_OUTCOME_TRYV(check_member_name(o.name));
   BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/forget?name=" + o.name));
   boost::json::object out;
   out["forgotten"] = o.name;
@@ -109,13 +101,10 @@ Fallible<int> tags(const TagsOptions& o) {
     BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/tags", tag_changes_json(changes)));
   }
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  const boost::json::object& in_force = inner(status, "tags");
   std::vector<Row> rows;
-  for (const auto& entry : in_force) {
-    rows.push_back({std::string(entry.key().data(), entry.key().size()), text_of(entry.value())});
-  }
+  for (const auto& [key, value] : status.tags) rows.push_back({key, value});
   return print_answer(o.json, rows.empty() ? "This node has no tags.\n" : render_table({"KEY", "VALUE"}, rows),
-                      in_force);
+                      api::to_json(status.tags).as_object());
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "cli/cluster/members_view.h"
 
-#include "cli/client/json_fields.h"
+#include "cli/client/admin_views.h"
 #include "cli/common/table.h"
 
 #include <algorithm>
@@ -8,37 +8,30 @@
 
 namespace quorumor {
 
-namespace json = boost::json;
-
 namespace {
 
-std::string tags_line(const json::object& tags) {
+std::string tags_line(const api::Keyed<api::Text>& tags) {
   std::string out;
-  for (const auto& entry : tags) {
-    out +=
-        (out.empty() ? "" : ",") + std::string(entry.key().data(), entry.key().size()) + "=" + text_of(entry.value());
-  }
-  return out.empty() ? "-" : out;
+  for (const auto& [key, value] : tags) out.append(out.empty() ? "" : ",").append(key).append("=").append(value);
+  return text(out);
 }
 
 // The column FLAGS comes last and only when it is needed, so that scripts find the other columns where they were.
-bool has_flags(const json::array& members) {
-  return std::any_of(members.begin(), members.end(),
-                     [](const json::value& m) { return m.is_object() && is_true(m.get_object(), "failed"); });
+bool has_flags(const api::Members& members) {
+  return std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.failed; });
 }
 
-Row row_of(const json::object& m, bool in_detail, bool with_flags) {
-  Row out{text(m, "name") + (is_true(m, "self") ? "*" : ""),
-          text(m, "state"),
-          list(m, "endpoints"),
-          text(m, "zone"),
-          list(m, "roles"),
-          text(m, "generation"),
-          text(m, "incarnation"),
-          format_age(number(m, "since_ms"))};
-  if (in_detail)
-    out.insert(out.end(), {text(m, "id"), tags_line(inner(m, "tags")), text(m, "protocol"), text(m, "release")});
-  if (with_flags) out.emplace_back(is_true(m, "failed") ? "failed" : "-");
+Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
+  Row out{text(m.name) + (m.self ? "*" : ""),
+          text(m.state),
+          text(m.endpoints),
+          text(m.zone),
+          text(m.roles),
+          text(m.generation),
+          text(m.incarnation),
+          format_age(m.since_ms)};
+  if (in_detail) out.insert(out.end(), {text(m.id), tags_line(m.tags), text(m.protocol), text(m.release)});
+  if (with_flags) out.emplace_back(m.failed ? "failed" : "-");
   return out;
 }
 
@@ -50,12 +43,6 @@ Row header(bool in_detail, bool with_flags) {
 }
 
 }  // namespace
-
-Fallible<json::array> parse_members(std::string_view from) {
-  BOOST_OUTCOME_TRY(const json::value value, parse_json(from));
-  if (!value.is_array()) return fail("the agent's answer is not a list of members");
-  return value.get_array();
-}
 
 // Members choose the texts. With backtracking, a liar's tag could keep an ordinary expression busy for years.
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option) {
@@ -71,42 +58,35 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
   }
 }
 
-bool MemberFilter::matches(const json::object& member) const {
-  if (state && text(member, "state") != *state) return false;
-  if (failed && is_true(member, "failed") != *failed) return false;
-  if (zone && text(member, "zone") != *zone) return false;
-  if (name && !std::regex_match(text(member, "name"), *name)) return false;
-  const json::array& roles = inner_array(member, "roles");
-  const auto is_wanted = [this](const json::value& one) { return text_of(one) == *role; };
-  if (role && std::none_of(roles.begin(), roles.end(), is_wanted)) return false;
-  const json::object& own = inner(member, "tags");
-  return std::all_of(tags.begin(), tags.end(), [&own](const auto& wanted) {
-    const json::value* const value = own.if_contains(wanted.first);
-    return value != nullptr && value->is_string() && std::regex_match(text_of(*value), wanted.second);
+bool MemberFilter::matches(const api::Member& member) const {
+  if (state && member.state != *state) return false;
+  if (failed && member.failed != *failed) return false;
+  if (zone && text(member.zone) != *zone) return false;
+  if (name && !std::regex_match(text(member.name), *name)) return false;
+  if (role && std::find(member.roles.begin(), member.roles.end(), *role) == member.roles.end()) return false;
+  return std::all_of(tags.begin(), tags.end(), [&member](const auto& wanted) {
+    return std::any_of(member.tags.begin(), member.tags.end(), [&wanted](const auto& own) {
+      return own.first == wanted.first && std::regex_match(own.second, wanted.second);
+    });
   });
 }
 
-json::array filter_members(const json::array& members, const MemberFilter& filter) {
-  json::array out;
-  for (const json::value& value : members) {
-    if (value.is_object() && filter.matches(value.get_object())) out.push_back(value);
-  }
-  return out;
+api::Members filter_members(api::Members members, const MemberFilter& filter) {
+  std::erase_if(members, [&filter](const api::Member& member) { return !filter.matches(member); });
+  return members;
 }
 
-std::string members_text(const json::array& members, bool in_detail) {
+std::string members_text(const api::Members& members, bool in_detail) {
   const bool with_flags = has_flags(members);
   std::vector<Row> rows;
-  for (const json::value& value : members) {
-    if (value.is_object()) rows.push_back(row_of(value.get_object(), in_detail, with_flags));
-  }
+  for (const api::Member& member : members) rows.push_back(row_of(member, in_detail, with_flags));
   // This node first (its name ends with '*'), the others by name.
   std::sort(rows.begin(), rows.end());
   std::stable_partition(rows.begin(), rows.end(), [](const Row& row) { return row.front().back() == '*'; });
   return render_table(header(in_detail, with_flags), rows);
 }
 
-std::string MembersWatch::next(const json::array& members, bool in_detail) {
+std::string MembersWatch::next(const api::Members& members, bool in_detail) {
   struct Line {
     int rank = 0;  // this node, those that are there, those that are gone
     Row row;
@@ -114,11 +94,9 @@ std::string MembersWatch::next(const json::array& members, bool in_detail) {
   const bool with_flags = has_flags(members);
   std::vector<Line> lines;
   std::map<std::string, Seen> seen;
-  for (const json::value& value : members) {
-    if (!value.is_object()) continue;
-    const json::object& m = value.get_object();
-    Seen now{text(m, "state"), text(m, "generation"), {}, 0};
-    const auto before = seen_.find(text(m, "id"));
+  for (const api::Member& m : members) {
+    Seen now{text(m.state), text(m.generation), {}, 0};
+    const auto before = seen_.find(text(m.id));
     if (before == seen_.end()) {
       now.news = is_first_ ? "" : "new";
     } else if (before->second.state != now.state) {
@@ -131,9 +109,9 @@ std::string MembersWatch::next(const json::array& members, bool in_detail) {
     }
     if (!now.news.empty() && now.marked == 0) now.marked = kMarked;
     const bool is_there = now.state == "alive" || now.state == "unconfirmed" || now.state == "suspect";
-    lines.push_back({is_true(m, "self") ? 0 : is_there ? 1 : 2, row_of(m, in_detail, with_flags)});
+    lines.push_back({m.self ? 0 : is_there ? 1 : 2, row_of(m, in_detail, with_flags)});
     lines.back().row.push_back(now.news);
-    seen[text(m, "id")] = std::move(now);
+    seen[text(m.id)] = std::move(now);
   }
   seen_ = std::move(seen);
   is_first_ = false;

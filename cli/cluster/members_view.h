@@ -2,18 +2,14 @@
 #pragma once
 
 #include "base/failure.h"
-
-#include <boost/json/array.hpp>
+#include "node/api/json/objects.h"
 
 #include <map>
 #include <optional>
 #include <regex>
 #include <string>
-#include <string_view>
 
 namespace quorumor {
-
-Fallible<boost::json::array> parse_members(std::string_view text);
 
 // Regular expressions (ECMAScript, without back-references) must match the whole text.
 struct MemberFilter {
@@ -22,14 +18,14 @@ struct MemberFilter {
   std::map<std::string, std::regex> tags;  // by key: a member without that tag does not match
   std::optional<bool> failed{};
 
-  bool matches(const boost::json::object& member) const;
+  bool matches(const api::Member& member) const;
 };
 Fallible<std::regex> parse_regex(const std::string& text, const std::string& option);
-boost::json::array filter_members(const boost::json::array& members, const MemberFilter& filter);
+api::Members filter_members(api::Members members, const MemberFilter& filter);
 
 // NAME STATE ADDRESS ZONE ROLE GENERATION INCARNATION SINCE, this node marked with '*'; in detail, the id and the tags
 // too.
-std::string members_text(const boost::json::array& members, bool in_detail = false);
+std::string members_text(const api::Members& members, bool in_detail = false);
 
 // The same again and again, for somebody who watches: members that are gone come last, and a last column says what has
 // changed at each member, for kMarked tables.
@@ -37,7 +33,7 @@ class MembersWatch {
  public:
   static constexpr int kMarked = 5;
 
-  std::string next(const boost::json::array& members, bool in_detail = false);
+  std::string next(const api::Members& members, bool in_detail = false);
 
  private:
   struct Seen {

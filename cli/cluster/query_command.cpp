@@ -1,7 +1,6 @@
 // `query`: asks members, and prints their answers as they come.
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -21,15 +20,14 @@ struct QueryFlags {
 
 // Members compare values, and evaluate nobody's expression (services/events/selection.h): the values that match are
 // found here.
-Fallible<std::vector<std::string>> matching_values(const boost::json::array& members, const std::string& key,
+Fallible<std::vector<std::string>> matching_values(const api::Members& members, const std::string& key,
                                                    const std::string& expression) {
   BOOST_OUTCOME_TRY(const std::regex wanted, parse_regex(expression, "--tag"));
   std::vector<std::string> out;
-  for (const boost::json::value& member : members) {
-    if (!member.is_object()) continue;
-    const boost::json::value* const value = inner(member.get_object(), "tags").if_contains(key);
-    if (value == nullptr || !value->is_string() || !std::regex_match(text_of(*value), wanted)) continue;
-    out.push_back(text_of(*value));
+  for (const api::Member& member : members) {
+    for (const auto& [name, value] : member.tags) {
+      if (name == key && std::regex_match(value, wanted)) out.push_back(value);
+    }
   }
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
@@ -45,8 +43,7 @@ Fallible<Question> question_of(const QueryFlags& o) {
   out.of.names = o.nodes;
   out.of.wants_acks = !o.no_ack;
   if (o.tags.empty()) return out;
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
-  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
+  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
   for (const std::string& tag : o.tags) {
     const std::size_t equals = tag.find('=');
     if (equals == std::string::npos || equals == 0) {
@@ -59,31 +56,26 @@ Fallible<Question> question_of(const QueryFlags& o) {
 }
 
 // "n2: up 3 days"; further lines of an answer are indented. Empty: there is nothing to say yet.
-std::string answer_line(const boost::json::object& answer) {
-  const std::string status = text(answer, "status");
-  if (status != "answered" && status != "failed") return {};
-  std::string said;
-  if (const auto* payload = answer.if_contains("payload"); payload != nullptr && payload->is_string()) {
-    said = (text(answer, "payload_encoding") == "base64" ? "base64:" : "") + text_of(*payload);
-  }
+std::string answer_line(const api::QueryAnswer& answer) {
+  if (answer.status != "answered" && answer.status != "failed") return {};
+  std::string said = (answer.payload_encoding == "base64" ? "base64:" : "") + answer.payload;
   while (!said.empty() && said.back() == '\n') said.pop_back();
-  std::string out = text(answer, "member") + ": " + (status == "failed" ? "its handler has failed: " : "");
+  std::string out = text(answer.member) + ": " + (answer.status == "failed" ? "its handler has failed: " : "");
   std::size_t from = 0;
   for (std::size_t end = 0; (end = said.find('\n', from)) != std::string::npos; from = end + 1) {
     out += printable(said.substr(from, end - from)) + "\n  ";
   }
   out += printable(said.substr(from)) + "\n";
-  if (is_true(answer, "truncated")) {
+  if (answer.truncated) {
     out += "  [truncated: an answer carries at most " + std::to_string(limits::kAnswer) + " bytes]\n";
   }
   return out;
 }
 
-std::string summary(const boost::json::object& end, std::size_t without_handler) {
-  std::string out = text(end, "answered") + " of " + text(end, "asked") + " answered";
+std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
+  std::string out = text(end.answered) + " of " + text(end.asked) + " answered";
   if (without_handler > 0) out += " (" + std::to_string(without_handler) + " without a handler for it)";
-  const std::string missing = list(end, "no_answer");
-  return out + (inner_array(end, "no_answer").empty() ? "" : "; no answer: " + missing) + "\n";
+  return out + (end.no_answer.empty() ? "" : "; no answer: " + text(end.no_answer)) + "\n";
 }
 
 Fallible<int> query(const QueryFlags& o) {
@@ -92,20 +84,15 @@ Fallible<int> query(const QueryFlags& o) {
   BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
   std::size_t without_handler = 0;
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto line, client.next_line());
-    if (!line) return fail("the agent of " + o.dir + " has ended before the query");
-    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
-    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
-    if (said.contains("error")) return fail(text(said, "error"));
-    const bool is_over = said.contains("asked");
-    without_handler += text(said, "status") == "received" ? 1 : 0;
-    const bool is_nobody = is_over && number(said, "asked") == 0;
-    const std::string shown = is_nobody ? "" : is_over ? summary(said, without_handler) : answer_line(said);
-    if (!print_now(o.json ? *line + "\n" : shown)) return 0;
-    if (is_nobody) return fail("no live member is selected; `quorumor members` lists all");
-    if (!is_over) continue;
+    BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended before the query"));
+    const auto answer = api::from_json<api::QueryAnswer>(line);
+    const auto end = api::from_json<api::QueryEnd>(line);
+    without_handler += answer.status == "received" ? 1 : 0;
+    const std::string shown = end.asked == 0U ? "" : end.asked ? summary(end, without_handler) : answer_line(answer);
+    if (!print_now(o.json ? api::json_text(line) + "\n" : shown)) return 0;
+    if (end.asked == 0U) return fail("no live member is selected; `quorumor members` lists all");
     // Without acknowledgements silence says nothing.
-    return inner_array(said, "no_answer").empty() || o.no_ack ? 0 : 1;
+    if (end.asked) return end.no_answer.empty() || o.no_ack ? 0 : 1;
   }
 }
 

@@ -2,63 +2,46 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
-
-#include "base/names.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <thread>
 
 namespace quorumor {
 namespace {
 
-namespace json = boost::json;
-
 struct SyncOptions {
   std::string dir, name;
   bool json = false;
 };
 
-std::string result_text(const json::object& sync) {
-  const std::string result = text(sync, "result");
-  if (result == "refused") return "refused: " + text(sync, "refusal");
-  if (result == "refused_here") return "refused by this node: " + text(sync, "refusal");
+std::string result_text(const api::Sync& sync) {
+  const std::string result = text(sync.result);
+  if (result == "refused") return "refused: " + text(sync.refusal);
+  if (result == "refused_here") return "refused by this node: " + text(sync.refusal);
   if (result == "no_answer") return "no answer";
   return result == "broken" ? "broken off" : result;
 }
 
-std::string syncs_text(const json::array& syncs) {
+std::string syncs_text(const api::Syncs& all) {
   std::vector<Row> rows;
-  for (const json::value& value : syncs) {
-    if (!value.is_object()) continue;
-    const json::object& s = value.get_object();
-    rows.push_back({format_age(number(s, "ago_ms")), is_null(s, "member") ? text(s, "address") : text(s, "member"),
-                    text(s, "cause"), text(s, "learned"), text(s, "told"), text(s, "rounds"),
-                    format_bytes(number<std::uint64_t>(s, "bytes_in")),
-                    format_bytes(number<std::uint64_t>(s, "bytes_out")), text(s, "took_ms") + " ms", result_text(s)});
+  for (const api::Sync& s : all.syncs) {
+    rows.push_back({format_age(s.ago_ms), text(s.member.value_or(s.address)), text(s.cause), text(s.learned),
+                    text(s.told), text(s.rounds), format_bytes(s.bytes_in), format_bytes(s.bytes_out),
+                    text(s.took_ms) + " ms", result_text(s)});
   }
   if (rows.empty()) return "This node has not synced since it started.\n";
   return render_table({"AGO", "WITH", "CAUSE", "LEARNED", "TOLD", "ROUNDS", "IN", "OUT", "TOOK", "RESULT"}, rows);
 }
 
-Fallible<json::object> ask_syncs(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/syncs"));
-  return parse_status(body);
-}
-
 // Begins a sync, and waits for its report: the agent ends every stream within its own deadlines.
-Fallible<json::object> sync_now(const SyncOptions& o) {
+Fallible<api::Received<api::Sync>> sync_now(const SyncOptions& o) {
   constexpr std::chrono::milliseconds kPause{50};
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "POST", "/v1/sync?name=" + o.name));
-  BOOST_OUTCOME_TRY(const json::object begun, parse_status(body));
+  BOOST_OUTCOME_TRY(const auto begun, ask_for<api::SyncBegun>(o.dir, "/v1/sync?name=" + o.name, "POST"));
   for (;;) {
-    BOOST_OUTCOME_TRY(const json::object all, ask_syncs(o.dir));
-    const json::array& syncs = inner_array(all, "syncs");
-    for (const json::value& sync : syncs) {
-      if (sync.is_object() && text(sync.get_object(), "stream") == text(begun, "stream")) return sync.get_object();
+    BOOST_OUTCOME_TRY(const auto all, ask_for<api::Syncs>(o.dir, "/v1/syncs"));
+    for (const auto& sync : all.syncs) {
+      if (sync.stream == begun.stream) return sync;
     }
     std::this_thread::sleep_for(kPause);
   }
@@ -66,23 +49,20 @@ Fallible<json::object> sync_now(const SyncOptions& o) {
 
 Fallible<int> sync(const SyncOptions& o) {
   if (o.name.empty()) {
-    BOOST_OUTCOME_TRY(const json::object all, ask_syncs(o.dir));
-    return print_all(o.json ? json::serialize(all) + "\n" : syncs_text(inner_array(all, "syncs")));
+    BOOST_OUTCOME_TRY(const auto all, ask_for<api::Syncs>(o.dir, "/v1/syncs"));
+    return print_all(o.json ? api::json_text(all) + "\n" : syncs_text(all));
   }
-  if (!is_valid_name(o.name)) {
-    return misuse("'" + o.name + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
-  }
-  BOOST_OUTCOME_TRY(const json::object done, sync_now(o));
-  const bool is_done = text(done, "result") == "ok";
+  BOOST_OUTCOME_TRYV(check_member_name(o.name));
+  BOOST_OUTCOME_TRY(const auto done, sync_now(o));
+  const bool is_done = done.result == "ok";
   if (o.json || is_done) {
-    const std::string told = "Synced with " + o.name + " in " + text(done, "took_ms") +
-                             " ms: " + text(done, "learned") + " learned, " + text(done, "told") + " told, " +
-                             format_bytes(number<std::uint64_t>(done, "bytes_in")) + " in, " +
-                             format_bytes(number<std::uint64_t>(done, "bytes_out")) + " out.\n";
-    BOOST_OUTCOME_TRYV(print_all(o.json ? json::serialize(done) + "\n" : told));
+    const std::string told = "Synced with " + o.name + " in " + text(done.took_ms) + " ms: " + text(done.learned) +
+                             " learned, " + text(done.told) + " told, " + format_bytes(done.bytes_in) + " in, " +
+                             format_bytes(done.bytes_out) + " out.\n";
+    BOOST_OUTCOME_TRYV(print_all(o.json ? api::json_text(done) + "\n" : told));
     return is_done ? 0 : 1;
   }
-  return fail("no sync with " + o.name + " at " + text(done, "address") + ": " + result_text(done));
+  return fail("no sync with " + o.name + " at " + text(done.address) + ": " + result_text(done));
 }
 
 }  // namespace

@@ -3,8 +3,6 @@
 #include "cli/agent/check_view.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
-#include "cli/client/json_fields.h"
-#include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
@@ -45,9 +43,9 @@ struct MonitorOptions {
 std::string still_missing(const WaitOptions& o) {
   const auto status = ask_status(o.dir);
   if (!status) return status.error().message;
-  if (!is_true(status.value(), "joined")) return "this node has not joined a cluster";
-  const std::int64_t failed = o.state == "alive" ? number(inner(status.value(), "failed"), "alive") : 0;
-  const std::int64_t found = number(inner(status.value(), "counts"), o.state) - failed;
+  if (!status.value().joined) return "this node has not joined a cluster";
+  const std::size_t failed = o.state == "alive" ? status.value().failed.alive : 0;
+  const auto found = static_cast<std::int64_t>(api::value_at(status.value().counts, o.state) - failed);
   if (found >= o.members) return {};
   return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;
 }
@@ -75,40 +73,29 @@ std::string rtt_text(std::int64_t us) {
   return std::to_string(us / 1000) + "." + std::to_string(us % 1000 + 1000).substr(1, 2) + "ms";
 }
 
-std::string rtt_text(const boost::json::object& member) {
-  return is_null(member, "round_trip_us") ? "-" : rtt_text(number(member, "round_trip_us"));
-}
-
-std::string answer_text(const boost::json::object& member) {
-  const std::string path = text(member, "answers");
+std::string answer_text(const api::Member& member) {
+  const std::string path = text(member.answers);
   if (path == "relay") return "by relays only";
   if (path == "tls") return "over TLS only";
   return path == "none" ? "no" : path;
 }
 
 // Everybody that should answer: the others that are not gone.
-Fallible<boost::json::array> others_of(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/members"));
-  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
-  boost::json::array out;
-  for (const boost::json::value& value : members) {
-    if (!value.is_object() || is_true(value.get_object(), "self")) continue;
-    const std::string state = text(value.get_object(), "state");
-    if (state != "left" && state != "evicted") out.push_back(value);
-  }
-  return out;
+Fallible<api::Members> others_of(const std::string& dir) {
+  BOOST_OUTCOME_TRY(auto members, ask_members(dir));
+  std::erase_if(members, [](const api::Member& m) { return m.self || m.state == "left" || m.state == "evicted"; });
+  return members;
 }
 
 Fallible<int> check(const CheckOptions& o) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/keys"));
-  BOOST_OUTCOME_TRY(const auto keys, parse_json(body));
+  BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(o.dir, "/v1/keys"));
   CheckLimits limits = o.limits;
   if (!o.epoch_age.empty()) limits.epoch_age = parse_duration(o.epoch_age);
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(o.dir, error);
   const auto free = error ? std::nullopt : std::optional<std::uint64_t>(space.available);
-  auto findings = find_faults(status, keys.is_object() ? keys.get_object() : boost::json::object{}, free, limits);
+  auto findings = find_faults(status, keys, free, limits);
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   findings.push_back(find_closed_paths(others));
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
@@ -119,20 +106,20 @@ Fallible<int> reachability(const ReachOptions& o) {
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   std::vector<Row> rows;
   std::size_t direct = 0, expected = 0;  // nobody expects an answer of the dead
-  for (const boost::json::value& value : others) {
-    const boost::json::object& m = value.get_object();
-    const bool is_expected = text(m, "state") != "dead";
+  for (const api::Member& m : others) {
+    const bool is_expected = m.state != "dead";
     expected += is_expected ? 1 : 0;
-    direct += is_expected && text(m, "answers") == "direct" ? 1 : 0;
-    rows.push_back({text(m, "name"), text(m, "state"), answer_text(m),
-                    is_null(m, "heard_ms") ? "never" : format_age(number(m, "heard_ms")) + " ago", rtt_text(m)});
+    direct += is_expected && m.answers == "direct" ? 1 : 0;
+    rows.push_back({text(m.name), text(m.state), answer_text(m),
+                    m.heard_ms ? format_age(*m.heard_ms) + " ago" : "never",
+                    m.round_trip_us ? rtt_text(*m.round_trip_us) : "-"});
   }
   std::sort(rows.begin(), rows.end());
   const std::string summary = std::to_string(direct) + " of " + std::to_string(expected) +
                               (expected == 1 ? " member answers" : " members answer") + " this node directly.\n";
   boost::json::object out;
   out["direct"] = direct;
-  out["members"] = others;
+  out["members"] = api::to_json(others);
   const int printed =
       print_answer(o.json,
                    (rows.empty() ? "" : render_table({"NAME", "STATE", "ANSWERS", "HEARD", "RTT"}, rows)) + summary,
@@ -149,21 +136,18 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
   BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto line, client.next_line());
-    if (!line) return fail("the agent of " + o.dir + " has ended");
-    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
-    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
-    const std::string status = text(said, "status"), answer = text(said, "payload");
-    if (said.contains("error")) return fail(text(said, "error"));
-    if (said.contains("asked")) {
-      return fail(number(said, "asked") == 0 ? "no live member '" + o.name + "'; `quorumor members` lists all"
-                                             : o.name + " has not answered");
+    BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
+    if (const auto asked = api::from_json<api::QueryEnd>(line).asked) {
+      return fail(*asked == 0 ? "no live member '" + o.name + "'; `quorumor members` lists all"
+                              : o.name + " has not answered");
     }
+    const auto said = api::from_json<api::QueryAnswer>(line);
+    const std::string status = said.status, answer = text(said.payload);
     if (status == "received") return fail(o.name + " runs a release that does not answer this question");
     if (status == "failed") return fail(o.name + " cannot tell: " + printable(answer));
     if (status != "answered") continue;
-    const std::int64_t us = number(said, "payload");
-    const bool is_time = us >= 0 && us <= 3'600'000'000 && std::to_string(us) == answer;  // an hour at most
+    const std::int64_t us = parse_unsigned<std::uint32_t>(answer).value_or(0);
+    const bool is_time = us <= 3'600'000'000 && std::to_string(us) == answer;  // an hour at most
     if (!is_time) return fail(o.name + " has answered nonsense: " + printable(answer));
     boost::json::object out;
     out["from"] = o.name;
@@ -176,18 +160,18 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
 Fallible<int> rtt(const ReachOptions& o) {
   if (!o.other.empty()) return claimed_rtt(o);
   BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
-  if (is_true(member, "self")) {
+  if (member.self) {
     return fail(o.name + " is this node; `quorumor members --dir " + shell_word(o.dir) + "` lists the others");
   }
-  if (const std::string state = text(member, "state"); state == "dead" || state == "left" || state == "evicted") {
+  if (const std::string state = text(member.state); state == "dead" || state == "left" || state == "evicted") {
     return fail(o.name + " has gone (" + state + "); `quorumor why " + o.name + "` says more");
   }
-  if (is_null(member, "round_trip_us")) {
+  if (!member.round_trip_us) {
     return fail("too few round trips to " + o.name + " are measured yet; a node probes one member a period");
   }
-  const std::int64_t us = number(member, "round_trip_us");
+  const std::int64_t us = *member.round_trip_us;
   boost::json::object out;
-  out["member"] = text(member, "name");
+  out["member"] = text(member.name);
   out["round_trip_us"] = us;
   return print_answer(o.json, rtt_text(us) + "\n", out);
 }
@@ -197,16 +181,11 @@ Fallible<int> monitor(const MonitorOptions& o) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
   BOOST_OUTCOME_TRYV(client.follow("/v1/log"));
   for (;;) {
-    BOOST_OUTCOME_TRY(const auto line, client.next_line());
-    if (!line) return fail("the agent of " + o.dir + " has ended");
-    BOOST_OUTCOME_TRY(const auto value, parse_json(*line));
-    const boost::json::object said = value.is_object() ? value.get_object() : boost::json::object{};
-    if (said.contains("error")) return fail(text(said, "error"));
-    if (parse_log_level(text(said, "level")).value_or(LogLevel::error) < least) continue;
-    std::string level = text(said, "level");
-    level.resize(std::max<std::size_t>(level.size(), 7), ' ');
-    const std::string shown = text(said, "time") + " " + level + " " + printable(text(said, "message"));
-    if (!print_now((o.json ? *line : shown) + "\n")) return 0;
+    BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
+    const auto said = api::from_json<api::LogLine>(line);
+    if (parse_log_level(said.level).value_or(LogLevel::error) < least) continue;
+    const std::string shown = text(said.time) + " " + padded(text(said.level), 7) + " " + printable(text(said.message));
+    if (!print_now((o.json ? api::json_text(line) : shown) + "\n")) return 0;
   }
 }
 

@@ -2,12 +2,12 @@
 // the accusers, the other observers, the window, this node's own probe, and the member's earlier states.
 #pragma once
 
-#include <boost/json/object.hpp>
+#include "node/api/json/objects.h"
 
 #include <string>
 
 namespace quorumor {
 
-std::string why_text(const boost::json::object& why);
+std::string why_text(const api::Why& why);
 
 }  // namespace quorumor

@@ -1,5 +1,4 @@
-#include "cli/client/admin_client.h"
-#include "cli/client/json_fields.h"
+#include "cli/client/asking.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/number_option.h"
@@ -8,9 +7,6 @@
 #include "node/api/json/requests.h"
 #include "pki/authority_directory.h"
 #include "pki/times.h"
-
-#include <boost/json/serialize.hpp>
-#include <boost/json/value.hpp>
 
 #include <chrono>
 #include <cstdio>
@@ -32,14 +28,14 @@ struct KeyOptions {
 };
 
 std::string rotate_body(const KeyOptions& o) {
-  json::object body;
-  if (!o.suite.empty()) body["suite"] = o.suite;
-  if (!o.beta.empty()) body["beta"] = o.beta;
-  if (!o.epsilon.empty()) body["epsilon"] = o.epsilon;
-  if (!o.interval.empty()) body["epoch_interval_min"] = o.interval;
-  if (!o.defense.empty()) body["defense"] = o.defense == "on";
-  if (!o.path_attacker.empty()) body["path_attacker"] = o.path_attacker == "on";
-  return json::serialize(body);
+  api::RotateBody body;
+  if (!o.suite.empty()) body.suite = o.suite;
+  if (!o.beta.empty()) body.beta = o.beta;
+  if (!o.epsilon.empty()) body.epsilon = o.epsilon;
+  if (!o.interval.empty()) body.epoch_interval_min = o.interval;
+  if (!o.defense.empty()) body.defense = o.defense == "on";
+  if (!o.path_attacker.empty()) body.path_attacker = o.path_attacker == "on";
+  return api::json_text(body);
 }
 
 RotationOrder order_of(const KeyOptions& o) {
@@ -52,24 +48,23 @@ RotationOrder order_of(const KeyOptions& o) {
   return out;
 }
 
-std::string rotated_text(const json::object& done, bool kept) {
+std::string rotated_text(const RotationResult& done, bool kept) {
   char seconds[32];
-  const json::value* taken = done.if_contains("seconds");
-  std::snprintf(seconds, sizeof seconds, "%.1f", taken != nullptr && taken->is_double() ? taken->get_double() : 0.0);
-  return "Epoch " + text(done, "epoch") + ": every alive member (" + text(done, "alive") + ") held it after " +
-         seconds + " s; " +
+  std::snprintf(seconds, sizeof seconds, "%.1f", done.seconds);
+  return "Epoch " + text(done.epoch) + ": every alive member (" + text(done.alive) + ") held it after " + seconds +
+         " s; " +
          (kept ? "the older epochs are kept: `quorumor keys retire` retires them.\n"
-               : "epochs up to " + text(done, "retired_through") + " retire by themselves now.\n");
+               : "epochs up to " + text(done.retired_through) + " retire by themselves now.\n");
 }
 
 // What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
 // new key.
-Fallible<void> check_options(const KeyOptions& o, const json::object& keys) {
+Fallible<void> check_options(const KeyOptions& o, const api::Keys& keys) {
   BOOST_OUTCOME_TRY(const auto wanted, parse_rotate(rotate_body(o)));
   if (!wanted.min_interval_s) return success();
-  for (const json::value& epoch : inner_array(keys, "epochs")) {
-    if (!epoch.is_object() || text(epoch.get_object(), "state") != "newest") continue;
-    const auto now = std::chrono::milliseconds(number(epoch.get_object(), "epoch_interval_min_ms"));
+  for (const api::KeyEpoch& epoch : keys.epochs) {
+    if (epoch.state != "newest") continue;
+    const std::chrono::milliseconds now{epoch.epoch_interval_min_ms};
     const std::chrono::seconds next{*wanted.min_interval_s};
     if (next <= 2 * now && now <= 2 * next) continue;
     return misuse("--epoch-interval-min " + o.interval + " is too far from the current " + to_text(Duration(now)) +
@@ -82,12 +77,12 @@ Fallible<int> rotate(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
   BOOST_OUTCOME_TRYV(check_options(o, keys));
   BOOST_OUTCOME_TRY(const auto done, run_rotation(order_of(o)));
-  return print_answer(o.json, rotated_text(done, o.keep), done);
+  return print_answer(o.json, rotated_text(done, o.keep), api::to_object(done));
 }
 
 Fallible<int> list_keys(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
-  return print_answer(o.json, keys_text(keys), keys);
+  return print_answer(o.json, keys_text(keys), keys.source);
 }
 
 // Until Ctrl-C, or until the agent ends.
@@ -95,11 +90,10 @@ Fallible<int> watch_keys(const KeyOptions& o) {
   LiveText live;
   for (;; std::this_thread::sleep_for(std::chrono::seconds{1})) {
     BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
-    const std::string block = o.json ? json::serialize(keys) + "\n" : keys_text(keys);
-    if (o.json) {
-      if (print_answer(true, block, keys) != 0) return 1;
-    } else {
-      live.show(block, block);
+    if (!o.json) {
+      live.show(keys_text(keys), keys_text(keys));
+    } else if (print_answer(true, "", keys.source) != 0) {
+      return 1;
     }
   }
 }
@@ -107,8 +101,7 @@ Fallible<int> watch_keys(const KeyOptions& o) {
 Fallible<int> status(const KeyOptions& o) { return o.watch ? watch_keys(o) : list_keys(o); }
 
 Fallible<int> retire(const KeyOptions& o) {
-  const std::string body = "{\"through\":\"" + std::to_string(o.epoch) + "\"}";
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/retire", body));
+  BOOST_OUTCOME_TRYV(retire_through(o.dir, o.epoch));
   json::object out;
   out["accepted"] = true;
   out["through"] = std::to_string(o.epoch);
@@ -127,34 +120,31 @@ Fallible<int> adopt(const KeyOptions& o) {
                   "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
   }
   BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
-  json::object body;
-  body["chain"] = o.chain;
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", json::serialize(body)));
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(api::AdoptBody{o.chain})));
   const auto timeout = parse_duration(o.timeout).value_or(60s);
   for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
     BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
-    if (text(keys, "chain") == text(before, "chain")) continue;
-    return print_answer(o.json, "This node is on chain " + text(keys, "chain") + " now.\n", keys);
+    if (keys.chain == before.chain) continue;
+    return print_answer(o.json, "This node is on chain " + text(keys.chain) + " now.\n", keys.source);
   }
   return fail("no member that holds chain " + o.chain + " has answered in time; the agent keeps trying for 5 minutes");
 }
 
 // All that an eviction needs but the authority's word. Asked before anything is decided.
 Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& authority) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
-  BOOST_OUTCOME_TRY(const auto parsed, parse_json(body));
-  if (!parsed.is_object() || text(parsed.get_object(), "cluster") != to_hex(authority.cluster())) {
+  BOOST_OUTCOME_TRY(const auto agent, ask_status(o.dir));
+  if (agent.cluster != to_hex(authority.cluster())) {
     return fail(o.authority + " is not the authority of the cluster of the agent in " + o.dir +
                 "; give --authority the right directory");
   }
   BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
-  if (!is_true(keys, "keymaster")) {
+  if (!keys.keymaster) {
     return fail("the agent of " + o.dir + " is not a keymaster, so it cannot rotate; use the directory of a keymaster");
   }
   BOOST_OUTCOME_TRYV(check_options(o, keys));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
-  if (text(parsed.get_object(), "id") == to_hex(id)) {
+  if (agent.id == to_hex(id)) {
     return fail(o.member + " is the node of " + o.dir +
                 " itself, which cannot announce its own revocation; use the directory of another keymaster");
   }
@@ -170,7 +160,7 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
 // True unless the agent shows the member as still in: an answer may be lost, or an order be in force on a full disk.
 bool may_be_revoked(const std::string& dir, const NodeId& id) {
   const auto member = find_member_of(dir, id);
-  return !member || !member.value() || text(*member.value(), "state") == "evicted";
+  return !member || !member.value() || member.value()->state == "evicted";
 }
 
 // Order matters: the new key must not be given to the evicted: the revocation is first and the announcement names it.
@@ -204,16 +194,17 @@ Fallible<int> evict(const KeyOptions& o) {
 
   RotationOrder order = order_of(o);
   order.patient = true;
-  auto done = run_rotation(order);
+  const auto done = run_rotation(order);
   if (!done) return fail(o.member + " is revoked, but the rotation is not finished: " + done.error().message);
-  done.value()["id"] = to_hex(id);
-  return print_answer(o.json, rotated_text(done.value(), o.keep), done.value());
+  json::object out = api::to_object(done.value());
+  out["id"] = to_hex(id);
+  return print_answer(o.json, rotated_text(done.value(), o.keep), out);
 }
 
 std::shared_ptr<KeyOptions> add(CLI::App* c, Chosen& chosen, Fallible<int> (*run)(const KeyOptions&)) {
   auto o = std::make_shared<KeyOptions>();
   add_node_directory(c, o->dir, "The running node's directory")->required();
-  add_node_common(c, o, chosen, run);
+  run_with(c, o, chosen, run);
   return o;
 }
 

@@ -1,7 +1,5 @@
-#include "cli/client/admin_client.h"
+#include "cli/client/asking.h"
 #include "cli/client/embedded_node.h"
-#include "cli/client/json_fields.h"
-#include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/keys/rotation.h"
@@ -9,8 +7,6 @@
 #include "node/api/json/requests.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <algorithm>
 
@@ -48,14 +44,12 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
     const OrderWords given = words_of(record.kind());
     return fail(o.file + " is " + given.noun + "; pass it to `quorumor " + given.command + "`");
   }
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
-  BOOST_OUTCOME_TRY(const auto status, parse_json(body));
-  const bool is_object = status.is_object();
-  if (is_object && text(status.get_object(), "cluster") != to_hex(record.cluster())) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
+  if (status.cluster != to_hex(record.cluster())) {
     constexpr std::size_t kShown = 16;  // digits of a cluster's id
     return fail(o.file + " is for another cluster ('" + record.label + "', " +
                 to_hex(record.cluster()).substr(0, kShown) + ") than that of the agent in " + o.dir + " ('" +
-                text(status.get_object(), "label") + "', " + text(status.get_object(), "cluster").substr(0, kShown) +
+                text(status.label) + "', " + text(status.cluster).substr(0, kShown) +
                 "); check --authority or the shared secret, or use a node of that cluster");
   }
   return record;
@@ -71,7 +65,7 @@ Fallible<int> report(const OrderOptions& o, const AuthorityRecord& record, const
   out["accepted"] = true;
   out["id"] = to_hex(record.id());
   const auto member = find_member_of(o.dir, record.id());
-  const std::string who = member && member.value() ? text(*member.value(), "name") : to_hex(record.id());
+  const std::string who = member && member.value() ? text(member.value()->name) : to_hex(record.id());
   return print_answer(o.json, who + " " + done, out);
 }
 
@@ -83,9 +77,9 @@ Fallible<void> check_effect(const OrderOptions& o, const AuthorityRecord& record
   if (!member) {
     warn("the agent of " + o.dir + " knows no member " + to_hex(record.id()) +
          "; `quorumor members` lists those it knows");
-  } else if (text(*member, "state") != "evicted") {
+  } else if (member->state != "evicted") {
     return fail(
-        o.file + " has no effect: " + text(*member, "name") +
+        o.file + " has no effect: " + text(member->name) +
         " has a newer credential than this revocation covers; write a new one: `quorumor authority revoke --anew`");
   }
   return success();
@@ -110,9 +104,9 @@ Fallible<void> check_generation(const OrderOptions& o, const AuthorityRecord& re
                 "; `quorumor members` lists the members that it knows");
   }
   const std::string ordered = std::to_string(std::get<ForceLeave>(record.what).generation.value);
-  const std::string known = text(*member, "generation");
+  const std::string known = text(member->generation);
   if (ordered == known) return success();
-  return fail(o.file + " is for generation " + ordered + " of " + text(*member, "name") + ", whose newest is " + known +
+  return fail(o.file + " is for generation " + ordered + " of " + text(member->name) + ", whose newest is " + known +
               "; have the authority write it again with --generation " + known);
 }
 
@@ -123,21 +117,18 @@ Fallible<int> force_leave(const OrderOptions& o) {
   return report(o, record, "counts as left here, and every member will hear of it.\n");
 }
 
-bool lists_all(const json::object& of, const std::vector<std::string>& features) {
-  const json::array& held = inner_array(of, "features");
+bool lists_all(const api::Texts& held, const api::Texts& features) {
   return std::all_of(features.begin(), features.end(), [&held](const std::string& name) {
-    return std::any_of(held.begin(), held.end(), [&name](const json::value& one) { return text_of(one) == name; });
+    return std::find(held.begin(), held.end(), name) != held.end();
   });
 }
 
 // The members that lack one of the features, whatever their state: those that are gone are refused when they return.
-Fallible<json::array> members_without(const OrderOptions& o, const std::vector<std::string>& features) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/members"));
-  BOOST_OUTCOME_TRY(const auto members, parse_members(body));
-  json::array out;
-  for (const json::value& value : members) {
-    if (!value.is_object() || text(value.get_object(), "state") == "evicted") continue;
-    if (!lists_all(value.get_object(), features)) out.emplace_back(text(value.get_object(), "name"));
+Fallible<api::Texts> members_without(const OrderOptions& o, const api::Texts& features) {
+  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
+  api::Texts out;
+  for (const api::Member& member : members) {
+    if (member.state != "evicted" && !lists_all(member.features, features)) out.push_back(member.name);
   }
   return out;
 }
@@ -146,29 +137,23 @@ Fallible<int> enable(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::features));
   const std::vector<std::string> features = feature_names(std::get<FeatureOrder>(record.what).features);
   BOOST_OUTCOME_TRY(auto too_old, members_without(o, features));  // first: the order makes all members sign new claims
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(o.dir, "GET", "/v1/status"));
-  BOOST_OUTCOME_TRY(const auto status, parse_json(body));
-  const bool was_on = status.is_object() && lists_all(inner(status.get_object(), "protocol"), features);
+  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
+  const bool was_on = lists_all(status.protocol.value_or(api::Protocol{}).features, features);
   BOOST_OUTCOME_TRYV(hand_in(o, record, o.force ? "/v1/enable?force=true" : "/v1/enable"));
   json::object out;
   out["accepted"] = true;
-  out["features"] = json::array(features.begin(), features.end());
-  out["too_old"] = std::move(too_old);
-  std::string said = was_on ? "Already on: " + list(out, "features") + ".\n"
-                            : "Switched on " + list(out, "features") + " here, and every member will hear of it.\n";
-  if (!inner_array(out, "too_old").empty()) {
-    said += "These members cannot rejoin until they are upgraded: " + list(out, "too_old") + "\n";
-  }
+  out["features"] = api::to_json(features);
+  out["too_old"] = api::to_json(too_old);
+  std::string said = was_on ? "Already on: " + text(features) + ".\n"
+                            : "Switched on " + text(features) + " here, and every member will hear of it.\n";
+  if (!too_old.empty()) said += "These members cannot rejoin until they are upgraded: " + text(too_old) + "\n";
   return print_answer(o.json, said, out);
 }
 
 // A running agent that refuses a credential, and still uses another, goes on with that one at its next start too.
 Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>& before, const std::string& refused) {
-  const auto body = ask_agent(o.dir, "GET", "/v1/status");
-  const auto status = body ? parse_json(body.value()) : Fallible<json::value>(body.error());
-  if (!before || !status || !status.value().is_object() || text(status.value().get_object(), "serial") == refused) {
-    return success();
-  }
+  const auto status = ask_status(o.dir);
+  if (!before || !status || status.value().serial == refused) return success();
   return write_file_atomically(std::filesystem::path(o.dir) / "credential", *before, Privacy::secret);
 }
 
@@ -200,7 +185,7 @@ OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<
   auto o = std::make_shared<OrderOptions>();
   add_node_directory(c, o->dir, "The running node's directory")->required();
   add_path(c, "FILE", o->file, file)->required();
-  add_node_common(c, o, chosen, run);
+  run_with(c, o, chosen, run);
   return *o;  // the command's callback owns it
 }
 

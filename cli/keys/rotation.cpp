@@ -1,11 +1,8 @@
 #include "cli/keys/rotation.h"
 
-#include "cli/client/admin_client.h"
-#include "cli/client/json_fields.h"
+#include "cli/client/asking.h"
 #include "cli/common/table.h"
 #include "pki/files/file.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <unistd.h>
 
@@ -17,53 +14,45 @@
 namespace quorumor {
 namespace {
 
-namespace json = boost::json;
 using Steady = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kPollFirst{10}, kPollMost{100};  // the pause doubles
 constexpr std::chrono::milliseconds kClockStep{5};
 
-const json::object* find_epoch(const json::object& keys, const std::string& epoch) {
-  for (const json::value& e : inner_array(keys, "epochs")) {
-    if (e.is_object() && text(e.get_object(), "epoch") == epoch) return &e.get_object();
+const api::KeyEpoch* find_epoch(const api::Keys& keys, const std::string& epoch) {
+  for (const api::KeyEpoch& e : keys.epochs) {
+    if (e.epoch == epoch) return &e;
   }
   return nullptr;
 }
 
-std::string names_at(const json::object& keys, const char* key) {
-  const std::string names = list(keys, key);
-  return names == "-" ? "" : printable(names);
+// The names between two texts; nothing if there are no names.
+std::string naming(const char* before, const api::Texts& names, const char* after = "") {
+  return names.empty() ? "" : before + printable(text(names)) + after;
 }
 
 // Those that are given no key, and what to do about it; nothing if there are none.
-std::string expired_text(const json::object& keys) {
-  const std::string names = names_at(keys, "expired");
-  if (names.empty()) return "";
-  return "expired credential, so no key is given to: " + names +
-         " (`quorumor authority admit --renew NAME`, then `quorumor node renew` there)";
+std::string expired_text(const api::Keys& keys) {
+  return naming("expired credential, so no key is given to: ", keys.expired,
+                " (`quorumor authority admit --renew NAME`, then `quorumor node renew` there)");
 }
 
-std::string waits_for(const json::object& keys) {
-  const std::string lacking = names_at(keys, "laggards");
-  const std::string unheard = names_at(keys, "unheard");
-  const std::string expired = expired_text(keys);
-  return (lacking.empty() ? "" : "; waits for " + lacking) + (unheard.empty() ? "" : "; not heard yet: " + unheard) +
-         (expired.empty() ? "" : "; " + expired);
+std::string waits_for(const api::Keys& keys) {
+  return naming("; waits for ", keys.laggards) + naming("; not heard yet: ", keys.unheard) +
+         (keys.expired.empty() ? "" : "; ") + expired_text(keys);
 }
 
 class Rotation {
  public:
   explicit Rotation(const RotationOrder& order) : o_(order) {}
 
-  Fallible<json::object> run() {
+  Fallible<RotationResult> run() {
     BOOST_OUTCOME_TRYV(wait_for_interval());
     begun_ = Steady::now();
-    BOOST_OUTCOME_TRY(const auto body, ask_agent(o_.dir, "POST", "/v1/keys/rotate", o_.body));
-    BOOST_OUTCOME_TRY(const auto answer, parse_json(body));
-    if (!answer.is_object()) return fail("the agent's answer is not understood; `quorumor keys status` tells more");
-    epoch_ = text(answer.get_object(), "epoch");
+    BOOST_OUTCOME_TRY(const auto begun, ask_for<api::Rotated>(o_.dir, "/v1/keys/rotate", "POST", o_.body));
+    out_.epoch = begun.epoch;
     BOOST_OUTCOME_TRYV(wait_for_holders());
-    out_["seconds"] = std::chrono::duration<double>(Steady::now() - begun_).count();
+    out_.seconds = std::chrono::duration<double>(Steady::now() - begun_).count();
     if (!o_.keep) {
       BOOST_OUTCOME_TRYV(retire());
     }
@@ -73,12 +62,12 @@ class Rotation {
  private:
   std::string hint() const { return "; see `quorumor keys status --dir " + shell_word(o_.dir) + "`"; }
 
-  Fallible<json::object> look() {
+  Fallible<api::Received<api::Keys>> look() {
     BOOST_OUTCOME_TRY(auto keys, ask_keys(o_.dir));
-    const json::object* own = find_epoch(keys, epoch_);
+    const api::KeyEpoch* own = find_epoch(keys, out_.epoch);
     if (own != nullptr && !o_.quiet) {
-      live_.show(keys_text(keys), "epoch " + epoch_ + ": " + text(*own, "holders") + " of " + text(keys, "alive") +
-                                      " hold it, " + text(*own, "users") + " others use it" + waits_for(keys) + "\n");
+      live_.show(keys_text(keys), "epoch " + out_.epoch + ": " + text(own->holders) + " of " + text(keys.alive) +
+                                      " hold it, " + text(own->users) + " others use it" + waits_for(keys) + "\n");
     }
     return keys;
   }
@@ -86,8 +75,8 @@ class Rotation {
   Fallible<void> wait_for_interval() {
     for (bool said = false;; said = true) {
       BOOST_OUTCOME_TRY(const auto keys, ask_keys(o_.dir));
-      const auto wait = std::chrono::milliseconds(number(keys, "rotation_allowed_in_ms"));
-      if (wait.count() <= 0 || !is_true(keys, "keymaster")) return success();  // the agent says why it refuses
+      const auto wait = std::chrono::milliseconds(keys.rotation_allowed_in_ms);
+      if (wait.count() <= 0 || !keys.keymaster) return success();  // the agent says why it refuses
       const std::string in = format_age(wait.count() + 999);
       if (!o_.patient) {
         return fail("the newest epoch is younger than the cluster's minimum interval; rotate in " + in);
@@ -112,16 +101,14 @@ class Rotation {
     for (auto pause = kPollFirst;; pause = std::min(2 * pause, kPollMost)) {
       std::this_thread::sleep_for(pause);
       BOOST_OUTCOME_TRY(const auto keys, look());
-      const json::object* own = find_epoch(keys, epoch_);
-      if (own == nullptr) return fail("epoch " + epoch_ + " was replaced by another rotation's epoch" + hint());
-      const auto holders = number(*own, "holders");
-      out_["epoch"] = epoch_;
-      out_["holders"] = holders;
-      out_["alive"] = number(keys, "alive");
-      if (holders >= number(keys, "alive")) return success();
+      const api::KeyEpoch* own = find_epoch(keys, out_.epoch);
+      if (own == nullptr) return fail("epoch " + out_.epoch + " was replaced by another rotation's epoch" + hint());
+      out_.holders = own->holders;
+      out_.alive = keys.alive;
+      if (own->holders >= keys.alive) return success();
       if (Steady::now() < give_up) continue;
-      return fail("not every alive member holds epoch " + epoch_ + " in time: " + text(*own, "holders") + " of " +
-                  text(keys, "alive") + waits_for(keys) +
+      return fail("not every alive member holds epoch " + out_.epoch + " in time: " + text(own->holders) + " of " +
+                  text(keys.alive) + waits_for(keys) +
                   ". Members that hold it use it, and no older epoch is retired, so nothing is lost; continue with "
                   "`quorumor keys retire`" +
                   hint());
@@ -131,20 +118,17 @@ class Rotation {
   // Whatever is older than this rotation's epoch and not yet retired. Each member retires it by itself, once enough
   // others have answered under the new key: in a large cluster that takes half a minute, and needs nobody who waits.
   Fallible<void> retire() {
-    const std::uint64_t through = number<std::uint64_t>(out_, "epoch") - 1;
-    out_["retired_through"] = std::to_string(through);
+    const std::uint64_t through = out_.epoch.value() - 1;
+    out_.retired_through = api::U64(through);
     BOOST_OUTCOME_TRY(const auto keys, look());
-    if (number<std::uint64_t>(keys, "retired_floor") >= through) return success();
-    BOOST_OUTCOME_TRYV(
-        ask_agent(o_.dir, "POST", "/v1/keys/retire", "{\"through\":\"" + std::to_string(through) + "\"}"));
-    return success();
+    if (keys.retired_floor.value() >= through) return success();
+    return retire_through(o_.dir, through);
   }
 
   const RotationOrder& o_;
   LiveText live_;
-  std::string epoch_;
   Steady::time_point begun_;
-  json::object out_;
+  RotationResult out_;
 };
 
 }  // namespace
@@ -160,77 +144,57 @@ void LiveText::show(const std::string& block, const std::string& line) {
   static_cast<void>(std::fflush(stdout));
 }
 
-Fallible<json::object> ask_keys(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/keys"));
-  BOOST_OUTCOME_TRY(auto value, parse_json(body));
-  if (!value.is_object())
-    return fail("the agent of " + dir + " gave an unexpected answer; use the same version of quorumor as the agent");
-  return std::move(value.get_object());
+Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir) { return ask_for<api::Keys>(dir, "/v1/keys"); }
+
+Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch) {
+  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/keys/retire", api::json_text(api::RetireBody{std::to_string(epoch)})));
+  return success();
 }
 
-Fallible<json::array> ask_members(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const auto body, ask_agent(dir, "GET", "/v1/members"));
-  BOOST_OUTCOME_TRY(const auto members, parse_json(body));
-  if (members.is_array()) return members.get_array();
-  return fail("the agent of " + dir + " gave an unexpected answer; use the same version of quorumor as the agent");
-}
-
-Fallible<std::optional<json::object>> find_member_of(const std::string& dir, const NodeId& id) {
+Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, const NodeId& id) {
   BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
-  for (const json::value& member : members) {
-    if (member.is_object() && text(member.get_object(), "id") == to_hex(id)) return std::optional(member.get_object());
+  for (const api::Member& member : members) {
+    if (member.id == to_hex(id)) return std::optional(member);
   }
-  return std::optional<json::object>();
+  return std::optional<api::Member>();
 }
 
 Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id) {
   BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
-  for (const json::value& member : members) {
-    if (!member.is_object() || text(member.get_object(), "name") != name) continue;
-    const std::string state = text(member.get_object(), "state"), other = text(member.get_object(), "id");
-    if (other != to_hex(id) && state != "evicted" && state != "left") return other;
+  for (const api::Member& m : members) {
+    if (m.name == name && m.id != to_hex(id) && m.state != "evicted" && m.state != "left") return m.id;
   }
   return std::string();
 }
 
-std::string keys_text(const json::object& keys) {
+std::string keys_text(const api::Keys& keys) {
   std::vector<Row> rows;
-  const std::string alive = text(keys, "alive");
-  for (const json::value& value : inner_array(keys, "epochs")) {
-    if (!value.is_object()) continue;
-    const json::object& e = value.get_object();
-    rows.push_back({text(e, "epoch"), text(e, "state"), format_age(number(e, "age_ms")),
-                    text(e, "holders") + " of " + alive, text(e, "users"), text(e, "suite"), text(e, "signer")});
+  const std::string alive = text(keys.alive);
+  for (const api::KeyEpoch& e : keys.epochs) {
+    rows.push_back({text(e.epoch), text(e.state), format_age(e.age_ms), text(e.holders) + " of " + alive, text(e.users),
+                    text(e.suite), text(e.signer)});
   }
   std::string out = rows.empty()
                         ? "This node holds no epoch yet.\n"
                         : render_table({"EPOCH", "STATE", "AGE", "HELD BY", "USED BY", "SUITE", "SIGNED BY"}, rows);
-  if (!rows.empty()) out += "chain: " + printable(text(keys, "chain")) + "\n";
-  for (const json::value& value : inner_array(keys, "foreign_chains")) {
-    if (!value.is_object()) continue;
-    const json::object& c = value.get_object();
-    out += "another chain, which does not meet this one: " + printable(text(c, "chain")) + ", epoch " +
-           text(c, "epoch") + ", shown by " + printable(list(c, "shown_by")) +
+  if (!rows.empty()) out += "chain: " + printable(text(keys.chain)) + "\n";
+  for (const api::ForeignChain& c : keys.foreign_chains) {
+    out += "another chain, which does not meet this one: " + printable(text(c.chain)) + ", epoch " + text(c.epoch) +
+           ", shown by " + printable(text(c.shown_by)) +
            "\n  `quorumor keys adopt NAME`, at each member of the half that gives way, makes one cluster of both\n";
   }
-  if (const std::string names = names_at(keys, "laggards"); !names.empty()) out += "lacks the newest: " + names + "\n";
-  if (const std::string names = names_at(keys, "unheard"); !names.empty()) {
-    out += "has not told this node yet what it holds: " + names + "\n";
-  }
-  if (const std::string expired = expired_text(keys); !expired.empty()) out += expired + "\n";
-  if (!is_null(keys, "retirement")) {
-    const json::object& r = inner(keys, "retirement");
-    out += "retirement through " + text(r, "through") + " is announced; here it waits for " +
-           (is_true(r, "newer_key") ? "answers under a newer key: " + text(r, "acked") + " of " + text(r, "needed")
-                                    : "a newer key") +
+  out += naming("lacks the newest: ", keys.laggards, "\n");
+  out += naming("has not told this node yet what it holds: ", keys.unheard, "\n");
+  if (!keys.expired.empty()) out += expired_text(keys) + "\n";
+  if (const auto& r = keys.retirement) {
+    out += "retirement through " + text(r->through) + " is announced; here it waits for " +
+           (r->newer_key ? "answers under a newer key: " + text(r->acked) + " of " + text(r->needed) : "a newer key") +
            "\n";
   }
-  if (!is_null(keys, "rotates_in_ms")) {
-    out += "this node rotates by itself in " + format_age(number(keys, "rotates_in_ms")) + "\n";
-  }
+  if (keys.rotates_in_ms) out += "this node rotates by itself in " + format_age(*keys.rotates_in_ms) + "\n";
   return out;
 }
 
-Fallible<json::object> run_rotation(const RotationOrder& order) { return Rotation(order).run(); }
+Fallible<RotationResult> run_rotation(const RotationOrder& order) { return Rotation(order).run(); }
 
 }  // namespace quorumor

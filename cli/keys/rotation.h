@@ -5,8 +5,7 @@
 #include "base/failure.h"
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
-
-#include <boost/json/object.hpp>
+#include "node/api/json/objects.h"
 
 #include <optional>
 #include <string>
@@ -21,16 +20,19 @@ struct RotationOrder {
   bool patient = false;    // wait for the cluster's minimum interval, however long, instead of failing
   Duration timeout = 60s;  // until all members hold the key
 };
-// {"epoch", "holders", "alive", "seconds", "retired_through"}. A failure says in which state the rotation is.
-Fallible<boost::json::object> run_rotation(const RotationOrder& order);
+QUORUMOR_JSON_OBJECT(RotationResult, (api::U64, epoch), (api::Count, holders), (api::Count, alive), (double, seconds),
+                     (api::Omittable<api::U64>, retired_through));
+// A failure says in which state the rotation is.
+Fallible<RotationResult> run_rotation(const RotationOrder& order);
+Fallible<void> retire_through(const std::string& dir, std::uint64_t epoch);
 
 // The agent's answer to GET /v1/keys; keys_text shows it as a table with the lagging members.
-Fallible<boost::json::object> ask_keys(const std::string& dir);
+Fallible<api::Received<api::Keys>> ask_keys(const std::string& dir);
 // The agent's entry for a member; empty if it knows no member with that id.
-Fallible<std::optional<boost::json::object>> find_member_of(const std::string& dir, const NodeId& id);
+Fallible<std::optional<api::Member>> find_member_of(const std::string& dir, const NodeId& id);
 // The id of a live member that has this name, and another id; empty if there is none.
 Fallible<std::string> find_namesake(const std::string& dir, const std::string& name, const NodeId& id);
-std::string keys_text(const boost::json::object& keys);
+std::string keys_text(const api::Keys& keys);
 
 // Shows a changing text: in place on a terminal, else as lines, each line once.
 class LiveText {

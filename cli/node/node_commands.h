@@ -38,9 +38,4 @@ inline void add_passphrase(CLI::App* command, PassphraseSource& into, const std:
            what + " with the passphrase in this systemd credential");
 }
 
-template <class Options, class Run>
-void add_node_common(CLI::App* command, const std::shared_ptr<Options>& o, Chosen& chosen, Run run) {
-  run_with(command, o, chosen, run);
-}
-
 }  // namespace quorumor

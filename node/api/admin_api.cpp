@@ -169,8 +169,7 @@ Reply why(const Context& c, const std::string& member) {
 Reply audit(const Context& c, const std::string& member) {
   const auto e = explain(c, member);
   if (!e) return admin_error(404, e.error().message);
-  const std::string explained = why_json(e.value(), c.runtime.wall_now());
-  return ok(audit_json(explained, c.core.authorities().root(), c.core.certify(e.value().id)));
+  return ok(audit_json(e.value(), c.runtime.wall_now(), c.core.authorities().root(), c.core.certify(e.value().id)));
 }
 
 Reply start_sync(const Context& c, const std::string& member) {
@@ -178,7 +177,7 @@ Reply start_sync(const Context& c, const std::string& member) {
   StreamId stream = 0;
   const auto begin = [&](NodeCore& core, Instant now) { return core.sync(now, e.id, stream); };
   BOOST_OUTCOME_TRYV(c.runtime.command("no sync has begun", begin));
-  return AdminAnswer{202, R"({"stream":")" + std::to_string(stream) + R"("})"};
+  return AdminAnswer{202, api::json_text(api::SyncBegun{api::U64(stream)})};
 }
 
 Reply forget(const Context& c, const std::string& member) {

@@ -1,52 +1,47 @@
 #include "node/api/event_log.h"
 
+#include "base/duration_text.h"
+#include "node/api/json/objects.h"
+#include "node/api/json/requests.h"
 #include "node/io/runtime/boot.h"
-
-#include "node/api/json/answers.h"
-#include "node/api/json/event_json.h"
 #include "pki/files/file.h"
 
-#include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
-
 namespace quorumor {
-
-namespace json = boost::json;
-
 namespace {
 
-json::object cause_json(const Cause& cause) {
-  json::object out;
-  out["kind"] = to_string(cause.kind);
-  out["accusers"] = json::array(cause.accusers.begin(), cause.accusers.end());
-  out["needed"] = cause.needed;
+api::UserEvent user_event_of(const Event& event) {
+  const auto [payload, encoding] = encode_payload(event.payload);
+  api::UserEvent out{.name = event.topic,
+                     .payload = payload,
+                     .payload_encoding = encoding,
+                     .sequence = api::U64(event.sequence.value),
+                     .sent = to_text_ms(event.sent_at),
+                     .ttl_ms = event.ttl.count(),
+                     .mode = event.needs_quorum ? "quorum" : "signed"};
+  if (event.kind == Event::Kind::query) out.mode = "query";
+  if (event.needs_quorum) out.signers = event.signers;
   return out;
 }
 
 }  // namespace
 
 std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) {
-  const bool about_member = event.id != NodeId{};
-  json::object out;
-  out["seq"] = std::to_string(sequence);
-  out["time"] = rfc3339(at);
-  out["event"] = event_name(event.kind);
-  // Every key is always there, null where it does not apply: scripts need not ask which event has which.
-  // Of whoever was refused only the name in its credential is known.
-  const bool is_named = about_member || !event.name.empty();
-  out["member"] = is_named ? json::value(event.name) : json::value(nullptr);
-  out["id"] = about_member ? json::value(to_hex(event.id)) : json::value(nullptr);
-  out["generation"] = about_member ? json::value(std::to_string(event.generation.value)) : json::value(nullptr);
-  out["incarnation"] = about_member ? json::value(std::to_string(event.incarnation.value)) : json::value(nullptr);
-  const bool has_endpoint = event.endpoint.family != Endpoint::Family::none;
-  out["endpoint"] = has_endpoint ? json::value(event.endpoint.to_string()) : json::value(nullptr);
+  using api::only_if;
+  const bool has_id = event.id != NodeId{};  // of a refused node, only the name in its credential is known
   const std::string reason = event_reason(event);
-  out["reason"] = reason.empty() ? json::value(nullptr) : json::value(reason);
-  out["cause"] = event.cause.kind != Cause::Kind::none ? json::value(cause_json(event.cause)) : json::value(nullptr);
-  const bool is_of_application = event.kind == Event::Kind::user_event || event.kind == Event::Kind::query;
-  out["user_event"] = is_of_application ? user_event_json(event) : json::value(nullptr);
-  return json::serialize(out);
+  const Cause& cause = event.cause;
+  api::EventLine out{.seq = api::U64(sequence),
+                     .time = to_text_ms(at),
+                     .event = event_name(event.kind),
+                     .member = only_if(has_id || !event.name.empty(), event.name),
+                     .id = only_if(has_id, to_hex(event.id)),
+                     .generation = only_if(has_id, api::U64(event.generation.value)),
+                     .incarnation = only_if(has_id, api::U64(event.incarnation.value)),
+                     .reason = only_if(!reason.empty(), reason)};
+  if (event.endpoint.family != Endpoint::Family::none) out.endpoint = event.endpoint.to_string();
+  if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
+  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query) out.user_event = user_event_of(event);
+  return api::json_text(out);
 }
 
 std::string renewal_advice(const Subject& self) {

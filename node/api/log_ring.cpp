@@ -1,9 +1,7 @@
 #include "node/api/log_ring.h"
 
-#include "node/api/json/answers.h"
-#include "node/api/json/json_values.h"
-
-#include <boost/json/serialize.hpp>
+#include "base/duration_text.h"
+#include "node/api/json/objects.h"
 
 namespace quorumor {
 
@@ -19,14 +17,8 @@ const char* to_string(LogLevel level) noexcept {
 
 void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string_view message,
                   std::string_view member) {
-  boost::json::object out;
-  out["seq"] = json_u64(newest() + 1);
-  out["time"] = json_text(rfc3339(at));
-  out["level"] = to_string(level);
-  out["event"] = json_text(key);
-  out["message"] = json_text(message);
-  out["member"] = member.empty() ? boost::json::value(nullptr) : boost::json::value(json_text(member));
-  put(boost::json::serialize(out));
+  put(api::json_text(api::LogLine{api::U64(newest() + 1), to_text_ms(at), to_string(level), std::string(key),
+                                  std::string(message), api::only_if(!member.empty(), std::string(member))}));
 }
 
 }  // namespace quorumor

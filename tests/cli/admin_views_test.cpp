@@ -1,17 +1,15 @@
 #include "cli/client/admin_views.h"
 
+#include "cli/client/asking.h"
 #include "cli/cluster/members_view.h"
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
 
 #include <doctest/doctest.h>
 
-#include <boost/json/parse.hpp>
-
 #include <sstream>
 
 using namespace quorumor;
-namespace json = boost::json;
 
 namespace {
 
@@ -24,7 +22,7 @@ const char* const kMembers = R"([
 }  // namespace
 
 TEST_CASE("the table of members") {
-  const auto members = parse_members(kMembers);
+  const auto members = read_answer<api::Members>(kMembers);
   REQUIRE(members);
   CHECK(members_text(members.value()) ==
         "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE\n"
@@ -41,9 +39,10 @@ TEST_CASE("the table of members") {
 
 TEST_CASE("whoever watches the members sees what has changed for a while, and those that are gone last") {
   const auto table = [](const char* a, const char* b, const char* of_b = "1") {
-    return parse_members(R"([{"id": "1", "name": "a", "state": ")" + std::string(a) +
-                         R"("}, {"id": "2", "name": "b", "self": true, "state": "alive"}, {"id": "3", "name": "c",)" +
-                         R"("state": ")" + b + R"(", "generation": ")" + of_b + R"("}])")
+    return read_answer<api::Members>(
+               R"([{"id": "1", "name": "a", "state": ")" + std::string(a) +
+               R"("}, {"id": "2", "name": "b", "self": true, "state": "alive"}, {"id": "3", "name": "c",)" +
+               R"("state": ")" + b + R"(", "generation": ")" + of_b + R"("}])")
         .value();
   };
   const auto news = [](const std::string& text) {  // the first and last word of each line
@@ -61,15 +60,15 @@ TEST_CASE("whoever watches the members sees what has changed for a while, and th
   }
   CHECK(news(watch.next(table("dead", "alive"))) == "NAME:NEWS b*:0s c:0s a:0s ");
   CHECK(news(watch.next(table("dead", "alive", "2"))) == "NAME:NEWS b*:0s c:restarted a:0s ");
-  CHECK(news(watch.next(parse_members("[]").value())) == "NAME:NEWS ");
+  CHECK(news(watch.next(read_answer<api::Members>("[]").value())) == "NAME:NEWS ");
   CHECK(news(watch.next(table("alive", "alive"))) == "NAME:NEWS b*:new a:new c:new ");
 }
 
 TEST_CASE("members are chosen by state, zone, role, and by regular expressions that match name and tags as a whole") {
-  const auto members = parse_members(kMembers).value();
+  const auto members = read_answer<api::Members>(kMembers).value();
   const auto left = [&members](const MemberFilter& filter) {
     std::string names;
-    for (const json::value& m : filter_members(members, filter)) names += std::string(m.at("name").as_string()) + " ";
+    for (const api::Member& m : filter_members(members, filter)) names += m.name + " ";
     return names;
   };
   const auto regex = [](const char* text) { return parse_regex(text, "--name").value(); };
@@ -99,16 +98,17 @@ TEST_CASE("no text of a member keeps a regular expression busy, and no expressio
 }
 
 TEST_CASE("what is missing or of another type does not crash a command") {
-  const auto members = parse_members(R"([{}, 3, {"name": 5, "endpoints": "x", "since_ms": "y", "self": 1}])");
+  const auto members =
+      read_answer<api::Members>(R"([{}, 3, {"name": 5, "endpoints": "x", "since_ms": "y", "self": 1}])");
   REQUIRE(members);
   CHECK(members_text(members.value()) ==
         "NAME  STATE  ADDRESS  ZONE  ROLE  GENERATION  INCARNATION  SINCE\n"
         "-     -      -        -     -     -           -            0s\n"
         "5     -      -        -     -     -           -            0s\n");
-  CHECK(!status_text(json::object{}).empty());
-  CHECK(!parse_members("{}"));
-  CHECK(!parse_members("["));
-  CHECK(!parse_status("[]"));
+  CHECK(!status_text({}).empty());
+  CHECK(!read_answer<api::Members>("{}"));
+  CHECK(!read_answer<api::Members>("["));
+  CHECK(!read_answer<api::Status>("[]"));
 }
 
 TEST_CASE("the status of a real agent") {
@@ -125,7 +125,7 @@ TEST_CASE("the status of a real agent") {
   s.version = "1.0";
   s.uptime = 61s;
   s.not_after = wall_from_seconds(86'400);
-  const auto object = parse_status(status_json(s));
+  const auto object = read_answer<api::Status>(status_json(s));
   REQUIRE(object);
   const std::string text = status_text(object.value());
   for (const char* part :
@@ -137,7 +137,7 @@ TEST_CASE("the status of a real agent") {
   s.stats.quorum = {3, 1, 0, false};
   s.now = wall_from_seconds(90'000);
   s.stats.joined = false;
-  const std::string worse = status_text(parse_status(status_json(s)).value());
+  const std::string worse = status_text(read_answer<api::Status>(status_json(s)).value());
   for (const char* part :
        {"not joined", "no liar is tolerated: one accuser is enough; no quorum", "EXPIRED at 1970-01-02"}) {
     CAPTURE(part);
@@ -147,7 +147,7 @@ TEST_CASE("the status of a real agent") {
 
 TEST_CASE("the status tells of a disk that fails, or has failed, and of no other") {
   StatusView s;
-  const auto shown = [&s] { return status_text(parse_status(status_json(s)).value()); };
+  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
   CHECK(shown().find("disk") == std::string::npos);
   s.disk.last = DiskTrouble::Last{"cannot write /n1/ring", wall_from_seconds(60)};
   CHECK(shown().find("disk        writes again; failed last at 1970-01-01T00:01:00.000Z: cannot write /n1/ring\n") !=
@@ -159,7 +159,7 @@ TEST_CASE("the status tells of a disk that fails, or has failed, and of no other
 
 TEST_CASE("the status tells of a view, and of a table without room for all members, and else of neither") {
   StatusView s;
-  const auto shown = [&s] { return status_text(parse_status(status_json(s)).value()); };
+  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
   CHECK(shown().find("view") == std::string::npos);
   CHECK(shown().find("room") == std::string::npos);
   s.stats.view = 44;
@@ -186,7 +186,7 @@ TEST_CASE("the status says plainly how many liars are tolerated") {
     CAPTURE(c.line);
     StatusView s;
     s.stats.quorum = c.quorum;
-    CHECK(status_text(parse_status(status_json(s)).value()).find(c.line) != std::string::npos);
+    CHECK(status_text(read_answer<api::Status>(status_json(s)).value()).find(c.line) != std::string::npos);
   }
 }
 

@@ -25,9 +25,12 @@ struct Told {
   std::optional<std::uint64_t> disk_free = 5'000'000'000;
   CheckLimits limits;
 
+  std::vector<CheckResult> findings() const {
+    return find_faults(api::from_json<api::Status>(status), api::from_json<api::Keys>(keys), disk_free, limits);
+  }
   std::string faults() const {
     std::string out;
-    for (const CheckResult& f : find_faults(status, keys, disk_free, limits)) out += f.is_well ? "" : f.subject + " ";
+    for (const CheckResult& f : findings()) out += f.is_well ? "" : f.subject + " ";
     return out;
   }
 };
@@ -37,7 +40,7 @@ struct Told {
 TEST_CASE("check: a node that is well") {
   const Told told;
   CHECK(told.faults().empty());
-  const auto findings = find_faults(told.status, told.keys, told.disk_free, told.limits);
+  const auto findings = told.findings();
   CHECK(is_all_well(findings));
   CHECK(findings_text(findings) ==
         "ok      quorum      2 of 3 observers must agree on a death\n"
@@ -106,7 +109,7 @@ TEST_CASE("check: a firewall around this node is its fault, one between two memb
   for (const Case& c : cases) {
     CAPTURE(c.members);
     const json::value members = json::parse(c.members);
-    const CheckResult found = find_closed_paths(members.as_array());
+    const CheckResult found = find_closed_paths(api::from_json<api::Members>(members));
     CHECK(found.is_well == c.is_well);
     CHECK(found.text.rfind(c.says, 0) == 0);
   }
@@ -115,7 +118,7 @@ TEST_CASE("check: a firewall around this node is its fault, one between two memb
 TEST_CASE("check: faults stand first, and an answer without any field is all faults rather than a crash") {
   Told told;
   told.status["health"] = 7;
-  const std::string text = findings_text(find_faults(told.status, told.keys, told.disk_free, told.limits));
+  const std::string text = findings_text(told.findings());
   CHECK(text.rfind("FAILED  health      7 (0 best, 7 worst)\n", 0) == 0);
   CHECK_FALSE(is_all_well(find_faults({}, {}, std::nullopt, {})));
 }

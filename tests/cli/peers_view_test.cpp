@@ -20,10 +20,12 @@ PeerView peer(std::string_view name, std::uint8_t id) {
 }
 ChannelUse& use(PeerView& of, Channel channel) { return of.channels[static_cast<std::size_t>(channel)]; }
 
-json::object answer(std::initializer_list<PeerView> peers) {
+using Answer = api::Received<api::Peers>;
+
+Answer answer(std::initializer_list<PeerView> peers) {
   PeersJson out;
   for (const PeerView& p : peers) out.add(p);
-  return json::parse(std::move(out).finish()).as_object();
+  return api::from_json<Answer>(json::parse(std::move(out).finish()));
 }
 
 }  // namespace
@@ -34,7 +36,7 @@ TEST_CASE("peers: those that were refused most come first, with unused channels 
   use(busy, Channel::frames) = {900, 0, 0.5};
   use(loud, Channel::frames) = {400, 7, 1.0};
   use(loud, Channel::hints) = {12, 3, 0.25};
-  const json::object all = answer({quiet, loud, busy});
+  const json::object all = answer({quiet, loud, busy}).source;
   const json::array& peers = all.at("peers").as_array();
   REQUIRE(peers.size() == 3);
   CHECK(peers[0].at("name") == "n2");
@@ -51,7 +53,7 @@ TEST_CASE("peers: two answers become rates, and counters may wrap between them")
   use(before, Channel::frames) = {0xffff'fff0U, 5, 0.5};
   use(now, Channel::frames) = {184, 25, 1.0};
   use(now, Channel::hints) = {12, 4, 0.25};
-  const json::object first = answer({before}), second = answer({now});
+  const Answer first = answer({before}), second = answer({now});
   CHECK(peers_text(first, second, 2) ==
         "NAME  FRAMES/S  BUDGET  REFUSED/S  REFUSED  BY CHANNEL\n"
         "n2    100       100%    12         29       frames 25, hints 4\n");
@@ -65,7 +67,7 @@ TEST_CASE("peers: a member that has passed on forged records is named, until its
   PeerView forger = peer("n2", 2);
   for (const double share : {0.2, 0.0}) {
     use(forger, Channel::forgeries) = {1, 0, share};
-    const json::object now = answer({forger});
+    const Answer now = answer({forger});
     for (const std::string& shown : {peers_text(now, now, 1), peer_text(now, now, 1)}) {
       CHECK((shown.find("n2 has passed on forged records") != std::string::npos) == (share > 0));
     }
@@ -73,12 +75,12 @@ TEST_CASE("peers: a member that has passed on forged records is named, until its
 }
 
 TEST_CASE("peers: one member by its id") {
-  const json::object both = answer({peer("n1", 1), peer("n2", 2)});
-  json::object one = both;
+  const Answer both = answer({peer("n1", 1), peer("n2", 2)});
+  Answer one = both;
   CHECK(keep_peer(one, "02020202020202020202020202020202"));
-  REQUIRE(one.at("peers").as_array().size() == 1);
-  CHECK(one.at("peers").as_array()[0].at("name") == "n2");
-  json::object none = both;
+  REQUIRE(one.source.at("peers").as_array().size() == 1);
+  CHECK(one.source.at("peers").as_array()[0].at("name") == "n2");
+  Answer none = both;
   CHECK_FALSE(keep_peer(none, "03030303030303030303030303030303"));
   CHECK(peer_text(none, none, 1).empty());
 }
@@ -92,8 +94,8 @@ TEST_CASE("peers: a member that is new in the second answer, and one that has us
 }
 
 TEST_CASE("peers: what is missing or of another type does not crash a command") {
-  const json::object odd =
-      json::parse(R"({"peers": [3, {}, {"name": 5, "channels": {"frames": 3, "x": {"used": "y"}}}]})").as_object();
+  const Answer odd = api::from_json<Answer>(
+      json::parse(R"({"peers": [3, {}, {"name": 5, "channels": {"frames": 3, "x": {"used": "y"}}}]})"));
   CHECK(!peers_text(odd, odd, 1).empty());
   CHECK(!peers_text({}, odd, 1).empty());
   CHECK(peers_text(odd, {}, 1) == "NAME  FRAMES/S  BUDGET  REFUSED/S  REFUSED  BY CHANNEL\n");

@@ -1,6 +1,6 @@
 #include "cli/cluster/why_view.h"
 
-#include "cli/client/admin_views.h"
+#include "cli/client/asking.h"
 #include "node/api/json/answers.h"
 #include "node/api/why_samples.h"
 
@@ -11,7 +11,7 @@ using namespace quorumor;
 namespace {
 
 std::string shown(const Explanation& e) {
-  return why_text(parse_status(why_json(e, wall_from_millis(1'709'208'060'042))).value());
+  return why_text(read_answer<api::Why>(why_json(e, wall_from_millis(1'709'208'060'042))).value());
 }
 
 void has(const std::string& text, const std::string& part) {
@@ -114,12 +114,12 @@ TEST_CASE("what varies: probes, weights, the defense, the quorum") {
 
 TEST_CASE("what is missing or of another type does not crash it, and nothing moves the cursor") {
   CHECK(!why_text({}).empty());
-  const auto odd = parse_status(
+  const auto odd = read_answer<api::Why>(
       R"({"name": 5, "history": [3, {}], "accusers": [3, {"ranks": [1, {}]}], "silent_observers": "x",
           "muted": [{}, 1], "window": {}, "last_probe": 3, "missing": [1, {}], "phi": "x", "may_declare": null})");
   REQUIRE(odd);
   CHECK(!why_text(odd.value()).empty());
-  const auto hostile = parse_status(
+  const auto hostile = read_answer<api::Why>(
       R"({"name": "a\u001b[2J", "state": "suspect", "missing": ["\u001b[2J"], "history": [{"reason": "\u001b[2J"}]})");
   REQUIRE(hostile);
   CHECK(why_text(hostile.value()).find('\x1b') == std::string::npos);

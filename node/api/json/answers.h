@@ -1,9 +1,10 @@
-// Builds the admin API's answers from the node's own types.
+// Builds the admin API's answers (objects.h) from the node's own types.
 #pragma once
 
 #include "crypto/identity/credential.h"
 #include "crypto/primitives/secret_memory.h"
 #include "membership/parts/stats.h"
+#include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
 #include "node/core/core.h"
 #include "node/core/explanation.h"
@@ -14,8 +15,6 @@
 #include "services/sync/session_log.h"
 #include "wire/tags.h"
 
-#include <boost/json/value.hpp>
-
 #include <deque>
 #include <functional>
 #include <optional>
@@ -25,8 +24,6 @@
 
 namespace quorumor {
 
-// "2026-01-31T23:59:59.042Z". Requires: 1970 to 9999.
-std::string rfc3339(WallTime time);
 const char* message_name(std::size_t kind) noexcept;  // "ping", ...; requires: less than kMessageKinds
 
 std::string error_json(std::string_view message);
@@ -101,12 +98,7 @@ class PeersJson {
   std::string finish() &&;
 
  private:
-  struct Row {
-    std::uint64_t refused = 0;
-    double share = 0;
-    boost::json::value json;
-  };
-  std::vector<Row> rows_;
+  api::Peers all_;
 };
 
 // The newest first.
@@ -114,8 +106,8 @@ std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now);
 
 // `at`: the wall clock at explanation.at.
 std::string why_json(const Explanation& explanation, WallTime at);
-// `why`: a result of why_json. The certificate's reader checks it with the authority's key.
-std::string audit_json(const std::string& why, const PublicKey& authority, Bytes certificate);
+// The certificate's reader checks it with the authority's key.
+std::string audit_json(const Explanation& explanation, WallTime at, const PublicKey& authority, Bytes certificate);
 // One line that suggests the most similar existing name.
 std::string no_such_member(std::string_view name, const std::vector<std::string>& names);
 

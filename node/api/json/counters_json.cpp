@@ -1,7 +1,6 @@
 #include "node/api/json/counters_json.h"
 
 #include "node/api/json/answers.h"
-#include "node/api/json/json_values.h"
 
 namespace quorumor {
 
@@ -9,25 +8,42 @@ namespace json = boost::json;
 
 namespace {
 
+json::value json_u64(std::uint64_t value) { return api::to_json(api::U64(value)); }
+
+constexpr std::array<const char*, kMessageKinds> kMessageNames = {"ping",      "ack",   "nack", "relay",
+                                                                  "relayed",   "hint",  "want", "epoch_key_request",
+                                                                  "epoch_key", "answer"};
+
 json::object messages_json(const std::array<std::uint64_t, kMessageKinds>& counts) {
   json::object out;
   for (std::size_t i = 0; i < kMessageKinds; ++i) out[message_name(i)] = json_u64(counts[i]);
   return out;
 }
 
+json::object drops_json(const Counters& c) {
+  json::object out;
+  for (std::size_t i = 0; i < kDropReasons; ++i) out[to_string(static_cast<DropReason>(i))] = json_u64(c.dropped[i]);
+  return out;
+}
+
+json::object refusals_json(const Counters& c) {
+  json::object announcements_refused;
+  for (std::size_t i = 0; i < kAnnouncementRefusals; ++i) {
+    announcements_refused[to_string(static_cast<AnnouncementRefusal>(i))] = json_u64(c.announcements_refused[i]);
+  }
+  return announcements_refused;
+}
+
 }  // namespace
 
 json::object counters_json(const Counters& c) {
-  json::object dropped;
-  for (std::size_t i = 0; i < kDropReasons; ++i)
-    dropped[to_string(static_cast<DropReason>(i))] = json_u64(c.dropped[i]);
   json::object out;
   out["datagrams_in"] = json_u64(c.datagrams_in);
   out["datagrams_out"] = json_u64(c.datagrams_out);
   out["bytes_in"] = json_u64(c.bytes_in);
   out["bytes_out"] = json_u64(c.bytes_out);
   out["gossip_bytes_out"] = json_u64(c.gossip_bytes_out);
-  out["dropped"] = std::move(dropped);
+  out["dropped"] = drops_json(c);
   out["messages_in"] = messages_json(c.messages_in);
   out["messages_out"] = messages_json(c.messages_out);
   out["introductions_in"] = json_u64(c.introductions_in);
@@ -44,11 +60,7 @@ json::object counters_json(const Counters& c) {
   out["signature_checks"] = json_u64(c.signature_checks);
   out["announcements_accepted"] = json_u64(c.announcements_accepted);
   out["chains_left"] = json_u64(c.chains_left);
-  json::object announcements_refused;
-  for (std::size_t i = 0; i < kAnnouncementRefusals; ++i) {
-    announcements_refused[to_string(static_cast<AnnouncementRefusal>(i))] = json_u64(c.announcements_refused[i]);
-  }
-  out["announcements_refused"] = std::move(announcements_refused);
+  out["announcements_refused"] = refusals_json(c);
   out["keys_requested"] = json_u64(c.keys_requested);
   out["keys_taken"] = json_u64(c.keys_taken);
   out["keys_given"] = json_u64(c.keys_given);
@@ -85,7 +97,37 @@ json::object counters_json(const Counters& c) {
   out["events_over_quota"] = json_u64(c.events_over_quota);
   out["events_wanted"] = json_u64(c.events_wanted);
   out["events_recovered"] = json_u64(c.events_recovered);
+  out["frames_too_old"] = json_u64(c.frames_too_old);
+  out["unknown_rumors"] = json_u64(c.unknown_rumors);
+  out["unknown_messages"] = json_u64(c.unknown_messages);
+  out["unknown_stream_frames"] = json_u64(c.unknown_stream_frames);
+  out["unknown_fields"] = json_u64(c.unknown_fields);
   return out;
 }
+
+json::object counters_json(const DriverCounters& c, json::object out) {
+  out["datagrams_lost"] = json_u64(c.datagrams_lost);
+  out["datagrams_unsent"] = json_u64(c.datagrams_unsent);
+  out["streams_accepted"] = json_u64(c.streams_accepted);
+  out["streams_refused"] = json_u64(c.streams_refused);
+  out["streams_displaced"] = json_u64(c.streams_displaced);
+  out["streams_over_rate"] = json_u64(c.streams_over_rate);
+  out["streams_undialled"] = json_u64(c.streams_undialled);
+  out["accept_failures"] = json_u64(c.accept_failures);
+  out["write_failures"] = json_u64(c.write_failures);
+  out["events_refused"] = json_u64(c.events_refused);
+  return out;
+}
+
+json::object counters_json(const HandlerCounters& c) {
+  json::object out;
+  out["runs"] = json_u64(c.runs);
+  out["failures"] = json_u64(c.failures);
+  out["timeouts"] = json_u64(c.timeouts);
+  out["events_dropped"] = json_u64(c.dropped);
+  return out;
+}
+
+const char* message_name(std::size_t kind) noexcept { return kMessageNames[kind]; }
 
 }  // namespace quorumor

@@ -10,9 +10,13 @@
 #include <chrono>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace quorumor {
+
+// A payload as a JSON string, and its encoding: "text" if it is printable, otherwise "base64".
+std::pair<std::string, std::string> encode_payload(Bytes payload);
 
 // Accepts an empty body or {}.
 Fallible<void> parse_empty(std::string_view body);

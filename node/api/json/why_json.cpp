@@ -1,181 +1,93 @@
-#include "node/api/json/answers.h"
-
+// The answers of GET /v1/why and GET /v1/audit.
+#include "base/duration_text.h"
 #include "base/suggest.h"
 #include "membership/table/precedence.h"
-#include "node/api/json/json_values.h"
-#include "node/io/runtime/event_name.h"
-
-#include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
+#include "node/api/json/answers.h"
 
 namespace quorumor {
-
-namespace json = boost::json;
-
 namespace {
 
-class Writer {
- public:
-  explicit Writer(WallTime at) : at_(at) {}
+using api::only_if;
+using api::to_ms;
+using api::U64;
 
-  void age(json::object& out, const std::string& key, std::optional<Duration> age) const {
-    if (!age) {
-      out[key] = nullptr;
-      out[key + "_ms"] = nullptr;
-      return;
-    }
-    out[key] = json_text(rfc3339(at_ - std::chrono::duration_cast<std::chrono::milliseconds>(*age)));
-    out[key + "_ms"] = to_ms(*age);
-  }
+std::string time_before(WallTime at, Duration age) { return to_text_ms(at - std::chrono::milliseconds(to_ms(age))); }
 
-  json::array history(const Explanation& e) const {
-    json::array all;
-    for (const Explanation::Past& p : e.history) {
-      json::object out;
-      age(out, "time", p.age);
-      out["state"] = to_string(p.state);
-      out["reason"] = json_text(p.reason);
-      all.push_back(std::move(out));
-    }
-    return all;
-  }
-
-  json::array accusers(const Explanation& e) const {
-    json::array all;
-    for (const Explanation::Accuser& a : e.accusers) {
-      json::object out;
-      out["id"] = json_text(to_hex(a.id));
-      out["name"] = json_text(a.name);
-      out["self"] = a.self;
-      out["generation"] = json_u64(a.generation.value);
-      json::array ranks;
-      for (const Explanation::Rank& r : a.ranks) {
-        json::object rank;
-        rank["epoch"] = json_u64(r.epoch.value);
-        rank["rank"] = r.rank ? json::value(*r.rank) : json::value(nullptr);
-        ranks.push_back(std::move(rank));
-      }
-      out["ranks"] = std::move(ranks);
-      age(out, "heard", a.heard);
-      out["counts"] = a.weight == Weight::counts;
-      out["why_not"] = a.weight == Weight::counts ? json::value(nullptr) : json::value(to_string(a.weight));
-      out["muted"] = a.muted;
-      out["refuted"] = a.refuted;
-      all.push_back(std::move(out));
-    }
-    return all;
-  }
-
-  json::value window(const Explanation& e) const {
-    if (!e.window) return nullptr;
-    json::object out;
-    age(out, "began", e.window->began);
-    age(out, "ends", -e.window->ends_in);  // ends_ms is negative while it is still to come
-    out["over"] = e.window->over;
-    out["deferrals"] = e.window->deferrals;
-    out["deferrals_most"] = Doubt::kDeferralsMost;
-    return out;
-  }
-
- private:
-  WallTime at_;
-};
-
-json::array silent_json(const Explanation& e) {
-  json::array all;
-  for (const Explanation::Observer& o : e.silent) {
-    json::object out;
-    out["id"] = json_text(to_hex(o.id));
-    out["name"] = json_text(o.name);
-    out["state"] = to_string(o.state);
-    out["self"] = o.self;
-    all.push_back(std::move(out));
-  }
-  return all;
+std::optional<std::string> time_before(WallTime at, std::optional<Duration> age) {
+  return age ? std::optional(time_before(at, *age)) : std::nullopt;
 }
 
-json::array muted_json(const Explanation& e) {
-  json::array all;
-  for (const Explanation::Muted& m : e.muted) {
-    json::object out;
-    out["id"] = json_text(to_hex(m.id));
-    out["name"] = json_text(m.name);
-    out["refuted"] = m.refuted;
-    all.push_back(std::move(out));
-  }
-  return all;
+api::Accuser accuser_of(const Explanation::Accuser& a, WallTime at) {
+  return {.id = to_hex(a.id),
+          .name = a.name,
+          .self = a.self,
+          .generation = U64(a.generation.value),
+          .ranks = api::list_of(a.ranks,
+                                [](const Explanation::Rank& r) {
+                                  return api::Rank{U64(r.epoch.value), r.rank};
+                                }),
+          .heard = time_before(at, a.heard),
+          .heard_ms = to_ms(a.heard),
+          .counts = a.weight == Weight::counts,
+          .why_not = only_if(a.weight != Weight::counts, to_string(a.weight)),
+          .muted = a.muted,
+          .refuted = a.refuted};
 }
 
-json::array shared_json(const Explanation& e) {
-  json::array all;
-  for (const Explanation::SharedAddress& shared : e.shared_addresses) {
-    json::object out;
-    out["address"] = json_text(shared.endpoint.to_string());
-    out["id"] = json_text(to_hex(shared.id));
-    out["name"] = json_text(shared.name);
-    all.push_back(std::move(out));
-  }
-  return all;
+api::Window window_of(const Explanation::Window& window, WallTime at) {
+  return {.began = time_before(at, window.began),
+          .began_ms = to_ms(window.began),
+          .ends = time_before(at, -window.ends_in),
+          .ends_ms = to_ms(-window.ends_in),
+          .over = window.over,
+          .deferrals = window.deferrals,
+          .deferrals_most = Doubt::kDeferralsMost};
 }
 
-json::object verdict_json(const Explanation& e) {
-  json::object out;
-  out["counting"] = e.tally.counting;
-  out["needed"] = e.tally.needed;
-  out["suspected"] = e.tally.suspected;
-  out["condemned"] = e.tally.condemned;
-  out["quorum"] = e.tally.quorum;
+api::Why why_of(const Explanation& e, WallTime at) {
+  const api::LastProbe probe{to_string(e.probe), time_before(at, e.probe_ended), to_ms(e.probe_ended)};
+  api::Why out{.id = to_hex(e.id),
+               .name = e.name,
+               .self = e.self,
+               .state = state_name(e.state, e.met),
+               .failed = e.failed,
+               .lapsed = e.lapsed,
+               .since = time_before(at, e.since),
+               .since_ms = to_ms(e.since),
+               .serial = only_if(e.has_claim, U64(e.coordinate.serial.value)),
+               .generation = only_if(e.has_claim, U64(e.coordinate.generation.value)),
+               .incarnation = only_if(e.has_claim, U64(e.coordinate.incarnation.value)),
+               .defense = e.defended,
+               .tally = {e.tally.counting, e.tally.needed, e.tally.suspected, e.tally.condemned, e.tally.quorum},
+               .last_look = probe,
+               .last_probe = probe,
+               .last_heard = time_before(at, e.last_heard),
+               .last_heard_ms = to_ms(e.last_heard),
+               .round_trip_us = api::to_us(e.round_trip),
+               .phi = {e.phi},
+               .may_declare = {e.may_declare, e.may_judge, e.synced_with, e.syncs_needed},
+               .refutations = only_if(e.self, U64(e.refutations)),
+               .missing = e.missing};
+  for (const auto& p : e.history) {
+    out.history.push_back({time_before(at, p.age), to_ms(p.age), to_string(p.state), p.reason});
+  }
+  for (const auto& a : e.accusers) out.accusers.push_back(accuser_of(a, at));
+  for (const auto& o : e.silent) out.silent_observers.push_back({to_hex(o.id), o.name, to_string(o.state), o.self});
+  for (const auto& m : e.muted) out.muted.push_back({to_hex(m.id), m.name, m.refuted});
+  if (e.window) out.window = window_of(*e.window, at);
+  for (const auto& s : e.shared_addresses) {
+    out.shared_addresses.push_back({s.endpoint.to_string(), to_hex(s.id), s.name});
+  }
   return out;
 }
 
 }  // namespace
 
-std::string why_json(const Explanation& e, WallTime at) {
-  const Writer write(at);
-  json::object out;
-  out["id"] = json_text(to_hex(e.id));
-  out["name"] = json_text(e.name);
-  out["self"] = e.self;
-  out["state"] = state_name(e.state, e.met);
-  out["failed"] = e.failed;
-  out["lapsed"] = e.lapsed;
-  write.age(out, "since", e.since);
-  out["serial"] = e.has_claim ? json::value(json_u64(e.coordinate.serial.value)) : json::value(nullptr);
-  out["generation"] = e.has_claim ? json::value(json_u64(e.coordinate.generation.value)) : json::value(nullptr);
-  out["incarnation"] = e.has_claim ? json::value(json_u64(e.coordinate.incarnation.value)) : json::value(nullptr);
-  out["history"] = write.history(e);
-  out["defense"] = e.defended;
-  out["accusers"] = write.accusers(e);
-  out["tally"] = verdict_json(e);
-  out["silent_observers"] = silent_json(e);
-  out["muted"] = muted_json(e);
-  out["window"] = write.window(e);
-  json::object probe;
-  probe["result"] = to_string(e.probe);
-  write.age(probe, "ended", e.probe_ended);
-  out["last_look"] = probe;  // the name in release ca616dc
-  out["last_probe"] = std::move(probe);
-  write.age(out, "last_heard", e.last_heard);
-  out["round_trip_us"] = e.round_trip ? json::value(to_us(*e.round_trip)) : json::value(nullptr);
-  out["phi"] = json_hundredths(e.phi);
-  out["shared_addresses"] = shared_json(e);
-  json::object declare;
-  declare["allowed"] = e.may_declare;
-  declare["may_judge"] = e.may_judge;
-  declare["synced_with"] = e.synced_with;
-  declare["needed"] = e.syncs_needed;
-  out["may_declare"] = std::move(declare);
-  out["refutations"] = e.self ? json::value(json_u64(e.refutations)) : json::value(nullptr);
-  json::array missing;
-  for (const std::string& m : e.missing) missing.push_back(json_text(m));
-  out["missing"] = std::move(missing);
-  return json::serialize(out);
-}
+std::string why_json(const Explanation& explanation, WallTime at) { return api::json_text(why_of(explanation, at)); }
 
-std::string audit_json(const std::string& why, const PublicKey& authority, Bytes certificate) {
-  return R"({"authority":")" + to_hex(authority) + R"(","certificate":)" +
-         (certificate.empty() ? "null" : '"' + to_hex(certificate) + '"') + R"(,"why":)" + why + "}";
+std::string audit_json(const Explanation& explanation, WallTime at, const PublicKey& authority, Bytes certificate) {
+  return api::json_text(
+      api::Audit{to_hex(authority), only_if(!certificate.empty(), to_hex(certificate)), why_of(explanation, at)});
 }
 
 std::string no_such_member(std::string_view name, const std::vector<std::string>& names) {

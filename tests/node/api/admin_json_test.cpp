@@ -38,12 +38,6 @@ MemberView view(unsigned char n, std::string_view name, MemberState state) {
 
 }  // namespace
 
-TEST_CASE("times are RFC 3339 with milliseconds, in UTC") {
-  CHECK(rfc3339(wall_from_millis(0)) == "1970-01-01T00:00:00.000Z");
-  CHECK(rfc3339(wall_from_millis(1'709'208'000'042)) == "2024-02-29T12:00:00.042Z");
-  CHECK(rfc3339(wall_from_millis(253'402'300'799'999)) == "9999-12-31T23:59:59.999Z");
-}
-
 TEST_CASE("a member has every key, its u64 values as strings") {
   const std::vector<Endpoint> endpoints = {Endpoint::v4(127, 0, 0, 1, 7947), Endpoint::v4(10, 0, 0, 1, 80)};
   MemberView m = view(0xab, "n1", MemberState::suspect);

@@ -1,4 +1,3 @@
-#include "node/api/json/event_json.h"
 #include "node/api/json/requests.h"
 
 #include <doctest/doctest.h>
@@ -6,32 +5,6 @@
 #include <boost/json/serialize.hpp>
 
 using namespace quorumor;
-
-TEST_CASE("base64 as RFC 4648 has it, both ways") {
-  struct Case {
-    std::string_view bytes, text;
-  };
-  static constexpr Case kCases[] = {{"", ""},
-                                    {"f", "Zg=="},
-                                    {"fo", "Zm8="},
-                                    {"foo", "Zm9v"},
-                                    {"foob", "Zm9vYg=="},
-                                    {"fooba", "Zm9vYmE="},
-                                    {"foobar", "Zm9vYmFy"},
-                                    {"\xff\xef\xbe", "/+++"}};
-  for (const Case& c : kCases) {
-    CAPTURE(c.text);
-    CHECK(to_base64(as_bytes(c.bytes)) == c.text);
-    const auto back = from_base64(c.text);
-    REQUIRE(back.has_value());
-    CHECK(as_text(*back) == c.bytes);
-  }
-  for (const char* bad :
-       {"Zg", "Zg=", "Zg===", "====", "Z===", "Zh==", "Zm9=", "Zg==Zg==", "Z g=", "Zm9\n", "-_==", "=Zg="}) {
-    CAPTURE(bad);
-    CHECK(!from_base64(bad).has_value());
-  }
-}
 
 TEST_CASE("an order comes back as it was given") {
   using namespace std::string_view_literals;

@@ -1,0 +1,120 @@
+// The answers that list members, peers, syncs and the replies to a query.
+#include "node/api/json/answers.h"
+
+#include "membership/table/precedence.h"
+#include "node/api/json/requests.h"
+#include "wire/refusal_name.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+using api::only_if;
+using api::U64;
+
+const char* result_of(const SyncReport& sync) noexcept {
+  if (sync.succeeded) return "ok";
+  if (sync.refusal) return sync.refused_here ? "refused_here" : "refused";
+  return sync.peer == NodeId{} ? "no_answer" : "broken";
+}
+
+const char* status_word(AnswerStatus status) noexcept {
+  switch (status) {
+    case AnswerStatus::received: return "received";
+    case AnswerStatus::working: return "working";
+    case AnswerStatus::answered: return "answered";
+    case AnswerStatus::failed: return "failed";
+  }
+  return "?";
+}
+
+}  // namespace
+
+std::string error_json(std::string_view message) { return api::json_text(api::Error{std::string(message)}); }
+
+void MembersJson::add(const MemberView& member) {
+  if (member.state == MemberState::unknown) return;
+  const auto credential = decode_credential(member.credential);
+  const Tags tags = decode_tags(member.metadata);
+  if (out_.size() > 1) out_ += ',';
+  out_ += api::json_text(api::Member{.id = to_hex(member.id),
+                                     .name = std::string(member.name),
+                                     .state = state_name(member.state, member.met),
+                                     .generation = U64(member.at.generation.value),
+                                     .incarnation = U64(member.at.incarnation.value),
+                                     .endpoints = member.endpoints == nullptr
+                                                      ? api::Texts{}
+                                                      : api::list_of(*member.endpoints, &Endpoint::to_string),
+                                     .zone = std::string(member.zone),
+                                     .roles = credential ? credential.value().roles : api::Texts{},
+                                     .tags = {tags.begin(), tags.end()},
+                                     .self = member.self,
+                                     .lapsed = member.lapsed,
+                                     .failed = member.failed,
+                                     .since_ms = api::to_ms(now_ - member.since),
+                                     .answers = only_if(!member.self, to_string(member.answers)),
+                                     .heard_ms = api::to_ms(member.heard),
+                                     .phi = {member.phi},
+                                     .round_trip_us = api::to_us(member.round_trip),
+                                     .protocol = only_if(member.protocol != 0, member.protocol),
+                                     .release = std::string(member.release),
+                                     .features = feature_names(member.features)});
+}
+
+std::string MembersJson::finish() && { return std::move(out_) + ']'; }
+
+void PeersJson::add(const PeerView& peer) {
+  api::Peer& out = all_.peers.emplace_back();
+  out.name = peer.name;
+  out.id = to_hex(peer.id);
+  out.used = peer.channels[static_cast<std::size_t>(Channel::frames)].used;
+  for (std::size_t i = 0; i < kChannels; ++i) {
+    const ChannelUse& use = peer.channels[i];
+    if (use.used == 0 && use.refused == 0) continue;
+    out.channels.emplace_back(to_string(static_cast<Channel>(i)), api::Use{use.used, use.refused, {use.share}});
+    out.refused += use.refused;
+    out.share.value = std::max(out.share.value, use.share);
+  }
+}
+
+std::string PeersJson::finish() && {
+  std::stable_sort(all_.peers.begin(), all_.peers.end(), [](const api::Peer& a, const api::Peer& b) {
+    return a.refused != b.refused ? a.refused > b.refused : a.share.value > b.share.value;
+  });
+  return api::json_text(all_);
+}
+
+std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now) {
+  api::Syncs out;
+  for (auto sync = syncs.rbegin(); sync != syncs.rend(); ++sync) {
+    const bool is_met = sync->peer != NodeId{};
+    out.syncs.push_back({{.stream = U64(sync->stream),
+                          .cause = to_string(sync->cause),
+                          .member = only_if(is_met, sync->name),
+                          .id = only_if(is_met, to_hex(sync->peer)),
+                          .address = sync->endpoint.to_string(),
+                          .ago_ms = api::to_ms(now - sync->ended),
+                          .took_ms = api::to_ms(sync->ended - sync->began),
+                          .bytes_in = sync->bytes_in,
+                          .bytes_out = sync->bytes_out,
+                          .told = sync->told,
+                          .learned = sync->learned,
+                          .rounds = sync->rounds,
+                          .result = result_of(*sync)}});
+    if (sync->refusal) out.syncs.back().refusal = refusal_name(*sync->refusal);
+  }
+  return api::json_text(out);
+}
+
+void AnswerLines::add(const QueryNews& news) {
+  if (news.is_over) {
+    end();
+    put(api::json_text(api::QueryEnd{news.asked, news.asked - news.missing.size(), news.missing}));
+    return;
+  }
+  const auto [payload, encoding] = encode_payload(news.payload);
+  put(api::json_text(api::QueryAnswer{news.member, status_word(news.status), payload, encoding, news.is_truncated}));
+}
+
+}  // namespace quorumor

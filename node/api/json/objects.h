@@ -1,0 +1,191 @@
+// The JSON objects of the admin API. The agent and the CLI both write and read them through these descriptions
+// (described.h). Released fields keep their names, types and order.
+//
+// Times are RFC 3339 with milliseconds. An optional field is null where it does not apply, or is missing from the
+// answers of an older agent.
+#pragma once
+
+#include "base/time.h"
+#include "node/api/json/described.h"
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+
+namespace quorumor::api {
+
+using Count = std::size_t;
+using Integer = std::int64_t;
+using Text = std::string;
+using Texts = std::vector<Text>;
+using TextMap = std::map<Text, Text>;
+using TextsMap = std::map<Text, Texts>;
+using std::optional;
+using std::vector;
+
+inline Integer to_ms(Duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); }
+inline Integer to_us(Duration time) { return std::chrono::duration_cast<std::chrono::microseconds>(time).count(); }
+template <class Time>
+optional<Integer> to_ms(optional<Time> time) {
+  return time ? optional(to_ms(*time)) : std::nullopt;
+}
+template <class Time>
+optional<Integer> to_us(optional<Time> time) {
+  return time ? optional(to_us(*time)) : std::nullopt;
+}
+
+// The body of a failed request, and the last line of a stream that ends early.
+QUORUMOR_JSON_OBJECT(Error, (optional<Text>, error));
+
+// --- GET /v1/status ---
+
+QUORUMOR_JSON_OBJECT(Census, (Count, members), (bool, knows_enough), (bool, may_judge));
+QUORUMOR_JSON_OBJECT(Failed, (Count, members), (Count, alive));
+// Whether this node can declare a member dead, and if not, why and what to do.
+QUORUMOR_JSON_OBJECT(Deaths, (bool, allowed), (optional<Text>, reason), (optional<Text>, message));
+// `failure`: the probability that an epoch's draw of observers fails some member.
+QUORUMOR_JSON_OBJECT(Observers, (Count, n), (Count, m), (Count, k), (Count, tolerated), (bool, quorum),
+                     (double, failure), (double, failure_on_path));
+// The counters that the CLI reads. The agent writes all counters from their tables (counters_json).
+QUORUMOR_JSON_OBJECT(Traffic, (U64, datagrams_in), (U64, datagrams_out), (U64, bytes_in), (U64, bytes_out),
+                     (Keyed<U64>, dropped));
+QUORUMOR_JSON_OBJECT(Driver, (U64, datagrams_lost), (U64, datagrams_unsent), (Count, streams_open));
+QUORUMOR_JSON_OBJECT(Protocol, (Count, min), (Count, max), (Texts, features), (Count, members_protocol_1));
+QUORUMOR_JSON_OBJECT(DiskFailure, (Text, time), (Text, message));
+QUORUMOR_JSON_OBJECT(Disk, (bool, failing), (Omittable<DiskFailure>, last_failure));
+QUORUMOR_JSON_OBJECT(ClockWarning, (Text, time), (Integer, age_ms), (Text, message));
+QUORUMOR_JSON_OBJECT(AddressConflict, (Text, silent), (Text, other), (Text, address));
+QUORUMOR_JSON_OBJECT(Seed, (Text, address), (optional<Text>, member), (bool, self), (Count, pending),
+                     (optional<Text>, failure), (optional<Text>, failed_at));
+QUORUMOR_JSON_OBJECT(Expiry, (Text, not_after), (Text, warning), (Integer, days_left));
+QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
+QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
+                     (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
+                     (Integer, health), (bool, often_accused), (Keyed<Count>, counts), (optional<Census>, census),
+                     (Failed, failed), (optional<Count>, keymasters_alive), (optional<Text>, rotation_problem),
+                     (optional<Deaths>, declares_deaths), (optional<bool>, holds_all_members), (Count, view),
+                     (Observers, observers), (Received<Traffic>, counters), (optional<Protocol>, protocol),
+                     (Received<Driver>, driver), (Disk, disk), (boost::json::value, handlers),
+                     (optional<ClockWarning>, clock_warning), (Count, queued_rumors), (Count, foreign_chains),
+                     (vector<AddressConflict>, address_conflicts), (vector<Received<Seed>>, seeds), (Texts, listening),
+                     (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
+                     (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
+                     (Texts, standby_authorities), (KeyMemory, key_memory));
+
+// --- POST /v1/renew ---
+
+QUORUMOR_JSON_OBJECT(Renewed, (U64, serial), (Text, zone), (Texts, roles), (Expiry, credential));
+
+// --- GET /v1/members ---
+
+QUORUMOR_JSON_OBJECT(Member, (Text, id), (Text, name), (Text, state), (U64, generation), (U64, incarnation),
+                     (Texts, endpoints), (Text, zone), (Texts, roles), (Keyed<Text>, tags), (bool, self),
+                     (bool, lapsed), (bool, failed), (Integer, since_ms), (optional<Text>, answers),
+                     (optional<Integer>, heard_ms), (Hundredths, phi), (optional<Integer>, round_trip_us),
+                     (optional<Count>, protocol), (Text, release), (Texts, features));
+using Members = vector<Received<Member>>;
+
+// --- GET /v1/peers ---
+
+// `used` and `refused` count since this process knows the member, and wrap. `share` is the part of a burst that is used
+// up now, 0 to 1.
+QUORUMOR_JSON_OBJECT(Use, (std::uint32_t, used), (std::uint32_t, refused), (Hundredths, share));
+// `used` counts frames, `refused` is the sum and `share` the maximum over all channels. Unused channels are left out.
+QUORUMOR_JSON_OBJECT(Peer, (Text, name), (Text, id), (std::uint32_t, used), (std::uint64_t, refused),
+                     (Hundredths, share), (Keyed<Use>, channels));
+QUORUMOR_JSON_OBJECT(Peers, (vector<Received<Peer>>, peers));
+
+// --- GET /v1/syncs and POST /v1/sync ---
+
+// `member` and `id` are null if the other end has not authenticated. `result` is "ok"; "refused" by the other end or
+// "refused_here" by this node, with the reason in `refusal`; "no_answer" if the other end has not authenticated; or
+// "broken" if the stream ended early or took too long.
+QUORUMOR_JSON_OBJECT(Sync, (U64, stream), (Text, cause), (optional<Text>, member), (optional<Text>, id),
+                     (Text, address), (Integer, ago_ms), (Integer, took_ms), (std::uint64_t, bytes_in),
+                     (std::uint64_t, bytes_out), (Count, told), (Count, learned), (Count, rounds), (Text, result),
+                     (optional<Text>, refusal));
+QUORUMOR_JSON_OBJECT(SyncBegun, (U64, stream));
+QUORUMOR_JSON_OBJECT(Syncs, (vector<Received<Sync>>, syncs));
+
+// --- GET /v1/why and /v1/audit (node/core/explanation.h) ---
+
+// Every time is given twice: `x` as wall time, to compare with other machines' logs, and `x_ms` as an age, which clock
+// changes do not affect.
+QUORUMOR_JSON_OBJECT(Past, (Text, time), (Integer, time_ms), (Text, state), (Text, reason));
+QUORUMOR_JSON_OBJECT(Rank, (U64, epoch), (optional<unsigned>, rank));
+QUORUMOR_JSON_OBJECT(Accuser, (Text, id), (Text, name), (bool, self), (U64, generation), (vector<Rank>, ranks),
+                     (Text, heard), (Integer, heard_ms), (bool, counts), (optional<Text>, why_not), (bool, muted),
+                     (Count, refuted));
+QUORUMOR_JSON_OBJECT(Tally, (Count, counting), (Count, needed), (bool, suspected), (bool, condemned), (bool, quorum));
+QUORUMOR_JSON_OBJECT(SilentObserver, (Text, id), (Text, name), (Text, state), (bool, self));
+QUORUMOR_JSON_OBJECT(Muted, (Text, id), (Text, name), (Count, refuted));
+// `ends_ms` is negative while the end is still to come.
+QUORUMOR_JSON_OBJECT(Window, (Text, began), (Integer, began_ms), (Text, ends), (Integer, ends_ms), (bool, over),
+                     (Count, deferrals), (Count, deferrals_most));
+QUORUMOR_JSON_OBJECT(LastProbe, (Text, result), (optional<Text>, ended), (optional<Integer>, ended_ms));
+QUORUMOR_JSON_OBJECT(SharedAddress, (Text, address), (Text, id), (Text, name));
+QUORUMOR_JSON_OBJECT(MayDeclare, (bool, allowed), (optional<bool>, may_judge), (Count, synced_with), (Count, needed));
+// `last_look` repeats `last_probe` under its name in release ca616dc.
+QUORUMOR_JSON_OBJECT(Why, (Text, id), (Text, name), (bool, self), (Text, state), (bool, failed), (bool, lapsed),
+                     (Text, since), (Integer, since_ms), (optional<U64>, serial), (optional<U64>, generation),
+                     (optional<U64>, incarnation), (vector<Past>, history), (bool, defense),
+                     (vector<Accuser>, accusers), (Tally, tally), (vector<SilentObserver>, silent_observers),
+                     (vector<Muted>, muted), (optional<Window>, window), (LastProbe, last_look),
+                     (LastProbe, last_probe), (optional<Text>, last_heard), (optional<Integer>, last_heard_ms),
+                     (optional<Integer>, round_trip_us), (Hundredths, phi), (vector<SharedAddress>, shared_addresses),
+                     (MayDeclare, may_declare), (optional<U64>, refutations), (Texts, missing));
+QUORUMOR_JSON_OBJECT(Audit, (Text, authority), (optional<Text>, certificate), (Why, why));
+
+// --- GET /v1/keys and POST /v1/keys/rotate; they never contain a key ---
+
+// `state` is "newest", "live", "retired", or "announced" if this node has no key for it yet.
+QUORUMOR_JSON_OBJECT(KeyEpoch, (U64, epoch), (Text, commitment), (Text, state), (Text, signed_at), (Integer, age_ms),
+                     (Text, signer), (Text, suite), (Text, beta), (Text, epsilon), (bool, defense),
+                     (bool, path_attacker), (Integer, epoch_interval_min_ms), (Count, holders), (Count, users));
+QUORUMOR_JSON_OBJECT(Retirement, (U64, through), (Text, signer), (bool, newer_key), (Count, acked), (Count, needed));
+QUORUMOR_JSON_OBJECT(ForeignChain, (Text, chain), (U64, epoch), (Texts, shown_by));
+// `laggards` state an older epoch, `unheard` have stated none to this node, and `expired` are those of both lists whose
+// credential has expired.
+QUORUMOR_JSON_OBJECT(Keys, (vector<KeyEpoch>, epochs), (Count, alive), (bool, keymaster), (U64, retired_floor),
+                     (optional<Retirement>, retirement), (Text, chain), (vector<ForeignChain>, foreign_chains),
+                     (optional<Integer>, rotates_in_ms), (Integer, rotation_allowed_in_ms), (Texts, laggards),
+                     (Texts, unheard), (Texts, expired));
+QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
+
+// --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
+
+// A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum" or "query".
+QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_encoding), (U64, sequence), (Text, sent),
+                     (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers));
+QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
+// Every key is always there, so that scripts need not ask which event has which.
+QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
+                     (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
+                     (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event));
+QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
+                     (optional<Text>, member));
+// GET /v1/history: the lines that both streams still hold.
+QUORUMOR_JSON_OBJECT(History, (vector<boost::json::value>, events), (vector<boost::json::value>, log));
+// `status` is "received", "working", "answered" or "failed".
+QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
+                     (bool, truncated));
+QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
+
+// --- request bodies; requests.cpp says which fields are required ---
+
+QUORUMOR_JSON_OBJECT(JoinBody, (Omittable<Texts>, endpoints));
+QUORUMOR_JSON_OBJECT(EventBody, (Omittable<Text>, name), (Omittable<Text>, payload),
+                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, ttl_ms), (Omittable<bool>, quorum));
+QUORUMOR_JSON_OBJECT(QueryBody, (Omittable<Text>, name), (Omittable<Text>, payload),
+                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, timeout_ms), (Omittable<Texts>, nodes),
+                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks));
+QUORUMOR_JSON_OBJECT(TagsBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_));
+QUORUMOR_JSON_OBJECT(OrderBody, (Omittable<Text>, record), (Omittable<boost::json::value>, endorsements));
+// The values are written as in a configuration file.
+QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, beta), (Omittable<Text>, epsilon),
+                     (Omittable<Text>, epoch_interval_min), (Omittable<bool>, defense),
+                     (Omittable<bool>, path_attacker));
+QUORUMOR_JSON_OBJECT(RetireBody, (Omittable<Text>, through));
+QUORUMOR_JSON_OBJECT(AdoptBody, (Omittable<Text>, chain));
+
+}  // namespace quorumor::api

@@ -1,0 +1,230 @@
+#include "node/api/json/requests.h"
+
+#include "base/base64.h"
+#include "base/utf8.h"
+#include "crypto/identity/authorities.h"
+#include "node/api/address.h"
+#include "node/api/cluster_options.h"
+#include "node/api/json/objects.h"
+
+#include <boost/json/parse.hpp>
+
+#include <charconv>
+
+namespace quorumor {
+namespace {
+
+using api::Omittable;
+
+constexpr const char* kTtlRule = "must be a whole number of milliseconds from 1 to 3600000";
+
+// The body's size limit and the parser's depth limit refuse huge or deep documents.
+Fallible<boost::json::object> parse_body_object(std::string_view body) {
+  boost::system::error_code error;
+  boost::json::value value = boost::json::parse(body, error);
+  if (error) return misuse("the body is not JSON: " + error.message());
+  if (!value.is_object()) return misuse("the body is not a JSON object");
+  return std::move(value.get_object());
+}
+
+// What a field of this type must be, for a value that is something else.
+template <class T>
+const char* type_rule(const Omittable<T>& /*field*/, const boost::json::value& given) {
+  if (std::same_as<T, bool>) return "must be true or false";
+  if (std::same_as<T, api::Text>) return "must be a string";
+  if (std::same_as<T, api::Integer>) return kTtlRule;
+  return api::IsKeyed<T> && !given.is_object() ? "must be an object" : "must have lists of strings";
+}
+
+// Reads a body strictly, and fails with one of the two messages. Without `wrong_type`, the message names the field.
+template <class Body>
+Fallible<Body> parse_body(std::string_view body, const std::string& unknown_key, const std::string& wrong_type = {}) {
+  BOOST_OUTCOME_TRY(const boost::json::object object, parse_body_object(body));
+  Body out;
+  std::size_t known = 0;
+  std::string problem;
+  Body::each_field(out, [&](std::string_view name, auto& field) {
+    const boost::json::value* const given = object.if_contains(name);
+    known += given != nullptr ? 1 : 0;
+    if (given == nullptr || api::read_json(*given, field) || !problem.empty()) return;
+    problem = wrong_type.empty() ? '"' + std::string(name) + "\" " + type_rule(field, *given) : wrong_type;
+  });
+  if (known != object.size()) return misuse(unknown_key);
+  if (!problem.empty()) return misuse(problem);
+  return out;
+}
+
+// Reads the name and the payload, which events and queries have in common.
+template <class Body, class Out>
+Fallible<void> read_message(const Body& body, Out& out) {
+  out.name = body.name.value_or("");
+  if (out.name.empty()) return misuse("\"name\" is missing: the event's name, 1 to 64 characters of [a-z0-9._-]");
+  const std::string payload = body.payload.value_or(""), encoding = body.payload_encoding.value_or("text");
+  if (encoding != "text" && encoding != "base64") return misuse("\"payload_encoding\" must be \"text\" or \"base64\"");
+  auto bytes = encoding == "text" ? to_vector(as_bytes(payload)) : decode_base64(payload);
+  if (!bytes) return misuse("\"payload\" is not base64 (RFC 4648, padded)");
+  out.payload = std::move(*bytes);
+  return success();
+}
+
+bool is_ttl(std::chrono::milliseconds time) { return time >= kEventTtlMin && time <= kEventTtlMax; }
+
+// Empty if the text is not hexadecimal.
+ByteVector hex_bytes(const std::string& digits) { return from_hex(digits).value_or(ByteVector{}); }
+
+}  // namespace
+
+std::pair<std::string, std::string> encode_payload(Bytes payload) {
+  if (is_printable_utf8(as_text(payload))) return {std::string(as_text(payload)), "text"};
+  return {encode_base64(payload), "base64"};
+}
+
+Fallible<void> parse_empty(std::string_view body) {
+  if (body.empty()) return success();
+  BOOST_OUTCOME_TRY(const boost::json::object object, parse_body_object(body));
+  if (!object.empty()) return misuse("this request takes no body");
+  return success();
+}
+
+Fallible<std::vector<std::string>> parse_join(std::string_view body) {
+  const char* const form = "\"endpoints\" must be an array of \"HOST:PORT\"";
+  BOOST_OUTCOME_TRY(auto given,
+                    parse_body<api::JoinBody>(body, "unknown key in the body; only \"endpoints\" is known", form));
+  if (!given.endpoints) return misuse(form);
+  if (given.endpoints->empty() || given.endpoints->size() > kJoinEndpointsMax) {
+    return misuse("\"endpoints\" must hold 1 to " + std::to_string(kJoinEndpointsMax) + " addresses");
+  }
+  for (std::string& address : *given.endpoints) {
+    BOOST_OUTCOME_TRY(address, complete_address(address, "endpoint"));
+  }
+  return std::move(*given.endpoints);
+}
+
+Fallible<EventOrder> parse_event(std::string_view body) {
+  const char* const unknown =
+      R"(unknown key in the body; known are "name", "payload", "payload_encoding", "ttl_ms" and "quorum")";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::EventBody>(body, unknown));
+  EventOrder out;
+  BOOST_OUTCOME_TRYV(read_message(given, out));
+  if (given.ttl_ms) out.ttl = std::chrono::milliseconds(*given.ttl_ms);
+  if (!is_ttl(out.ttl)) return misuse(std::string("\"ttl_ms\" ") + kTtlRule);
+  out.needs_quorum = given.quorum.value_or(false);
+  return out;
+}
+
+std::string event_order_json(const EventOrder& order) {
+  const auto [payload, encoding] = encode_payload(order.payload);
+  api::EventBody out{order.name, payload, encoding, order.ttl.count()};
+  if (order.needs_quorum) out.quorum = true;
+  return api::json_text(out);
+}
+
+Fallible<Question> parse_question(std::string_view body) {
+  const char* const unknown =
+      "unknown key in the body; known are name, payload, payload_encoding, timeout_ms, nodes, tags, acks";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::QueryBody>(body, unknown));
+  Question out;
+  out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
+  if (given.timeout_ms) out.timeout = std::chrono::milliseconds(*given.timeout_ms);
+  if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
+  BOOST_OUTCOME_TRYV(read_message(given, out));
+  return out;
+}
+
+std::string question_json(const Question& question) {
+  const auto [payload, encoding] = encode_payload(question.payload);
+  return api::json_text(api::QueryBody{question.name, payload, encoding, question.timeout.count(), question.of.names,
+                                       question.of.tags, question.of.wants_acks});
+}
+
+Fallible<TagChanges> parse_tag_changes(std::string_view body) {
+  const char* const form =
+      R"(the body must be {"set": {"KEY": "VALUE", ...}, "delete": ["KEY", ...]}, or one of the two)";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::TagsBody>(body, form, form));
+  if (!given.set && !given.delete_) return misuse(form);
+  TagChanges out;
+  for (const std::string& key : given.delete_.value_or(api::Texts{})) out[key] = std::nullopt;
+  for (const auto& [key, value] : given.set.value_or(api::TextMap{})) out[key] = value;
+  return out;
+}
+
+std::string tag_changes_json(const TagChanges& changes) {
+  api::TextMap set;
+  api::Texts gone;
+  for (const auto& [key, value] : changes) {
+    if (value) set[key] = *value;
+    if (!value) gone.push_back(key);
+  }
+  return api::json_text(api::TagsBody{set, gone});
+}
+
+Fallible<AuthorityOrder> parse_order(std::string_view body) {
+  const char* const form =
+      R"(the body must be {"record": "HEX"}, what `quorumor authority revoke` signed, and perhaps "endorsements")";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::OrderBody>(body, form, form));
+  if (!given.record) return misuse(form);
+  AuthorityOrder out{hex_bytes(*given.record)};
+  if (out.record.empty()) return misuse("\"record\" is not hexadecimal");
+  if (!given.endorsements) return out;
+  const boost::json::array* const list = given.endorsements->if_array();
+  if (list == nullptr || list->empty() || list->size() > kEndorsedMax) {
+    return misuse("\"endorsements\" must be an array of 1 to " + std::to_string(kEndorsedMax) +
+                  " strings of hexadecimal");
+  }
+  for (const boost::json::value& each : *list) {
+    out.endorsements.push_back(hex_bytes(api::from_json<api::Text>(each)));
+    if (!each.is_string() || out.endorsements.back().empty()) return misuse("an endorsement is not hexadecimal");
+  }
+  return out;
+}
+
+std::string order_json(const AuthorityOrder& order) {
+  api::OrderBody out{to_hex(order.record)};
+  const auto endorsements = api::list_of(order.endorsements, [](Bytes each) { return to_hex(each); });
+  if (!endorsements.empty()) out.endorsements.emplace(api::to_json(endorsements));
+  return api::json_text(out);
+}
+
+Fallible<RotateOptions> parse_rotate(std::string_view body) {
+  RotateOptions out;
+  if (body.empty()) return out;
+  const char* const unknown =
+      "unknown key in the body; a rotation takes suite, beta, epsilon, defense, path_attacker and epoch_interval_min";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::RotateBody>(body, unknown));
+  if (given.suite) {
+    BOOST_OUTCOME_TRY(out.suite, parse_suite(*given.suite, "suite"));
+  }
+  if (given.beta) {
+    BOOST_OUTCOME_TRY(out.beta_ppm, parse_beta(*given.beta, "beta"));
+  }
+  if (given.epsilon) {
+    BOOST_OUTCOME_TRY(out.epsilon_exponent, parse_epsilon(*given.epsilon, "epsilon"));
+  }
+  if (given.epoch_interval_min) {
+    BOOST_OUTCOME_TRY(out.min_interval_s, parse_epoch_interval(*given.epoch_interval_min, "epoch_interval_min"));
+  }
+  if (given.defense) out.defense = *given.defense;
+  if (given.path_attacker) out.path_attacker = *given.path_attacker;
+  return out;
+}
+
+Fallible<Epoch> parse_retire(std::string_view body) {
+  const char* const form = R"(the body must be {"through": "N"}, N the greatest epoch to retire)";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::RetireBody>(body, form, form));
+  const std::uint64_t epoch = parse_unsigned<std::uint64_t>(given.through.value_or("")).value_or(0);
+  if (epoch == 0) return misuse(form);
+  return Epoch{epoch};
+}
+
+Fallible<std::uint64_t> parse_adopt(std::string_view body) {
+  const char* const form =
+      R"(the body must be {"chain": "NAME"}, 16 hexadecimal digits as `quorumor keys list` shows them)";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::AdoptBody>(body, form, form));
+  const std::string digits = given.chain.value_or("");
+  std::uint64_t name = 0;
+  const char* const end = std::from_chars(digits.data(), digits.data() + digits.size(), name, 16).ptr;
+  if (digits.size() != 16 || end != digits.data() + digits.size()) return misuse(form);
+  return name;
+}
+
+}  // namespace quorumor
