@@ -7,7 +7,7 @@
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
 #include "node/core/services.h"
-#include "node/io/runtime/event_rules.h"
+#include "services/events/event_rules.h"
 
 #include <array>
 #include <charconv>

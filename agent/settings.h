@@ -25,7 +25,7 @@ struct AgentSettings {
   std::string asn_database;             // a file; empty: none
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
-  std::vector<std::string> quorum_events, refused_events;  // patterns of names (node/io/runtime/event_rules.h)
+  std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
   Config config;
   ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
   // Not in the table below, for their tables have no fixed keys, or come more than once.

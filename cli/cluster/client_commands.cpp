@@ -6,8 +6,8 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "node/api/json/requests.h"
-#include "node/io/runtime/event_name.h"
 #include "pki/files/file.h"
+#include "services/events/event_rules.h"
 
 #include "base/names.h"
 #include "membership/parts/output.h"

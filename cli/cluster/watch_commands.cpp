@@ -8,8 +8,8 @@
 #include "cli/common/table.h"
 #include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
-#include "node/io/runtime/own_queries.h"
 #include "pki/files/file.h"
+#include "services/events/event_rules.h"
 
 #include <filesystem>
 #include <thread>

@@ -123,9 +123,11 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const std::vector<VerdictRecord> verdicts = std::move(options.verdicts);
   const std::vector<ByteVector> endorsements = std::move(options.endorsements);
   const std::vector<Endpoint> seeds = options.seeds;
+  EventRules event_rules = std::move(options.event_rules);
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
+  i.event_service.gate.rules = std::move(event_rules);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts, endorsements);

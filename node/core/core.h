@@ -16,6 +16,7 @@
 #include "membership/parts/software.h"
 #include "membership/parts/stats.h"
 #include "membership/table/snapshot.h"
+#include "services/events/event_rules.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
 #include "services/revocation/verdict_file.h"
@@ -69,6 +70,7 @@ struct CoreOptions {
   Groups::SystemOf system_of;          // may be empty: addresses are not grouped by autonomous system
   ByteVector metadata;                 // at most limits::kMetadata
   ByteArray<32> entropy{};             // all randomness comes from this
+  EventRules event_rules;              // checked
   Software software{};
 };
 
@@ -165,6 +167,8 @@ class NodeCore {
   std::optional<BroadcastError> check_broadcast(std::string_view name, std::size_t payload,
                                                 std::chrono::milliseconds ttl,
                                                 EventPolicy policy = EventPolicy::origin_signed) const;
+  const EventRules& event_rules() const noexcept;
+  std::uint64_t events_refused() const noexcept;  // by those rules
   Stats stats() const;
   void for_each_member(const std::function<void(const MemberView&)>& visit) const;  // self first
   // The seeds that answered the last time, and the name of the member that did.

@@ -52,6 +52,9 @@ Stats NodeCore::stats() const {
   return out;
 }
 
+const EventRules& NodeCore::event_rules() const noexcept { return impl_->event_service.gate.rules; }
+std::uint64_t NodeCore::events_refused() const noexcept { return impl_->event_service.gate.refused(); }
+
 void NodeCore::for_each_member(const std::function<void(const MemberView&)>& visit) const {
   for (const auto& m : impl_->state.table.all()) {  // self was inserted first
     MemberView v;

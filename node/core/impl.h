@@ -7,6 +7,7 @@
 #include "membership/state/reaper.h"
 #include "membership/streams/channels.h"
 #include "node/core/member_writer.h"
+#include "node/core/own_events.h"
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
 #include "node/core/registry.h"
@@ -30,7 +31,7 @@ struct NodeCore::Impl {
   using Machines = RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Sender, DeclaredServices, Epochs,
                               LateClaims, Intake, KeyExchange, KeyService, FrameIntake, Connections, Channels, Sessions,
                               Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch,
-                              Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook>;
+                              Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook, OwnEvents>;
   Machines machines{state};
   SelfClaim& self = machines.get<SelfClaim>();
   OwnRenewal& renewal = machines.get<OwnRenewal>();

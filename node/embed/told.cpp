@@ -68,7 +68,7 @@ UserEvent to_user_event(const Event& event) {
   UserEvent out;
   out.sent = to_system(event.sent_at);
   out.name = event.topic;
-  out.payload = as_text(event.payload);
+  out.payload = std::string(as_text(event.payload));  // no spare capacity, so a sanitizer sees a read past its end
   out.member = event.name;
   out.id = to_hex(event.id);
   out.generation = event.generation.value;

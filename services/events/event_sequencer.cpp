@@ -39,7 +39,7 @@ void EventSequencer::tell(Event& event) {
   if (event.needs_quorum) return quorum_.take(key);
   deliveries_.add(key.origin, key.at);
   if (event.kind == Event::Kind::query && !open_query(event, *s_.self)) return;
-  s_.out.push(std::move(event));
+  gate_.deliver(std::move(event));
 }
 
 void EventSequencer::on_timer() {

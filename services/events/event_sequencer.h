@@ -24,10 +24,10 @@ class EventSequencer {
   static constexpr std::size_t kMost = 256;
   static constexpr Duration kPatience = 2s;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesOutputs, UsesEffects>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects>;
 
-  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum)
-      : s_(needs), deliveries_(deliveries), quorum_(quorum) {}
+  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, EventGate& gate)
+      : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum) {}
 
   // False if the event is waiting already. Requires: it is verified and not delivered yet.
   bool add(Event event);
@@ -53,6 +53,7 @@ class EventSequencer {
 
   Needs s_;
   Deliveries& deliveries_;
+  EventGate& gate_;
   QuorumEvents& quorum_;        // where statements go that need others
   std::vector<Held> held_;      // by origin, generation and sequence
   bool has_news_ = false;       // an event was added since the last tell_ready

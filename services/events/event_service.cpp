@@ -18,11 +18,12 @@ constexpr ServiceDeclaration EventService::kDeclaration{.name = "events",
 
 EventService::EventService(const ServiceHost& host)
     : s_(host),
+      gate(host),
       store(host),
       deliveries(host),
       gaps(host, host.sender, store, deliveries),
-      quorum(host, host.transitions, store, deliveries),
-      order(host, deliveries, quorum),
+      quorum(host, host.transitions, store, deliveries, gate),
+      order(host, deliveries, quorum, gate),
       events(host, host.self_claim, store, deliveries, gaps, quorum, order) {}
 
 IntakeResult EventService::on_rumor(RumorOffer& offer) {

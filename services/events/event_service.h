@@ -27,6 +27,7 @@ class EventService final : public Service {
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
+  EventGate gate;
   EventStore store;
   Deliveries deliveries;
   EventGaps gaps;

@@ -35,8 +35,9 @@ EpochList drawing_epochs(const Keyring& ring) {
 
 }  // namespace
 
-QuorumEvents::QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries)
-    : s_(needs), transitions_(transitions), store_(store), deliveries_(deliveries) {
+QuorumEvents::QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries,
+                           EventGate& gate)
+    : s_(needs), transitions_(transitions), store_(store), deliveries_(deliveries), gate_(gate) {
   store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
   });
@@ -112,7 +113,7 @@ void QuorumEvents::judge(const Digest& content) {
     ends = std::max(ends, held(key).ends);
   }
   std::sort(out.signers.begin(), out.signers.end());
-  s_.out.push(std::move(out));
+  gate_.deliver(std::move(out));
   ++s_.counters.events_delivered;
 
   note_done({content, ends});

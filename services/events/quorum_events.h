@@ -20,6 +20,7 @@
 
 #include "membership/state/transitions.h"
 #include "services/events/deliveries.h"
+#include "services/events/event_gate.h"
 #include "services/events/event_store.h"
 
 #include <deque>
@@ -34,7 +35,8 @@ class QuorumEvents {
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsRing, ReadsTable, ReadsVerdicts,
                                 UsesPolicy, UsesCounters, UsesOutputs>;
 
-  QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries);
+  QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries,
+               EventGate& gate);
   QuorumEvents(const QuorumEvents&) = delete;  // the store refers to this object
   QuorumEvents& operator=(const QuorumEvents&) = delete;
 
@@ -83,6 +85,7 @@ class QuorumEvents {
   const Transitions& transitions_;
   EventStore& store_;
   Deliveries& deliveries_;
+  EventGate& gate_;
   Open open_;
   std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
   std::deque<Done> done_;      // oldest first

@@ -1,6 +1,6 @@
 // The other members of an embedding program's simulated cluster: they do what a script says (quorumor/fuzz.h).
 #include "quorumor/fuzz.h"
-#include "sim/embed/simulated_node.h"
+#include "sim/embed/simulated_host.h"
 #include "sim/embed/steps.h"
 #include "sim/memo/memo.h"
 #include "sim/world/authority.h"
@@ -18,7 +18,7 @@ constexpr Duration kWait = 5s;          // a crash becomes a death
 
 class Others {
  public:
-  explicit Others(sim::World& world) : world_(world) {
+  Others(sim::World& world, const EventRules& rules) : world_(world) {
     world_.set_recording(false);
     sim::start_formed(world_, Step::kMembers - 1, Config::local());
     for (const char* name : {"n3", "self"}) {
@@ -26,6 +26,7 @@ class Others {
       spec.name = name;
       spec.config = Config::local();
       spec.seeds = {0, 1, 2};
+      if (world_.size() == kSelf) spec.event_rules = rules;
       world_.add(std::move(spec));
     }
     world_.set_listener([this](const sim::Recorded& r) {
@@ -102,20 +103,23 @@ std::string run_cluster(std::string_view script, const Setup& setup, const std::
   sim::set_fast_crypto(true);
   const Steps steps = read_steps(script);
   sim::World world(1, sim::kChainLinksShort);
-  Others others(world);
-  SimulatedNode node(world, kSelf, {setup.quorum_events, setup.refused_events});
-  const Program program = start(node);
+  const EventRules rules{setup.quorum_events, setup.refused_events};
+  require(check_event_rules(rules));
+  Others others(world, rules);
+  const auto host = std::make_shared<SimulatedHost>(world, kSelf);
+  const std::unique_ptr<Node> node = make_node(host);
+  const Program program = start(*node);
   // The program's state may still call the node while it is destroyed; then no callback may run.
-  const std::unique_ptr<Node, void (*)(Node*)> closes(&node, [](Node* last) { last->close(); });
-  node.set_callbacks(program.callbacks);
-  node.run_for(kAfterStep);
+  const std::unique_ptr<Node, void (*)(Node*)> closes(node.get(), [](Node* last) { last->close(); });
+  host->set_callbacks(program.callbacks);
+  host->run_for(kAfterStep);
   for (const Step& step : steps.all) {
-    if (node.is_closed()) break;
+    if (host->is_closed()) break;
     others.take(step);
-    node.run_for(step.verb == Verb::wait ? kWait : kAfterStep);
-    if (program.work && !node.is_closed()) program.work();
+    host->run_for(step.verb == Verb::wait ? kWait : kAfterStep);
+    if (program.work && !host->is_closed()) program.work();
   }
-  node.run_for(kAfterStep);
+  host->run_for(kAfterStep);
   return steps.problem;
 }
 

@@ -28,6 +28,7 @@ struct NodeSpec {
   std::vector<Endpoint> advertise;      // what it claims instead of its own address, by mistake or as a lie
   std::optional<std::size_t> replaces;  // a machine that is gone, whose address it takes
   Config config;
+  EventRules event_rules;
 };
 
 // What an attacker on the path does to one datagram.

@@ -84,6 +84,7 @@ void World::start(Index index, bool bootstrap) {
   read_disk(node, options);
   options.advertise = node.spec.advertise.empty() ? std::vector{node.endpoint} : node.spec.advertise;
   for (const Index seed : node.spec.seeds) options.seeds.push_back(nodes_[seed]->endpoint);
+  options.event_rules = node.spec.event_rules;
   options.software = {"simulated", reserved_kinds_};
   rng_.fill(options.entropy);
   ++node.boot;

@@ -1,11 +1,9 @@
 #include "node/io/runtime/driver.h"
 
-#include "node/io/runtime/event_name.h"
-#include "node/io/runtime/own_queries.h"
-
 #include <string>
 
 namespace quorumor {
+namespace {
 
 Failure to_failure(BroadcastError error, std::size_t payload) {
   std::string text = to_string(error);
@@ -15,6 +13,8 @@ Failure to_failure(BroadcastError error, std::size_t payload) {
   return {std::move(text), usage};
 }
 
+}  // namespace
+
 void Driver::leave() {
   if (in_sink_) return post([this] { leave(); });
   call([](NodeCore& core, Instant now) { return core.leave(now); });
@@ -22,17 +22,11 @@ void Driver::leave() {
 
 Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                                  EventPolicy policy) {
-  BOOST_OUTCOME_TRYV(check_application_name(name));
-  BOOST_OUTCOME_TRYV(check_own_event(event_rules_, name, policy));
-  return send_event(name, payload, ttl, policy);
-}
-
-Fallible<void> Driver::send_event(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
-                                  EventPolicy policy) {
+  BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), name, policy));
   auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, payload.size(), ttl, policy);
   if (!error && in_sink_) {
     post([this, name = std::string(name), bytes = to_vector(payload), ttl, policy] {
-      const auto sent = send_event(name, bytes, ttl, policy);
+      const auto sent = broadcast(name, bytes, ttl, policy);
       if (!sent) note("event " + name + " was not sent: " + sent.error().message);
     });
   } else if (!error) {
@@ -48,9 +42,7 @@ void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
 }
 
 Fallible<void> Driver::ask(Question question, QuerySink sink) {
-  if (question.name != kRoundTripQuery) {
-    BOOST_OUTCOME_TRYV(check_application_name(question.name));
-  }
+  BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), question.name, EventPolicy::question));
   if (closed_) return fail("this node has ended");
   question.ticket = next_ticket_++;
   queries_[question.ticket] = std::move(sink);

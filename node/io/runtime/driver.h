@@ -9,15 +9,12 @@
 #include "base/function_ref.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
-#include "node/io/runtime/event_rules.h"
 #include "wire/tags.h"
 
 #include <functional>
 #include <map>
 
 namespace quorumor {
-
-Failure to_failure(BroadcastError error, std::size_t payload);
 
 class Driver {
  public:
@@ -75,11 +72,9 @@ class Driver {
     });
     return error;
   }
-  Fallible<void> send_event(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy);
   void tell_asker(const QueryNews& news);
   void mark_closed();
 
-  EventRules event_rules_;
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
   bool closed_ = false;
 

@@ -47,27 +47,6 @@ const char* state_name(MemberState state, bool met) noexcept {
   return state == MemberState::alive && !met ? kUnconfirmed : to_string(state);
 }
 
-bool is_own_name(std::string_view name) noexcept { return name.substr(0, kOwnNames.size()) == kOwnNames; }
-
-Fallible<void> check_application_name(std::string_view name) {
-  if (!is_own_name(name)) return success();
-  return misuse("'" + std::string(name) + "': event names that begin with '" + std::string(kOwnNames) +
-                "' are for what nodes tell one another; choose another name");
-}
-
-std::optional<Event> as_told(const Event& event) {
-  const bool is_of_application = event.kind == Event::Kind::user_event || event.kind == Event::Kind::query;
-  if (!is_of_application || !is_own_name(event.topic)) return event;
-  if (event.kind == Event::Kind::query || event.topic != kClonedName) return std::nullopt;
-  Event out;
-  out.kind = Event::Kind::member_cloned;
-  out.id = event.id;
-  out.name = event.name;
-  out.generation = event.generation;
-  out.incarnation = event.incarnation;
-  return out;
-}
-
 std::string event_reason(const Event& event) {
   using Kind = Event::Kind;
   const bool is_refusal =

@@ -2,8 +2,6 @@
 
 #include "base/assert.h"
 #include "node/io/runtime/boot.h"
-#include "node/io/runtime/event_name.h"
-#include "node/io/runtime/own_queries.h"
 #include "node/io/tls/streams.h"
 #include "node/io/udp/binding.h"
 #include "pki/files/system_rng.h"
@@ -101,6 +99,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   booted.core.software.release = options.release.empty() ? kVersionText : options.release;
   booted.core.advertise = advertised_;
   booted.core.networks = options.networks;
+  booted.core.event_rules = options.events;
   booted.core.system_of = options.system_of;
   core_ = std::make_unique<NodeCore>(std::move(booted.core), booted.config, clock_.now(), Clock::wall_now());
   for (Binding& binding : bindings) {
@@ -140,7 +139,6 @@ Fallible<std::unique_ptr<Runtime>> Runtime::start(asio::io_context& loop, Runtim
   // From here on, the destructor cleans up.
   std::unique_ptr<Runtime> out{
       new Runtime(loop, clock, booted, std::move(on_event), std::move(on_note), std::move(on_error))};
-  out->event_rules_ = std::move(options.events);
   BOOST_OUTCOME_TRYV(out->open(options, booted));
   BOOST_OUTCOME_TRYV(out->begin(options, booted));
   return out;
@@ -218,26 +216,8 @@ void Runtime::carry_out_one(const Transmit& transmit) {
 void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(request); }
 
 void Runtime::carry_out_one(const Event& event) {
-  if (started_) return tell(event);
-  post([this, event] { tell(event); });
-}
-
-void Runtime::tell(const Event& event) {
-  if (closed_) return;
-  if (event.kind == Event::Kind::query && is_own_name(event.topic)) {
-    const OwnAnswer own = answer_own_query(*core_, event);
-    return answer(event, own.status, as_bytes(own.text));
-  }
-  if (!on_event_) return;
-  const auto told = as_told(event);
-  if (!told) return;
-  const bool is_query = told->kind == Event::Kind::query;
-  if ((is_query || told->kind == Event::Kind::user_event) && !event_rules_.admits(*told)) {
-    ++counters_.events_refused;
-    if (is_query) answer(*told, AnswerStatus::received, {});
-    return;
-  }
-  on_event_(*told, Clock::wall_now());
+  if (!started_) return post([this, event] { carry_out_one(event); });
+  if (on_event_ && !closed_) on_event_(event, Clock::wall_now());
 }
 
 void Runtime::carry_out_one(const Persist& persist) {
@@ -295,7 +275,6 @@ void Runtime::on_timer() {
   if (now >= wall_due_) {
     wall_due_ = now + kWallInterval;
     core_->set_wall_clock(now, Clock::wall_now());
-    watch_for_clones();
     floods_.look(now, *core_, [this](const std::string& line) { note(line); });
     if (closed_) return;
   }
@@ -368,20 +347,12 @@ void Runtime::write_before_members(std::function<Fallible<void>()> write) {
 
 DriverCounters Runtime::counters() const {
   DriverCounters out = counters_;
+  out.events_refused = core_->events_refused();
   for (const auto& socket : sockets_.all()) out.datagrams_lost += socket->lost();
   return out;
 }
 
 std::size_t Runtime::open_streams() const { return streams_->open(); }
-
-// The process that continues tells all members, by a signed event under a reserved name (event_name.h).
-void Runtime::watch_for_clones() {
-  const std::uint64_t outbid = core_->stats().clones_outbid;
-  if (std::exchange(clones_told_, outbid) == outbid) return;
-  if (const auto told = send_event(kClonedName, {}, 5min, EventPolicy::origin_signed); !told) {
-    note("an earlier process used this identity too, and the others were not told: " + told.error().message);
-  }
-}
 
 // --- the end ---
 

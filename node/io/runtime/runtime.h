@@ -128,7 +128,6 @@ class Runtime final : public Driver {
   void carry_out_one(const Event& event);
   void carry_out_one(const QueryNews& news) { tell_asker(news); }
   void carry_out_one(const Persist& persist);
-  void tell(const Event& event);
   void tell_tags();
   void note(const std::string& line) override;
   void tell_error(const std::string& line);
@@ -136,7 +135,6 @@ class Runtime final : public Driver {
   void resume_if_copied();
   void arm();
   void on_timer();
-  void watch_for_clones();
   void watch_for_features();
 
   boost::asio::io_context& loop_;
@@ -169,7 +167,6 @@ class Runtime final : public Driver {
   boost::asio::steady_timer timer_{loop_};
   std::optional<Instant> armed_;
   Instant wall_due_{};
-  std::uint64_t clones_told_ = 0;
   Features features_told_ = 0;  // of the orders held
   FloodWatch floods_;
   ResumeWatch resumes_;

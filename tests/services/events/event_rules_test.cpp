@@ -1,5 +1,5 @@
 // Which events reach the application.
-#include "node/io/runtime/event_rules.h"
+#include "services/events/event_rules.h"
 
 #include <doctest/doctest.h>
 

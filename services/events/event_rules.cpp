@@ -1,7 +1,6 @@
-#include "node/io/runtime/event_rules.h"
+#include "services/events/event_rules.h"
 
 #include "base/names.h"
-#include "node/io/runtime/event_name.h"
 
 #include <algorithm>
 
@@ -19,6 +18,14 @@ bool any_matches(const std::vector<std::string>& patterns, std::string_view name
 }
 
 }  // namespace
+
+bool is_own_name(std::string_view name) noexcept { return name.substr(0, kOwnNames.size()) == kOwnNames; }
+
+Fallible<void> check_application_name(std::string_view name) {
+  if (!is_own_name(name)) return success();
+  return misuse("'" + std::string(name) + "': event names that begin with '" + std::string(kOwnNames) +
+                "' are for what nodes tell one another; choose another name");
+}
 
 EventRules::Rule EventRules::rule_of(std::string_view name) const noexcept {
   if (any_matches(refused, name)) return Rule::refused;
@@ -52,6 +59,8 @@ Fallible<void> check_event_rules(const EventRules& rules) {
 }
 
 Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy) {
+  if (policy == EventPolicy::question && name == kRoundTripQuery) return success();
+  BOOST_OUTCOME_TRYV(check_application_name(name));
   if (policy != EventPolicy::origin_signed || rules.rule_of(name) != EventRules::Rule::quorum) return success();
   return fail("the configuration of this node believes '" + std::string(name) +
               "' only of a quorum; sign it with `quorumor event --quorum`");

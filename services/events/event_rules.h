@@ -17,6 +17,15 @@
 
 namespace quorumor {
 
+// Names with this prefix are reserved for what nodes tell one another (event_gate.h).
+inline constexpr std::string_view kOwnNames = "quorumor.";
+// An event without payload: its origin has outbid an earlier process with the same identity.
+inline constexpr std::string_view kClonedName = "quorumor.cloned";
+// A query. Payload: a member's name or id. Answer: the mean round trip to it in microseconds, as decimal digits.
+inline constexpr std::string_view kRoundTripQuery = "quorumor.rtt";
+bool is_own_name(std::string_view name) noexcept;
+Fallible<void> check_application_name(std::string_view name);  // a usage failure if the name is reserved
+
 struct EventRules {
   static constexpr std::size_t kMost = 64;  // patterns in each list
 
@@ -31,8 +40,8 @@ struct EventRules {
 // A usage failure if it is no pattern.
 Fallible<void> check_event_pattern(std::string_view pattern);
 Fallible<void> check_event_rules(const EventRules& rules);
-// Fails if the application sends alone what this node believes only of a quorum. The others' configuration is mostly
-// the same: the event would vanish without a word.
+// Fails if an application may not send this event or query: its name is reserved, or it is sent alone although this
+// node requires a quorum for it. Other members mostly have the same rules, so that event would be dropped silently.
 Fallible<void> check_own_event(const EventRules& rules, std::string_view name, EventPolicy policy);
 
 }  // namespace quorumor

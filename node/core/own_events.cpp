@@ -1,0 +1,43 @@
+#include "node/core/own_events.h"
+
+namespace quorumor {
+
+OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
+    : s_(needs), self_(self), probes_(probes), service_(s_.services.get<EventService>()) {
+  service_.gate.answer_itself = [this](const Event& query) {
+    const auto [status, text] = answer(query);
+    s_.services.get<Queries>().answer(query, status, as_bytes(text));
+  };
+}
+
+std::pair<AnswerStatus, std::string> OwnEvents::answer(const Event& query) const {
+  if (query.topic != kRoundTripQuery) return {AnswerStatus::received, ""};
+  const std::string_view name = as_text(query.payload);
+  const char* failure = "it knows no such member";
+  for (const Member* member : s_.table.all()) {
+    if (member->credential->credential.name != name && to_hex(member->id()) != name) continue;
+    failure = member == s_.self ? "that is itself" : "it has measured too few round trips to that member yet";
+    const RoundTrips& trips = probes_.round_trips(*member);
+    if (member == s_.self || trips.samples() < RoundTrips::kFew) continue;
+    const auto mean = std::chrono::duration_cast<std::chrono::microseconds>(trips.mean());
+    return {AnswerStatus::answered, std::to_string(mean.count())};
+  }
+  return {AnswerStatus::failed, failure};
+}
+
+void OwnEvents::on_timer() {
+  constexpr std::chrono::minutes kTtl{5};
+  if (!next_deadline() || s_.now < announce_at_) return;
+  announce_at_ = s_.now + kRetry;
+  if (service_.events.check(kClonedName, 0, kTtl)) return;
+  service_.events.broadcast(kClonedName, {}, kTtl);
+  clones_announced_ = self_.clones_outbid();
+  announce_at_ = s_.now + kPause;
+}
+
+std::optional<Instant> OwnEvents::next_deadline() const noexcept {
+  if (clones_announced_ == self_.clones_outbid()) return std::nullopt;
+  return announce_at_;
+}
+
+}  // namespace quorumor

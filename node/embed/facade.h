@@ -1,0 +1,58 @@
+// The one implementation of quorumor::Node. It checks arguments, converts types and calls the program's callbacks.
+// Everything that depends on where the core runs is behind Host: a thread with a Runtime (thread_host.cpp), or a
+// machine of a simulated cluster (sim/embed).
+#pragma once
+
+#include "node/io/runtime/driver.h"
+#include "quorumor/node.h"
+
+#include <atomic>
+#include <memory>
+
+namespace quorumor {
+
+class Host {
+ public:
+  using Work = std::function<void()>;
+
+  virtual ~Host() = default;
+
+ protected:
+  // Use the driver only inside `run` or a callback, except for Driver::post.
+  virtual Driver& driver() = 0;
+  virtual bool is_in_callback() const = 0;
+  virtual const char* outside_callbacks() const = 0;  // where a program may wait, for an error message
+  // Runs `work` where the core runs, and waits for it. Its exception reaches the caller.
+  virtual void run(const Work& work) = 0;
+  // Lets the node run until `is_done` holds, `limit` has passed, or the node has ended. Not from a callback.
+  virtual void wait(Duration limit, const std::function<bool()>& is_done) = 0;
+  virtual void wake() {}  // the result of some `is_done` has changed
+  // Runs `work`, which calls the callback of this name. False if the host has caught an exception from it.
+  virtual bool guard(const char* callback, const Work& work) = 0;
+  virtual void close() = 0;
+
+  // Passes an event of the core to the program, and answers it if it is a query.
+  void tell(const Event& event, WallTime at);
+  // A notice about this process: `note`, `error` or `stopped`.
+  void say(const char* kind, const std::string& line);
+  bool has_left() const noexcept { return leave_ != Leave::not_done; }
+
+  const Callbacks* callbacks_ = nullptr;  // set before the first event
+  bool hyphenates_ = false;               // NodeOptions::hyphenated_notices
+  std::uint64_t callback_failures_ = 0;
+
+ private:
+  friend class Facade;
+  void notice(const Notice& notice);
+
+  enum class Leave : std::uint8_t { not_done, unacknowledged, acknowledged };
+  std::atomic<Leave> leave_ = Leave::not_done;
+};
+
+// The node shares its host, because a callback may destroy the node while the host still runs.
+std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
+
+// Throws the failure as an Error that names options instead of flags (library_words.h).
+void require(const Fallible<void>& result);
+
+}  // namespace quorumor

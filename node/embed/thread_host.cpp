@@ -1,0 +1,229 @@
+// Node::start: a host (facade.h) with a Runtime and one thread that runs its loop.
+//
+// The thread shares the host with the node, so a callback may destroy the node: the thread then ends by itself.
+#include "base/rate_limiter.h"
+#include "node/api/admin_socket.h"
+#include "node/api/runtime_admin.h"
+#include "node/embed/facade.h"
+#include "node/io/blocked_signals.h"
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+
+#include <condition_variable>
+#include <future>
+#include <mutex>
+#include <thread>
+
+namespace quorumor {
+
+namespace asio = boost::asio;
+
+namespace {
+
+RuntimeOptions to_runtime_options(const NodeOptions& options) {
+  RuntimeOptions out;
+  out.directory = options.directory;
+  out.passphrase.file = options.passphrase_file;
+  out.events = {options.quorum_events, options.refused_events};
+  out.bind = options.bind;
+  out.advertise = options.advertise;
+  out.join = options.join;
+  out.bootstrap = options.bootstrap;
+  if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
+    throw Error("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
+  }
+  out.parameters.features = initial_features(options.protocol);
+  out.tags = options.tags;
+  switch (options.preset) {
+    case NodeOptions::Preset::lan: out.config = Config::lan(); break;
+    case NodeOptions::Preset::wan: out.config = Config::wan(); break;
+    case NodeOptions::Preset::local: out.config = Config::local(); break;
+  }
+  return out;
+}
+
+class ThreadHost final : public Host, public std::enable_shared_from_this<ThreadHost> {
+ public:
+  ThreadHost(const NodeOptions& options, Callbacks callbacks);
+  ~ThreadHost() override {
+    if (thread_.joinable()) thread_.detach();  // a callback has destroyed the node
+  }
+  void start_thread();
+
+ private:
+  Driver& driver() override { return *runtime_; }
+  bool is_in_callback() const override { return std::this_thread::get_id() == thread_id_; }
+  const char* outside_callbacks() const override { return "another thread"; }
+  void run(const Work& work) override;
+  void wait(Duration limit, const std::function<bool()>& is_done) override;
+  void wake() override;
+  bool guard(const char* callback, const Work& work) override;
+  void close() override;
+
+  void on_event(const Event& event, WallTime at);
+  void leave_by_command();
+  void stop_after_leave();
+  void run_loop();
+  void end();
+
+  asio::io_context loop_{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work_{loop_.get_executor()};
+  Callbacks own_callbacks_;
+  std::unique_ptr<Runtime> runtime_;
+  std::unique_ptr<RuntimeAdmin> admin_;  // only with NodeOptions::admin_socket
+  bool asked_to_leave_ = false;          // by a command
+  RateLimiter thrown_{RateLimiter::kNotes};
+  bool is_telling_thrown_ = false;
+
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  bool ended_ = false;  // the thread touches nothing any more
+  std::mutex join_mutex_;
+  std::thread thread_;
+  std::thread::id thread_id_;  // set before the loop runs
+};
+
+ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_callbacks_(std::move(callbacks)) {
+  callbacks_ = &own_callbacks_;
+  hyphenates_ = options.hyphenated_notices;
+  const auto sink = [this](const char* kind) {
+    return [this, kind](const std::string& line) {
+      if (thread_id_ != std::thread::id{}) return say(kind, line);
+      asio::post(loop_, [this, kind, line] { say(kind, line); });  // callbacks run on one thread only
+    };
+  };
+  if (const auto path = admin_socket_path(options.directory); options.admin_socket && !path) {
+    require(path.error());  // before a cluster is started
+  }
+  const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
+  auto started = Runtime::start(loop_, to_runtime_options(options), on_change, sink("note"), sink("error"));
+  if (!started) require(started.error());
+  runtime_ = std::move(started).value();
+  if (!options.admin_socket) return;
+  RuntimeAdmin::Program program{[this] { leave_by_command(); }, [this] { say("renewed", "by a command"); }};
+  auto admin = RuntimeAdmin::start(loop_, *runtime_, options.directory, options.join, std::move(program));
+  if (!admin) require(admin.error());
+  admin_ = std::move(admin).value();
+}
+
+void ThreadHost::start_thread() {
+  const BlockedSignals blocked;
+  std::promise<void> known;
+  thread_ = std::thread{[self = shared_from_this(), ready = known.get_future()] {
+    ready.wait();
+    self->run_loop();
+  }};
+  thread_id_ = thread_.get_id();
+  known.set_value();
+}
+
+// Once the loop has ended, `work` runs on the caller's thread.
+void ThreadHost::run(const Work& work) {
+  if (is_in_callback()) return work();
+  std::packaged_task<void()> task(work);
+  auto done = task.get_future();
+  {
+    const std::lock_guard lock{mutex_};
+    if (ended_) return work();
+    asio::post(loop_, [task = std::move(task)]() mutable { task(); });
+  }
+  done.get();
+}
+
+void ThreadHost::wait(Duration limit, const std::function<bool()>& is_done) {
+  std::unique_lock lock{mutex_};
+  changed_.wait_for(lock, limit, [&] { return is_done() || ended_; });
+}
+
+void ThreadHost::wake() {
+  const std::lock_guard lock{mutex_};
+  changed_.notify_all();
+}
+
+// An application's mistake must not silence a member, which would look like its death. on_notice gets each mistake once
+// in five minutes. If that call throws too, it is only counted.
+bool ThreadHost::guard(const char* callback, const Work& work) {
+  std::string line = std::string{callback} + " of this program has thrown: ";
+  try {
+    work();
+    return true;
+  } catch (const std::exception& e) {
+    line += e.what();
+  } catch (...) {
+    line += "what is no std::exception";
+  }
+  ++callback_failures_;
+  if (is_telling_thrown_ || !thrown_.admit(line, runtime_->now())) return false;
+  is_telling_thrown_ = true;
+  say("error", line);
+  is_telling_thrown_ = false;
+  return false;
+}
+
+void ThreadHost::on_event(const Event& event, WallTime at) {
+  if (admin_) static_cast<void>(admin_->on_event(event, at));
+  tell(event, at);
+  if (event.kind == Event::Kind::left && asked_to_leave_) stop_after_leave();
+}
+
+// Like an agent, the node ends once it has left, so that the operator may start another one in its directory.
+void ThreadHost::leave_by_command() {
+  asked_to_leave_ = true;
+  if (!has_left()) return runtime_->leave();
+  stop_after_leave();  // the program has left before, and kept the node
+}
+
+void ThreadHost::stop_after_leave() {
+  say("stopped", "a command has asked this node to leave");
+  asio::post(loop_, [this] { end(); });
+}
+
+void ThreadHost::close() {
+  if (is_in_callback()) return end();
+  const std::lock_guard lock{join_mutex_};
+  if (!thread_.joinable()) return;
+  asio::post(loop_, [this] { end(); });
+  thread_.join();
+}
+
+void ThreadHost::end() {
+  if (admin_) admin_->stop_accepting();
+  runtime_->close();
+  if (!admin_) return loop_.stop();
+  admin_->finish([this] { loop_.stop(); });
+}
+
+void ThreadHost::run_loop() {
+  try {
+    loop_.run();
+  } catch (const std::exception& e) {  // out of memory; handlers throw nothing else
+    say("stopped", e.what());
+  }
+  const std::lock_guard lock{mutex_};
+  admin_.reset();
+  runtime_->close();
+  ended_ = true;
+  // Callers of `run` that posted before `ended_` was set still wait. A second `close` may stop the loop again.
+  do {
+    loop_.restart();
+  } while (loop_.poll() > 0);
+  changed_.notify_all();
+}
+
+}  // namespace
+
+std::unique_ptr<Node> Node::start(const NodeOptions& options, Callbacks callbacks) {
+  try {
+    const auto host = std::make_shared<ThreadHost>(options, std::move(callbacks));
+    auto node = make_node(host);
+    host->start_thread();
+    return node;
+  } catch (const Error&) {
+    throw;
+  } catch (const std::exception& e) {  // out of memory, threads, or file descriptors
+    throw Error(std::string{"cannot start the node: "} + e.what());
+  }
+}
+
+}  // namespace quorumor

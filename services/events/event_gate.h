@@ -1,0 +1,37 @@
+// The last step of an event or a query: it decides whether this node's application gets it. An event that is held back
+// here is still stored, passed on and recorded as delivered, so the decision changes nothing for other members.
+//
+// Rules:
+// * A reserved name (event_rules.h) never reaches the application as an event or a query. kClonedName is reported as
+//   Event::member_cloned. Other reserved events are dropped: only a newer release knows them.
+// * Any other name must pass the node's EventRules. Refusals are counted.
+// * The node itself answers each query that the application does not get, so that the asker does not wait for it.
+#pragma once
+
+#include "membership/parts/needs.h"
+#include "services/events/event_rules.h"
+
+#include <functional>
+#include <utility>
+
+namespace quorumor {
+
+class EventGate {
+ public:
+  using Needs = quorumor::Needs<UsesOutputs>;
+
+  explicit EventGate(const Needs& needs) : s_(needs) {}
+
+  void deliver(Event event);
+  std::uint64_t refused() const noexcept { return refused_; }
+
+  // Both are set before the first event arrives (node/core/own_events.h).
+  EventRules rules;
+  std::function<void(const Event& query)> answer_itself;
+
+ private:
+  Needs s_;
+  std::uint64_t refused_ = 0;
+};
+
+}  // namespace quorumor
