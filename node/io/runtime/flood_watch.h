@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/core/core.h"
+#include "node/core/services.h"
 
 #include <functional>
 #include <map>
@@ -26,12 +27,13 @@ class FloodWatch {
       std::uint64_t sum = 0;
       std::string what;
       const auto before = refused_.find(peer.id);
-      for (std::size_t i = 0; i < kChannels; ++i) {
+      for (const Budget& budget : declared_budgets()) {
+        const auto i = static_cast<std::size_t>(budget.channel);
         held[i] = peer.channels[i].refused;
         const std::uint32_t more = held[i] - (before == refused_.end() ? 0 : before->second[i]);
         sum += more;
         if (more == 0) continue;
-        what += (what.empty() ? "" : ", ") + std::to_string(more) + " " + to_string(static_cast<Channel>(i));
+        what += (what.empty() ? "" : ", ") + std::to_string(more) + " " + std::string(budget.name);
       }
       if (held == Refused{}) return;
       all.emplace(peer.id, held);
@@ -44,7 +46,7 @@ class FloodWatch {
   }
 
  private:
-  using Refused = std::array<std::uint32_t, kChannels>;
+  using Refused = std::array<std::uint32_t, kChannelsMost>;
   std::map<NodeId, Refused> refused_;
   Instant next_;
 };

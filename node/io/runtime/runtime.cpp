@@ -119,7 +119,7 @@ Fallible<void> Runtime::begin(const RuntimeOptions& options, Boot& booted) {
     call([&](NodeCore& core, Instant now) { return core.bootstrap(now, options.parameters); });
   }
   // The only key there is of a cluster that nobody is in yet: without it on disk there is no cluster.
-  if (booted.bootstrap && urgent_.failure()) return fail("no cluster was started: " + urgent_.failure()->message);
+  if (booted.bootstrap && write_failure_) return fail("no cluster was started: " + write_failure_->message);
   for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
   if (const std::string problem = tags_.problem(); !problem.empty()) tell_error(problem);
@@ -155,24 +155,33 @@ void Runtime::perform(const Call& call) {
   arm();
 }
 
-// Also reports each urgent write to the core, and carries out what follows from it.
+// The core gets the result of each write with before_sending (membership/parts/output.h) before any other input.
 void Runtime::carry_out(std::span<const Output> outputs) {
-  urgent_.begin_command();
-  carry_out_call(outputs);
-  while (const auto written = urgent_.take()) {
-    if (closed_) break;
-    carry_out_call(core_->on_written(clock_.now(), written->what, written->on_disk));
+  Written written;
+  write_failure_.reset();
+  carry_out_call(outputs, written);
+  for (std::size_t i = 0; i < written.size() && !closed_; ++i) {
+    carry_out_call(core_->on_written(clock_.now(), written[i].first, written[i].second), written);
   }
 }
 
-void Runtime::carry_out_call(std::span<const Output> outputs) {
-  urgent_.begin_call();
+// After a failed write with before_sending, nothing more of the same call is sent.
+void Runtime::carry_out_call(std::span<const Output> outputs, Written& written) {
+  bool may_send = true;
   for (const Output& output : outputs) {
     if (closed_) return;  // a sink closed this node
-    if (!urgent_.may_send())
-      hold_back(output);
-    else
+    const auto* const persist = std::get_if<Persist>(&output);
+    // A verdict is true whatever the disk says, so no datagram depends on its write: only the operator waits.
+    if (persist != nullptr && persist->before_sending && persist->what != Persist::What::verdicts) {
+      const Fallible<void> result = persister_->write_now(persist->what, persist->bytes);
+      written.emplace_back(persist->what, result.has_value());
+      may_send = may_send && result;
+      if (!result && !write_failure_) write_failure_ = result.error();
+    } else if (may_send) {
       std::visit([this](const auto& one) { carry_out_one(one); }, output);
+    } else {
+      hold_back(output);
+    }
   }
   if (started_ && !closed_) watch_for_features();
 }
@@ -218,13 +227,6 @@ void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(
 void Runtime::carry_out_one(const Event& event) {
   if (!started_) return post([this, event] { carry_out_one(event); });
   if (on_event_ && !closed_) on_event_(event, Clock::wall_now());
-}
-
-void Runtime::carry_out_one(const Persist& persist) {
-  // A verdict is true whatever the disk says, so no datagram depends on its write: only the operator waits.
-  const bool may_wait = !persist.before_sending || persist.what == Persist::What::verdicts;
-  if (may_wait) return persister_->queue(persist.what, persist.bytes);
-  urgent_.note(persist.what, persister_->write_now(persist.what, persist.bytes));
 }
 
 void Runtime::note(const std::string& line) {

@@ -15,7 +15,6 @@
 #include "node/io/runtime/member_addresses.h"
 #include "node/io/runtime/persister.h"
 #include "node/io/runtime/tag_writer.h"
-#include "node/io/runtime/urgent_writes.h"
 #include "node/io/udp/udp_sockets.h"
 
 #include <boost/asio/io_context.hpp>
@@ -75,7 +74,7 @@ class Runtime final : public Driver {
   Fallible<void> command(const char* without_disk, const Make& make) {
     if (closed_) return fail("this node has ended");
     if (const auto error = attempt(make)) return fail(to_string(*error));
-    if (urgent_.failure()) return fail(std::string(without_disk) + ": " + urgent_.failure()->message);
+    if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
     return success();
   }
   void join(std::vector<std::string> endpoints) override;
@@ -121,13 +120,15 @@ class Runtime final : public Driver {
 
   void perform(const Call& call) override;
   void carry_out(std::span<const Output> outputs);
-  void carry_out_call(std::span<const Output> outputs);
+  using Written =
+      std::vector<std::pair<Persist::What, bool>>;  // writes with before_sending, and whether each succeeded
+  void carry_out_call(std::span<const Output> outputs, Written& written);
   void hold_back(const Output& output);
   void carry_out_one(const Transmit& transmit);
   void carry_out_one(const StreamRequest& request);
   void carry_out_one(const Event& event);
   void carry_out_one(const QueryNews& news) { tell_asker(news); }
-  void carry_out_one(const Persist& persist);
+  void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
   void tell_tags();
   void note(const std::string& line) override;
   void tell_error(const std::string& line);
@@ -159,7 +160,7 @@ class Runtime final : public Driver {
   MemberAddresses addresses_;
   std::shared_ptr<Persister> persister_;
   std::shared_ptr<TagWriter> tag_writer_;
-  UrgentWrites urgent_;
+  std::optional<Failure> write_failure_;  // the first failed write with before_sending of the last call
   NameLookup lookup_{loop_};
   std::shared_ptr<SeedResolver> resolver_;
   std::unique_ptr<NodeCore> core_;
