@@ -3,9 +3,6 @@ find_package(doctest REQUIRED)
 quorumor_program(quorumor-bench SOURCES core_bench.cpp defense_bench.cpp ../support/labs/fixture.cpp main.cpp wire_bench.cpp
   LINKS quorumor_sim_world benchmark::benchmark)
 target_include_directories(quorumor-bench PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-quorumor_program(quorumor-detect SOURCES detect/crashes.cpp detect/detect.cpp detect/faults.cpp detect/main.cpp
-  LINKS quorumor_sim_world)
-target_include_directories(quorumor-detect PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 quorumor_program(quorumor-datagrams SOURCES datagrams/main.cpp datagrams/worst.cpp ../support/labs/fixture.cpp LINKS quorumor_sim_world)
 target_include_directories(quorumor-datagrams PRIVATE ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
 quorumor_program(quorumor-scale SOURCES scale/main.cpp LINKS quorumor_sim_world quorumor_sim_memo)
