@@ -8,9 +8,7 @@
 
 namespace quorumor {
 
-// Parses `text` as a JSON object. Empty if it is not one, or is nested deeper than any that this program writes. Not
-// named `parse_object`, because the admin API has a function of that name (node/api/json/json_body.h), and the linker
-// could confuse the two.
+// Parses `text` as a JSON object. Empty if it is not one, or is nested deeper than any that this program writes.
 inline std::optional<boost::json::object> parse_stored_object(std::string_view text) {
   boost::system::error_code error;
   boost::json::parse_options options;

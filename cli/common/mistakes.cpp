@@ -109,8 +109,6 @@ std::optional<Failure> check_value(const std::string& word, const std::string* n
   return std::nullopt;
 }
 
-bool starts_with(const std::string& text, std::string_view start) { return text.compare(0, start.size(), start) == 0; }
-
 // CLI11's words, where they are a program's rather than a person's: "--dir: 1 required TEXT missing".
 std::string plain_words(const CLI::ParseError& error) {
   std::string message = error.what();
@@ -123,10 +121,10 @@ std::string plain_words(const CLI::ParseError& error) {
   if (error.get_name() == "ArgumentMismatch" && message.find("but received") != std::string::npos) {
     return subject + " is given more than once";
   }
-  if (starts_with(message, "The following argument") && message.find(": ") != std::string::npos) {
+  if (message.starts_with("The following argument") && message.find(": ") != std::string::npos) {
     return "unexpected argument '" + after(": ") + "'";
   }
-  if (error.get_name() == "ConversionError" && starts_with(message, "Could not convert: ")) {
+  if (error.get_name() == "ConversionError" && message.starts_with("Could not convert: ")) {
     const std::string given = after("Could not convert: ");  // "--days = 90d"
     const std::size_t equals = given.find(" = ");
     if (equals == std::string::npos) return "invalid value: " + given;

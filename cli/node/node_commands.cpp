@@ -4,8 +4,10 @@
 #include "cli/common/answer.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/node/own_request.h"
+#include "crypto/identity/record.h"
 #include "pki/files/pem_identity.h"
 #include "pki/files/system_rng.h"
+#include "pki/shared_secret.h"
 #include "pki/times.h"
 
 #include "node/io/store/state_directory.h"
@@ -20,6 +22,25 @@ namespace quorumor {
 namespace {
 
 namespace json = boost::json;
+
+struct NodeDirOptions {
+  std::string dir, file, identity_pem, pem_passphrase_file;
+  PassphraseSource passphrase;
+  std::string secret_file, label = "cluster", name, zone;  // to admit itself (shared_secret.h)
+  int days = 3650;
+  bool pardon = false;
+  bool pem = false, hex = false;
+  bool json = false;
+};
+
+// Commands that run once the words in capitals are filled in.
+std::string next_start(const std::string& dir, const Bundle& bundle) {
+  const std::string agent = "  quorumor agent --dir " + shell_word(dir) + " --bind THIS_HOST:7947 ";
+  const bool is_introduced = !bundle.told().addresses.empty();
+  const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
+  const bool may_bootstrap = bundle.credential.credential.has_role(kKeymasterRole);
+  return "Next:\n" + (may_bootstrap ? agent + "--bootstrap   # a new cluster; or\n" + join : join);
+}
 
 const char* validity_of(const Credential& c, WallTime now) {
   if (c.not_after < now) return "expired";
@@ -48,6 +69,76 @@ void warn_of_validity(const Credential& c, WallTime now) {
   if (validity == "not yet valid") {
     warn("this credential is valid from " + to_text(c.not_before) + "; check the clock");
   }
+}
+
+constexpr int kDaysMost = 36'500;
+
+// What the directory holds already: nothing, or an identity and perhaps a credential.
+struct Present {
+  std::optional<SigningKey> identity;
+  std::optional<Bundle> bundle;
+  std::optional<Revocation> revocation;  // of the bundle's id
+};
+
+// The agent has verified these records before it stored them.
+std::optional<Revocation> newest_revocation(const std::vector<VerdictRecord>& verdicts, const NodeId& id) {
+  std::optional<Revocation> out;
+  for (const VerdictRecord& held : verdicts) {
+    if (held.kind != RumorKind::revocation || !is_signed_record(held.record)) continue;
+    const auto decoded = decode_revocation(content_of(held.record));
+    if (decoded && decoded.value().id == id && (!out || out->serial < decoded.value().serial)) out = decoded.value();
+  }
+  return out;
+}
+
+Fallible<Present> look_into(const std::string& dir, const Passphrase& passphrase) {
+  Present out;
+  if (!may_exist(std::filesystem::path(dir) / "identity")) return out;
+  BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(dir));
+  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  BOOST_OUTCOME_TRY(out.identity, directory.identity());
+  BOOST_OUTCOME_TRY(out.bundle, directory.bundle());
+  if (!out.bundle) return out;
+  BOOST_OUTCOME_TRY(const auto verdicts, directory.verdicts(out.bundle->cluster()));
+  out.revocation = newest_revocation(verdicts, out.bundle->credential.credential.id);
+  return out;
+}
+
+// `quorumor node init --shared-secret-file`: makes an identity unless the directory has one, and admits it.
+Fallible<int> init_by_secret(const NodeDirOptions& o) {
+  if (o.days < 1 || o.days > kDaysMost) return misuse("--days takes 1 to " + std::to_string(kDaysMost));
+  if (!o.identity_pem.empty()) return misuse("--identity-pem and --shared-secret-file exclude each other");
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
+  BOOST_OUTCOME_TRY(Present before, look_into(o.dir, passphrase));
+  if (o.name.empty() && !before.bundle) return misuse("--shared-secret-file needs --name NAME, unique in the cluster");
+  const std::string name = o.name.empty() ? before.bundle->credential.credential.name : o.name;
+  BOOST_OUTCOME_TRY(const auto authority, authority_from_file(o.secret_file, o.label));
+  SystemRng rng;
+  const SigningKey identity = before.identity ? std::move(*before.identity) : SigningKey::generate(rng);
+  const SelfAdmission wanted{o.label, name, o.zone, o.days, o.pardon, before.revocation};
+  BOOST_OUTCOME_TRY(const Bundle bundle, admit_self(authority, identity, wanted, before.bundle, wall_now(), rng));
+  // Nothing is made before it is known that the node can be admitted.
+  if (!before.identity) {
+    warn_if_weak(passphrase);
+    BOOST_OUTCOME_TRYV(StateDirectory::create(o.dir, identity, passphrase, rng));
+  }
+  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
+  const Credential& c = bundle.credential.credential;
+  boost::json::object out;
+  out["dir"] = o.dir;
+  out["label"] = bundle.label;
+  out["cluster"] = to_hex(bundle.cluster());
+  out["id"] = to_hex(c.id);
+  out["name"] = c.name;
+  out["not_after"] = to_text(c.not_after);
+  return print_answer(o.json,
+                      std::string(before.bundle ? "Renewed '" : "Admitted '") + c.name + "' to '" + bundle.label +
+                          "' by the cluster's passphrase, until " + to_text(c.not_after) +
+                          ".\nWhoever knows the passphrase can add members and revoke them: with an authority of your "
+                          "own (`quorumor authority init`), only you can.\n" +
+                          next_start(o.dir, bundle),
+                      out);
 }
 
 Fallible<SigningKey> first_identity(const NodeDirOptions& o, Rng& rng) {
@@ -178,15 +269,47 @@ Fallible<int> show(const NodeDirOptions& o) {
   return code;
 }
 
-}  // namespace
-
-std::string next_start(const std::string& dir, const Bundle& bundle) {
-  const std::string agent = "  quorumor agent --dir " + shell_word(dir) + " --bind THIS_HOST:7947 ";
-  const bool is_introduced = !bundle.told().addresses.empty();
-  const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
-  const bool may_bootstrap = bundle.credential.credential.has_role(kKeymasterRole);
-  return "Next:\n" + (may_bootstrap ? agent + "--bootstrap   # a new cluster; or\n" + join : join);
+int answer_sealed(const NodeDirOptions& o, bool sealed, const std::string& text) {
+  json::object out;
+  out["dir"] = o.dir;
+  out["sealed"] = sealed;
+  return print_answer(o.json, text, out);
 }
+
+Fallible<int> seal(const NodeDirOptions& o) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
+  if (!passphrase) return misuse("give --passphrase-file FILE or --passphrase-credential NAME");
+  warn_if_weak(passphrase);
+  BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto guard, directory.lock());
+  SystemRng rng;
+  BOOST_OUTCOME_TRYV(directory.seal(*passphrase, rng));
+  return answer_sealed(o, true,
+                       "Sealed: identity and ring in " + o.dir +
+                           " open with this passphrase only, and without it the node is lost. Start its agent with\n"
+                           "  quorumor agent --dir " +
+                           shell_word(o.dir) + " --passphrase-file FILE ...\n");
+}
+
+Fallible<int> unseal(const NodeDirOptions& o) {
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
+  BOOST_OUTCOME_TRY(auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto guard, directory.lock());
+  BOOST_OUTCOME_TRYV(directory.unseal(passphrase));
+  return answer_sealed(o, false, "Unsealed: identity and ring in " + o.dir + " are plain files of mode 0600 again.\n");
+}
+
+Fallible<int> public_key(const NodeDirOptions& o) {
+  if (o.pem && o.hex) return misuse("--pem and --hex exclude each other; give one of them");
+  BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(const auto key, directory.public_key());
+  json::object out;
+  out["key"] = to_hex(key);
+  out["pem"] = public_key_pem(key);
+  return print_answer(o.json, o.pem ? public_key_pem(key) : to_hex(key) + "\n", out);
+}
+
+}  // namespace
 
 Fallible<Bundle> read_bundle(const std::string& file) {
   BOOST_OUTCOME_TRY(const auto bytes, read_existing_file(file, kBundleMax, Privacy::open));
@@ -228,18 +351,31 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
       "  quorumor node init --dir /var/lib/quorumor --shared-secret-file secret.txt --name n1");
   run_with(c, o, chosen, init_node);
 
-  c = group->add_subcommand("install", "Check the authority's bundle and install it");
-  o = std::make_shared<NodeDirOptions>();
-  add_node_directory(c, o->dir, "The node's directory")->required();
+  const auto begin = [&](const char* name, const char* help) {
+    c = group->add_subcommand(name, help);
+    o = std::make_shared<NodeDirOptions>();
+    add_node_directory(c, o->dir, "The node's directory")->required();
+  };
+  begin("install", "Check the authority's bundle and install it");
   add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out`")->required();
   run_with(c, o, chosen, install);
 
-  c = group->add_subcommand("show", "Show the contents of a node's directory, without secrets");
-  o = std::make_shared<NodeDirOptions>();
-  add_node_directory(c, o->dir, "The node's directory")->required();
+  begin("show", "Show the contents of a node's directory, without secrets");
   add_passphrase(c, o->passphrase, "Open what is sealed");
   run_with(c, o, chosen, show);
-  add_node_key_commands(group, chosen);
+
+  begin("seal", "Seal identity and ring with a passphrase (the agent must be stopped)");
+  add_passphrase(c, o->passphrase, "Seal");
+  run_with(c, o, chosen, seal);
+
+  begin("unseal", "Make identity and ring plain files again (the agent must be stopped)");
+  add_passphrase(c, o->passphrase, "Open");
+  run_with(c, o, chosen, unseal);
+
+  begin("public-key", "Print the identity's public key, for other tools");
+  c->add_flag("--pem", o->pem, "As PEM (SubjectPublicKeyInfo)");
+  c->add_flag("--hex", o->hex, "As 64 hex digits (without --pem)");
+  run_with(c, o, chosen, public_key);
 }
 
 }  // namespace quorumor

@@ -41,6 +41,16 @@ bool is_hidden(const Keyring& ring, const Announcement& a, const Digest& digest)
   });
 }
 
+// Requires: `entry` is an element of `from`.
+Keyring::Entry take_out(std::vector<Keyring::Entry>& from, const Keyring::Entry& entry) {
+  const auto place = from.begin() + (&entry - from.data());
+  Keyring::Entry out = std::move(*place);
+  from.erase(place);
+  return out;
+}
+
+bool in_ring_order(const Keyring::Entry& a, const Keyring::Entry& b) noexcept { return a.stands_before(b); }
+
 }  // namespace
 
 // By (epoch, standing, commitment), and then by digest: one key may be announced twice in different words.
@@ -114,9 +124,7 @@ Result<void, RingError> Keyring::check_place(const Announcement& a, const Digest
   const Entry* const oldest_key = lowest_with_key();
   const bool is_older = a.epoch < (oldest_key != nullptr ? *oldest_key : entries_.front()).epoch();
   if (is_older && !is_hidden(*this, a, digest)) return RingError::buried;
-  const bool was_held = std::any_of(retired_.begin(), retired_.end(),
-                                    [&](const Entry& entry) { return entry.announcement.digest() == digest; });
-  return was_held ? Result<void, RingError>(RingError::buried) : success();
+  return has_verified(digest) ? Result<void, RingError>(RingError::buried) : success();  // it is retired
 }
 
 Result<void, RingError> Keyring::check_offer(const Announcement& a, const Digest& digest, const Excuse& excuse) const {
@@ -230,9 +238,7 @@ Result<void, RingError> Keyring::retire_through(Epoch epoch) {
   const Entry* newest_key = newest_with_key();
   if (newest_key == nullptr || newest_key->epoch() <= epoch) return RingError::unknown_epoch;
   while (!entries_.empty() && entries_.front().epoch() <= epoch) {
-    Entry out = std::move(entries_.front());
-    entries_.erase(entries_.begin());
-    lay_aside(std::move(out));
+    lay_aside(take_out(entries_, entries_.front()));
   }
   floor_ = epoch;
   drop_downgrades();
@@ -319,14 +325,12 @@ std::vector<Keyring::Entry>::iterator Keyring::least_keyless() {
 
 Result<void, RingError> Keyring::insert(Entry entry) {
   entry.arrived = ++arrivals_;
-  const auto place = std::upper_bound(entries_.begin(), entries_.end(), entry,
-                                      [](const Entry& a, const Entry& b) { return a.stands_before(b); });
+  const auto place = std::upper_bound(entries_.begin(), entries_.end(), entry, in_ring_order);
   entries_.insert(place, std::move(entry));
   if (entries_.size() - count_with_key() > kKeylessMax) {
     const auto victim = least_keyless();
     const bool is_newcomer = victim->arrived == arrivals_;
-    Entry out = std::move(*victim);
-    entries_.erase(victim);
+    Entry out = take_out(entries_, *victim);
     if (is_newcomer) return RingError::buried;
     lay_aside(std::move(out));
   }
@@ -348,9 +352,7 @@ bool Keyring::holds_version_1() const noexcept {
 void Keyring::drop_downgrades() {
   for (std::size_t i = entries_.size(); i-- > 0;) {
     if (!is_downgrade(entries_[i].announcement.announcement)) continue;
-    Entry out = std::move(entries_[i]);
-    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
-    lay_aside(std::move(out));
+    lay_aside(take_out(entries_, entries_[i]));
   }
   // Members pass the retirement on, and from now on some of them may run a release that cannot read it.
   if (retirement_ && retirement_->announcement.announcement.is_version_1 && !holds_version_1()) retirement_.reset();
@@ -359,11 +361,7 @@ void Keyring::drop_downgrades() {
 void Keyring::make_room_for_keys() {
   drop_downgrades();
   while (count_with_key() > kLiveEpochsMax) {
-    const auto oldest =
-        std::find_if(entries_.begin(), entries_.end(), [](const Entry& entry) { return entry.has_key(); });
-    Entry out = std::move(*oldest);
-    entries_.erase(oldest);
-    lay_aside(std::move(out));
+    lay_aside(take_out(entries_, *lowest_with_key()));
     drop_downgrades();
   }
 }
@@ -373,8 +371,7 @@ void Keyring::lay_aside(Entry entry) {
   remember(link_of(entry));
   if (!entry.has_key()) return;
   if (retired_.size() == kRetiredEpochsMax) retired_.erase(retired_.begin());
-  const auto place = std::upper_bound(retired_.begin(), retired_.end(), entry,
-                                      [](const Entry& a, const Entry& b) { return a.stands_before(b); });
+  const auto place = std::upper_bound(retired_.begin(), retired_.end(), entry, in_ring_order);
   retired_.insert(place, std::move(entry));
 }
 
@@ -408,9 +405,7 @@ void Keyring::presume_retired(Epoch through) {
   const Entry* const newest_key = newest_with_key();
   if (newest_key == nullptr || newest_key->epoch() <= through || through <= std::max(floor_, presumed_)) return;
   while (!entries_.empty() && entries_.front().epoch() <= through) {
-    Entry out = std::move(entries_.front());
-    entries_.erase(entries_.begin());
-    lay_aside(std::move(out));
+    lay_aside(take_out(entries_, entries_.front()));
   }
   presumed_ = through;
   ++version_;
@@ -424,10 +419,9 @@ void Keyring::stop_presuming() {
       ++i;
       continue;
     }
-    entries_.push_back(std::move(retired_[i]));
-    retired_.erase(retired_.begin() + static_cast<std::ptrdiff_t>(i));
+    entries_.push_back(take_out(retired_, retired_[i]));
   }
-  std::sort(entries_.begin(), entries_.end(), [](const Entry& a, const Entry& b) { return a.stands_before(b); });
+  std::sort(entries_.begin(), entries_.end(), in_ring_order);
   make_room_for_keys();
   ++version_;
 }
@@ -444,12 +438,11 @@ void Keyring::judge_signers(const IsRevoked& is_revoked) {
     }
     if (!moved) continue;
     changed = true;
-    std::sort(list->begin(), list->end(), [](const Entry& a, const Entry& b) { return a.stands_before(b); });
+    std::sort(list->begin(), list->end(), in_ring_order);
   }
   for (std::size_t i = entries_.size(); i-- > 0;) {  // from the newest: what extends another goes first
     if (!entries_[i].is_evicted || entries_[i].has_key() || is_extended(entries_[i])) continue;
-    remember(link_of(entries_[i]));
-    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
+    lay_aside(take_out(entries_, entries_[i]));
     changed = true;
   }
   if (changed) ++version_;
@@ -469,9 +462,7 @@ bool Keyring::knows(const Digest& announcement) const noexcept {
 void Keyring::withdraw(const NodeId& signer, Epoch from) {
   for (std::size_t i = entries_.size(); i-- > 0;) {
     if (entries_[i].epoch() < from || entries_[i].announcement.announcement.signer != signer) continue;
-    Entry out = std::move(entries_[i]);
-    entries_.erase(entries_.begin() + static_cast<std::ptrdiff_t>(i));
-    lay_aside(std::move(out));
+    lay_aside(take_out(entries_, entries_[i]));
   }
   ++version_;
 }
@@ -481,8 +472,7 @@ void Keyring::drop_keyless(const Digest& announcement) {
     return !entry.has_key() && entry.announcement.digest() == announcement;
   });
   if (found == entries_.end()) return;
-  remember(link_of(*found));
-  entries_.erase(found);
+  lay_aside(take_out(entries_, *found));
   ++version_;
 }
 

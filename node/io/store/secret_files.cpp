@@ -63,6 +63,12 @@ Fallible<std::shared_ptr<const PassphraseKey>> key_of(Bytes box, Bytes passphras
   return std::make_shared<const PassphraseKey>(std::move(key).value());
 }
 
+Fallible<std::shared_ptr<const PassphraseKey>> new_key(Bytes passphrase, Rng& secret_rng) {
+  auto key = PassphraseKey::make(passphrase, secret_rng);
+  if (!key) return no_memory();
+  return std::make_shared<const PassphraseKey>(std::move(key).value());
+}
+
 }  // namespace
 
 // --- reading ---
@@ -97,9 +103,8 @@ Fallible<PublicKey> SecretFiles::public_key() const {
     if (!sealed || !is_valid_public_key(sealed->bound)) return damaged_identity(identity_path());
     return sealed->bound;
   }
-  const auto key = decode_seed(kIdentityLayout, stored.view());
-  if (!key) return damaged_identity(identity_path());
-  return key->public_key();
+  BOOST_OUTCOME_TRY(const auto key, identity());
+  return key.public_key();
 }
 
 Fallible<void> SecretFiles::unlock(const Passphrase& passphrase) {
@@ -218,9 +223,7 @@ Fallible<bool> SecretFiles::migrate_ring(const ClusterId& cluster) const {
 
 Fallible<void> SecretFiles::create(const SigningKey& identity, const Passphrase& passphrase, Rng& secret_rng) {
   if (passphrase) {
-    auto key = PassphraseKey::make(passphrase->view(), secret_rng);
-    if (!key) return no_memory();
-    key_ = std::make_shared<const PassphraseKey>(std::move(key).value());
+    BOOST_OUTCOME_TRY(key_, new_key(passphrase->view(), secret_rng));
   }
   return write_identity(identity, secret_rng);
 }
@@ -235,13 +238,8 @@ Fallible<void> SecretFiles::seal(const WipedBytes& passphrase, Rng& secret_rng) 
   BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
   // An interrupted one left a sealed ring: its key is the one to go on with.
   const auto left = stored ? parse_sealed_file(kSealedRing, stored->view()) : std::nullopt;
-  if (left) {
-    BOOST_OUTCOME_TRY(key_, key_of(left->box, passphrase.view(), damaged_ring(ring_path())));
-  } else {
-    auto key = PassphraseKey::make(passphrase.view(), secret_rng);
-    if (!key) return no_memory();
-    key_ = std::make_shared<const PassphraseKey>(std::move(key).value());
-  }
+  BOOST_OUTCOME_TRY(key_, left ? key_of(left->box, passphrase.view(), damaged_ring(ring_path()))
+                               : new_key(passphrase.view(), secret_rng));
   BOOST_OUTCOME_TRYV(reseal(ring_path(), *this, secret_rng));
   BOOST_OUTCOME_TRYV(reseal(copy_before_migration(ring_path()), *this, secret_rng));
   return write_identity(identity, secret_rng);
