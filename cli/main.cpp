@@ -43,6 +43,7 @@ void add_commands(CLI::App& app, quorumor::Chosen& chosen) {
   quorumor::add_join_command(app, chosen);
   quorumor::add_sync_command(app, chosen);
   quorumor::add_watch_commands(app, chosen);
+  quorumor::add_service_commands(app, chosen);
   quorumor::add_key_commands(app, chosen);
   quorumor::add_authority_commands(app, chosen);
   quorumor::add_node_commands(app, chosen);

@@ -25,6 +25,7 @@ void add_member_commands(CLI::App& app, Chosen& chosen);                        
 void add_query_command(CLI::App& app, Chosen& chosen);                              // query
 void add_join_command(CLI::App& app, Chosen& chosen);                               // join
 void add_sync_command(CLI::App& app, Chosen& chosen);                               // sync
+void add_service_commands(CLI::App& app, Chosen& chosen);                           // those that services declare
 void add_client_commands(CLI::App& app, Chosen& chosen);  // status | why | events | event | join | leave
 void add_watch_commands(CLI::App& app, Chosen& chosen);   // wait | check | reachability | rtt | monitor
 void add_debug_command(CLI::App& app, Chosen& chosen);    // debug bundle

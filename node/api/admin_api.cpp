@@ -6,9 +6,8 @@
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/runtime_admin.h"
+#include "node/core/services.h"
 #include "node/io/store/first_release.h"
-
-#include <boost/json/serialize.hpp>
 
 #include <charconv>
 #include <vector>
@@ -315,8 +314,24 @@ struct AdminCommand {
   std::function<Fallible<Action>(const Input&)> parse;
 };
 
+std::vector<AdminCommand> with_services(std::vector<AdminCommand> table) {
+  for (const ServiceDeclaration* service : declared_services()) {
+    for (const ServiceCommand& command : service->commands) {
+      const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {
+        std::string answer;
+        const auto run = [&](NodeCore& core, Instant now) { return core.command(now, name, argument, answer); };
+        BOOST_OUTCOME_TRYV(c.runtime.command("the command's result is not on disk", run));
+        return ok(api::json_text(api::ServiceAnswer{answer}));
+      };
+      table.emplace_back("POST", service_path(service->name, command.name), parse_argument, handler,
+                         std::string(command.doc) + R"( Optional body: `{"argument": "TEXT"}`. Returns `answer`.)");
+    }
+  }
+  return table;
+}
+
 const std::vector<AdminCommand>& commands() {
-  static const std::vector<AdminCommand> table{
+  static const std::vector<AdminCommand> table = with_services({
       {"GET", "/v1/members", ignore_body, members,
        "Returns an array with one object per member, as this node sees it."},
       {"GET", "/v1/status", ignore_body, status, "Returns this node's state, tags, quorum, counters and problems."},
@@ -379,21 +394,21 @@ const std::vector<AdminCommand>& commands() {
        "Loads the renewed credential from the node's directory and describes it. No body."},
       {"GET", "/v1/commands", ignore_body, list_commands,
        "Returns an array with the `method`, `path` and `description` of each route."},
-  };
+  });
   return table;
 }
 
 Reply list_commands(const Context& /*c*/) {
-  boost::json::array out;
-  for (const AdminCommand& command : commands()) {
-    out.push_back(boost::json::object{{"method", std::string(command.method)},
-                                      {"path", command.path},
-                                      {"description", command.text}});
-  }
-  return ok(boost::json::serialize(out));
+  std::vector<api::Route> out;
+  for (const AdminCommand& row : commands()) out.push_back({std::string(row.method), row.path, row.text});
+  return ok(api::json_text(out));
 }
 
 }  // namespace
+
+std::string service_path(std::string_view service, std::string_view command) {
+  return "/v1/services/" + std::string(service) + "/" + std::string(command);
+}
 
 AdminAnswer admin_error(unsigned status, std::string_view message) { return {status, error_json(message)}; }
 

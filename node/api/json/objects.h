@@ -171,6 +171,11 @@ QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload
                      (bool, truncated));
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
 
+// --- GET /v1/commands, and the commands of services ---
+
+QUORUMOR_JSON_OBJECT(Route, (Text, method), (Text, path), (Text, description));
+QUORUMOR_JSON_OBJECT(ServiceAnswer, (Text, answer));
+
 // --- request bodies; requests.cpp says which fields are required ---
 
 QUORUMOR_JSON_OBJECT(JoinBody, (Omittable<Texts>, endpoints));
@@ -187,5 +192,6 @@ QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, bet
                      (Omittable<bool>, path_attacker));
 QUORUMOR_JSON_OBJECT(RetireBody, (Omittable<Text>, through));
 QUORUMOR_JSON_OBJECT(AdoptBody, (Omittable<Text>, chain));
+QUORUMOR_JSON_OBJECT(ServiceBody, (Omittable<Text>, argument));
 
 }  // namespace quorumor::api

@@ -227,4 +227,10 @@ Fallible<std::uint64_t> parse_adopt(std::string_view body) {
   return name;
 }
 
+Fallible<std::string> parse_argument(std::string_view body) {
+  if (body.empty()) return std::string();
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::ServiceBody>(body, "the only key is \"argument\""));
+  return given.argument.value_or("");
+}
+
 }  // namespace quorumor

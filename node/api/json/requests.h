@@ -55,4 +55,7 @@ Fallible<RotateOptions> parse_rotate(std::string_view body);
 Fallible<Epoch> parse_retire(std::string_view body);
 Fallible<std::uint64_t> parse_adopt(std::string_view body);
 
+// The argument of a service's command. Without a body it is empty.
+Fallible<std::string> parse_argument(std::string_view body);
+
 }  // namespace quorumor

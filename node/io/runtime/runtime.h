@@ -73,7 +73,12 @@ class Runtime final : public Driver {
   template <class Make>
   Fallible<void> command(const char* without_disk, const Make& make) {
     if (closed_) return fail("this node has ended");
-    if (const auto error = attempt(make)) return fail(to_string(*error));
+    const auto error = attempt(make);
+    if constexpr (std::is_same_v<decltype(*error), const Failure&>) {
+      if (error) return *error;
+    } else if (error) {
+      return fail(to_string(*error));
+    }
     if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
     return success();
   }
