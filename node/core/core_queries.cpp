@@ -153,7 +153,6 @@ const char* to_string(Cause::Kind kind) noexcept {
   return "?";
 }
 
-// scripts/reference lists these names.
 const char* to_string(Event::Kind kind) noexcept {
   switch (kind) {
     case Event::Kind::member_alive: return "alive";
@@ -164,25 +163,25 @@ const char* to_string(Event::Kind kind) noexcept {
     case Event::Kind::member_updated: return "updated";
     case Event::Kind::member_evicted: return "evicted";
     case Event::Kind::joined: return "joined";
-    case Event::Kind::join_refused: return "join_refused";
-    case Event::Kind::seed_refused: return "seed_refused";
-    case Event::Kind::peer_refused: return "peer_refused";
-    case Event::Kind::join_failed: return "join_failed";
+    case Event::Kind::join_refused: return "join-refused";
+    case Event::Kind::seed_refused: return "seed-refused";
+    case Event::Kind::peer_refused: return "peer-refused";
+    case Event::Kind::join_failed: return "join-failed";
     case Event::Kind::refuted: return "refuted";
-    case Event::Kind::clone_alarm: return "clone_alarm";
+    case Event::Kind::clone_alarm: return "clone-alarm";
     case Event::Kind::revoked: return "revoked";
-    case Event::Kind::left: return "leave_done";
+    case Event::Kind::left: return "leave-done";
     case Event::Kind::query: return "query";
-    case Event::Kind::user_event: return "user_event";
-    case Event::Kind::epoch_began: return "epoch_began";
-    case Event::Kind::epoch_retired: return "epoch_retired";
-    case Event::Kind::clock_warning: return "clock_warning";
-    case Event::Kind::authority_endorsed: return "authority_endorsed";
+    case Event::Kind::user_event: return "user-event";
+    case Event::Kind::epoch_began: return "epoch-began";
+    case Event::Kind::epoch_retired: return "epoch-retired";
+    case Event::Kind::clock_warning: return "clock-warning";
+    case Event::Kind::authority_endorsed: return "authority-endorsed";
     case Event::Kind::renewed: return "renewed";
     case Event::Kind::eclipsed: return "eclipsed";
-    case Event::Kind::address_conflict: return "address_conflict";
-    case Event::Kind::foreign_chain: return "foreign_chain";
-    case Event::Kind::chain_adopted: return "chain_adopted";
+    case Event::Kind::address_conflict: return "address-conflict";
+    case Event::Kind::foreign_chain: return "foreign-chain";
+    case Event::Kind::chain_adopted: return "chain-adopted";
     case Event::Kind::member_forgotten: return "forgotten";
     case Event::Kind::member_failed: return "failed";
     case Event::Kind::member_recovered: return "recovered";

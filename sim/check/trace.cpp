@@ -41,7 +41,7 @@ std::string Trace::format(const Stage& stage, const Line& line) {
   const bool somebody = line.node < stage.world.size();
   const std::string node = somebody ? stage.world.spec(line.node).name : std::string();
   if (line.is_action) return out + line.text + (somebody ? " " + node : "");
-  out += node + ": " + trace_name(line.kind);
+  out += node + ": " + to_string(line.kind);
   if (line.about < stage.world.size()) out += " " + stage.world.spec(line.about).name;
   out += " at " + std::to_string(line.generation.value) + "/" + std::to_string(line.incarnation.value);
   if (!line.text.empty()) out += " (" + line.text + ")";

@@ -3,7 +3,6 @@
 
 #include "node/core/core.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -37,13 +36,6 @@ struct PathEffect {
   bool drop = false;
   Duration delay{};  // added to the network's own
 };
-
-// An event's name in traces and stories, with hyphens: "leave-done".
-inline std::string trace_name(Event::Kind kind) {
-  std::string name = to_string(kind);
-  std::replace(name.begin(), name.end(), '_', '-');
-  return name;
-}
 
 struct Recorded {
   Instant at;

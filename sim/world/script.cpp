@@ -47,7 +47,7 @@ std::string ScriptRun::name_of(const Event& e) {
 }
 
 void ScriptRun::on_event(const Recorded& r) {
-  ++counts_[trace_name(r.event.kind)];
+  ++counts_[to_string(r.event.kind)];
   // The process ends, but not in the middle of its own call.
   if (r.event.kind == Event::Kind::left || r.event.kind == Event::Kind::revoked) {
     world().call_at(r.at, [this, node = r.node] {
@@ -56,7 +56,7 @@ void ScriptRun::on_event(const Recorded& r) {
   }
   const std::string& who = world().spec(r.node).name;
   const std::string about = name_of(r.event);
-  write(who + ": " + (about == who ? "" : about + " ") + trace_name(r.event.kind) +
+  write(who + ": " + (about == who ? "" : about + " ") + to_string(r.event.kind) +
         (r.event.reason.empty() ? "" : ", " + r.event.reason));
 }
 

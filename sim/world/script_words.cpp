@@ -1,6 +1,5 @@
 #include "sim/world/script_words.h"
 
-#include "sim/world/node_spec.h"
 #include "membership/table/precedence.h"
 
 #include <charconv>
@@ -79,7 +78,7 @@ MemberState Words::state() {
 bool is_event(const std::string& kind) {
   constexpr std::string_view kNoKind = "?";  // what to_string says past the last one
   for (unsigned i = 0; to_string(static_cast<Event::Kind>(i)) != kNoKind; ++i) {
-    if (kind == trace_name(static_cast<Event::Kind>(i))) return true;
+    if (kind == to_string(static_cast<Event::Kind>(i))) return true;
   }
   return false;
 }

@@ -69,7 +69,7 @@ void TraceWriter::line(Instant at, std::string_view kind, World::Index node, std
 
 void TraceWriter::event(const Recorded& r) {
   const Event& e = r.event;
-  std::string rest = trace_name(e.kind);
+  std::string rest = to_string(e.kind);
   if (!e.name.empty()) rest += " " + one_line(e.name);
   if (e.endpoint.port != 0) rest += " " + e.endpoint.to_string();
   rest += " " + std::to_string(e.generation.value) + "." + std::to_string(e.incarnation.value);
