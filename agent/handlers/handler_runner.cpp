@@ -156,7 +156,7 @@ void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
     if (query)
       report(HandlerReport::End::failed, what_of(lane.handler, occasion) + ": not run, because " + why, &*query);
   }
-  counters.dropped += lost.size();
+  counters.events_dropped += lost.size();
   tell({HandlerReport::End::failed, name_of(lane.handler) + ": " + std::to_string(lost.size()) +
                                         " waiting runs are dropped, because " + why + ": " + names});
 }
@@ -361,7 +361,7 @@ bool HandlerRunner::offer(const Occasion& occasion) {
   } else if (wanted > 0 && !shared_->members.add(occasion)) {
     takers.clear();
   }
-  shared_->counters.dropped += wanted - takers.size();
+  shared_->counters.events_dropped += wanted - takers.size();
   if (takers.empty()) return false;
   shared_->start_thread();
   shared_->notify();

@@ -68,7 +68,7 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
     tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
   }
   runner_.resume(journal_, std::move(stored), environment());
-  BOOST_OUTCOME_TRY(const auto copy, journal_->end_load(refused > 0 || runner_.counters().dropped > 0));
+  BOOST_OUTCOME_TRY(const auto copy, journal_->end_load(refused > 0 || runner_.counters().events_dropped > 0));
   if (!copy.empty()) {
     tell(HandlerReport::End::failed, "the dropped runs are kept in " + copy.string() +
                                          "; to run them, stop the agent, correct its configuration, and rename that "

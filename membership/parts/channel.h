@@ -1,7 +1,6 @@
 // The channels of work that a member can cause. Each has a budget of its own: budgets.h says how much, and why.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -22,13 +21,6 @@ enum class Channel : std::uint8_t {
   accusations
 };  // services declare further ones
 inline constexpr std::size_t kChannelsMost = 24;
-inline constexpr std::size_t kChannels = 14;
-constexpr const char* to_string(Channel channel) noexcept {
-  constexpr std::array<const char*, kChannels> kNames = {"frames",      "pings",       "hints",     "relays", "wants",
-                                                         "keys",        "news",        "forgeries", "syncs",  "claims",
-                                                         "refutations", "accusations", "events",    "answers"};
-  return kNames[static_cast<std::size_t>(channel)];
-}
 
 // What one member has used of one channel.
 struct ChannelUse {

@@ -108,33 +108,7 @@ std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCoun
   std::uint64_t dropped = 0;
   for (const std::uint64_t n : c.dropped) dropped += n;
   std::map<std::string, std::uint64_t> out{
-      {"datagrams_in", c.datagrams_in},
-      {"datagrams_out", c.datagrams_out},
-      {"bytes_in", c.bytes_in},
-      {"bytes_out", c.bytes_out},
       {"datagrams_dropped", dropped},
-      {"rumors_accepted", c.rumors_accepted},
-      {"rumors_bad_signature", c.rumors_bad_signature},
-      {"rumors_refused", c.rumors_refused},
-      {"members_refused", c.members_refused},
-      {"members_forgotten", c.members_forgotten},
-      {"conflicts", c.conflicts},
-      {"signature_checks", c.signature_checks},
-      {"probes", c.probes},
-      {"probes_failed", c.probes_failed},
-      {"refutations", c.refutations},
-      {"syncs", c.syncs},
-      {"events_sent", c.events_sent},
-      {"events_delivered", c.events_delivered},
-      {"events_out_of_time", c.events_out_of_time},
-      {"events_too_old", c.events_too_old},
-      {"events_over_quota", c.events_over_quota},
-      {"events_wanted", c.events_wanted},
-      {"events_recovered", c.events_recovered},
-      {"datagrams_unsent", driver.datagrams_unsent},
-      {"streams_accepted", driver.streams_accepted},
-      {"streams_refused", driver.streams_refused},
-      {"write_failures", driver.write_failures},
       {"callback_failures", callback_failures},
       {"epoch", stats.epoch.value},
       {"health", static_cast<std::uint64_t>(stats.health)},
@@ -144,6 +118,9 @@ std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCoun
       {"open_streams", streams},
       {"queued_rumors", stats.queued_rumors},
   };
+  add_counters(out, list_counters(c));
+  // Both have `streams_refused`. Here it is the driver's.
+  for (const CounterValue& one : list_counters(driver)) out[std::string(one.name)] = one.value;
   for (std::size_t i = 1; i < stats.by_state.size(); ++i) {
     out["members_" + std::string{to_string(static_cast<MemberState>(i))}] = stats.by_state[i];
   }

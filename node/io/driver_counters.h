@@ -1,29 +1,43 @@
-// The driver's counters, in addition to the core's: events caused by the operating system or by strangers. Counters
-// only grow.
+// The counters of the driver and of the agent's handlers: events caused by the operating system or by strangers. The
+// tables work like the core's (membership/parts/counters.h); their metrics have the prefixes driver_ and handler_.
 #pragma once
 
-#include <cstdint>
+#include "node/core/counter_list.h"
 
 namespace quorumor {
 
+// clang-format off
+#define QUORUMOR_DRIVER_COUNTERS(ONE) \
+  ONE(datagrams_lost, "Datagrams dropped by the kernel because the receive buffer was full.") \
+  ONE(datagrams_unsent, "Datagrams that the kernel refused to send.") \
+  ONE(streams_accepted, "TCP connections accepted.") \
+  ONE(streams_refused, "TCP connections closed at once, over a cap.") \
+  ONE(streams_displaced, "TCP connections that had not authenticated and made room for another.") \
+  ONE(streams_over_rate, "Streams closed by the TLS handshake rate limit.") \
+  ONE(streams_undialled, "Streams not opened, over a cap.") \
+  ONE(accept_failures, "TCP connections that could not be accepted.") \
+  ONE(write_failures, "Files that could not be written.") \
+  ONE(events_refused, "Events blocked by this node's [events] rules.")
+
+#define QUORUMOR_HANDLER_COUNTERS(ONE) \
+  ONE(runs, "Programs that handlers have started.") \
+  ONE(failures, "Programs that did not start, or ended with an error.") \
+  ONE(timeouts, "Programs that were killed after their time limit.") \
+  ONE(events_dropped, "Events dropped because a handler's queue was full.")
+// clang-format on
+
 struct DriverCounters {
-  std::uint64_t datagrams_lost = 0;    // the kernel dropped them: they came faster than this node read them
-  std::uint64_t datagrams_unsent = 0;  // the kernel's queue was full, or there is no socket of that IP version
-  std::uint64_t streams_accepted = 0;
-  std::uint64_t streams_refused = 0;    // over a cap: closed before TLS
-  std::uint64_t streams_displaced = 0;  // had not authenticated yet, and made room for a newcomer
-  std::uint64_t streams_over_rate = 0;  // above the handshake rate limit: closed before TLS
-  std::uint64_t streams_undialled = 0;  // not dialled: the limit of open streams was reached
-  std::uint64_t accept_failures = 0;    // mostly for lack of file descriptors
-  std::uint64_t write_failures = 0;     // failed file writes
-  std::uint64_t events_refused = 0;     // kept from this node's application by its rules (event_rules.h)
+  QUORUMOR_DRIVER_COUNTERS(QUORUMOR_COUNTER_MEMBER)
+};
+struct HandlerCounters {
+  QUORUMOR_HANDLER_COUNTERS(QUORUMOR_COUNTER_MEMBER)
 };
 
-struct HandlerCounters {
-  std::uint64_t runs = 0;      // programs started
-  std::uint64_t failures = 0;  // not started, or ended with another exit code than 0
-  std::uint64_t timeouts = 0;  // of those, killed after their time limit
-  std::uint64_t dropped = 0;   // events that found a handler's queue full, or whose handler ended before
-};
+inline CounterList list_counters(const DriverCounters& counters) {
+  return {QUORUMOR_DRIVER_COUNTERS(QUORUMOR_COUNTER_VALUE)};
+}
+inline CounterList list_counters(const HandlerCounters& counters) {
+  return {QUORUMOR_HANDLER_COUNTERS(QUORUMOR_COUNTER_VALUE)};
+}
 
 }  // namespace quorumor

@@ -22,7 +22,7 @@ struct EventGaps::Before {
 void EventGaps::on_taken(Member& origin, Sequence sequence) {
   const auto found = std::lower_bound(gaps_.begin(), gaps_.end(), Before::Key{origin.id(), sequence}, Before{});
   if (found != gaps_.end() && found->origin == origin.id() && found->sequence == sequence) {
-    if (found->tries > 0) ++s_.counters.events_recovered;
+    if (found->tries > 0) ++counters_["events_recovered"];
     gaps_.erase(found);
   }
   EventsTaken& taken = origin.own_events();
@@ -177,7 +177,7 @@ void EventGaps::ask(const Gap& first) {
   }
   Sender::Options options;
   options.gossip = false;
-  if (to != nullptr && sender_.send(*to, question, options)) s_.counters.events_wanted += question.wants.size();
+  if (to != nullptr && sender_.send(*to, question, options)) counters_["events_wanted"] += question.wants.size();
 }
 
 }  // namespace quorumor

@@ -28,6 +28,7 @@
 #pragma once
 
 #include "membership/spread/sender.h"
+#include "services/events/counters.h"
 #include "services/events/deliveries.h"
 #include "services/events/event_store.h"
 
@@ -48,11 +49,11 @@ class EventGaps {
   static constexpr Duration kWantEvery = 100ms;
   static constexpr std::size_t kItems = 8;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, UsesTable, ReadsContacts, UsesCounters,
-                                ReadsJoined, ReadsQuotas>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, UsesTable, ReadsContacts, ReadsJoined,
+                                ReadsQuotas>;
 
-  EventGaps(const Needs& needs, Sender& sender, EventStore& store, Deliveries& deliveries)
-      : s_(needs), sender_(sender), store_(store), deliveries_(deliveries) {}
+  EventGaps(const Needs& needs, EventCounters counters, Sender& sender, EventStore& store, Deliveries& deliveries)
+      : s_(needs), counters_(counters), sender_(sender), store_(store), deliveries_(deliveries) {}
 
   // Requires: this event of the origin's current generation has just been taken.
   void on_taken(Member& origin, Sequence sequence);
@@ -90,6 +91,7 @@ class EventGaps {
   static Duration pause_after(unsigned tries) noexcept;
 
   Needs s_;
+  EventCounters counters_;
   Sender& sender_;
   const EventStore& store_;
   const Deliveries& deliveries_;

@@ -14,17 +14,18 @@ constexpr Budget kEventBudgets[] = {{kEventChannel, "events", budgets::events}};
 constexpr ServiceDeclaration EventService::kDeclaration{.name = "events",
                                                         .make = make_service<EventService>,
                                                         .rumors = kEventRumors,
-                                                        .budgets = kEventBudgets};
+                                                        .budgets = kEventBudgets,
+                                                        .counters = kEventCounters};
 
 EventService::EventService(const ServiceHost& host)
     : s_(host),
       gate(host),
       store(host),
       deliveries(host),
-      gaps(host, host.sender, store, deliveries),
-      quorum(host, host.transitions, store, deliveries, gate),
+      gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
+      quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate),
       order(host, deliveries, quorum, gate),
-      events(host, host.self_claim, store, deliveries, gaps, quorum, order) {}
+      events(host, EventCounters(host.own_counters), host.self_claim, store, deliveries, gaps, quorum, order) {}
 
 IntakeResult EventService::on_rumor(RumorOffer& offer) {
   const IntakeResult result = events.take(offer.rumor, offer.sender, offer.forgotten_credential);

@@ -65,7 +65,7 @@ void Events::broadcast(std::string_view name, Bytes payload, std::chrono::millis
   const ByteVector content = encode_event(event);
   const ByteVector record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
   s_.next_event = *s_.next_event.next();
-  ++s_.counters.events_sent;
+  ++counters_["events_sent"];
   own_.take(s_.now, own_rate());
   const Rumor rumor{RumorKind::event, record, payload};
   store_.add(*store_.open(s_.self->credential), event, rumor);
@@ -154,13 +154,13 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
                            bool is_by_origin) {
   if (const auto* const held = store_.find(key_in_store(event))) return meet_again(event, signer, held->rumor(), rumor);
   if (!in_time(event)) {
-    ++s_.counters.events_out_of_time;
+    ++counters_["events_out_of_time"];
     if (origin != nullptr) warn_of_clock(event, *origin, rumor);
     return IntakeResult::known;
   }
   if (event_payload_digest(rumor.payload) != event.payload_digest) return IntakeResult::refused;
   if (!is_within_limits(event, origin, is_by_origin)) {
-    if (!is_delivered(event)) ++s_.counters.events_over_quota;
+    if (!is_delivered(event)) ++counters_["events_over_quota"];
     return IntakeResult::known;
   }
   return check_signer(s_, *signer, event.serial, SignDomain::event, rumor);
@@ -229,7 +229,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   store_.add(entry, event, rumor);
   if (is_delivered(event)) {
     const auto verdict = deliveries_.judge(event.origin, key_in_store(event).at);
-    if (verdict == Deliveries::Verdict::too_old) ++s_.counters.events_too_old;
+    if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
     return;
   }
   if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
@@ -245,7 +245,7 @@ void Events::deliver(const EventHeader& event, Member* origin) {
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
   Event notice = store_.notice_of(key_in_store(event));
   const bool counts = !notice.needs_quorum;
-  if (order_.add(std::move(notice)) && counts) ++s_.counters.events_delivered;
+  if (order_.add(std::move(notice)) && counts) ++counters_["events_delivered"];
 }
 
 // If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not

@@ -29,6 +29,7 @@
 #include "membership/parts/intake_result.h"
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
+#include "services/events/counters.h"
 #include "services/events/event_repair.h"
 #include "services/events/event_sequencer.h"
 
@@ -47,9 +48,16 @@ class Events {
                                 UsesNextEvent, ReadsJoined, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot,
                                 UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
 
-  Events(const Needs& needs, SelfClaim& self, EventStore& store, Deliveries& deliveries, EventGaps& gaps,
-         QuorumEvents& quorum, EventSequencer& order)
-      : s_(needs), self_(self), store_(store), deliveries_(deliveries), gaps_(gaps), quorum_(quorum), order_(order) {}
+  Events(const Needs& needs, EventCounters counters, SelfClaim& self, EventStore& store, Deliveries& deliveries,
+         EventGaps& gaps, QuorumEvents& quorum, EventSequencer& order)
+      : s_(needs),
+        counters_(counters),
+        self_(self),
+        store_(store),
+        deliveries_(deliveries),
+        gaps_(gaps),
+        quorum_(quorum),
+        order_(order) {}
 
   // The error that prevents a broadcast now; nullopt if there is none.
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
@@ -103,6 +111,7 @@ class Events {
   void restore_windows(const std::vector<SnapshotWindow>& windows);
 
   Needs s_;
+  EventCounters counters_;
   SelfClaim& self_;
   EventStore& store_;
   Deliveries& deliveries_;

@@ -31,10 +31,11 @@ constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::always<
 constexpr ServiceDeclaration Queries::kDeclaration{.name = "queries",
                                                    .make = make_service<Queries>,
                                                    .messages = kQueryMessages,
-                                                   .budgets = kQueryBudgets};
+                                                   .budgets = kQueryBudgets,
+                                                   .counters = kCounters};
 
 Queries::Queries(const ServiceHost& host)
-    : s_(host), sender_(host.sender), events_(host.services.get<EventService>().events) {}
+    : s_(host), counters_(host.own_counters), sender_(host.sender), events_(host.services.get<EventService>().events) {}
 
 // --- asking --------------------------------------------------------------------------------------------------------
 
@@ -55,7 +56,7 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
   }
   std::sort(query.asked.begin(), query.asked.end(), [](const Asked& a, const Asked& b) { return a.id < b.id; });
   open_.push_back(std::move(query));
-  ++s_.counters.queries_sent;
+  ++counters_["queries_sent"];
   events_.broadcast(question.name, *payload, question.timeout, EventPolicy::question);
   if (open_.back().asked.size() <= Events::kDirectMost) tell_directly(open_.back());
   return std::nullopt;
@@ -92,7 +93,7 @@ bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, B
   Asked* const asked = query->find(from.id());
   if (asked == nullptr || asked->is_done() || asked->said == status) return false;
   asked->said = status;
-  ++s_.counters.answers_taken;
+  ++counters_["answers_taken"];
   QueryNews news;
   news.ticket = query->ticket;
   news.member = from.credential->credential.name;
@@ -185,7 +186,7 @@ void Queries::on_receipt(const Member& from, const Message& receipt) {
 MessageResult Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
   if (message.is_receipt) return on_receipt(from, message), MessageResult::prove_sender;
   if (!take(from, message.sequence, message.status, message.answer, message.is_truncated))
-    ++s_.counters.answers_refused;
+    ++counters_["answers_refused"];
   // For whatever came: a member must not send again what nobody waits for.
   Message& receipt = sender_.blank(MessageKind::answer, message.sequence);
   receipt.status = message.status;

@@ -32,6 +32,11 @@ namespace quorumor {
 
 class Queries final : public Service {
  public:
+  static constexpr ServiceCounter kCounters[] = {
+      {"queries_sent", "Queries that this node asked."},
+      {"answers_taken", "Answers to this node's queries."},
+      {"answers_refused", "Answers that were late, repeated, or not asked for."},
+  };
   static const ServiceDeclaration kDeclaration;
   static constexpr std::size_t kOpenMost = 16;
   static constexpr std::size_t kSendingMost = 64;
@@ -39,8 +44,8 @@ class Queries final : public Service {
   static constexpr Duration kAgain = 200ms, kAgainMost = 1s;  // after the first try, and after later ones; much later
                                                               // an eighth of the answer's age, if that is more
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, UsesCounters, ReadsNextEvent,
-                                ReadsLive, UsesOutputs>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsNextEvent, ReadsLive, UsesOutputs>;
 
   explicit Queries(const ServiceHost& host);
 
@@ -91,6 +96,7 @@ class Queries final : public Service {
   void drop_one();
 
   Needs s_;
+  OwnCounters<kCounters> counters_;
   Sender& sender_;
   Events& events_;
   std::vector<Open> open_;

@@ -35,9 +35,9 @@ EpochList drawing_epochs(const Keyring& ring) {
 
 }  // namespace
 
-QuorumEvents::QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries,
-                           EventGate& gate)
-    : s_(needs), transitions_(transitions), store_(store), deliveries_(deliveries), gate_(gate) {
+QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
+                           Deliveries& deliveries, EventGate& gate)
+    : s_(needs), counters_(counters), transitions_(transitions), store_(store), deliveries_(deliveries), gate_(gate) {
   store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
   });
@@ -114,7 +114,7 @@ void QuorumEvents::judge(const Digest& content) {
   }
   std::sort(out.signers.begin(), out.signers.end());
   gate_.deliver(std::move(out));
-  ++s_.counters.events_delivered;
+  ++counters_["events_delivered"];
 
   note_done({content, ends});
   unwritten_ = std::min(unwritten_ + 1, done_.size());

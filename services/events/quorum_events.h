@@ -19,6 +19,7 @@
 #pragma once
 
 #include "membership/state/transitions.h"
+#include "services/events/counters.h"
 #include "services/events/deliveries.h"
 #include "services/events/event_gate.h"
 #include "services/events/event_store.h"
@@ -33,10 +34,10 @@ class QuorumEvents {
   static constexpr std::size_t kJudgedAgain = 512;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsRing, ReadsTable, ReadsVerdicts,
-                                UsesPolicy, UsesCounters, UsesOutputs>;
+                                UsesPolicy, UsesOutputs>;
 
-  QuorumEvents(const Needs& needs, Transitions& transitions, EventStore& store, Deliveries& deliveries,
-               EventGate& gate);
+  QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
+               Deliveries& deliveries, EventGate& gate);
   QuorumEvents(const QuorumEvents&) = delete;  // the store refers to this object
   QuorumEvents& operator=(const QuorumEvents&) = delete;
 
@@ -82,6 +83,7 @@ class QuorumEvents {
   void report(const Digest& content, Event notice) const;
 
   Needs s_;
+  EventCounters counters_;
   const Transitions& transitions_;
   EventStore& store_;
   Deliveries& deliveries_;

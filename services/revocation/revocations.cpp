@@ -32,6 +32,7 @@ std::string reason_of(const Rumor& record) {
 constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
                                                        .make = make_service<Revocations>,
                                                        .rumors = kVerdictRumors,
+                                                       .counters = kCounters,
                                                        .file = StoredFile{Persist::What::verdicts, "verdicts",
                                                                           kVerdictBytesMax}};
 
@@ -125,7 +126,7 @@ IntakeResult Revocations::revocation(const Rumor& rumor) {
   const Digest digest = revocation_digest(rumor.content());
   const Verdicts::Fit fit = s_.verdicts.judge(decoded.value(), digest);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
   if (const auto checked = check(SignDomain::revocation, rumor); checked != IntakeResult::accepted) return checked;
 
   const NodeId id = decoded.value().id;
@@ -145,7 +146,7 @@ IntakeResult Revocations::force_leave(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   const Verdicts::Fit fit = s_.verdicts.judge(decoded.value());
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
   if (const auto checked = check(SignDomain::force_leave, rumor); checked != IntakeResult::accepted) return checked;
 
   const NodeId id = decoded.value().id;
@@ -190,7 +191,7 @@ IntakeResult Revocations::proof(const Rumor& rumor) {
   if (!conviction) return copy(decoded.value(), rumor);
   const Verdicts::Fit fit = s_.verdicts.judge(*conviction);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
   if (const auto checked = check(decoded.value(), conviction->key); checked != IntakeResult::accepted) return checked;
   // To find that nothing is wrong costs more than a signature check: it counts as a forgery of whoever sends it.
   if (is_hashed && !conviction_of(decoded.value())) return IntakeResult::forged;
@@ -213,7 +214,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
   if (!copied) return IntakeResult::refused;
   const Verdicts::Fit fit = s_.verdicts.judge(*copied);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
   Member* const member = s_.table.find(copied->id);
   Gcra& used = member != nullptr ? copies_.own(*member) : copies_of_unknown_;
   const Rate& rate = member != nullptr ? kCopies : kCopiesOfUnknown;
@@ -269,7 +270,7 @@ IntakeResult Revocations::endorsement(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   switch (s_.authorities.endorse(rumor.record)) {
     case Authorities::Fit::known: return IntakeResult::known;
-    case Authorities::Fit::full: return full_ = true, ++s_.counters.verdicts_over_limit, IntakeResult::refused;
+    case Authorities::Fit::full: return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
     case Authorities::Fit::refused: return note_check(s_.counters, false);
     case Authorities::Fit::news: note_check(s_.counters, true); break;
   }

@@ -52,12 +52,15 @@ inline constexpr const char* kProven = "proven to have signed";
 
 class Revocations final : public Service {
  public:
+  static constexpr ServiceCounter kCounters[] = {
+      {"verdicts_over_limit", "Revocations and forced leaves dropped because the list is full."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, UsesAuthorities, ReadsSelf, ReadsRing, UsesTable,
                                 UsesVerdicts, UsesQueue, UsesCounters, ReadsAblation, ReadsJoined, ReadsLeaving,
                                 UsesSilent, UsesSnapshot, UsesOutputs, UsesEffects>;
 
-  explicit Revocations(const ServiceHost& host) : s_(host), self_(host.self_claim), transitions_(host.transitions) {}
+  explicit Revocations(const ServiceHost& host)
+      : s_(host), counters_(host.own_counters), self_(host.self_claim), transitions_(host.transitions) {}
 
   // --- the boot ---
   // Restores the records from disk: verifies them again, and drops those not signed by the authority. Call it before
@@ -117,6 +120,7 @@ class Revocations final : public Service {
   void apply_to_self();
 
   Needs s_;
+  OwnCounters<kCounters> counters_;
   SelfClaim& self_;
   Transitions& transitions_;
   static constexpr Rate kCopies{1, 10min, 3}, kCopiesOfUnknown{1, 10s, 64};

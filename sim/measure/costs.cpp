@@ -1,9 +1,9 @@
 // What the cores counted themselves, summed over honest members and all their boots, and what their memory accounts
 // for.
 // A crashed process takes its last counts with it: they are read once a second, and when the runner says what it did.
+#include "node/core/counter_list.h"
 #include "sim/cast/inspect.h"
 #include "sim/check/memory_bound.h"
-#include "sim/measure/counter_names.h"
 #include "sim/measure/parts.h"
 
 #include <algorithm>
@@ -39,8 +39,7 @@ class Costs final : public Measure {
     if (phase_ != Phase::over) weigh_all(stage);
     if (phase_ == Phase::measured) measured_checks_ = checks_ - began_;
     out.counters = sums_;
-    const Counters none;
-    for (const Node& node : nodes_) add_counters(out.counters, node.last, none);
+    for (const Node& node : nodes_) add_counters(out.counters, list_counters(node.last));
     if (time_ > Duration::zero()) {
       out.figures["signature_checks"] = static_cast<double>(measured_checks_) / seconds_of(time_);
     }
@@ -82,7 +81,7 @@ class Costs final : public Measure {
       if (!stage.cast.is_honest(i) || !stage.world.is_running(i)) continue;
       Node& node = nodes_[i];
       if (node.boot != stage.cast[i].boots) {
-        add_counters(sums_, node.last, Counters{});
+        add_counters(sums_, list_counters(node.last));
         node = {stage.cast[i].boots, {}};
       }
       const Counters& now = look_into(stage.world, i).counters;

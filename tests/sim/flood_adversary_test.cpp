@@ -2,6 +2,7 @@
 // does, the work that it makes is.
 #include "membership/parts/budgets.h"
 #include "sim/adversary_lab.h"
+#include "support/counter.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -91,9 +92,9 @@ TEST_CASE("relay-flooder: a relay carries twenty a second to one member, whoever
 
 TEST_CASE("event-flooder: of one origin, a burst of a hundred events is delivered, and its share of fifty a second") {
   const Flood f = flood("event-flooder");
-  CHECK(f.after.events_over_quota - f.before.events_over_quota >= 700);
-  CHECK(f.after.events_delivered - f.before.events_delivered >= 150);
-  CHECK(f.after.events_delivered - f.before.events_delivered <= 170);
+  CHECK(counter_named(f.after, "events_over_quota") - counter_named(f.before, "events_over_quota") >= 700);
+  CHECK(counter_named(f.after, "events_delivered") - counter_named(f.before, "events_delivered") >= 150);
+  CHECK(counter_named(f.after, "events_delivered") - counter_named(f.before, "events_delivered") <= 170);
 }
 
 // 64 places, 30 s each: without shares, ten streams a second would fill them, and a joiner that knows only this member

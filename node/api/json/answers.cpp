@@ -3,6 +3,7 @@
 
 #include "membership/table/precedence.h"
 #include "node/api/json/requests.h"
+#include "node/core/services.h"
 #include "wire/refusal_name.h"
 
 #include <algorithm>
@@ -69,10 +70,10 @@ void PeersJson::add(const PeerView& peer) {
   out.name = peer.name;
   out.id = to_hex(peer.id);
   out.used = peer.channels[static_cast<std::size_t>(Channel::frames)].used;
-  for (std::size_t i = 0; i < kChannels; ++i) {
-    const ChannelUse& use = peer.channels[i];
+  for (const Budget& budget : declared_budgets()) {
+    const ChannelUse& use = peer.channels[static_cast<std::size_t>(budget.channel)];
     if (use.used == 0 && use.refused == 0) continue;
-    out.channels.emplace_back(to_string(static_cast<Channel>(i)), api::Use{use.used, use.refused, {use.share}});
+    out.channels.emplace_back(budget.name, api::Use{use.used, use.refused, {use.share}});
     out.refused += use.refused;
     out.share.value = std::max(out.share.value, use.share);
   }

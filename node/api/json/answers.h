@@ -24,8 +24,6 @@
 
 namespace quorumor {
 
-const char* message_name(std::size_t kind) noexcept;  // "ping", ...; requires: less than kMessageKinds
-
 std::string error_json(std::string_view message);
 
 // An address that this node was told to join through.

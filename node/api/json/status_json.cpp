@@ -4,7 +4,6 @@
 #include "membership/table/precedence.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/json/answers.h"
-#include "node/api/json/counters_json.h"
 #include "node/api/json/objects.h"
 
 namespace quorumor {
@@ -12,6 +11,16 @@ namespace {
 
 using api::only_if;
 using api::U64;
+
+// Sets the counters in `out`. An array becomes an object.
+boost::json::object counters_json(const auto& counters, boost::json::object out = {}) {
+  for (const CounterValue& c : list_counters(counters)) {
+    boost::json::value& field = out[c.name];
+    if (!c.word.empty() && field.is_null()) field.emplace_object();
+    (c.word.empty() ? field : field.get_object()[c.word]) = api::to_json(U64(c.value));
+  }
+  return out;
+}
 
 api::Keyed<api::Count> counts_of(const Stats& stats) {
   api::Keyed<api::Count> out;

@@ -93,7 +93,7 @@ struct Node {
     for (const Event& news : events) process.offer(news);
     process.wait_for_runs(handlers.size());
     process.runner.finish(Duration{});
-    CHECK(process.runner.counters().dropped == 0);
+    CHECK(process.runner.counters().events_dropped == 0);
     for (const char* name : {"hang-a", "hang-b"}) fs::remove(folder / name);
   }
   std::string log(const char* name) const { return fs::exists(folder / name) ? test::slurp(folder / name) : ""; }
@@ -249,7 +249,7 @@ TEST_CASE("journal: an edited handler inherits the stored runs that it still wan
     Process next(node.file, {node.handler({"left"}, "c"), node.handler(row.on, row.log)});
     next.runner.finish(30s);
     CHECK(node.log(row.log) == row.seen);
-    CHECK(next.runner.counters().dropped == row.dropped);
+    CHECK(next.runner.counters().events_dropped == row.dropped);
     CHECK(test::contains(next.reports.front(), "waiting runs are dropped") == (row.dropped > 0));
     CHECK_FALSE(fs::exists(node.file));
   }

@@ -127,7 +127,7 @@ TEST_CASE("a flood of events into a program that hangs: the caller never waits, 
   query.kind = Event::Kind::query;
   CHECK_FALSE(lab.offer(query));
   for (std::size_t i = 0; i < HandlerRunner::kWaiting; ++i) lab.offer(user_news("deploy", "v1"));
-  CHECK(lab.runner.counters().dropped == 1 + HandlerRunner::kWaitingBeforeQuery);
+  CHECK(lab.runner.counters().events_dropped == 1 + HandlerRunner::kWaitingBeforeQuery);
   CHECK(lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5"));
   lab.runner.finish(Duration{});  // kills it
   CHECK(std::chrono::steady_clock::now() - began < 20s);
@@ -150,7 +150,7 @@ TEST_CASE("events about members that wait become one run of each kind, in order;
   std::string all;
   std::getline(std::ifstream(log), all);
   CHECK(all == "user 0 member-join a b c user 1 member-failed a member-join a ");
-  CHECK(lab.runner.counters().dropped == 0);
+  CHECK(lab.runner.counters().events_dropped == 0);
   std::filesystem::remove_all(directory);
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("an edited handler takes over what waits, and never runs beside the pr
   std::ifstream in(log);
   const std::string all{std::istreambuf_iterator<char>(in), {}};
   CHECK(all == "old\nnew\nnew\n");
-  CHECK(lab.runner.counters().dropped == 0);
+  CHECK(lab.runner.counters().events_dropped == 0);
   std::filesystem::remove_all(directory);
 }
 
@@ -203,7 +203,7 @@ TEST_CASE("what is killed at the end or never run is reported, and who asked get
   CHECK(count("'sh': 2 waiting runs are dropped, because the agent ends: user:deploy, user:deploy", false) == 1);
   CHECK(count("killed, because the agent ends", true) == 1);
   CHECK(count("not run, because the agent ends", true) == 1);
-  CHECK(lab.runner.counters().dropped == 3);
+  CHECK(lab.runner.counters().events_dropped == 3);
 }
 
 TEST_CASE("member events run in one sequence across handlers, and other events do not wait for it") {

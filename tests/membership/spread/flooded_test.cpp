@@ -1,5 +1,6 @@
 // What a node does otherwise while a member floods it, or about that member: acks, questions for events, syncs.
 #include "services/events/budgets.h"
+#include "support/counter.h"
 #include "support/labs/detector_lab.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
@@ -65,7 +66,7 @@ TEST_CASE("of a flooder's missing events the newest four are asked for, twice") 
     if (i % 10 == 0) refuse(lab.f.node(), lab.f.now(), lab.id(3));
     lab.f.node().on_timer(lab.f.now());
   }
-  CHECK(lab.counters().events_wanted == 4 * EventGaps::kFloodTries);
+  CHECK(counter_named(lab.counters(), "events_wanted") == 4 * EventGaps::kFloodTries);
   CHECK(CoreAccess::impl(lab.f.node()).gaps.size() == 0);
 }
 

@@ -1,5 +1,6 @@
 // Which missed events a node asks for, of whom and when; what it does not ask for; what a liar makes it ask.
 #include "sim/world/world.h"
+#include "support/counter.h"
 #include "support/labs/event_lab.h"
 
 #include <algorithm>
@@ -88,8 +89,8 @@ TEST_CASE("an event that a later one shows to be missing is asked for after goss
   CHECK(asked[0].sequences == std::vector<std::uint64_t>{2});
   CHECK(lab.say(3, lab.header(3, 2)));
   CHECK(!lab.say(3, lab.header(3, 2)));
-  CHECK(lab.counters().events_wanted == 1);
-  CHECK(lab.counters().events_recovered == 1);
+  CHECK(counter_named(lab.counters(), "events_wanted") == 1);
+  CHECK(counter_named(lab.counters(), "events_recovered") == 1);
   CHECK(lab.run(60s).empty());
 }
 
@@ -99,7 +100,7 @@ TEST_CASE("what gossip brings in time is not asked for") {
   CHECK(lab.say(3, lab.header(3, 1)));
   CHECK(lab.gaps().size() == 0);
   CHECK(lab.run(60s).empty());
-  CHECK(lab.counters().events_recovered == 0);
+  CHECK(counter_named(lab.counters(), "events_recovered") == 0);
 }
 
 TEST_CASE("the last event is missed by nobody that its origin speaks to; the origin is asked itself") {
@@ -125,7 +126,7 @@ TEST_CASE("where nothing is missing nothing is asked, however often it is said")
     CHECK(lab.gaps().size() == 0);
     CHECK(lab.run(1s).empty());
   }
-  CHECK(lab.counters().events_wanted == 0);
+  CHECK(counter_named(lab.counters(), "events_wanted") == 0);
 }
 
 TEST_CASE(

@@ -1,6 +1,7 @@
 // Which events a node takes, rumor by rumor, from an authenticated peer that lies; which it holds, asks for and
 // answers.
 #include "services/events/budgets.h"
+#include "support/counter.h"
 #include "support/labs/event_lab.h"
 #include "support/open_frame.h"
 
@@ -18,7 +19,7 @@ TEST_CASE("a genuine event is told once, whoever brings it however often") {
   const auto checks = lab.counters().signature_checks;
   for (int i = 0; i < 5; ++i) CHECK(!lab.say(3, e, "hello"));
   CHECK(lab.counters().signature_checks == checks);  // what is known is not verified again
-  CHECK(lab.counters().events_delivered == 1);
+  CHECK(counter_named(lab.counters(), "events_delivered") == 1);
 }
 
 TEST_CASE("a sequence is taken only by what its origin signed") {
@@ -72,7 +73,7 @@ TEST_CASE("after an older snapshot, only events that its writer cannot have deli
   };
   CHECK(!say(3, 1, 20));
   CHECK(!say(3, 2, 9));
-  CHECK(lab.counters().events_too_old == 2);
+  CHECK(counter_named(lab.counters(), "events_too_old") == 2);
   CHECK(say(3, 2, 10));
   CHECK(!say(4, 2, 7));
   CHECK(say(4, 2, 6));
@@ -96,7 +97,7 @@ TEST_CASE("an event is for its time, and five seconds for clocks that differ") {
     CHECK(lab.say(3, e) == c.told);
     out_of_time += c.told ? 0 : 1;
   }
-  CHECK(lab.counters().events_out_of_time == out_of_time);
+  CHECK(counter_named(lab.counters(), "events_out_of_time") == out_of_time);
   CHECK(lab.counters().rumors_refused == 0);  // whoever passed it on may have another clock
 }
 
@@ -169,7 +170,7 @@ TEST_CASE("an origin has its rate; what is over is dropped, counted, and costs n
   std::size_t heard = 0;
   for (int i = 0; i < 150; ++i) heard += lab.say(3, lab.header(3, ++sequence)) ? 1 : 0;
   CHECK(heard == budgets::events({}).burst());
-  CHECK(lab.counters().events_over_quota == 50);
+  CHECK(counter_named(lab.counters(), "events_over_quota") == 50);
   CHECK(lab.counters().rumors_refused == 0);
   CHECK(lab.say(4, lab.header(4, 1)));
   lab.pass(1000ms);
@@ -183,7 +184,7 @@ TEST_CASE("an origin has its rate; what is over is dropped, counted, and costs n
 TEST_CASE("a forger cannot use up an origin's rate") {
   Lab lab;
   for (std::uint64_t i = 1; i <= 500; ++i) lab.tell(lab.sign(lab.header(3, i), lab.f.person(2)));
-  CHECK(lab.counters().events_over_quota == 0);
+  CHECK(counter_named(lab.counters(), "events_over_quota") == 0);
   lab.pass(10s);  // the peer that told them is believed again
   for (std::uint64_t i = 1; i <= budgets::events({}).burst(); ++i) CHECK(lab.say(3, lab.header(3, i)));
 }
@@ -417,7 +418,7 @@ TEST_CASE("deliveries: setting the wall clock back does not repeat an event") {
   lab.f.node().set_wall_clock(lab.f.now(), e.at);
   const ByteVector record = lab.sign(e, lab.f.person(3));
   CHECK(CoreAccess::impl(lab.f.node()).events.take({RumorKind::event, record, {}}) == IntakeResult::accepted);
-  CHECK(lab.counters().events_delivered == 1);
+  CHECK(counter_named(lab.counters(), "events_delivered") == 1);
 }
 
 TEST_CASE("an event of a forgotten member is taken only with a credential that the authority has signed") {

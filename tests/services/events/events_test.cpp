@@ -1,6 +1,7 @@
 // An application's events in a cluster: once everywhere, also for who was away or joins late.
 #include "services/events/events.h"
 #include "services/events/budgets.h"
+#include "support/counter.h"
 #include "support/labs/support.h"
 
 #include <algorithm>
@@ -74,7 +75,7 @@ TEST_CASE("fifty nodes that tell each rumor little are told all of 200 events, a
     }
     world.run_for(40s);
     std::size_t recovered = 0;
-    for (std::size_t i = 0; i < 50; ++i) recovered += world.core(i).stats().counters.events_recovered;
+    for (std::size_t i = 0; i < 50; ++i) recovered += counter_named(world.core(i).stats().counters, "events_recovered");
     CHECK(recovered > 50);
     for (std::size_t i = 0; i < 200; ++i) CHECK(told_once(world, 50, "e" + std::to_string(i)) == 50);
   }
@@ -92,8 +93,9 @@ TEST_CASE("who was cut off while the only event was told hears of it from its or
   cut = false;
   CHECK(world.run_until([&] { return told_once(world, 8, "only") == 8; }, 30s));
   CHECK(world.core(5).stats().counters.syncs == syncs);
-  CHECK(world.core(5).stats().counters.events_recovered == 1);
-  for (std::size_t i = 0; i < 8; ++i) CHECK(world.core(i).stats().counters.events_wanted <= (i == 5 ? 4 : 0));
+  CHECK(counter_named(world.core(5).stats().counters, "events_recovered") == 1);
+  for (std::size_t i = 0; i < 8; ++i)
+    CHECK(counter_named(world.core(i).stats().counters, "events_wanted") <= (i == 5 ? 4 : 0));
   world.run_for(30s);
   CHECK(told_once(world, 8, "only") == 8);
 }
@@ -235,5 +237,5 @@ TEST_CASE("an event from a clock that is ahead is dropped, and each member says 
     world.run_for(2s);
   }
   CHECK(world.count(Event::Kind::clock_warning) == 4);
-  CHECK(world.core(0).stats().counters.events_delivered == 0);
+  CHECK(counter_named(world.core(0).stats().counters, "events_delivered") == 0);
 }

@@ -1,6 +1,7 @@
 // Queries in a cluster: whoever is asked answers once, the asker says who has not, and liars are not counted.
 #include "services/events/queries.h"
 #include "membership/parts/budgets.h"
+#include "support/counter.h"
 #include "support/labs/support.h"
 
 #include <algorithm>
@@ -196,7 +197,7 @@ TEST_CASE("a query: an answer that was not asked for, a second one, and a late o
   REQUIRE(!lab.ask(0, q));
   lab.world.run_for(2s);
   REQUIRE(lab.answers.size() == 1);
-  const auto refused = [&lab] { return lab.world.core(0).stats().counters.answers_refused; };
+  const auto refused = [&lab] { return counter_named(lab.world.core(0).stats().counters, "answers_refused"); };
   CHECK(refused() == 0);
   lab.act(1, query, AnswerStatus::answered, "second");
   lab.act(3, query, AnswerStatus::answered, "nobody has asked me");

@@ -1,6 +1,7 @@
 // The service interface, in a program whose list of services also has Greeting and Recorder (CMakeLists.txt).
 #include "services/example/greeting/greeting.h"
 #include "services/example/recorder.h"
+#include "support/counter.h"
 #include "support/labs/support.h"
 
 namespace quorumor {
@@ -34,14 +35,7 @@ struct ServiceLab {
     });
     world.run_for(50ms);
   }
-  std::uint64_t greetings(std::size_t node) {
-    std::size_t at = 0;
-    for (const auto* service : declared_services()) {
-      if (service == &Greeting::kDeclaration) break;
-      at += service->counters.size();
-    }
-    return world.core(node).stats().counters.of_services[at];
-  }
+  std::uint64_t greetings(std::size_t node) { return counter_named(world.core(node).stats().counters, "greetings"); }
   Recorder& recorder(std::size_t node) { return CoreAccess::impl(world.core(node)).state.services.get<Recorder>(); }
 
   sim::World world{39};

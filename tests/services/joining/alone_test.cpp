@@ -1,4 +1,5 @@
 // A node that has nobody to tell keeps little, and the first that comes is told what holds now, not what once did.
+#include "support/counter.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -38,7 +39,7 @@ Joined join_one(sim::World& world) {
   world.run_for(60s);
   REQUIRE(world.state_of(late, 0) == MemberState::alive);
   const Counters& c = world.peek(late).stats().counters;
-  return {bytes_out(world, 0) - before, c.events_delivered, c.events_out_of_time};
+  return {bytes_out(world, 0) - before, counter_named(c, "events_delivered"), counter_named(c, "events_out_of_time")};
 }
 
 }  // namespace
@@ -110,5 +111,5 @@ TEST_CASE("alone: whoever is cut off for minutes and comes back is told what was
   world.set_reachable([](std::size_t, std::size_t) { return true; });
   CHECK(world.run_until([&] { return world.all_alive(); }, 120s));
   world.run_for(60s);
-  CHECK(world.peek(0).stats().counters.events_delivered == 1'000);
+  CHECK(counter_named(world.peek(0).stats().counters, "events_delivered") == 1'000);
 }

@@ -4,6 +4,7 @@
 #include "defense/proof/equivocation.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
+#include "support/counter.h"
 #include "support/labs/detector_lab.h"
 #include "support/labs/support.h"
 
@@ -106,9 +107,9 @@ TEST_CASE("proof: two events under one number convict as well") {
     return lab.signed_by(3, SignDomain::event, encode_event(e));
   };
   lab.tell(2, RumorKind::event, event("deploy"));
-  CHECK(lab.counters().events_delivered == 1);
+  CHECK(counter_named(lab.counters(), "events_delivered") == 1);
   lab.tell(4, RumorKind::event, event("rollback"));
-  CHECK(lab.counters().events_delivered == 1);
+  CHECK(counter_named(lab.counters(), "events_delivered") == 1);
   CHECK(lab.state(3) == MemberState::evicted);
   CHECK(lab.reason(Event::Kind::member_evicted) == "proven to have signed two events under one number");
 }

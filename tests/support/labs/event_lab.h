@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/core/impl.h"
+#include "support/counter.h"
 #include "support/labs/fixture.h"
 
 #include <doctest/doctest.h>
@@ -54,9 +55,9 @@ struct EventLab {
   bool tell(const ByteVector& record, std::string_view payload = {}, RumorKind kind = RumorKind::event) {
     Message m = f.blank(MessageKind::want);
     m.rumors.push_back({kind, record, as_bytes(payload)});
-    const std::uint64_t before = counters().events_delivered;
+    const std::uint64_t before = counter_named(counters(), "events_delivered");
     hear(f.node().on_datagram(f.now(), f.peer().endpoint, f.frame(m)));
-    return counters().events_delivered > before;
+    return counter_named(counters(), "events_delivered") > before;
   }
   void hear(std::span<const Output> outputs) {
     for (const Output& o : outputs) {

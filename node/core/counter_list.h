@@ -1,0 +1,30 @@
+// Counters as a list of named values, for the status, the metrics, the library's stats() and the simulator.
+#pragma once
+
+#include "membership/parts/counters.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+// The values of an array follow each other under one name, and differ in `word`.
+struct CounterValue {
+  std::string_view name, help;
+  std::uint64_t value = 0;
+  std::string_view label{}, word{};  // such as "reason" and "replayed"; empty for a single number
+};
+using CounterList = std::vector<CounterValue>;
+
+// The counters of the core's table, then those of each declared service.
+CounterList list_counters(const Counters& counters);
+// Adds each value to the sum under its name. The values of an array have names such as "dropped.replayed".
+void add_counters(std::map<std::string, std::uint64_t>& sums, const CounterList& counters);
+
+// A row of a table of counters as an item of a list. Requires: the struct is in scope as `counters`.
+#define QUORUMOR_COUNTER_VALUE(name, help) CounterValue{#name, help, counters.name},
+
+}  // namespace quorumor
