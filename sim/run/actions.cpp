@@ -256,4 +256,81 @@ void Run::disturb(const Action& action, const NetworkModel::Links& links) {
 
 void Run::mark(const std::string& what) { note(what, World::kNobody); }
 
+// --- renewals, by operators and by members that pass a bundle on earlier --------------------------------------------
+
+void Run::on_renew(const Action& action) {
+  for (const Index i : pick(action.who, world_, cast_, Eligible::any, rng_)) {
+    if (cast_[i].revoked) continue;
+    const SignedCredential next = next_credential(world_, i, issued_[i]);
+    issued_[i] = next.credential.serial;
+    note("renew", i);
+    if (action.peers.kind == Picks::Kind::none) {
+      install_renewal(i, next);
+      continue;
+    }
+    for (const Index by : pick(action.peers, world_, cast_, Eligible::running, rng_)) {
+      if (by != i && world_.is_running(by) && !cast_[by].paused) hand_out(world_, by, next);
+    }
+    if (action.lasts) later(*action.lasts, [this, i, next] { install_renewal(i, next); });
+  }
+}
+
+// By its operator. Whoever is revoked meanwhile gets no more of them.
+void Run::install_renewal(Index i, const SignedCredential& next) {
+  if (!cast_[i].revoked && !cast_[i].paused) install(world_, i, next);
+}
+
+// All that was ever issued to it.
+Serial Run::newest_serial_of(Index i) const {
+  const auto issued = issued_.find(i);
+  Serial newest = world_.credential(i).credential.serial;
+  for (const Hired& h : hired_) newest = std::max(newest, h.adversary->spare_serial(i));
+  return issued == issued_.end() ? newest : std::max(issued->second, newest);
+}
+
+// --- crashes in the middle of a call, and disks that fail -----------------------------------------------------------
+
+void Run::on_fall(const Action& action) {
+  for (const Index i : pick(action.who, world_, cast_, Eligible::running, rng_)) {
+    if (!world_.is_running(i)) continue;
+    Fall fall = action.fall;
+    fall.outputs = static_cast<std::size_t>(rng_.below(64));
+    note("is to fall", i);
+    world_.set_fall(i, fall);
+    if (action.lasts)
+      falls_last_[i] = *action.lasts;
+    else
+      falls_last_.erase(i);
+  }
+}
+
+void Run::on_fallen(Index i) {
+  stop_member(i, Fault::crash);
+  const auto lasts = falls_last_.find(i);
+  if (lasts == falls_last_.end()) return;
+  later(lasts->second, [this, i] {
+    if (!world_.is_running(i)) start_member(i);
+  });
+}
+
+void Run::on_disk(const Action& action) {
+  for (const Index i : pick(action.who, world_, cast_, Eligible::any, rng_)) {
+    if (!cast_.is_honest(i)) continue;  // a liar starts again whenever it likes, whatever its disk does
+    note(action.disk == Disk::Fault::fail ? "disk fails" : "disk loses", i);
+    world_.set_disk_fault(i, action.disk);
+    if (!action.lasts) continue;
+    later(*action.lasts, [this, i] {
+      note("disk works", i);
+      world_.set_disk_fault(i, Disk::Fault::none);
+    });
+  }
+}
+
+void Run::mend_disks() {
+  for (Index i = 0; i < world_.size(); ++i) {
+    world_.set_fall(i, std::nullopt);
+    world_.set_disk_fault(i, Disk::Fault::none);
+  }
+}
+
 }  // namespace quorumor::sim

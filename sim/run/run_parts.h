@@ -41,7 +41,7 @@ class Run : private Watcher {
   void start_member(Index i, bool bootstrap = false);
   void stop_member(Index i, Fault why);
   bool wait_for_the_interval(const NodeCore& keymaster);
-  void prove_rotation();  // announce.cpp
+  void prove_rotation();
   void set_pause(Index i, bool paused);
   void set_block(Index i, bool blocked);
   void ablate(Index i);
@@ -64,11 +64,9 @@ class Run : private Watcher {
   void on_event_sent(const Action& action);
   void on_epochs(const Action& action);
   void on_revoke(const Action& action);
-  // renewals.cpp
   void on_renew(const Action& action);
   void install_renewal(Index i, const SignedCredential& next);
   Serial newest_serial_of(Index i) const;
-  // falls.cpp
   void on_fall(const Action& action);
   void on_fallen(Index i);
   void on_disk(const Action& action);
