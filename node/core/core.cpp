@@ -28,7 +28,7 @@ void NodeCore::Impl::begin(Instant now) {
 // waits in its sockets, so nothing is concluded from it: probes are forgotten, windows start again.
 void NodeCore::Impl::on_gap() {
   ++state.counters.gaps;
-  machines.each([](auto& m) {
+  each(*this, [](auto& m) {
     if constexpr (requires { m.on_gap(); }) m.on_gap();
   });
   due = state.now;  // this gap is seen; whatever comes of it begins now
@@ -36,7 +36,7 @@ void NodeCore::Impl::on_gap() {
 
 void NodeCore::Impl::erase(Member& member) {
   QUORUMOR_ASSERT(&member != state.self);
-  machines.each([&](auto& m) {
+  each(*this, [&](auto& m) {
     if constexpr (requires { m.on_erase(member); }) m.on_erase(member);
   });
   state.queue.erase_about(member.id());
@@ -111,7 +111,7 @@ void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
 std::optional<Instant> NodeCore::Impl::earliest() const {
   std::optional<Instant> best;
   if (state.silent) return best;
-  machines.each([&](const auto& m) {
+  each(*this, [&](const auto& m) {
     if constexpr (requires { m.next_deadline(); }) keep_earlier(best, m.next_deadline());
   });
   if (state.snapshot_dirty) keep_earlier(best, snapshot_due());
@@ -194,7 +194,7 @@ std::span<const Output> NodeCore::on_timer(Instant now) {
   }
   // Each turn is over, with what follows from it, before the next machine has its own: a sweep that did not know of the
   // probes that have just ended would begin them again.
-  i.machines.each([&i](auto& m) {
+  Impl::each(i, [&i](auto& m) {
     if constexpr (requires { m.on_timer(); }) {
       m.on_timer();
       i.settle();

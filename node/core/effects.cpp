@@ -57,7 +57,7 @@ bool NodeCore::Impl::tell_ring() {
   ring_told = state.ring.version();
   state.links.forget_epochs_not_in(state.ring);
   state.adapt_policy();
-  machines.each([](auto& m) {
+  each(*this, [](auto& m) {
     if constexpr (requires { m.on_ring(); }) m.on_ring();
   });
   return true;

@@ -10,7 +10,6 @@
 #include "node/core/own_events.h"
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
-#include "node/core/registry.h"
 #include "services/events/event_service.h"
 #include "services/events/queries.h"
 #include "services/joining/joiner.h"
@@ -27,18 +26,51 @@ struct NodeCore::Impl {
       : state(std::move(options), config, now, wall) {}
 
   NodeParts state;
-  // In order of dependency (registry.h).
-  using Machines = RegistryOf<NodeParts, SelfClaim, OwnRenewal, Transitions, Reaper, Sender, DeclaredServices, Epochs,
-                              LateClaims, Intake, KeyExchange, KeyService, FrameIntake, Connections, Channels, Sessions,
-                              Probes, OwnLeave, HolderPoll, OwnAnnouncements, Keymaster, ProbeCycle, Accuser, Watch,
-                              Gossiper, Relayer, Receiver, Anchors, Joiner, RollCall, SecondLook, OwnEvents>;
-  Machines machines{state};
-  SelfClaim& self = machines.get<SelfClaim>();
-  OwnRenewal& renewal = machines.get<OwnRenewal>();
-  Transitions& transitions = machines.get<Transitions>();
-  Reaper& reaper = machines.get<Reaper>();
+  // The machines, in order of dependency. Add a new one to `each` too.
+  SelfClaim self{state};
+  OwnRenewal renewal{state, self};
+  Transitions transitions{state};
+  Reaper reaper{state};
+  Sender sender{state};
+  DeclaredServices services{state, self, transitions, sender};
+  Epochs epochs{state, transitions};
+  LateClaims late{state, sender};
+  Intake intake{state, self, renewal, transitions, late};
+  KeyExchange keys{state, sender};
+  KeyService key_service{state, epochs, keys};
+  FrameIntake frames{state, reaper, sender, intake};
+  Connections connections{state, intake};
+  Channels channels{state, connections};
+  Sessions sessions{state, connections, reaper, intake, frames};
+  Probes probes{state, transitions, sender, sessions};
+  OwnLeave leave{state, self, probes};
+  HolderPoll poll{state, probes};
+  OwnAnnouncements own{state, epochs};
+  Keymaster keymaster{state, self, own, poll, transitions};
+  ProbeCycle probe_cycle{state, sender, probes, transitions};
+  Accuser accuser{state, intake};
+  Watch watch{state, sender, probes, probe_cycle, accuser, transitions, intake};
+  Gossiper gossiper{state, sender};
+  Relayer relayer{state, sender, frames, probes};
+  Receiver receiver{state, sender, frames, probes, leave, relayer, watch};
+  Anchors anchors{state};
+  Joiner joiner{state, sessions, probe_cycle, frames, anchors};
+  RollCall roll_call{state, sessions};
+  SecondLook second_look{state, frames, probes};
+  OwnEvents own_events{state, self, probes};
+
+  // Visits the machines in that order. The core calls those of these functions that a machine has: on_timer,
+  // next_deadline, on_gap, on_ring and on_erase. Services are reached through `services`.
+  template <class Self, class Act>
+  static void each(Self& i, const Act& act) {
+    const auto visit = [&act](auto&... machine) { (act(machine), ...); };
+    visit(i.self, i.renewal, i.transitions, i.reaper, i.sender, i.services, i.epochs, i.late, i.intake, i.keys,
+          i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll, i.own, i.keymaster, i.probe_cycle,
+          i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner, i.roll_call, i.second_look,
+          i.own_events);
+  }
+
   Revocations& revocations = state.services.get<Revocations>();
-  Sender& sender = machines.get<Sender>();
   EventService& event_service = state.services.get<EventService>();
   EventStore& event_store = event_service.store;
   Deliveries& deliveries = event_service.deliveries;
@@ -47,27 +79,6 @@ struct NodeCore::Impl {
   EventSequencer& order = event_service.order;
   Events& events = event_service.events;
   Queries& queries = state.services.get<Queries>();
-  Epochs& epochs = machines.get<Epochs>();
-  LateClaims& late = machines.get<LateClaims>();
-  Intake& intake = machines.get<Intake>();
-  KeyExchange& keys = machines.get<KeyExchange>();
-  FrameIntake& frames = machines.get<FrameIntake>();
-  Connections& connections = machines.get<Connections>();
-  Sessions& sessions = machines.get<Sessions>();
-  Probes& probes = machines.get<Probes>();
-  OwnLeave& leave = machines.get<OwnLeave>();
-  HolderPoll& poll = machines.get<HolderPoll>();
-  OwnAnnouncements& own = machines.get<OwnAnnouncements>();
-  Keymaster& keymaster = machines.get<Keymaster>();
-  ProbeCycle& probe_cycle = machines.get<ProbeCycle>();
-  Accuser& accuser = machines.get<Accuser>();
-  Watch& watch = machines.get<Watch>();
-  Gossiper& gossiper = machines.get<Gossiper>();
-  Receiver& receiver = machines.get<Receiver>();
-  Anchors& anchors = machines.get<Anchors>();
-  Joiner& joiner = machines.get<Joiner>();
-  RollCall& roll_call = machines.get<RollCall>();
-  SecondLook& second_look = machines.get<SecondLook>();
   std::optional<Instant> due;      // when on_timer should be called next, as of the last call
   std::uint64_t ring_told = 0;     // the version that the machines were told of
   std::uint64_t ring_written = 0;  // the version on disk

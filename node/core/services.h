@@ -14,7 +14,7 @@ std::span<const Budget> declared_budgets();  // indexed by Channel
 // nullptr if no service stores a file in this slot.
 const StoredFile* declared_file(Persist::What slot) noexcept;
 
-// Constructs and owns the declared services. To the core it is one machine (registry.h).
+// Constructs and owns the declared services. To the core it is one machine (impl.h).
 class DeclaredServices {
  public:
   DeclaredServices(NodeParts& parts, SelfClaim& self, Transitions& transitions, Sender& sender);
