@@ -123,7 +123,8 @@ struct Event {
   bool needs_quorum = false;         // several members have signed it, each for itself
   std::vector<std::string> signers;  // their names, sorted; `id` is that of one of them
 };
-const char* to_string(Event::Kind kind) noexcept;
+const char* event_name(Event::Kind kind) noexcept;  // "alive", "join_refused", ...
+const char* to_string(Event::Kind kind) noexcept;   // the same with hyphens, for the simulator
 // The reason of Event::left if the node had never joined: there was no member to tell.
 inline constexpr const char* kLeftWithoutJoining = "it had not joined";
 // The reason of a member_alive whose claim this node already held: from a snapshot, or since it last heard the member.

@@ -1,6 +1,12 @@
+#include "membership/parts/cluster_features.h"
 #include "membership/table/floor_record.h"
+#include "node/core/certify.h"
+#include "node/core/explanation.h"
 #include "node/core/impl.h"
 #include "services/joining/own_clock.h"
+#include "services/keys/foreign_chains.h"
+#include "services/keys/keymaster/keys_view.h"
+#include "services/keys/provisional.h"
 
 #include <algorithm>
 #include <utility>
@@ -127,7 +133,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
-  i.event_service.gate.rules = std::move(event_rules);
+  i.events.gate.rules = std::move(event_rules);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts, endorsements);
@@ -227,5 +233,439 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
 void NodeCore::set_wall_clock(Instant now, WallTime wall) {
   impl_->state.wall_offset = wall.time_since_epoch() - now.time_since_epoch();
 }
+
+// --- commands from an operator or an embedding program --------------------------------------------------------------
+
+std::span<const Output> NodeCore::bootstrap(Instant now, const ClusterParameters& parameters) {
+  Impl& i = *impl_;
+  QUORUMOR_ASSERT(i.state.ring.newest() == nullptr);
+  QUORUMOR_ASSERT(i.state.self->credential->whole().has_role(kKeymasterRole));
+  i.begin(now);
+  EpochKey key = EpochKey::generate(i.state.secret_rng);
+  Announcement a;
+  a.signer = i.state.id();
+  a.signer_serial = i.state.self->credential->credential.serial;
+  a.generation = i.state.generation;
+  a.epoch = Epoch{1};
+  a.commitment = key.commitment(i.state.cluster);
+  a.parameters = parameters;
+  // Whoever begins with a shorter interval than the usual floor has chosen a lower one.
+  a.parameters.interval_floor_s = std::min(parameters.interval_floor_s, parameters.min_interval_s);
+  a.signed_at = i.state.wall_now();
+  a.census = 1;
+  const auto link = i.state.draws.link(i.state.self->credential->whole().draws, a.signed_at);
+  QUORUMOR_ASSERT(link.has_value());
+  a.link = *link;
+  i.state.ring.bootstrap(sign_announcement(i.state.identity, i.state.cluster, std::move(a)), std::move(key),
+                         i.state.self->credential->record);
+  i.state.provisional.end();
+  i.joiner.set_joined("started a new cluster");
+  i.is_first_epoch = true;
+  return i.end();
+}
+
+std::span<const Output> NodeCore::join(Instant now, std::span<const Endpoint> endpoints) {
+  impl_->begin(now);
+  impl_->joiner.add_seeds(endpoints, false);
+  impl_->joiner.on_timer();
+  return impl_->end();
+}
+
+std::span<const Output> NodeCore::join_by_names(Instant now, std::span<const Endpoint> endpoints,
+                                                std::span<const Endpoint> news) {
+  impl_->begin(now);
+  impl_->joiner.set_named_seeds(endpoints, news);
+  impl_->joiner.on_timer();
+  return impl_->end();
+}
+
+std::span<const Output> NodeCore::tell_members(Instant now, std::uint32_t members, WallTime told_at) {
+  impl_->begin(now);
+  impl_->state.members_told = members;
+  impl_->state.members_told_at = told_at;
+  Census& census = impl_->state.census;
+  const std::size_t before = census.stated();
+  impl_->state.adapt_census();
+  if (census.stated() > before) census.judge_anew();
+  return impl_->end();
+}
+
+std::span<const Output> NodeCore::leave(Instant now) {
+  impl_->begin(now);
+  impl_->leave.begin();
+  return impl_->end();
+}
+
+Result<std::span<const Output>, KeysError> NodeCore::rotate(Instant now, const RotateOptions& options) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.keymaster.rotate(options)) return *error;
+  return i.end();
+}
+
+std::span<const Output> NodeCore::write_again(Instant now) {
+  impl_->begin(now);
+  impl_->self.write_again();
+  return impl_->end();
+}
+
+Result<std::span<const Output>, KeysError> NodeCore::retire(Instant now, Epoch through) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.keymaster.retire(through)) return *error;
+  return i.end();
+}
+
+Result<std::span<const Output>, KeysError> NodeCore::adopt_chain(Instant now, std::uint64_t name) {
+  Impl& i = *impl_;
+  i.begin(now);
+  const Keyring::Entry* own = i.state.ring.newest_with_key();
+  if (i.state.leaving || i.state.silent) return KeysError::ending;
+  if (!i.state.joined) return KeysError::not_joined;
+  if (own == nullptr) return KeysError::no_ring;
+  if (ForeignChains::name_of(own->announcement.digest()) == name) return KeysError::own_chain;
+  if (i.state.foreign.adopt(name, now) == nullptr) return KeysError::unknown_chain;
+  i.joiner.seek_chain();
+  return i.end();
+}
+
+Result<std::span<const Output>, BroadcastError> NodeCore::broadcast(Instant now, std::string_view name, Bytes payload,
+                                                                    std::chrono::milliseconds ttl, EventPolicy policy) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.events.check(name, payload.size(), ttl, policy)) return *error;
+  i.events.broadcast(name, payload, ttl, policy);
+  return i.end();
+}
+
+std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,
+                                                        std::chrono::milliseconds ttl, EventPolicy policy) const {
+  return impl_->events.check(name, payload, ttl, policy);
+}
+
+Result<std::span<const Output>, BroadcastError> NodeCore::ask(Instant now, const Question& question) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.queries.ask(question)) return *error;
+  return i.end();
+}
+
+std::span<const Output> NodeCore::answer(Instant now, const Event& query, AnswerStatus status, Bytes payload) {
+  impl_->begin(now);
+  impl_->queries.answer(query, status, payload);
+  return impl_->end();
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::Impl::bring(Instant now, RumorKind kind, Bytes record) {
+  begin(now);
+  if (const auto error = revocations.command(kind, record)) return *error;
+  return settle_order();
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::Impl::settle_order() {
+  // Who brought it may go now: it must not be lost if this process ends before it has told anybody.
+  revocations.persist(true);
+  return end();
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::revoke(Instant now, Bytes record) {
+  return impl_->bring(now, RumorKind::revocation, record);
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::force_leave(Instant now, Bytes record) {
+  return impl_->bring(now, RumorKind::force_leave, record);
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::enable(Instant now, Bytes record) {
+  return impl_->bring(now, RumorKind::features, record);
+}
+
+Result<std::span<const Output>, VerdictError> NodeCore::endorse(Instant now, std::span<const ByteVector> records) {
+  impl_->begin(now);
+  if (const auto error = impl_->revocations.endorse(records)) return *error;
+  return impl_->settle_order();
+}
+
+Result<std::span<const Output>, RenewError> NodeCore::renew(Instant now, const SignedCredential& credential) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.renewal.by_order(credential)) return *error;
+  return i.end();
+}
+
+Result<std::span<const Output>, NotForgotten> NodeCore::forget(Instant now, std::string_view name) {
+  Impl& i = *impl_;
+  i.begin(now);
+  NotForgotten why{std::string(name)};
+  std::vector<Member*> gone;
+  for (Member* const m : i.state.table.all()) {
+    if (m->credential->credential.name != name && to_hex(m->id()) != name) continue;
+    if (m != i.state.self && !m->is_live()) {
+      gone.push_back(m);
+    } else {
+      why.state = m->state;
+      why.is_self = m == i.state.self;
+    }
+  }
+  if (gone.empty()) return why;
+  for (Member* const m : gone) i.forget(*m);
+  return i.end();
+}
+
+Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId& member, StreamId& stream) {
+  Impl& i = *impl_;
+  i.begin(now);
+  const Member* const peer = i.state.table.find(member);
+  if (i.state.leaving || i.state.silent) return NoSync::ending;
+  if (!i.state.joined) return NoSync::not_joined;
+  if (peer == nullptr) return NoSync::unknown;
+  if (peer == i.state.self) return NoSync::itself;
+  if (is_revoked(*peer)) return NoSync::evicted;
+  const auto endpoint = endpoint_of(i.state, *peer);
+  if (!endpoint) return NoSync::no_address;
+  const auto begun = i.sessions.begin(*endpoint, SyncCause::command);
+  if (!begun) return NoSync::busy;
+  stream = *begun;
+  return i.end();
+}
+
+Fallible<std::span<const Output>> NodeCore::command(Instant now, std::string_view name, std::string_view argument,
+                                                    std::string& answer) {
+  impl_->begin(now);
+  for (const auto& [declaration, service] : impl_->state.services.all()) {
+    for (std::size_t i = 0; i < declaration->commands.size(); ++i) {
+      if (declaration->commands[i].name != name) continue;
+      if (impl_->state.silent) return fail(to_string(NoSync::ending));
+      BOOST_OUTCOME_TRY(answer, service->on_command(i, argument));
+      return impl_->end();
+    }
+  }
+  return misuse("no service has this command");
+}
+
+const char* to_string(NoSync why) noexcept {
+  switch (why) {
+    case NoSync::ending: return "this node is leaving, or its credential no longer holds";
+    case NoSync::not_joined: return "this node has not joined a cluster yet";
+    case NoSync::itself: return "a node does not sync with itself; name another member";
+    case NoSync::unknown: return "this node no longer knows that member";
+    case NoSync::evicted: return "that member is evicted: nobody syncs with it";
+    case NoSync::no_address: return "this node has no address of that member yet; try again in some seconds";
+    case NoSync::busy: return "a connection to that member is under way, or this node has too many; try again";
+  }
+  return "?";
+}
+
+std::string to_string(const NotForgotten& why) {
+  if (why.is_self) return why.name + " is this node itself";
+  if (why.state == MemberState::unknown) return "there is no member '" + why.name + "'";
+  return why.name + " is " + to_string(why.state) +
+         ": only members that are dead, unreachable, evicted or have left can be forgotten";
+}
+
+bool NodeCore::set_metadata(Instant now, Bytes metadata) {
+  if (metadata.size() > limits::kMetadata) return false;
+  impl_->begin(now);
+  impl_->self.set_metadata(metadata);
+  impl_->note_due();  // there is something to gossip now
+  return true;
+}
+
+// --- queries, and names for values ----------------------------------------------------------------------------------
+
+Stats NodeCore::stats() const {
+  const NodeParts& s = impl_->state;
+  Stats out;
+  out.counters = s.counters;
+  out.over_budget = s.quotas.refused();
+  if (const auto* newest = s.ring.newest_with_key()) out.epoch = newest->epoch();
+  out.ring_live = s.ring.entries().size();
+  for (const Keyring::Entry& entry : s.ring.entries()) out.ring_keys += entry.has_key() ? 1 : 0;
+  out.ring_retired = s.ring.retired().size();
+  out.retired_floor = s.ring.retired_floor();
+  out.health = s.health.score();
+  for (const auto& m : s.table.all()) {
+    ++(m->lapsed ? out.lapsed : out.by_state[static_cast<std::size_t>(m->state)]);
+    out.unconfirmed += m->state == MemberState::alive && !m->lapsed && !m->met ? 1 : 0;
+    out.failed += m->is_failed() ? 1 : 0;
+    out.failed_alive += m->is_failed() && m->state == MemberState::alive && !m->lapsed && m->met ? 1 : 0;
+    out.protocol_1_members += m->is_live() && m->body && !has_all(m->body->features, kProtocol2) ? 1 : 0;
+    out.keymasters += m->counts() && !m->is_failed() && m->credential->credential.is_keymaster ? 1 : 0;
+  }
+  out.hindrance = impl_->transitions.hindrance();
+  out.floors = s.floors.size();
+  out.quorum = s.policy->quorum();
+  out.census = s.census.stated();
+  out.knows_enough = quorumor::knows_enough(s);
+  out.may_judge = quorumor::may_judge(s);
+  out.holds_all = quorumor::holds_all(s);
+  out.view = s.sampler.view().members().size();
+  out.often_accused = impl_->self.is_often_accused();
+  out.joined = s.joined;
+  out.generation = s.generation;
+  out.incarnation = s.self->core->core.at.incarnation;
+  out.clones_outbid = impl_->self.clones_outbid();
+  out.queued_rumors = s.queue.size();
+  out.serial = s.self->credential->credential.serial;
+  out.not_after = s.self->credential->credential.not_after;
+  out.revocations = s.verdicts.revocations();
+  out.proofs = s.verdicts.convictions();
+  out.force_leaves = s.verdicts.force_leaves();
+  out.features = cluster_features(s);
+  out.address_conflicts = impl_->probes.conflicts().list();
+  for (const ForeignChains::Chain& c : s.foreign.all()) out.foreign_chains += c.told ? 1 : 0;
+  return out;
+}
+
+const EventRules& NodeCore::event_rules() const noexcept { return impl_->events.gate.rules; }
+std::uint64_t NodeCore::events_refused() const noexcept { return impl_->events.gate.refused(); }
+
+void NodeCore::for_each_member(const std::function<void(const MemberView&)>& visit) const {
+  for (const auto& m : impl_->state.table.all()) {  // self was inserted first
+    MemberView v;
+    v.id = m->id();
+    v.name = m->credential->credential.name;
+    v.zone = m->credential->credential.zone;
+    v.credential = Bytes(m->credential->record).first(m->credential->record.size() - limits::kSignature);
+    v.state = m->state;
+    v.not_after = m->credential->credential.not_after;
+    v.since = m->state_since;
+    if (m->core) v.at = m->core->core.at;
+    if (m->body) {
+      v.endpoints = &m->body->endpoints;
+      v.metadata = m->body->metadata();
+      v.protocol = m->body->protocol();
+      v.features = m->body->features;
+      v.release = m == impl_->state.self ? impl_->state.software.release : m->body->fields().release;
+    }
+    const Contact& contact = impl_->state.contacts[*m];
+    const RoundTrips& trips = impl_->probes.round_trips(*m);
+    v.proven = contact.proven;
+    v.answers = contact.answers;
+    if (contact.last_heard != Instant{}) v.heard = impl_->state.now - contact.last_heard;
+    if (contact.unanswered_since) v.phi = trips.phi(impl_->state.now - *contact.unanswered_since);
+    if (trips.samples() >= RoundTrips::kFew) v.round_trip = trips.mean();
+    v.self = m == impl_->state.self;
+    v.lapsed = m->lapsed;
+    v.met = m->met;
+    v.failed = m->is_failed();
+    v.stated_epoch = contact.stated.epoch;
+    v.stated_commitment = contact.stated.commitment;
+    if (const auto* newest = impl_->state.ring.newest_with_key(); newest != nullptr && v.self) {
+      v.stated_epoch = newest->epoch();
+      v.stated_commitment = commitment_prefix(newest->commitment());
+    }
+    visit(v);
+  }
+}
+
+void NodeCore::for_each_reached_seed(const std::function<void(const Endpoint&, std::string_view)>& visit) const {
+  impl_->joiner.for_each_reached_seed([&](const Endpoint& at, const NodeId& by) {
+    const Member* const member = impl_->state.table.find(by);
+    if (member != nullptr && member->is_live()) visit(at, member->credential->credential.name);
+  });
+}
+
+void NodeCore::for_each_peer(Instant now, const std::function<void(const PeerView&)>& visit) const {
+  const NodeParts& s = impl_->state;
+  for (const auto& m : s.table.all()) {
+    PeerView v;
+    bool is_known = false;
+    for (std::size_t i = 0; i < declared_budgets().size(); ++i) {
+      v.channels[i] = s.quotas.use_of(now, *m, static_cast<Channel>(i));
+      is_known = is_known || v.channels[i].used != 0 || v.channels[i].refused != 0;
+    }
+    if (!is_known) continue;
+    v.id = m->id();
+    v.name = m->credential->credential.name;
+    visit(v);
+  }
+}
+
+const std::deque<SyncReport>& NodeCore::syncs() const noexcept { return impl_->sessions.log().all(); }
+
+std::optional<Explanation> NodeCore::explain(Instant now, std::string_view name) const {
+  return quorumor::explain(impl_->state, impl_->transitions, impl_->probes, name, now);
+}
+
+ByteVector NodeCore::certify(const NodeId& id) const {
+  const Member* const member = impl_->state.table.find(id);
+  return member != nullptr ? quorumor::certify(impl_->state, impl_->transitions, *member) : ByteVector{};
+}
+
+std::optional<KeysError> NodeCore::check_keymaster() const { return impl_->keymaster.check(); }
+KeysView NodeCore::keys() const { return view_keys(impl_->state, impl_->epochs, impl_->keymaster); }
+Laggards NodeCore::laggards(Epoch epoch, std::size_t most) const { return laggards_of(impl_->state, epoch, most); }
+
+NodeId NodeCore::id() const noexcept { return impl_->state.id(); }
+Credential NodeCore::credential() const { return impl_->state.self->credential->whole(); }
+const Keyring& NodeCore::ring() const noexcept { return impl_->state.ring; }
+
+Snapshot NodeCore::snapshot() const { return impl_->snapshot(); }
+const Authorities& NodeCore::authorities() const noexcept { return impl_->state.authorities; }
+const Verdicts& NodeCore::verdicts() const noexcept { return impl_->state.verdicts; }
+
+const char* to_string(Cause::Kind kind) noexcept {
+  switch (kind) {
+    case Cause::Kind::none: return "none";
+    case Cause::Kind::accusations: return "accusations";
+    case Cause::Kind::silence: return "silence";
+    case Cause::Kind::own_word: return "own_word";
+    case Cause::Kind::force_leave: return "force_leave";
+    case Cause::Kind::revocation: return "revocation";
+    case Cause::Kind::proof: return "proof";
+  }
+  return "?";
+}
+
+namespace {
+
+struct EventNames {
+  const char* name;
+  const char* in_traces = name;  // the simulator's spelling
+};
+
+EventNames names_of(Event::Kind kind) noexcept {
+  switch (kind) {
+    case Event::Kind::member_alive: return {"alive"};
+    case Event::Kind::member_suspect: return {"suspect"};
+    case Event::Kind::member_unreachable: return {"unreachable"};
+    case Event::Kind::member_dead: return {"dead"};
+    case Event::Kind::member_left: return {"left"};
+    case Event::Kind::member_updated: return {"updated"};
+    case Event::Kind::member_evicted: return {"evicted"};
+    case Event::Kind::joined: return {"joined"};
+    case Event::Kind::join_refused: return {"join_refused", "join-refused"};
+    case Event::Kind::seed_refused: return {"seed_refused", "seed-refused"};
+    case Event::Kind::peer_refused: return {"peer_refused", "peer-refused"};
+    case Event::Kind::join_failed: return {"join_failed", "join-failed"};
+    case Event::Kind::refuted: return {"refuted"};
+    case Event::Kind::clone_alarm: return {"clone_alarm", "clone-alarm"};
+    case Event::Kind::revoked: return {"revoked"};
+    case Event::Kind::left: return {"leave_done", "leave-done"};
+    case Event::Kind::user_event: return {"user_event", "user-event"};
+    case Event::Kind::query: return {"query"};
+    case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
+    case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
+    case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};
+    case Event::Kind::authority_endorsed: return {"authority_endorsed", "authority-endorsed"};
+    case Event::Kind::renewed: return {"renewed"};
+    case Event::Kind::eclipsed: return {"eclipsed"};
+    case Event::Kind::address_conflict: return {"address_conflict", "address-conflict"};
+    case Event::Kind::foreign_chain: return {"foreign_chain", "foreign-chain"};
+    case Event::Kind::chain_adopted: return {"chain_adopted", "chain-adopted"};
+    case Event::Kind::member_forgotten: return {"forgotten"};
+    case Event::Kind::member_failed: return {"failed"};
+    case Event::Kind::member_recovered: return {"recovered"};
+    case Event::Kind::member_cloned: return {"cloned"};
+    case Event::Kind::undeliverable: return {"undeliverable"};
+  }
+  return {"unknown"};
+}
+
+}  // namespace
+
+const char* event_name(Event::Kind kind) noexcept { return names_of(kind).name; }
+const char* to_string(Event::Kind kind) noexcept { return names_of(kind).in_traces; }
 
 }  // namespace quorumor

@@ -10,7 +10,6 @@
 #include "node/core/own_events.h"
 #include "node/core/parts.h"
 #include "node/core/receiver.h"
-#include "services/events/event_service.h"
 #include "services/events/queries.h"
 #include "services/joining/joiner.h"
 #include "services/joining/roll_call.h"
@@ -71,13 +70,12 @@ struct NodeCore::Impl {
   }
 
   Revocations& revocations = state.services.get<Revocations>();
-  EventService& event_service = state.services.get<EventService>();
-  EventStore& event_store = event_service.store;
-  Deliveries& deliveries = event_service.deliveries;
-  EventGaps& gaps = event_service.gaps;
-  QuorumEvents& quorum_events = event_service.quorum;
-  EventSequencer& order = event_service.order;
-  Events& events = event_service.events;
+  Events& events = state.services.get<Events>();
+  EventStore& event_store = events.store;
+  Deliveries& deliveries = events.deliveries;
+  EventGaps& gaps = events.gaps;
+  QuorumEvents& quorum_events = events.quorum;
+  EventSequencer& order = events.order;
   Queries& queries = state.services.get<Queries>();
   std::optional<Instant> due;      // when on_timer should be called next, as of the last call
   std::uint64_t ring_told = 0;     // the version that the machines were told of

@@ -3,8 +3,8 @@
 namespace quorumor {
 
 OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
-    : s_(needs), self_(self), probes_(probes), service_(s_.services.get<EventService>()) {
-  service_.gate.answer_itself = [this](const Event& query) {
+    : s_(needs), self_(self), probes_(probes), events_(s_.services.get<Events>()) {
+  events_.gate.answer_itself = [this](const Event& query) {
     const auto [status, text] = answer(query);
     s_.services.get<Queries>().answer(query, status, as_bytes(text));
   };
@@ -29,8 +29,8 @@ void OwnEvents::on_timer() {
   constexpr std::chrono::minutes kTtl{5};
   if (!next_deadline() || s_.now < announce_at_) return;
   announce_at_ = s_.now + kRetry;
-  if (service_.events.check(kClonedName, 0, kTtl)) return;
-  service_.events.broadcast(kClonedName, {}, kTtl);
+  if (events_.check(kClonedName, 0, kTtl)) return;
+  events_.broadcast(kClonedName, {}, kTtl);
   clones_announced_ = self_.clones_outbid();
   announce_at_ = s_.now + kPause;
 }

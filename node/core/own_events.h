@@ -9,7 +9,6 @@
 #pragma once
 
 #include "membership/detect/probes.h"
-#include "services/events/event_service.h"
 #include "services/events/queries.h"
 
 namespace quorumor {
@@ -34,7 +33,7 @@ class OwnEvents {
   Needs s_;
   SelfClaim& self_;
   Probes& probes_;
-  EventService& service_;
+  Events& events_;
   std::uint64_t clones_announced_ = 0;
   Instant announce_at_;
 };

@@ -1,6 +1,5 @@
 // The services of this program. Each may use the ones before it.
 #include "node/core/services.h"
-#include "services/events/event_service.h"
 #include "services/events/queries.h"
 #include "services/revocation/revocations.h"
 
@@ -9,7 +8,7 @@ namespace quorumor {
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
       &Revocations::kDeclaration,
-      &EventService::kDeclaration,
+      &Events::kDeclaration,
       &Queries::kDeclaration,
   };
   return kServices;

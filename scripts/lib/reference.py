@@ -200,7 +200,7 @@ def fields(value: object, depth: int = 2) -> str:
 
 
 def notices() -> str:
-    names = re.findall(r'case Event::Kind::\w+: return "(\w+)"', (ROOT / "node/io/runtime/event_name.cpp").read_text())
+    names = re.findall(r'case Event::Kind::\w+: return \{"(\w+)"', (ROOT / "node/core/core.cpp").read_text())
     if set(names) != set(NOTICES):
         sys.exit(f"reference.py: update scripts/lib/reference_notices.py for {sorted(set(names) ^ set(NOTICES))}")
     return table(["Notice", "Meaning"], [[f"`{name}`", text] for name, text in NOTICES.items()])

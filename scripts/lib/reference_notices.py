@@ -1,4 +1,4 @@
-"""The meaning of each notice. reference.py fails unless these names match node/io/runtime/event_name.cpp."""
+"""The meaning of each notice. reference.py fails unless these names match node/core/core.cpp."""
 
 NOTICES = {
     "alive": "A member became alive.",

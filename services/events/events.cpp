@@ -44,7 +44,7 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
   if (!s_.joined) return BroadcastError::not_joined;
   if (s_.leaving || s_.silent) return BroadcastError::ending;
   if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
-  if (store_.is_share_full(policy)) return BroadcastError::store_full;
+  if (store.is_share_full(policy)) return BroadcastError::store_full;
   if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
   return std::nullopt;
 }
@@ -68,7 +68,7 @@ void Events::broadcast(std::string_view name, Bytes payload, std::chrono::millis
   ++counters_["events_sent"];
   own_.take(s_.now, own_rate());
   const Rumor rumor{RumorKind::event, record, payload};
-  store_.add(*store_.open(s_.self->credential), event, rumor);
+  store.add(*store.open(s_.self->credential), event, rumor);
   if (policy != EventPolicy::question) {
     own_newest_ = key_in_store(event).at;
     s_.snapshot_dirty = true;
@@ -86,15 +86,77 @@ bool is_current(const EventHeader& event, const Member* origin) noexcept {
   return origin != nullptr && origin->core && origin->core->core.at.generation == event.generation;
 }
 
-}  // namespace
-
-IntakeResult Events::orphan(RumorKind kind, const EventHeader& event) noexcept {
-  missing_ = {kind, event.origin, 0};
-  waiting_ = {RumorKind::event, event.origin, event.sequence.value};
+IntakeResult orphan(RumorKind missing, const EventHeader& event, RumorOffer& offer) noexcept {
+  offer.missing = {missing, event.origin, 0};
+  offer.coordinate = event.sequence.value;
   return IntakeResult::orphaned;
 }
 
-IntakeResult Events::take(const Rumor& rumor, const NodeId* sender, Bytes forgotten) {
+constexpr RumorKind kEventRumors[] = {RumorKind::event};
+constexpr Budget kEventBudgets[] = {{kEventChannel, "events", budgets::events}};
+
+}  // namespace
+
+constexpr ServiceDeclaration Events::kDeclaration{.name = "events",
+                                                  .make = make_service<Events>,
+                                                  .rumors = kEventRumors,
+                                                  .budgets = kEventBudgets,
+                                                  .counters = kEventCounters};
+
+Events::Events(const ServiceHost& host)
+    : gate(host),
+      store(host),
+      deliveries(host),
+      gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
+      quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate),
+      order(host, deliveries, quorum, gate),
+      s_(host),
+      counters_(host.own_counters),
+      self_(host.self_claim) {}
+
+void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
+  add(find(item.id, Sequence{item.coordinate}));
+}
+
+// Members that know a flooder's new process take no events of its former one.
+void Events::on_restart(const Member& member) {
+  if (s_.quotas.floods(s_.now, member)) s_.queue.erase_about(member.id(), RumorKind::event);
+}
+
+void Events::on_erase(const Member& member) {
+  gaps.on_erase(member);
+  order.on_erase(member);
+}
+
+void Events::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
+  gaps.on_stated(sender, message.next_event);
+}
+
+void Events::on_awaited_frame(const Member& sender, const Message& message) {
+  repair_.on_ack(sender, message.event_summary);
+}
+
+void Events::on_effect(const Effect& effect) {
+  if (std::holds_alternative<EventsHeld>(effect)) order.tell_ready();
+}
+
+void Events::on_timer() {
+  store.on_timer();
+  deliveries.on_timer();
+  gaps.on_timer();
+  quorum.on_timer();
+  order.on_timer();
+}
+
+std::optional<Instant> Events::next_deadline() const {
+  std::optional<Instant> earliest = gaps.next_deadline();
+  keep_earlier(earliest, quorum.next_deadline());
+  keep_earlier(earliest, order.next_deadline());
+  return earliest;
+}
+
+IntakeResult Events::on_rumor(RumorOffer& offer) {
+  const Rumor& rumor = offer.rumor;
   const auto decoded = decode_event(rumor.content());
   if (!decoded) return IntakeResult::refused;
   const EventHeader& event = decoded.value();
@@ -104,40 +166,42 @@ IntakeResult Events::take(const Rumor& rumor, const NodeId* sender, Bytes forgot
   if (s_.verdicts.is_evicted(event.origin, event.serial)) return IntakeResult::known;
   Member* const origin = s_.table.find(event.origin);
   if (origin == nullptr) {
-    if (const auto result = admit_forgotten(event, forgotten); result != IntakeResult::accepted) return result;
+    if (const auto result = admit_forgotten(event, offer); result != IntakeResult::accepted) return result;
   } else {
-    if (origin->newest_serial() < event.serial) return orphan(RumorKind::credential, event);
+    if (origin->newest_serial() < event.serial) return orphan(RumorKind::credential, event, offer);
     if (origin->state == MemberState::evicted) return IntakeResult::known;
     // A clone's event would take a sequence that this process is about to use.
     if (origin == s_.self && event.generation >= s_.generation) return IntakeResult::known;
     // The claim of a new process is on its way, and ordering needs it. For an old event, nobody may have it any more.
     const bool lacks_core = !origin->core || origin->core->core.at.generation < event.generation;
-    if (lacks_core && is_fresh(event)) return orphan(RumorKind::core, event);
+    if (lacks_core && is_fresh(event)) return orphan(RumorKind::core, event, offer);
   }
-  const Signer signer = origin != nullptr ? origin->credential : store_.origin(event.origin)->credential;
+  const Signer signer = origin != nullptr ? origin->credential : store.origin(event.origin)->credential;
   if (s_.verdicts.is_evicted(event.origin, signer->credential.identity, event.serial)) return IntakeResult::known;
   // A credential without a claim may be that of a member that expired long ago.
   if ((origin == nullptr || !origin->core) && event.at > signer->credential.not_after) return IntakeResult::known;
 
-  const IntakeResult judged = judge(event, signer, origin, rumor, sender != nullptr && *sender == event.origin);
+  const IntakeResult judged =
+      judge(event, signer, origin, rumor, offer.sender != nullptr && *offer.sender == event.origin);
   if (judged == IntakeResult::accepted) apply(event, signer, origin, rumor);
   return judged;
 }
 
 // For an origin that is not in the member table. `accepted`: the store has a credential for the event. A credential
 // below the origin's floor may have a key that was replaced.
-IntakeResult Events::admit_forgotten(const EventHeader& event, Bytes credential) {
-  const EventStore::Origin* const known = store_.origin(event.origin);
+IntakeResult Events::admit_forgotten(const EventHeader& event, RumorOffer& offer) {
+  const Bytes credential = offer.forgotten_credential;
+  const EventStore::Origin* const known = store.origin(event.origin);
   if (known != nullptr && known->credential->credential.serial >= event.serial) return IntakeResult::accepted;
   const Floor* const floor = s_.floors.find(event.origin);
-  if (floor == nullptr || credential.empty()) return orphan(RumorKind::credential, event);
+  if (floor == nullptr || credential.empty()) return orphan(RumorKind::credential, event, offer);
   const Rumor record{RumorKind::credential, credential, {}};
   auto offered = decode_credential(record.content());
   const Serial least = std::max(event.serial, floor->at.serial);
   if (!offered || offered.value().id != event.origin || offered.value().serial < least) {
-    return orphan(RumorKind::credential, event);
+    return orphan(RumorKind::credential, event, offer);
   }
-  if (s_.has_met_old_key || !store_.has_room(event.origin)) return IntakeResult::known;
+  if (s_.has_met_old_key || !store.has_room(event.origin)) return IntakeResult::known;
   const auto verified =
       verify_credential(s_.authorities, std::move(offered.value()), record.content(), record.signature());
   if (note_check(s_.counters, verified.has_value()) != IntakeResult::accepted) {
@@ -146,13 +210,13 @@ IntakeResult Events::admit_forgotten(const EventHeader& event, Bytes credential)
     s_.has_met_old_key = true;
     return IntakeResult::refused;
   }
-  store_.open(HeldCredential(verified.value().credential, to_vector(credential)));
+  store.open(HeldCredential(verified.value().credential, to_vector(credential)));
   return IntakeResult::accepted;
 }
 
 IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
                            bool is_by_origin) {
-  if (const auto* const held = store_.find(key_in_store(event))) return meet_again(event, signer, held->rumor(), rumor);
+  if (const auto* const held = store.find(key_in_store(event))) return meet_again(event, signer, held->rumor(), rumor);
   if (!in_time(event)) {
     ++counters_["events_out_of_time"];
     if (origin != nullptr) warn_of_clock(event, *origin, rumor);
@@ -168,8 +232,8 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
 
 // Limits are tested before the signature and charged after it. Otherwise a forger could silence an origin.
 bool Events::is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin) {
-  const EventStore::Origin* const known = store_.origin(event.origin);
-  if (known == nullptr || s_.quotas.is_lifted()) return store_.has_room(event.origin);
+  const EventStore::Origin* const known = store.origin(event.origin);
+  if (known == nullptr || s_.quotas.is_lifted()) return store.has_room(event.origin);
   const Crowd crowd{1s, s_.live};
   const bool floods = origin != nullptr && s_.quotas.floods(s_.now, *origin);
   // A flooder has no backlog, and no events of other generations.
@@ -179,11 +243,11 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
     s_.quotas.admits(s_.now, *origin, kEventChannel, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
       s_.queue.erase_about(event.origin, RumorKind::event);
-      store_.trim(event.origin, EventGaps::kDoubted);
+      store.trim(event.origin, EventGaps::kDoubted);
     }
     return false;
   }
-  return known->backlog.allows(s_.now, budgets::event_backlog(crowd)) && store_.has_room(event.origin);
+  return known->backlog.allows(s_.now, budgets::event_backlog(crowd)) && store.has_room(event.origin);
 }
 
 // An event from the future: one of two clocks is wrong, and nobody would learn why its events are dropped.
@@ -217,18 +281,18 @@ bool Events::in_time(const EventHeader& event) const noexcept {
 // An origin delivers its event when it sends it. Only its quorum statements may still be open after a restart.
 bool Events::is_delivered(const EventHeader& event) const noexcept {
   if (event.origin == s_.id() && event.policy != EventPolicy::corroborated) return true;
-  return deliveries_.has(event.origin, key_in_store(event).at);
+  return deliveries.has(event.origin, key_in_store(event).at);
 }
 
 void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const Rumor& rumor) {
   const Crowd crowd{1s, s_.live};
   const Rate backlog = budgets::event_backlog(crowd);
-  EventStore::Origin& entry = *store_.open(signer);
+  EventStore::Origin& entry = *store.open(signer);
   entry.backlog.take(s_.now, backlog);
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
-  store_.add(entry, event, rumor);
+  store.add(entry, event, rumor);
   if (is_delivered(event)) {
-    const auto verdict = deliveries_.judge(event.origin, key_in_store(event).at);
+    const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);
     if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
     return;
   }
@@ -240,12 +304,12 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
 }
 
 void Events::deliver(const EventHeader& event, Member* origin) {
-  if (is_current(event, origin)) gaps_.on_taken(*origin, event.sequence);
+  if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
   // The process that asked no longer waits for answers.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
-  Event notice = store_.notice_of(key_in_store(event));
+  Event notice = store.notice_of(key_in_store(event));
   const bool counts = !notice.needs_quorum;
-  if (order_.add(std::move(notice)) && counts) ++counters_["events_delivered"];
+  if (order.add(std::move(notice)) && counts) ++counters_["events_delivered"];
 }
 
 // If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not
@@ -257,15 +321,15 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
   s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
 }
 
-bool Events::has_own() const noexcept {
-  const EventStore::Origin* const own = store_.origin(s_.id());
+bool Events::needs_all_members() const noexcept {
+  const EventStore::Origin* const own = store.origin(s_.id());
   return own != nullptr && !own->events.empty();
 }
 
 Rumor Events::find(const NodeId& origin, Sequence sequence) const {
   const Member* const member = s_.table.find(origin);
   const bool has_core = member != nullptr && member->core;
-  const auto* const held = has_core ? store_.find({origin, {member->core->core.at.generation, sequence}}) : nullptr;
+  const auto* const held = has_core ? store.find({origin, {member->core->core.at.generation, sequence}}) : nullptr;
   return held != nullptr ? held->rumor() : Rumor{RumorKind::event, {}, {}};
 }
 
@@ -273,15 +337,15 @@ Rumor Events::find(const NodeId& origin, Sequence sequence) const {
 
 void Events::restore(const Snapshot& snapshot) {
   if (snapshot.events) {
-    for (const auto& entry : snapshot.events->delivered) deliveries_.restore(entry);
-    quorum_.restore(snapshot.events->agreed);
+    for (const auto& entry : snapshot.events->delivered) deliveries.restore(entry);
+    quorum.restore(snapshot.events->agreed);
     for (const auto& own : snapshot.events->own) restore_own(own);
   } else {
     restore_windows(snapshot.windows);
   }
   for (Member* const member : s_.table.all()) {
     if (!member->core) continue;
-    const Sequence next = deliveries_.next(member->id(), member->core->core.at.generation);
+    const Sequence next = deliveries.next(member->id(), member->core->core.at.generation);
     if (next > member->core->core.next_event) member->own_events().begin(next);
   }
 }
@@ -293,12 +357,12 @@ void Events::restore_own(const EventSnapshot::Own& own) {
   const EventHeader& event = decoded.value();
   const EventKey key = key_in_store(event);
   if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return;
-  if (store_.find(key) != nullptr || !store_.has_room(event.origin)) return;
+  if (store.find(key) != nullptr || !store.has_room(event.origin)) return;
   if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest) return;
   const PublicKey& signer = s_.self->credential->credential.identity;
   if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
-  store_.add(*store_.open(s_.self->credential), event, rumor);
-  if (!is_delivered(event)) quorum_.take(key);
+  store.add(*store.open(s_.self->credential), event, rumor);
+  if (!is_delivered(event)) quorum.take(key);
 }
 
 // The writer of such a snapshot accepted no event below the sequence in a member's core, so it had no need to record
@@ -308,17 +372,16 @@ void Events::restore_windows(const std::vector<SnapshotWindow>& windows) {
     if (!member->core) continue;
     EventWindow untouched;
     untouched.from = member->core->core.next_event;
-    deliveries_.restore({member->id(), ranges_of(untouched, member->core->core.at.generation)});
+    deliveries.restore({member->id(), ranges_of(untouched, member->core->core.at.generation)});
   }
-  for (const SnapshotWindow& each : windows)
-    deliveries_.restore({each.origin, ranges_of(each.window, each.generation)});
+  for (const SnapshotWindow& each : windows) deliveries.restore({each.origin, ranges_of(each.window, each.generation)});
 }
 
 EventSnapshot Events::save(bool all) const {
   EventSnapshot out;
-  deliveries_.save(out, all);
-  quorum_.save(out, all);
-  const EventStore::Origin* const own = store_.origin(s_.id());
+  deliveries.save(out, all);
+  quorum.save(out, all);
+  const EventStore::Origin* const own = store.origin(s_.id());
   if (own == nullptr) return out;
   for (auto at = all ? own->events.begin() : own->events.upper_bound(own_written_); at != own->events.end(); ++at) {
     if (at->second.policy != EventPolicy::question) out.own.push_back({at->second.record, at->second.payload});
@@ -327,8 +390,8 @@ EventSnapshot Events::save(bool all) const {
 }
 
 void Events::note_written() {
-  deliveries_.note_written();
-  quorum_.note_written();
+  deliveries.note_written();
+  quorum.note_written();
   own_written_ = own_newest_ = {s_.generation, Sequence{s_.next_event.value - 1}};
 }
 

@@ -26,7 +26,7 @@
 // datagrams to the first member that comes.
 #pragma once
 
-#include "membership/parts/intake_result.h"
+#include "membership/parts/service.h"
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
 #include "services/events/counters.h"
@@ -35,8 +35,9 @@
 
 namespace quorumor {
 
-class Events {
+class Events final : public Service {
  public:
+  static const ServiceDeclaration kDeclaration;
   static constexpr std::chrono::milliseconds kSkew = EventStore::kSkew;
   static constexpr std::uint64_t kReissueAfter = 256;  // own events, until the own core is re-issued
   static constexpr Duration kToldFor = 60s;
@@ -48,16 +49,7 @@ class Events {
                                 UsesNextEvent, ReadsJoined, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot,
                                 UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
 
-  Events(const Needs& needs, EventCounters counters, SelfClaim& self, EventStore& store, Deliveries& deliveries,
-         EventGaps& gaps, QuorumEvents& quorum, EventSequencer& order)
-      : s_(needs),
-        counters_(counters),
-        self_(self),
-        store_(store),
-        deliveries_(deliveries),
-        gaps_(gaps),
-        quorum_(quorum),
-        order_(order) {}
+  explicit Events(const ServiceHost& host);
 
   // The error that prevents a broadcast now; nullopt if there is none.
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
@@ -67,18 +59,19 @@ class Events {
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                  EventPolicy policy = EventPolicy::origin_signed);
 
-  // Requires: rumor.kind == event. If the result is `orphaned`, missing() names what the event depends on, waiting()
-  // the event itself.
-  // `sender`: the member that has brought it, if one has. `forgotten`: the last credential that was offered for a
-  // forgotten member, not verified; it is used if the event is that member's.
-  IntakeResult take(const Rumor& rumor, const NodeId* sender = nullptr, Bytes forgotten = {});
-  const WantItem& missing() const noexcept { return missing_; }
-  const WantItem& waiting() const noexcept { return waiting_; }
-  EventRepair& repair() noexcept { return repair_; }
+  IntakeResult on_rumor(RumorOffer& offer) override;
+  void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
+  void on_restart(const Member& member) override;
+  void on_erase(const Member& member) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void on_awaited_frame(const Member& sender, const Message& message) override;
+  void fill_ack(Message& ack) const override { ack.event_summary = store.summary(); }
+  bool needs_all_members() const noexcept override;  // while this node holds an event of its own
+  void on_ring() override { quorum.on_ring(); }
+  void on_effect(const Effect& effect) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
 
-  const EventStore& store() const noexcept { return store_; }
-  // True if this node holds an event of its own.
-  bool has_own() const noexcept;
   // An event of the origin's current generation. The record is empty if the event is not held. Views are valid until
   // the next non-const call.
   Rumor find(const NodeId& origin, Sequence sequence) const;
@@ -88,14 +81,20 @@ class Events {
   // Everything that a restart needs, or only what has changed since note_written.
   EventSnapshot save(bool all) const;
   void note_written();
-  bool is_unwritten() const noexcept { return deliveries_.is_unwritten() || own_written_ < own_newest_; }
+  bool is_unwritten() const noexcept { return deliveries.is_unwritten() || own_written_ < own_newest_; }
+
+  EventGate gate;
+  EventStore store;
+  Deliveries deliveries;
+  EventGaps gaps;
+  QuorumEvents quorum;
+  EventSequencer order;
 
  private:
   using Signer = Shared<HeldCredential>;
 
   Rate own_rate() const;
-  IntakeResult orphan(RumorKind kind, const EventHeader& event) noexcept;
-  IntakeResult admit_forgotten(const EventHeader& event, Bytes credential);
+  IntakeResult admit_forgotten(const EventHeader& event, RumorOffer& offer);
   IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
                      bool is_by_origin);
   IntakeResult meet_again(const EventHeader& event, const Signer& signer, const Rumor& held, const Rumor& rumor);
@@ -113,15 +112,9 @@ class Events {
   Needs s_;
   EventCounters counters_;
   SelfClaim& self_;
-  EventStore& store_;
-  Deliveries& deliveries_;
-  EventGaps& gaps_;
-  QuorumEvents& quorum_;
-  EventSequencer& order_;
-  EventRepair repair_{s_, store_};
+  EventRepair repair_{s_, store};
   Gcra own_;  // this node's own events
   EventPosition own_newest_, own_written_;
-  WantItem missing_, waiting_;
   Instant warn_at_;
 };
 

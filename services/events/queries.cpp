@@ -2,7 +2,6 @@
 
 #include "base/utf8.h"
 #include "services/events/budgets.h"
-#include "services/events/event_service.h"
 
 #include <algorithm>
 #include <map>
@@ -35,7 +34,7 @@ constexpr ServiceDeclaration Queries::kDeclaration{.name = "queries",
                                                    .counters = kCounters};
 
 Queries::Queries(const ServiceHost& host)
-    : s_(host), counters_(host.own_counters), sender_(host.sender), events_(host.services.get<EventService>().events) {}
+    : s_(host), counters_(host.own_counters), sender_(host.sender), events_(host.services.get<Events>()) {}
 
 // --- asking --------------------------------------------------------------------------------------------------------
 

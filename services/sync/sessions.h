@@ -16,7 +16,7 @@
 #include "membership/intake/frame_intake.h"
 #include "membership/parts/stream_prober.h"
 #include "membership/streams/connections.h"
-#include "services/events/event_service.h"
+#include "services/events/events.h"
 #include "services/sync/session_log.h"
 
 #include <map>
@@ -98,7 +98,7 @@ class Sessions final : public StreamProber, private ConnectionUser {
   Reaper& reaper_;
   Intake& intake_;
   FrameIntake& frames_;
-  const EventStore& event_store_ = s_.services.get<EventService>().store;
+  const EventStore& event_store_ = s_.services.get<Events>().store;
   std::map<StreamId, std::unique_ptr<Session>> sessions_;  // outbound from the dial, inbound from the client's hello
   StreamMessage message_;
   SessionLog log_;

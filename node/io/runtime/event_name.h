@@ -7,8 +7,6 @@
 
 namespace quorumor {
 
-// "alive", "join_refused", "leave_done", ...
-const char* event_name(Event::Kind kind) noexcept;
 // A member's state: "alive", "suspect", ...; "unconfirmed" if it is Alive only by its claim, which may be older than
 // its death. Snapshots and syncs bring such claims; `met` is true if this process has heard from the member itself.
 const char* state_name(MemberState state, bool met) noexcept;

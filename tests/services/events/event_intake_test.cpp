@@ -12,6 +12,11 @@ using namespace quorumor;
 using namespace quorumor::test;
 using Lab = EventLab;
 
+static IntakeResult offer_event(Events& events, const Rumor& rumor) {
+  RumorOffer offer{rumor, nullptr, {}};
+  return events.on_rumor(offer);
+}
+
 TEST_CASE("a genuine event is told once, whoever brings it however often") {
   Lab lab;
   const EventHeader e = lab.header(3, 1, "hello");
@@ -270,7 +275,7 @@ TEST_CASE("live events: an origin that exceeds its share has new events deferred
     EventHeader e = lab.header(origin, sequence);
     e.at -= 6s;
     e.ttl = ttl;
-    return events.take({RumorKind::event, lab.sign(e, lab.f.person(origin)), {}}) == IntakeResult::accepted;
+    return offer_event(events, {RumorKind::event, lab.sign(e, lab.f.person(origin)), {}}) == IntakeResult::accepted;
   };
   REQUIRE(offer(3, 1, 60s));
   for (std::uint64_t i = 2; i <= EventStore::kOfOrigin; ++i) REQUIRE(offer(3, i, 1h));
@@ -292,13 +297,14 @@ TEST_CASE("a backlog is allowed once: events with short TTLs do not renew the al
     for (std::size_t taken = 0;; ++taken) {
       EventHeader e = lab.header(3, ++sequence);
       e.at -= 6s;
-      if (events.take({RumorKind::event, lab.sign(e, lab.f.person(3)), {}}) != IntakeResult::accepted) return taken;
+      if (offer_event(events, {RumorKind::event, lab.sign(e, lab.f.person(3)), {}}) != IntakeResult::accepted)
+        return taken;
     }
   };
   CHECK(flood() == EventStore::kOfOrigin);
   lab.pass(70s);
   lab.f.node().on_timer(lab.f.now());
-  REQUIRE(events.store().size() == 0);
+  REQUIRE(events.store.size() == 0);
   CHECK(flood() == 700);  // ten a second
 }
 
@@ -311,10 +317,10 @@ TEST_CASE("live events: one that was signed while clocks were ahead ends with it
   REQUIRE(lab.say(3, e));
   lab.f.node().set_wall_clock(lab.f.now(), lab.wall());
   lab.pass(9s);
-  CHECK(events.store().size() == 1);
+  CHECK(events.store.size() == 1);
   lab.pass(7s);
   lab.f.node().on_timer(lab.f.now());
-  CHECK(events.store().size() == 0);
+  CHECK(events.store.size() == 0);
 }
 
 TEST_CASE("live events: in a full store the largest origin makes room, and this node's own share shrinks") {
@@ -417,7 +423,7 @@ TEST_CASE("deliveries: setting the wall clock back does not repeat an event") {
   lab.wait(3h);
   lab.f.node().set_wall_clock(lab.f.now(), e.at);
   const ByteVector record = lab.sign(e, lab.f.person(3));
-  CHECK(CoreAccess::impl(lab.f.node()).events.take({RumorKind::event, record, {}}) == IntakeResult::accepted);
+  CHECK(offer_event(CoreAccess::impl(lab.f.node()).events, {RumorKind::event, record, {}}) == IntakeResult::accepted);
   CHECK(counter_named(lab.counters(), "events_delivered") == 1);
 }
 
