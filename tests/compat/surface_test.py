@@ -39,8 +39,16 @@ class Surface(unittest.TestCase):
         self.keeps(set(filter(is_of_simulator, PROMISED)), observe.simulator(SIMULATOR))
 
     def test_words(self):
-        code = "".join(file.read_text() for file in SOURCE.glob("node/**/*.cpp"))
-        self.keeps(promised("word"), set(re.findall(r'"([-\w]+=?)(?=")', code)))
+        def found(pattern, *globs):
+            files = [file for glob in globs for file in SOURCE.glob(glob)]
+            return {word for file in files for word in re.findall(pattern, file.read_text())}
+
+        literal = r'"([-\w]+=?)(?=")'
+        words = found(literal, *(f"{layer}/**/*.cpp" for layer in ("pki", "node", "agent", "cli")))
+        words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "cli/keys/rotation.h")
+        words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
+        words |= found(r'\{"(\w+)",\s+"', "services/**/*.h")  # declared counters
+        self.keeps(promised("word"), words)
 
     def test_headers(self):
         lines = [f"#include <quorumor/{header}.h>" for header in ("fuzz", "node", "version")]
