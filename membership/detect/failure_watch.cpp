@@ -120,6 +120,12 @@ void FailureWatch::on_period() {
 
 void FailureWatch::sweep() {
   if (s_.now > sweep_until_) sweep_left_ = 0;
+  if (cycle_credit_ > 0) {
+    --cycle_credit_;
+  } else if (sweep_left_ == 0) {
+    sweep_left_ = 1;
+    sweep_until_ = s_.now;
+  }
   if (sweep_left_ == 0) return;
   unheard_.clear();
   for (Member* const m : s_.table.all()) {

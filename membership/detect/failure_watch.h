@@ -8,6 +8,9 @@
 //  * A miss that no relay answered, or a second miss of a stable member that nobody accuses, buys kSweepEach probes of
 //    the members unheard for longest. So the sweep grows while probes keep failing. If no relay answers such a probe
 //    either, or this process was paused, gossip about crashes may be lost, and the sweep covers kSweepWide members.
+//  * The probe cycle stalls on silent members, for up to 8 periods each. While it gets fewer than one answer in two
+//    periods, this node makes up the difference with probes of the members unheard for longest. So neither earlier
+//    crashes nor local health keep it from finding the next crash.
 //  * A newer claim of a failed member causes a probe, at most once in 2 W. Only a frame clears the flag.
 //  * When a failed member answers, this node pings up to kRecalls other failed members: a partition may have healed.
 //
@@ -22,6 +25,7 @@
 #include "membership/detect/probes.h"
 #include "membership/state/transitions.h"
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -43,6 +47,7 @@ class FailureWatch {
 
   // A probe of the member got no answer.
   void on_missed(Member& member, const ProbeResult& result);
+  void on_cycle_answered() noexcept { cycle_credit_ = std::min(cycle_credit_ + 2, kCycleCreditMost); }
   // Starts probing the member, unless that is under way.
   void watch(const Member& member);
   void on_period();
@@ -50,6 +55,7 @@ class FailureWatch {
   void on_gap();
 
  private:
+  static constexpr unsigned kCycleCreditMost = 8;  // periods; a few misses in a row are no stall
   struct Watched {
     NodeId id{};
     Generation generation;
@@ -74,6 +80,7 @@ class FailureWatch {
   std::map<std::uint64_t, Watched> watched_;  // by Member::number
   Instant period_at_;                         // when the last period began
   std::size_t probes_begun_ = 0;              // in this period
+  unsigned cycle_credit_ = kCycleCreditMost;  // an answered cycle probe adds two, and each period uses one
   std::size_t sweep_left_ = 0;
   Instant sweep_until_, widen_at_;
   std::uint64_t recoveries_seen_ = 0;

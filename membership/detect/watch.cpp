@@ -42,6 +42,7 @@ void Watch::on_erase(const Member& member) {
 }
 
 void Watch::on_result(const ProbeResult& result) {
+  if (result.answered && result.kind == ProbeKind::cycle) failures_.on_cycle_answered();
   follow(result);
   begin_last_probes();
 }

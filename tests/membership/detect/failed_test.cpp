@@ -124,6 +124,19 @@ TEST_CASE("failed: a node that misses all gossip about a crash still reports it 
   }
 }
 
+TEST_CASE("failed: a crash that follows a mass crash does not wait for the stalled probe cycle") {
+  for (const std::uint64_t seed : {9U, 10U, 11U}) {
+    CAPTURE(seed);
+    sim::World world(seed);
+    test::form_cluster(world, 24);
+    for (Index i = 2; i < 24; ++i) world.crash(i);
+    REQUIRE(world.run_until([&] { return failed_at(world, 0) == 22; }, 60s));
+    world.run_for(15s);  // the sweep has ended
+    world.crash(1);
+    CHECK(world.run_until([&] { return is_failed(world, 1, 0); }, 30s));
+  }
+}
+
 TEST_CASE("gate: where TCP closes after the join, equal digests stand in for the syncs") {
   sim::World world(8);
   test::form_cluster(world, 6);
