@@ -82,9 +82,7 @@ bool ProbeCycle::ask_somebody(Message& question) {
   const auto fits = [this](const Member& m) { return is_peer(s_, m); };
   Member* const whom = s_.sampler.draw_one(s_.sampler.partners(1, fits), fits);
   if (whom == nullptr) return false;
-  Sender::Options options;
-  options.gossip = false;
-  return sender_.send(*whom, question, options);
+  return sender_.send(*whom, question, Sender::bare());
 }
 
 // * Bodies that nobody has brought.

@@ -51,10 +51,7 @@ bool Relayer::note_forward(const Member& asker, const Member& target, Sequence s
 }
 
 void Relayer::decline(Member& asker, const Endpoint& to, Sequence sequence) {
-  Sender::Options options;
-  options.to = to;
-  options.gossip = false;
-  if (!sender_.send(asker, sender_.blank(MessageKind::nack, sequence), options)) return;
+  if (!sender_.send(asker, sender_.blank(MessageKind::nack, sequence), Sender::bare(to))) return;
   ++s_.counters.nacks_sent;
   ++s_.counters.relays_declined;
 }

@@ -114,10 +114,7 @@ void FrameIntake::ask(Member& sender, const Wants& missing, const std::optional<
   asked_at = s_.now;
   Message& question = sender_.blank(MessageKind::want);
   question.wants = missing;
-  Sender::Options options;
-  options.to = at;
-  options.gossip = false;
-  sender_.send(sender, question, options);
+  sender_.send(sender, question, Sender::bare(at));
 }
 
 // --- what waits ----------------------------------------------------------------------------------------------------

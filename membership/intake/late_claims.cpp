@@ -53,9 +53,7 @@ bool LateClaims::ask(Late& late) {
   if (whom == nullptr) return true;
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::core, late.origin, 0});
-  Sender::Options options;
-  options.gossip = false;
-  sender_.send(*whom, question, options);
+  sender_.send(*whom, question, Sender::bare());
   return true;
 }
 

@@ -32,6 +32,13 @@ class Sender {
     bool even_evicted = false;       // to tell a member that it is evicted
     bool gossip = true;              // fill up with rumors, if the endpoint is proven
   };
+  // For a message that goes by itself, without gossip.
+  static Options bare(const std::optional<Endpoint>& to = std::nullopt) noexcept {
+    Options options;
+    options.to = to;
+    options.gossip = false;
+    return options;
+  }
   // While this object lives, a frame of `whom` under `under` is being answered: even if that epoch has retired here,
   // messages to `whom` are sealed under it, as long as it is readable.
   class Answering {

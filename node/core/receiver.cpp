@@ -126,9 +126,7 @@ void Receiver::on_evicted_frame(Member& member, const Endpoint& from) {
   shown = s_.now;
   Message& told = sender_.blank(MessageKind::want);
   told.rumors.push_back(record);
-  Sender::Options options;
-  options.to = from;
-  options.gossip = false;
+  Sender::Options options = Sender::bare(from);
   options.even_evicted = true;
   sender_.send(member, told, options);
 }
@@ -212,10 +210,7 @@ bool Receiver::claims(const Member& member, const Endpoint& endpoint) const noex
 // and answered shows it.
 void Receiver::challenge(Member& member, const Endpoint& from) {
   if (s_.contacts[member].proven == from || !claims(member, from)) return;
-  Sender::Options options;
-  options.to = from;
-  options.gossip = false;
-  probes_.ping(member, options);
+  probes_.ping(member, Sender::bare(from));
 }
 
 void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const Message& message,
@@ -238,10 +233,7 @@ void Receiver::ask_for_body(Member& member, const Endpoint& from) {
   if (!member.is_live() || !member.core || member.body) return;
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::body, member.id(), 0});
-  Sender::Options options;
-  options.to = from;
-  options.gossip = false;
-  sender_.send(member, question, options);
+  sender_.send(member, question, Sender::bare(from));
 }
 
 void Receiver::answer_want(Member& member, const Endpoint& from, const Message& message) {
@@ -252,9 +244,7 @@ void Receiver::answer_want(Member& member, const Endpoint& from, const Message& 
     return most > bare ? most - bare : 0;
   };
   std::size_t budget = room();
-  Sender::Options options;
-  options.to = from;
-  options.gossip = false;
+  const Sender::Options options = Sender::bare(from);
   unsigned sent = 0;
   const auto add = [&](RumorKind kind, Bytes record, Bytes payload = {}) {
     const Rumor rumor{kind, record, payload};

@@ -175,9 +175,7 @@ void EventGaps::ask(const Gap& first) {
     ++gap->tries;
     gap->due = s_.now + pause_after(gap->tries);
   }
-  Sender::Options options;
-  options.gossip = false;
-  if (to != nullptr && sender_.send(*to, question, options)) counters_["events_wanted"] += question.wants.size();
+  if (to != nullptr && sender_.send(*to, question, Sender::bare())) counters_["events_wanted"] += question.wants.size();
 }
 
 }  // namespace quorumor

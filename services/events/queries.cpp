@@ -71,8 +71,7 @@ void Queries::tell_directly(Open& query) {
   query.tell_at = ++query.told == kToldMost ? Instant::max() : s_.now + query.told * kAgain;
   const Rumor event = events_.find(s_.id(), query.sequence);
   if (event.record.empty()) return;
-  Sender::Options options;
-  options.gossip = false;
+  const Sender::Options options = Sender::bare();
   // In a small cluster all get it, asked or not: who lacks it would hold back this node's later events.
   const bool is_for_all = query.told == 1 && s_.live <= Events::kDirectMost;
   for (Member* const member : s_.table.all()) {
@@ -153,8 +152,7 @@ bool Queries::send(Sending& answer) {
   message.is_receipt = false;
   message.answer = answer.payload;
   message.is_truncated = answer.is_truncated;
-  Sender::Options options;
-  options.gossip = false;
+  const Sender::Options options = Sender::bare();
   if (sender_.send(*asker, message, options) || answer.payload.empty()) return true;
   message.status = AnswerStatus::working;
   message.answer = {};
@@ -192,10 +190,7 @@ MessageResult Queries::on_message(Member& from, const Endpoint& at, const Messag
   receipt.is_receipt = true;
   receipt.answer = {};
   receipt.is_truncated = false;
-  Sender::Options options;
-  options.to = at;
-  options.gossip = false;
-  sender_.send(from, receipt, options);
+  sender_.send(from, receipt, Sender::bare(at));
   return MessageResult::prove_sender;  // a long answer goes to a proven address alone
 }
 

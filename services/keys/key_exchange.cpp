@@ -42,10 +42,7 @@ void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, Epo
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);
   Message& question = sender_.blank(MessageKind::epoch_key_request);
   question.epoch = epoch;
-  Sender::Options options;
-  options.to = endpoint;
-  options.gossip = false;
-  if (sender_.send(whom, question, options)) ++s_.counters.keys_requested;
+  if (sender_.send(whom, question, Sender::bare(endpoint))) ++s_.counters.keys_requested;
 }
 
 // From the number on that this node speaks under: what they hold may hang on another of that number.
@@ -58,10 +55,7 @@ void KeyExchange::want_announcements(Member& from, const std::optional<Endpoint>
   }
   Message& question = sender_.blank(MessageKind::want);
   question.wants.push_back({RumorKind::announcement, {}, s_.ring.newest_with_key()->epoch().value});
-  Sender::Options options;
-  options.to = endpoint;
-  options.gossip = false;
-  sender_.send(from, question, options);
+  sender_.send(from, question, Sender::bare(endpoint));
 }
 
 // Whatever is news may be had at once; what nobody would give keeps nobody from asking for it.
@@ -128,9 +122,7 @@ void KeyExchange::tell_signer(Epoch epoch) {
   if (newest == nullptr || newest->epoch() != epoch) return;
   Member* const signer = signer_of(*newest);
   if (signer == nullptr) return;
-  Sender::Options options;
-  options.gossip = false;
-  sender_.send(*signer, sender_.blank(MessageKind::want), options);
+  sender_.send(*signer, sender_.blank(MessageKind::want), Sender::bare());
 }
 
 // --- granting ------------------------------------------------------------------------------------------------------
@@ -148,10 +140,7 @@ bool KeyExchange::on_request(Member& from, const Endpoint& endpoint, Epoch epoch
       Message& answer = sender_.blank(MessageKind::epoch_key);
       answer.epoch = epoch;
       answer.epoch_key = entry.key.key.bytes();
-      Sender::Options options;
-      options.to = endpoint;
-      options.gossip = false;
-      if (!sender_.send(from, answer, options)) continue;
+      if (!sender_.send(from, answer, Sender::bare(endpoint))) continue;
       ++s_.counters.keys_given;
       given = true;
     }
