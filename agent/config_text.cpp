@@ -66,7 +66,6 @@ std::string commented(std::string_view text) {
 AgentSettings example_settings() {
   AgentSettings out;
   out.dir = "/var/lib/quorumor";
-  out.bind = {"0.0.0.0:7947"};
   out.advertise = "192.0.2.7:7947";
   out.join = {"192.0.2.1:7947", "192.0.2.2:7947"};
   return out;

@@ -33,11 +33,12 @@ constexpr Setting kAgentSettings[] = {
      "The node's directory, made by `quorumor node init` and `install`: identity, keys, admin socket. No default. A "
      "relative path starts at the agent's working directory."},
     {"", "bind", &AgentSettings::bind,
-     "HOST[:PORT] to listen on, for UDP and TCP; one address or an array. The port is 7947 unless given. No default. "
-     "With 0.0.0.0 or [::], set advertise too."},
+     "HOST[:PORT] or INTERFACE[:PORT] to listen on, for UDP and TCP; one address or an array. The port is 7947 unless "
+     "given. By default the node listens on all addresses."},
     {"", "advertise", &AgentSettings::advertise,
-     "HOST[:PORT] at which other nodes reach this node, if bind does not say so: if bind is a wildcard, or the node is "
-     "behind NAT. No default."},
+     "HOST[:PORT] at which other nodes reach this node. By default the addresses of bind; for a wildcard, the address "
+     "that the routing table picks for the first numeric seed, or for the default route. Set it behind a forwarded "
+     "port."},
     {"", "join", &AgentSettings::join,
      "HOST[:PORT] of members to join by; one address or an array. Name several: the node never stops trying them, so "
      "that the halves of a partition find each other. Default: none, which suits only the first node."},
@@ -248,7 +249,7 @@ Problem Setting::set_address(AgentSettings& out, const TomlValue& value, const s
   std::vector<std::string> given = value.texts;
   if (value.kind == Kind::text) given = {value.text};
   if (given.empty() && key_ == "bind") {
-    return what + ": is empty; name an address, or leave the key out and give --bind";
+    return what + ": is empty; name an address, or leave the key out";
   }
   std::vector<std::string> completed;
   for (const std::string& text : given) {

@@ -19,10 +19,10 @@ namespace quorumor {
 
 struct AgentSettings {
   std::string preset = "lan";
-  std::string dir, advertise;           // empty: not set
-  std::vector<std::string> bind, join;  // HOST:PORT, completed
-  std::vector<std::string> networks;    // ADDRESS/LENGTH
-  std::string asn_database;             // a file; empty: none
+  std::string dir, advertise;                                        // empty: not set
+  std::vector<std::string> bind{"0.0.0.0:7947", "[::]:7947"}, join;  // HOST:PORT, completed
+  std::vector<std::string> networks;                                 // ADDRESS/LENGTH
+  std::string asn_database;                                          // a file; empty: none
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)

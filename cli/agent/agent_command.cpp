@@ -47,16 +47,12 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
 int run(const AgentFlags& o, const std::string& release) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
-  const std::vector<std::string> missing = missing_settings(loaded.value().settings);
-  Problems problems;
-  for (const std::string& key : missing) {
-    const std::string flag = "--" + key;
-    const char* const what = key == "dir" ? "the node's directory, from `quorumor node init`"
-                                          : "an address of this machine at which the others reach it";
-    problems.push_back(o.config.empty() ? flag + " is required (" + what + "); `quorumor agent --help` tells more"
-                                        : o.config + ": " + key + " is not set; set it there, or give " + flag);
+  if (loaded.value().settings.dir.empty()) {
+    return report_all(
+        {o.config.empty()
+             ? "--dir is required (the node's directory, from `quorumor node init`); `quorumor agent --help` tells more"
+             : o.config + ": dir is not set; set it there, or give --dir"});
   }
-  if (!problems.empty()) return report_all(problems);
   AgentOptions options{loaded.value().settings, o.bootstrap, {}, release};
   if (!o.config.empty()) {
     options.reread = [&o]() -> Result<AgentSettings, Problems> {
@@ -90,13 +86,6 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
   return effective;
 }
 
-std::vector<std::string> missing_settings(const AgentSettings& settings) {
-  std::vector<std::string> out;
-  if (settings.dir.empty()) out.emplace_back("dir");
-  if (settings.bind.empty()) out.emplace_back("bind");
-  return out;
-}
-
 void add_agent_flags(CLI::App* c, AgentFlags& o) {
   const auto not_empty =
       CLI::Validator([](const std::string& text) { return text.empty() ? std::string("is empty") : std::string(); },
@@ -105,8 +94,9 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
            "The node's directory, from `quorumor node init` and `install`; required, unless " +
                std::string(kDirectoryVariable) + " has it");
   c->add_option("--bind", o.bind,
-                "HOST[:PORT] to listen on, for UDP and TCP; may repeat; port 7947 unless given; required");
-  c->add_option("--advertise", o.advertise, "HOST[:PORT] at which others reach this node; needed if --bind is 0.0.0.0")
+                "HOST[:PORT] or INTERFACE[:PORT] to listen on, for UDP and TCP; may repeat (all addresses, port 7947)");
+  c->add_option("--advertise", o.advertise,
+                "HOST[:PORT] at which others reach this node (found from --bind and the routing table)")
       ->check(not_empty);
   c->add_option("--join", o.join, "HOST[:PORT] of a member to join through; may repeat");
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
@@ -143,7 +133,7 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
   c->footer(
       "Examples:\n"
       "  quorumor agent --dir /var/lib/quorumor --bind 192.0.2.7 --bootstrap\n"
-      "  quorumor agent --dir /var/lib/quorumor --bind 0.0.0.0 --advertise 192.0.2.8 --join 192.0.2.7\n"
+      "  quorumor agent --dir /var/lib/quorumor --join 192.0.2.7\n"
       "  quorumor agent --config /etc/quorumor/agent.toml\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
       "used elsewhere.\n"

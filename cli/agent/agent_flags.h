@@ -19,7 +19,5 @@ struct AgentFlags {
 // All but --config. Requires: `flags` outlives the command.
 void add_agent_flags(CLI::App* command, AgentFlags& flags);
 Result<EffectiveSettings, Problems> load_agent(const AgentFlags& flags);
-// The required settings that are not set.
-std::vector<std::string> missing_settings(const AgentSettings& settings);
 
 }  // namespace quorumor

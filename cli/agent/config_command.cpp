@@ -17,10 +17,7 @@ struct ConfigOptions {
 int check(const AgentFlags& o) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
-  std::string needed;
-  for (const std::string& key : missing_settings(loaded.value().settings)) {
-    needed += (needed.empty() ? "; the agent needs --" : " and --") + key;
-  }
+  const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n", {});
 }
 

@@ -92,7 +92,7 @@ CheckResult look_at_port(const AgentSettings& settings) {
 }
 
 Fallible<Endpoint> first_address(const HostPort& name) {
-  if (!name.is_service()) {
+  if (is_numeric(name)) {
     BOOST_OUTCOME_TRY(const auto found, resolve(name));
     return found.front();
   }
@@ -134,16 +134,15 @@ CheckResult look_at_seed(const std::string& text) {
 Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {
   const WallTime now = Clock::wall_now();
   std::vector<CheckResult> findings;
-  for (const std::string& key : missing_settings(settings)) {
-    findings.push_back({"settings", false, "--" + key + " is not given"});
-  }
-  if (!settings.dir.empty()) {
+  if (settings.dir.empty()) {
+    findings.push_back({"settings", false, "--dir is not given"});
+  } else {
     findings.push_back(look_at_directory(settings));
     findings.push_back(look_at_credential(settings, now));
   }
   findings.push_back(look_at_clock(now));
   findings.push_back(look_at_limits());
-  if (!settings.bind.empty()) findings.push_back(look_at_port(settings));
+  findings.push_back(look_at_port(settings));
   for (const std::string& seed : settings.join) findings.push_back(look_at_seed(seed));
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
   return is_all_well(findings) ? printed : 1;

@@ -38,7 +38,7 @@ class Error : public std::runtime_error {
 struct NodeOptions {
   std::string directory;                 // the node's state directory
   std::vector<std::string> bind;         // HOST:PORT; port 0 picks a free one
-  std::optional<std::string> advertise;  // HOST:PORT at which others reach this node; required if bind is a wildcard
+  std::optional<std::string> advertise;  // HOST:PORT at which others reach this node; by default found from bind
   std::vector<std::string> join;         // HOST:PORT of members to join through
   bool bootstrap = false;                // start a new cluster (needs the keymaster role)
   enum class Preset { lan, wan, local } preset = Preset::lan;

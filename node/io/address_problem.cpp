@@ -29,7 +29,7 @@ bool overlap(const Endpoint& a, const Endpoint& b) {
   return a.port != 0 && a.port == b.port && a.family == b.family && same_host;
 }
 
-Found find_in_bind(const std::vector<std::string>& bind, bool is_advertised) {
+Found find_in_bind(const std::vector<std::string>& bind) {
   if (bind.size() > kBindingsMax) {
     return AddressProblem{"bind", {}, "too many addresses to listen on; at most " + std::to_string(kBindingsMax)};
   }
@@ -40,12 +40,7 @@ Found find_in_bind(const std::vector<std::string>& bind, bool is_advertised) {
     if (!is_wildcard(*at) && is_nobodys(*at)) {
       return AddressProblem{"bind", text,
                             "a multicast, broadcast or reserved address is nobody's own; bind a unicast "
-                            "address of this machine, or 0.0.0.0 or [::] with advertise"};
-    }
-    if (is_wildcard(*at) && !is_advertised) {
-      return AddressProblem{"bind", text,
-                            "it does not say where others can reach this node; set advertise "
-                            "(--advertise HOST:PORT) too, or bind a certain address"};
+                            "address of this machine, or 0.0.0.0 or [::]"};
     }
     for (const auto& [other, other_text] : known) {
       if (overlap(*at, other)) {
@@ -80,7 +75,7 @@ Failure AddressProblem::to_failure() const {
 
 Found find_address_problem(const std::vector<std::string>& bind, const std::optional<std::string>& advertise,
                            const std::vector<std::string>& join) {
-  if (auto found = find_in_bind(bind, advertise.has_value())) return found;
+  if (auto found = find_in_bind(bind)) return found;
   if (advertise) {
     if (auto found = find_in_advertise(bind, *advertise)) return found;
   }

@@ -137,11 +137,8 @@ TEST_CASE("numbers, words and addresses") {
 
 TEST_CASE("addresses that an agent would not start with are refused by the check too") {
   static constexpr Bad kCases[] = {
-      {"bind = []", "f:1:8: bind: is empty; name an address, or leave the key out and give --bind"},
+      {"bind = []", "f:1:8: bind: is empty; name an address, or leave the key out"},
       {"bind = '7947'", "f:1:8: bind '7947': a port without a host; write HOST:PORT or [IPV6]:PORT"},
-      {"bind = '0.0.0.0'",
-       "f:1: bind '0.0.0.0:7947': it does not say where others can reach this node; set advertise "
-       "(--advertise HOST:PORT) too, or bind a certain address"},
       {"bind = '127.0.0.1'\nadvertise = '0.0.0.0:1'",
        "f:2: advertise '0.0.0.0:1': nobody can reach this node there; give a unicast address that others connect to"},
       {"bind = '127.0.0.1'\nadvertise = '[::1]:1'",

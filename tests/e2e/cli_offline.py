@@ -541,7 +541,7 @@ class Config(Offline):
 
     def test_check(self):
         self.assertEqual(self.ok("config", "check", self.config("probe_interval = '2s'\n")).out,
-                         "f.toml is valid; the agent needs --dir and --bind\n")
+                         "f.toml is valid; the agent needs --dir\n")
         self.assertEqual(self.ok("config", "check", "f.toml", "--dir", "n", "--bind", "127.0.0.1").out, "f.toml is valid\n")
         self.config("prob_interval = 1\ngossip_fanout = 99\n\n[bootstrap]\nbeta = 0.5\n")
         wrong = ["quorumor: f.toml:1:1: unknown key 'prob_interval'; did you mean 'probe_interval'?",
@@ -575,7 +575,6 @@ class Config(Offline):
         self.fails(2, "did you mean \"lan\"?", "config", "show", "--preset", "lam")
 
     def test_agent_flags_and_file(self):
-        self.fails(2, ["--bind is required", "`quorumor agent --help`"], "agent", "--dir", "n")
         self.config("bind = '127.0.0.1:0'\n")
         self.fails(2, "f.toml: dir is not set; set it there, or give --dir", "agent", "--config", "f.toml")
         self.config("dir = 'absent'\nbind = '127.0.0.1:0'\n")

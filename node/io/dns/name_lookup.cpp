@@ -24,6 +24,19 @@ namespace {
 constexpr int kTimeoutMs = 2000;  // of the first try of a server; c-ares doubles it each round
 constexpr int kTries = 3;
 constexpr Duration kTickMost = 1s;
+constexpr Duration kOtherVersionWait = 200ms;  // for A once AAAA is answered, and the reverse (RFC 8305, section 3)
+
+// The absolute names that the search list makes of `name`, the first to try at the back.
+std::vector<std::string> searched_names(ares_channel channel, const std::string& name) {
+  ares_options options{};
+  int mask = 0;
+  if (name.ends_with('.') || ares_save_options(channel, &options, &mask) != ARES_SUCCESS) return {};
+  std::vector<std::string> out;
+  for (int i = options.ndomains; i-- > 0;) out.push_back(name + "." + options.domains[i] + ".");
+  out.insert(std::ranges::count(name, '.') >= options.ndots ? out.end() : out.begin(), name + ".");
+  ares_destroy_options(&options);
+  return out.size() > 1 ? out : std::vector<std::string>{};
+}
 
 Fallible<void> start_library() {
   static const int status = ares_library_init(ARES_LIB_INIT_ALL);
@@ -66,9 +79,19 @@ struct NameLookup::Query : std::enable_shared_from_this<NameLookup::Query> {
   void end();
 
   static void on_socket(void* self, ares_socket_t fd, int readable, int writable);
-  static void on_services(void* self, int status, int timeouts, unsigned char* reply, int size);
+  static void on_services(void* target, int status, int timeouts, unsigned char* reply, int size);
   static void on_answer(void* target, int status, int timeouts, ares_addrinfo* list);
-  void resolve(std::vector<HostPort> hosts);
+  // One question for SRV, A or AAAA records.
+  struct Target {
+    Query* query;
+    HostPort host;
+    int family;                     // AF_UNSPEC: SRV
+    std::vector<std::string> left;  // see `asks_again`
+    bool is_searching = false, is_over = false, has_address = false;
+  };
+  void ask(Target& target, const std::string& text);
+  bool asks_again(Target& target, int status);
+  void resolve(const std::vector<HostPort>& hosts);
   void fail_with(const char* why) { conclude(fail("cannot resolve '" + name.host + "': " + why)); }
   void wait(ares_socket_t fd, const std::shared_ptr<Socket>& socket, bool to_write);
   void process(ares_socket_t readable, ares_socket_t writable);
@@ -79,12 +102,8 @@ struct NameLookup::Query : std::enable_shared_from_this<NameLookup::Query> {
   asio::steady_timer timer_;
   HostPort name;
   Answered answered;
-  struct Target {
-    Query* query;
-    std::uint16_t port;
-  };
-  std::vector<Target> targets_;  // whose addresses c-ares looks up
-  std::size_t left_ = 0;         // of them, without an answer yet
+  Target service_{};
+  std::vector<Target> targets_;  // A and AAAA of each host, side by side
   std::vector<Endpoint> found_;
   ares_channel channel_ = nullptr;
   std::map<ares_socket_t, std::shared_ptr<Socket>> sockets_;  // a few: one a server, or a TCP connection
@@ -110,50 +129,80 @@ void NameLookup::Query::begin(const Options& options) {
   }
   if (status != ARES_SUCCESS) return conclude(fail(std::string("cannot set up c-ares: ") + ares_strerror(status)));
   if (name.is_service()) {
-    ares_search(channel_, name.host.c_str(), ns_c_in, ns_t_srv, &Query::on_services, this);
+    service_ = {this, name, AF_UNSPEC, {}};
+    ask(service_, name.host);
   } else {
     resolve({name});
   }
   arm();
 }
 
-void NameLookup::Query::on_services(void* self, int status, int, unsigned char* reply, int size) {
-  Query& query = *static_cast<Query*>(self);
-  if (status == ARES_EDESTRUCTION) return;
+void NameLookup::Query::ask(Target& target, const std::string& text) {
+  if (target.family == AF_UNSPEC) {
+    return ares_search(channel_, text.c_str(), ns_c_in, ns_t_srv, &Query::on_services, &target);
+  }
+  ares_addrinfo_hints hints{};
+  hints.ai_family = target.family;
+  hints.ai_flags = ARES_AI_NOSORT;
+  ares_getaddrinfo(channel_, text.c_str(), nullptr, &hints, &Query::on_answer, &target);
+}
+
+// c-ares gives up its search list at the first domain whose servers fail. Then each name is asked for by itself.
+bool NameLookup::Query::asks_again(Target& target, int status) {
+  if (status == ARES_SUCCESS) return false;
+  const bool has_server_failed = status != ARES_ENOTFOUND && status != ARES_ENODATA;
+  if (has_server_failed && !std::exchange(target.is_searching, true)) {
+    target.left = searched_names(channel_, target.host.host);
+  }
+  if (target.left.empty()) return false;
+  const std::string next = std::move(target.left.back());
+  target.left.pop_back();
+  ask(target, next);
+  return true;
+}
+
+void NameLookup::Query::on_services(void* target, int status, int, unsigned char* reply, int size) {
+  Query& query = *static_cast<Target*>(target)->query;
+  if (status == ARES_EDESTRUCTION || query.asks_again(query.service_, status)) return;
   if (status != ARES_SUCCESS) return query.fail_with(ares_strerror(status));
   std::vector<HostPort> hosts = hosts_in_srv_reply(std::as_bytes(std::span(reply, static_cast<std::size_t>(size))));
   if (hosts.empty()) return query.fail_with("its records name no host");
-  query.resolve(std::move(hosts));
+  for (HostPort& host : hosts) host.host += '.';  // a target is an absolute name (RFC 2782)
+  query.resolve(hosts);
 }
 
-void NameLookup::Query::resolve(std::vector<HostPort> hosts) {
-  left_ = hosts.size();
-  for (const HostPort& host : hosts) targets_.push_back({this, host.port});  // before c-ares holds pointers to them
-  ares_addrinfo_hints hints{};
-  hints.ai_family = AF_UNSPEC;
-  hints.ai_flags = ARES_AI_NOSORT;
-  for (std::size_t i = 0; i < hosts.size(); ++i) {
-    ares_getaddrinfo(channel_, hosts[i].host.c_str(), nullptr, &hints, &Query::on_answer, &targets_[i]);
+void NameLookup::Query::resolve(const std::vector<HostPort>& hosts) {
+  for (const HostPort& host : hosts) {  // before c-ares holds pointers to them
+    for (const int family : {AF_INET, AF_INET6}) targets_.push_back({this, host, family, {}});
   }
+  for (Target& target : targets_) ask(target, target.host.host);
 }
 
-void NameLookup::Query::on_answer(void* target, int status, int, ares_addrinfo* list) {
-  const auto [self, port] = *static_cast<const Target*>(target);
-  Query& query = *self;
+void NameLookup::Query::on_answer(void* asked, int status, int, ares_addrinfo* list) {
+  Target& target = *static_cast<Target*>(asked);
+  Query& query = *target.query;
   for (const auto* at = list != nullptr ? list->nodes : nullptr; at != nullptr; at = at->ai_next) {
-    const auto one = endpoint_of(*at, port);
+    const auto one = endpoint_of(*at, target.host.port);
+    target.has_address = target.has_address || one;
     if (one && std::find(query.found_.begin(), query.found_.end(), *one) == query.found_.end()) {
       query.found_.push_back(*one);
     }
   }
   if (list != nullptr) ares_freeaddrinfo(list);
-  if (status == ARES_EDESTRUCTION) return;
-  if (!query.found_.empty()) {
-    query.deadline_ = std::min(query.deadline_, asio::steady_timer::clock_type::now() + query.grace_);
+  if (status == ARES_EDESTRUCTION || query.asks_again(target, status)) return;
+  target.is_over = true;
+  if (std::ranges::all_of(query.targets_, &Target::is_over)) {
+    if (!query.found_.empty()) return query.conclude(std::move(query.found_));
+    return query.fail_with(status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
   }
-  if (--query.left_ > 0) return;
-  if (!query.found_.empty()) return query.conclude(std::move(query.found_));
-  query.fail_with(status == ARES_SUCCESS ? "it has no address" : ares_strerror(status));
+  if (query.found_.empty()) return;
+  bool is_host_open = false;
+  for (std::size_t i = 0; i < query.targets_.size(); i += 2) {
+    const Target &a = query.targets_[i], &aaaa = query.targets_[i + 1];
+    is_host_open = is_host_open || (!a.has_address && !aaaa.has_address && !(a.is_over && aaaa.is_over));
+  }
+  const Duration wait = is_host_open ? query.grace_ : kOtherVersionWait;
+  query.deadline_ = std::min(query.deadline_, asio::steady_timer::clock_type::now() + wait);
 }
 
 void NameLookup::Query::conclude(Answer result) {
@@ -221,7 +270,7 @@ void NameLookup::Query::arm() {
     const auto self = weak.lock();
     if (!self || error) return;
     if (asio::steady_timer::clock_type::now() >= self->deadline_) {
-      if (!self->found_.empty()) return self->conclude(std::move(self->found_));  // of a service's other hosts
+      if (!self->found_.empty()) return self->conclude(std::move(self->found_));
       return self->conclude(fail("cannot resolve '" + self->name.host + "': no answer in time"));
     }
     self->process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);

@@ -3,7 +3,7 @@
 //
 // Each query has its own c-ares channel. So queries run in parallel, each with its own deadlines, and each reads
 // resolv.conf again: a node often starts before its network does. A finished query holds no resources. A and AAAA are
-// queried together; one answer is enough.
+// separate questions; one answer is enough.
 #pragma once
 
 #include "base/time.h"

@@ -65,7 +65,7 @@ Runtime::Runtime(asio::io_context& loop, Clock clock, Boot& booted, EventSink on
 Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop_, options.bind));
   for (const Binding& binding : bindings) listening_.push_back(binding.at);
-  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, listening_));
+  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, listening_, booted.core.seeds));
 
   StreamsOptions with;
   with.streams_max = booted.config->streams_max;

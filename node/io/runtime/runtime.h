@@ -30,7 +30,7 @@ class Streams;
 struct RuntimeOptions {
   std::filesystem::path directory;       // NODEDIR
   std::vector<std::string> bind;         // HOST:PORT, numeric or name; at least one; port 0 picks one
-  std::optional<std::string> advertise;  // HOST:PORT; required for a wildcard bind
+  std::optional<std::string> advertise;  // HOST:PORT; otherwise found from `bind`
   std::vector<std::string> join;         // HOST:PORT; names are resolved in the background, for ever
   std::vector<AddressRange> networks;    // at most Groups::kRangesMost; each is a group (defense/sampling/groups.h)
   Groups::SystemOf system_of;            // may be empty: addresses are not grouped by autonomous system
@@ -158,7 +158,7 @@ class Runtime final : public Driver {
   DriverCounters counters_;
 
   HelperThread helper_;
-  UdpSockets sockets_{loop_};
+  UdpSockets sockets_;
   std::vector<Endpoint> listening_;
   std::vector<Endpoint> advertised_;
   std::shared_ptr<Streams> streams_;

@@ -18,6 +18,8 @@ constexpr std::string_view kAlpnText = kAlpn;
 // are wrong, which is for the credentials to judge.
 constexpr long kValiditySeconds = 10L * 365 * 24 * 3600;
 
+constexpr int kSecurityLevel = 3;  // 128 bits, which Ed25519 and X25519 have
+
 template <auto Free>
 struct Freed {
   template <class T>
@@ -88,7 +90,12 @@ bool configure(SSL_CTX* context) noexcept {
   // exporter of this very session with the key that its credential names; a man in the middle has two sessions with
   // two exporters, so neither proof fits the other. Verifying a self-signed certificate would add nothing.
   SSL_CTX_set_verify(context, SSL_VERIFY_NONE, nullptr);
-  return SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
+  // The host's openssl.cnf has already been applied. Members must agree on their algorithms whatever it says.
+  SSL_CTX_clear_options(context, SSL_OP_NO_TLSv1_3);
+  SSL_CTX_set_security_level(context, kSecurityLevel);
+  return SSL_CTX_set1_sigalgs_list(context, "ed25519") == 1 &&
+         SSL_CTX_set_ciphersuites(context, OSSL_default_ciphersuites()) == 1 &&
+         SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
          SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) == 1 && SSL_CTX_set_num_tickets(context, 0) == 1 &&
          SSL_CTX_set_max_early_data(context, 0) == 1 && SSL_CTX_set1_groups_list(context, "X25519:P-256") == 1;
 }

@@ -3,6 +3,7 @@
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
+#include "node/io/udp/own_addresses.h"
 #include "wire/limits.h"
 
 #include <boost/asio/io_context.hpp>
@@ -55,7 +56,7 @@ Fallible<void> check_bindable(asio::io_context& loop, const std::string& text, E
   if (is_wildcard(at) || (!at.is_unusable() && !is_broadcast(loop, at))) return success();
   return misuse("--bind '" + text +
                 "': a multicast, broadcast or reserved address is nobody's own; bind a unicast "
-                "address of this machine, or 0.0.0.0 or [::] with --advertise");
+                "address of this machine, or 0.0.0.0 or [::]");
 }
 
 error_code open_acceptor(tcp::acceptor& acceptor, const Endpoint& at) {
@@ -91,40 +92,72 @@ Fallible<Binding> bind_one(asio::io_context& loop, const Endpoint& where) {
   }
 }
 
+// An interface stands for one address of each IP version, and a host name for its first address.
+Fallible<std::vector<Endpoint>> endpoints_to_bind(const std::string& text) {
+  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(text, "--bind"));
+  if (auto of_interface = interface_addresses(name.host)) {
+    if (of_interface->empty()) {
+      return fail("cannot listen on " + name.host + ": the interface is down or has no address; see `ip address`");
+    }
+    for (Endpoint& at : *of_interface) at.port = name.port;
+    return *of_interface;
+  }
+  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  return std::vector{found.front()};
+}
+
+bool has_ipv6(asio::io_context& loop) {
+  error_code error;
+  asio::ip::udp::socket(loop).open(asio::ip::udp::v6(), error);
+  return error != asio::error::address_family_not_supported;
+}
+
+Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bound, std::span<const Endpoint> seeds) {
+  std::vector<Endpoint> out;
+  for (const Endpoint& at : bound) {
+    auto own = is_wildcard(at) ? own_address(at.family, seeds) : at;
+    if (!own) continue;
+    own->port = at.port;
+    out.push_back(*own);
+  }
+  if (out.empty())
+    return fail(
+        "this machine has no address that other members could reach; give --advertise HOST:PORT, or --bind 127.0.0.1 "
+        "for a trial");
+  // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
+  if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
+    std::ranges::stable_partition(out, [&seeds](const Endpoint& own) { return own.family == seeds.front().family; });
+  }
+  return out;
+}
+
 }  // namespace
 
 Fallible<std::vector<Binding>> bind_all(asio::io_context& loop, const std::vector<std::string>& bind) {
   if (bind.empty()) return misuse("no address to listen on; give --bind HOST:PORT");
-  if (bind.size() > kBindingsMax) {
-    return misuse("too many addresses to listen on; at most " + std::to_string(kBindingsMax) + " --bind");
-  }
   std::vector<Binding> out;
   for (const std::string& text : bind) {
-    BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(text, "--bind"));
-    BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
-    BOOST_OUTCOME_TRYV(check_bindable(loop, text, found.front()));
-    BOOST_OUTCOME_TRY(Binding made, bind_one(loop, found.front()));
-    out.push_back(std::move(made));
+    BOOST_OUTCOME_TRY(const std::vector<Endpoint> endpoints, endpoints_to_bind(text));
+    for (const Endpoint& at : endpoints) {
+      if (!out.empty() && is_wildcard(at) && at.family == Endpoint::Family::v6 && !has_ipv6(loop)) continue;
+      if (out.size() == kBindingsMax) {
+        return misuse("too many addresses to listen on; at most " + std::to_string(kBindingsMax) + " --bind");
+      }
+      BOOST_OUTCOME_TRYV(check_bindable(loop, text, at));
+      BOOST_OUTCOME_TRY(Binding made, bind_one(loop, at));
+      out.push_back(std::move(made));
+    }
   }
   return out;
 }
 
 Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::string>& advertise,
-                                                  const std::vector<Endpoint>& bound) {
+                                                  const std::vector<Endpoint>& bound, std::span<const Endpoint> seeds) {
+  if (!advertise) return find_advertised(bound, seeds);
   const auto find_bound = [&bound](Endpoint::Family family) {
     return std::find_if(bound.begin(), bound.end(), [family](const Endpoint& e) { return e.family == family; });
   };
   std::vector<Endpoint> out;
-  if (!advertise) {
-    for (const Endpoint& at : bound) {
-      if (is_wildcard(at)) {
-        return misuse("listening on " + at.to_string() + " does not say where others can reach this node; give " +
-                      "--advertise HOST:PORT, or bind a certain address");
-      }
-      out.push_back(at);
-    }
-    return out;
-  }
   BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(*advertise, "--advertise"));
   BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
   const auto is_shared = [](const Endpoint& e) { return !e.is_loopback(); };

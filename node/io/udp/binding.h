@@ -7,6 +7,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace quorumor {
@@ -17,11 +18,13 @@ struct Binding {
   Endpoint at;  // port 0 resolved
 };
 
-// Each address is HOST:PORT. On error nothing stays bound, and the message names the address.
+// Each address is HOST:PORT or INTERFACE:PORT. A later [::] is left out if the kernel has no IPv6. On error nothing
+// stays bound, and the message names the address.
 Fallible<std::vector<Binding>> bind_all(boost::asio::io_context& loop, const std::vector<std::string>& bind);
 // The advertised endpoints: `advertise` (port 0 there means the bound port), else the bound addresses. A wildcard
-// cannot be advertised. Ensures: 1 to kBindingsMax endpoints, each usable.
+// stands for the address that own_address finds. Ensures: 1 to kBindingsMax endpoints, each usable.
 Fallible<std::vector<Endpoint>> choose_advertised(const std::optional<std::string>& advertise,
-                                                  const std::vector<Endpoint>& bound);
+                                                  const std::vector<Endpoint>& bound,
+                                                  std::span<const Endpoint> seeds = {});
 
 }  // namespace quorumor

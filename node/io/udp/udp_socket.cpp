@@ -13,12 +13,34 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace quorumor {
 
 namespace asio = boost::asio;
 using asio::ip::udp;
 using boost::system::error_code;
+
+namespace {
+
+template <class Value>
+bool read_control(const cmsghdr& told, int level, int type, Value& out) {
+  if (told.cmsg_level != level || told.cmsg_type != type) return false;
+  std::memcpy(&out, CMSG_DATA(&told), sizeof(out));
+  return true;
+}
+
+template <class Value>
+void write_control(msghdr& message, int level, int type, const Value& value) {
+  cmsghdr& header = *static_cast<cmsghdr*>(message.msg_control);
+  header.cmsg_len = CMSG_LEN(sizeof(value));
+  header.cmsg_level = level;
+  header.cmsg_type = type;
+  std::memcpy(CMSG_DATA(&header), &value, sizeof(value));
+  message.msg_controllen = CMSG_SPACE(sizeof(value));
+}
+
+}  // namespace
 
 error_code UdpSocket::open(const Endpoint& at) {
   const udp::endpoint endpoint = to_asio<udp>(at);
@@ -32,6 +54,11 @@ error_code UdpSocket::open(const Endpoint& at) {
     socket_.set_option(asio::socket_base::receive_buffer_size{kKernelBuffer}, refused);
     const int on = 1;
     ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_RXQ_OVFL, &on, sizeof(on));
+    if (is_wildcard(at)) {
+      const bool is_v4 = at.family == Endpoint::Family::v4;
+      ::setsockopt(socket_.native_handle(), is_v4 ? IPPROTO_IP : IPPROTO_IPV6, is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO,
+                   &on, sizeof(on));
+    }
     socket_.non_blocking(true, error);
   }
   if (!error) socket_.bind(endpoint, error);
@@ -69,7 +96,7 @@ void UdpSocket::wait_after_error() {
 
 // As receive_from, with what the kernel tells beside the datagram.
 std::size_t UdpSocket::receive(udp::endpoint& from, error_code& error) {
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(std::uint32_t))> beside;
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(std::uint32_t)) + CMSG_SPACE(sizeof(in6_pktinfo))> beside;
   iovec into{buffer_.data(), buffer_.size()};
   msghdr message{};
   message.msg_name = from.data();
@@ -84,12 +111,15 @@ std::size_t UdpSocket::receive(udp::endpoint& from, error_code& error) {
     return 0;
   }
   from.resize(message.msg_namelen);
-  const cmsghdr* const told = CMSG_FIRSTHDR(&message);
-  if (told != nullptr && told->cmsg_level == SOL_SOCKET && told->cmsg_type == SO_RXQ_OVFL) {
-    std::uint32_t lost = 0;
-    std::memcpy(&lost, CMSG_DATA(told), sizeof(lost));
-    lost_ += lost - lost_before_;
-    lost_before_ = lost;
+  asked_at_ = local_;
+  for (cmsghdr* told = CMSG_FIRSTHDR(&message); told != nullptr; told = CMSG_NXTHDR(&message, told)) {
+    if (std::uint32_t lost = 0; read_control(*told, SOL_SOCKET, SO_RXQ_OVFL, lost)) {
+      lost_ += lost - std::exchange(lost_before_, lost);
+    } else if (in_pktinfo v4{}; read_control(*told, IPPROTO_IP, IP_PKTINFO, v4)) {
+      std::memcpy(asked_at_.address.data(), &v4.ipi_spec_dst, sizeof(v4.ipi_spec_dst));
+    } else if (in6_pktinfo v6{}; read_control(*told, IPPROTO_IPV6, IPV6_PKTINFO, v6)) {
+      std::memcpy(asked_at_.address.data(), &v6.ipi6_addr, sizeof(v6.ipi6_addr));
+    }
   }
   return static_cast<std::size_t>(size);
 }
@@ -101,13 +131,38 @@ UdpSocket::Drained UdpSocket::drain() {
     error_code error;
     const std::size_t size = receive(from, error);
     if (error) return error == asio::error::would_block ? Drained::empty : Drained::failed;
+    asker_ = from_asio(from);
     receive_(from_asio(from), Bytes(buffer_).first(size));
+    asker_ = {};
   }
   return Drained::more;
 }
 
+bool UdpSocket::send_from(const Endpoint& source, const Endpoint& to, Bytes datagram) {
+  udp::endpoint receiver = to_asio<udp>(to);
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> control{};
+  iovec content{const_cast<std::byte*>(datagram.data()), datagram.size()};
+  msghdr message{};
+  message.msg_name = receiver.data();
+  message.msg_namelen = static_cast<socklen_t>(receiver.size());
+  message.msg_iov = &content;
+  message.msg_iovlen = 1;
+  message.msg_control = control.data();
+  if (source.family == Endpoint::Family::v4) {
+    in_pktinfo v4{};
+    std::memcpy(&v4.ipi_spec_dst, source.address.data(), sizeof(v4.ipi_spec_dst));
+    write_control(message, IPPROTO_IP, IP_PKTINFO, v4);
+  } else {
+    in6_pktinfo v6{};
+    std::memcpy(&v6.ipi6_addr, source.address.data(), sizeof(v6.ipi6_addr));
+    write_control(message, IPPROTO_IPV6, IPV6_PKTINFO, v6);
+  }
+  return ::sendmsg(socket_.native_handle(), &message, 0) >= 0;
+}
+
 bool UdpSocket::send(const Endpoint& to, Bytes datagram) {
   if (!socket_.is_open()) return false;
+  if (to == asker_ && asked_at_ != local_) return send_from(asked_at_, to, datagram);
   error_code error;
   socket_.send_to(asio::buffer(datagram.data(), datagram.size()), to_asio<udp>(to), 0, error);
   return !error;

@@ -6,6 +6,8 @@
 //  * What comes faster than it is read, the kernel drops; it tells how many (SO_RXQ_OVFL).
 //  * Sending: a datagram that the kernel does not accept at once is dropped and counted. The protocol tolerates loss,
 //    but a node that waited for a full queue would stop answering probes and be declared dead.
+//  * An answer leaves from the address that was asked (IP_PKTINFO). On a wildcard socket the kernel would pick the
+//    source by its routes, and the asker accepts an address only if the answer comes from it.
 //  * After a receive error other than "no data" the socket pauses for 100 ms, because the error may persist and would
 //    cause a busy loop.
 #pragma once
@@ -48,12 +50,14 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
  private:
   void wait();
   void wait_after_error();
+  bool send_from(const Endpoint& source, const Endpoint& to, Bytes datagram);
   std::size_t receive(boost::asio::ip::udp::endpoint& from, boost::system::error_code& error);
 
   boost::asio::ip::udp::socket socket_;
   boost::asio::steady_timer pause_;
   Endpoint local_;
   Receive receive_;
+  Endpoint asker_, asked_at_;      // of the datagram that is being received
   std::uint32_t lost_before_ = 0;  // as the kernel counts: it wraps
   std::uint64_t lost_ = 0;
   std::array<std::byte, kBuffer> buffer_;

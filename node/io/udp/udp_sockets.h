@@ -18,7 +18,7 @@ namespace quorumor {
 
 class UdpSockets {
  public:
-  explicit UdpSockets(boost::asio::io_context& loop) : loop_(loop) {}
+  UdpSockets() = default;
   UdpSockets(const UdpSockets&) = delete;
   UdpSockets& operator=(const UdpSockets&) = delete;
 
@@ -35,7 +35,6 @@ class UdpSockets {
   };
   UdpSocket* choose(const Endpoint& to) const;
 
-  boost::asio::io_context& loop_;
   std::vector<std::shared_ptr<UdpSocket>> all_;
   std::vector<UdpSocket*> advertised_;
   // Of the datagram that is being received. Shared, because `receive` may destroy this object.

@@ -272,7 +272,7 @@ TEST_CASE("what a program reads names the fields that it sets, not the flags of 
   const Case cases[] = {
       {"NodeOptions::bind", [](NodeOptions& o) { o.bind.clear(); }},
       {"NodeOptions::bind", [](NodeOptions& o) { o.bind = {"7947"}; }},
-      {"NodeOptions::advertise", [](NodeOptions& o) { o.bind = {"0.0.0.0:0"}; }},
+      {"NodeOptions::advertise", [](NodeOptions& o) { o.advertise = "0.0.0.0:1"; }},
       {"NodeOptions::advertise", [](NodeOptions& o) { o.advertise = "nothing"; }},
       {"NodeOptions::join", [](NodeOptions& o) { o.join = {"nothing"}; }},
       {"NodeOptions::join", [](NodeOptions& o) { o.join.clear(); }},

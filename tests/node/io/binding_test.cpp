@@ -124,8 +124,6 @@ TEST_CASE("what is advertised") {
   };
   const std::vector<Case> cases = {
       {"what is bound", {}, {host4, host6}, {"192.0.2.7:7001", "[2001:db8::7]:7002"}},
-      {"a wildcard cannot be told", {}, {any4}, {}},
-      {"nor the IPv6 one", {}, {host4, any6}, {}},
       {"given", "198.51.100.1:9", {any4}, {"198.51.100.1:9"}},
       {"given, replaces all", "198.51.100.1:9", {host4, host6}, {"198.51.100.1:9"}},
       {"port 0 is the bound one", "198.51.100.1:0", {any4}, {"198.51.100.1:7000"}},
@@ -148,4 +146,18 @@ TEST_CASE("what is advertised") {
     for (const Endpoint& e : chosen.value()) told.push_back(e.to_string());
     CHECK(told == c.told);
   }
+}
+
+TEST_CASE("a wildcard is advertised as the address that leads to the seed") {
+  const std::vector seeds{Endpoint::v4(127, 0, 0, 9, 7947)};
+  const auto chosen = choose_advertised({}, {Endpoint::v6({}, 7000), Endpoint::v4(0, 0, 0, 0, 7001)}, seeds);
+  CHECK(chosen.value().front().to_string() == "127.0.0.1:7001");
+}
+
+TEST_CASE("an interface's name stands for its addresses") {
+  boost::asio::io_context loop{1};
+  const auto made = bind_all(loop, {"lo:0"});
+  REQUIRE_MESSAGE(made.has_value(), message_of(made));
+  CHECK(made.value().front().at.family == Endpoint::Family::v4);
+  for (const Binding& binding : made.value()) CHECK(binding.at.is_loopback());
 }

@@ -27,7 +27,8 @@ void add_service(std::vector<unsigned char>& out, unsigned char priority, unsign
 
 // good.test: one A and one AAAA. v6.test: an AAAA alone. none.test: no such name. silent*.test: no answer.
 // _many._udp.test: a service of both, and of a host that does not exist. _lost._udp.test: of that host alone.
-// _hanging._udp.test: of good.test and silent.test.
+// _hanging._udp.test: of good.test and silent.test. v4.test: an A, and no answer for AAAA. *.broken: SERVFAIL.
+// *.wild: an A.
 struct Server {
   explicit Server(asio::io_context& loop) : socket(loop, udp::endpoint{asio::ip::address_v4::loopback(), 0}) { next(); }
   std::string address() const { return "127.0.0.1:" + std::to_string(socket.local_endpoint().port()); }
@@ -50,10 +51,10 @@ struct Server {
     }
     const unsigned type = buffer[at + 2];
     ++asked[name];
-    if (name.starts_with("silent")) return;
+    if (name.starts_with("silent") || (name == "v4.test." && type == 28)) return;
     std::vector<unsigned char> out(buffer.begin(), buffer.begin() + static_cast<std::ptrdiff_t>(at + 5));
     out[2] = 0x81;
-    out[3] = name == "none.test." ? 0x83 : 0x80;
+    out[3] = name == "none.test." ? 0x83 : name.ends_with(".broken.") ? 0x82 : 0x80;
     out[6] = out[7] = out[8] = out[9] = out[10] = out[11] = 0;
     if (type == 33 && name == "_many._udp.test.") {
       out[7] = 3;
@@ -69,7 +70,7 @@ struct Server {
       add_service(out, 2, 8, "good");
     }
     const bool has = (name == "good.test." || name == "v6.test.") && (type == 28 || name == "good.test.");
-    if (has) {
+    if (has || name == "v4.test." || (name.ends_with(".wild.") && type == 1)) {
       out[7] = 1;
       const unsigned size = type == 28 ? 16 : 4;
       const unsigned char head[] = {0xc0, 12, 0, static_cast<unsigned char>(type), 0, 1, 0, 0,
@@ -180,4 +181,37 @@ TEST_CASE("a name of /etc/hosts needs no server") {
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
   REQUIRE(lab.answers.at("localhost").has_value());
   for (const Endpoint& e : lab.answers.at("localhost").value()) CHECK(e.is_loopback());
+}
+
+TEST_CASE("an AAAA question without an answer does not hold back the A answer") {
+  Lab lab(1h);
+  lab.ask("v4.test");
+  REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
+  CHECK(lab.answers.at("v4.test").value().size() == 1);
+  CHECK(lab.server.asked.at("v4.test.") == 2);  // no question had to be repeated
+}
+
+TEST_CASE("the search list goes on after a domain with SERVFAIL, and does not apply to a service's hosts") {
+  struct Search {
+    explicit Search(const char* domain) {
+      ::setenv("LOCALDOMAIN", domain, 1);
+      ::setenv("RES_OPTIONS", "ndots:5", 1);
+    }
+    ~Search() { ::unsetenv("LOCALDOMAIN"), ::unsetenv("RES_OPTIONS"); }
+  };
+  Lab lab;
+  SUBCASE("SERVFAIL") {
+    const Search search("broken");
+    for (const char* name : {"good.test", "_many._udp.test"}) lab.ask(name);
+    REQUIRE(run_until(lab.loop, [&] { return lab.answers.size() == 2; }));
+    CHECK(lab.server.asked.contains("good.test.broken."));
+    for (const auto& [name, answer] : lab.answers) CHECK_MESSAGE(answer.has_value(), name);
+  }
+  SUBCASE("wildcard") {
+    const Search search("wild");
+    lab.ask("_many._udp.test");
+    REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
+    CHECK(lab.server.asked.contains("good.test."));
+    CHECK_FALSE(lab.server.asked.contains("good.test.wild."));
+  }
 }

@@ -10,7 +10,7 @@ namespace {
 // A node that listens at 127.0.0.2, 127.0.0.1 and 127.0.0.3 and echoes what it gets, and a peer.
 struct ThreeAddresses {
   boost::asio::io_context loop{1};
-  UdpSockets node{loop};
+  UdpSockets node;
   std::shared_ptr<UdpSocket> peer = open_at(9);
   std::optional<Endpoint> source;  // of the last datagram that the peer got
 
@@ -50,4 +50,14 @@ TEST_CASE("behind --advertise the first socket sends, and nothing goes to an IP 
   REQUIRE(lab.node.send(lab.peer->local(), as_bytes("news")));
   CHECK(lab.next_source() == lab.address(0));
   CHECK_FALSE(lab.node.send(*Endpoint::parse("[::1]:9"), as_bytes("news")));
+}
+
+TEST_CASE("a wildcard socket answers from the address that was asked") {
+  ThreeAddresses lab(false);
+  const auto any = std::make_shared<UdpSocket>(lab.loop);
+  REQUIRE_FALSE(any->open(Endpoint::v4(0, 0, 0, 0, 0)));
+  lab.node.add(any, false, [&lab](const Endpoint& from, Bytes got) { lab.node.send(from, got); });
+  const Endpoint asked = Endpoint::v4(127, 0, 0, 7, any->local().port);
+  REQUIRE(lab.peer->send(asked, as_bytes("ping")));
+  CHECK(lab.next_source() == asked);
 }

@@ -1,0 +1,80 @@
+#include "node/io/udp/own_addresses.h"
+
+#include "node/io/asio_endpoint.h"
+
+#include <boost/asio/ip/udp.hpp>
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstring>
+#include <memory>
+
+namespace quorumor {
+namespace {
+
+using boost::asio::ip::udp;
+
+// IPV6_PREFER_SRC_PUBLIC of <linux/in6.h>, which conflicts with <netinet/in.h>. A temporary address expires in a day.
+constexpr int kPreferStableSource = 2;
+
+// A link-local address means another machine on each link, so members cannot pass it on.
+bool is_advertisable(const udp::endpoint& at) { return !at.address().is_v6() || !at.address().to_v6().is_link_local(); }
+
+// Calls `visit` for each advertisable address of an interface that is up.
+template <class Visit>
+void for_each_address(const Visit& visit) {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0) return;
+  const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> owned(list, ::freeifaddrs);
+  for (const ifaddrs* each = list; each != nullptr; each = each->ifa_next) {
+    const int family = each->ifa_addr != nullptr ? each->ifa_addr->sa_family : AF_UNSPEC;
+    if ((family != AF_INET && family != AF_INET6) || (each->ifa_flags & IFF_UP) == 0) continue;
+    udp::endpoint at;
+    std::memcpy(at.data(), each->ifa_addr, family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6));
+    if (is_advertisable(at)) visit(std::string_view(each->ifa_name), from_asio(at));
+  }
+}
+
+}  // namespace
+
+std::optional<Endpoint> preferred_source(const Endpoint& to) {
+  udp::endpoint at = to_asio<udp>(to);
+  const int probe = ::socket(at.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (probe < 0) return std::nullopt;
+  ::setsockopt(probe, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &kPreferStableSource, sizeof(kPreferStableSource));
+  auto size = static_cast<socklen_t>(at.size());
+  const bool has_route = ::connect(probe, at.data(), size) == 0 && ::getsockname(probe, at.data(), &size) == 0;
+  ::close(probe);
+  const Endpoint source = from_asio(at);
+  return has_route && is_advertisable(at) && !source.is_unusable() ? std::optional(source) : std::nullopt;
+}
+
+std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name) {
+  if (::if_nametoindex(std::string(name).c_str()) == 0) return std::nullopt;
+  std::vector<Endpoint> found;
+  for_each_address([&](std::string_view of, const Endpoint& at) {
+    if (of == name && std::ranges::count(found, at.family, &Endpoint::family) == 0) found.push_back(at);
+  });
+  return found;
+}
+
+std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds) {
+  // Only the default route leads to the documentation ranges of RFC 5737 and RFC 3849.
+  const char* const far = family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9";
+  std::vector<Endpoint> targets(seeds.begin(), seeds.end());
+  targets.push_back(Endpoint::parse(far).value_or(Endpoint{}));
+  for (const Endpoint& target : targets) {
+    if (target.family != family) continue;
+    if (const auto source = preferred_source(target)) return source;
+  }
+  std::optional<Endpoint> first;
+  for_each_address([&](std::string_view /*of*/, const Endpoint& at) {
+    if (!first && at.family == family && !at.is_loopback()) first = at;
+  });
+  return first;
+}
+
+}  // namespace quorumor
