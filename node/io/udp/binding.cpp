@@ -126,7 +126,8 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
         "for a trial");
   // The first address decides whether this is a loopback cluster, so it is of the IP version that leads to the seeds.
   if (!seeds.empty() && std::ranges::any_of(bound, is_wildcard)) {
-    std::ranges::stable_partition(out, [&seeds](const Endpoint& own) { return own.family == seeds.front().family; });
+    std::stable_partition(out.begin(), out.end(),
+                          [&seeds](const Endpoint& own) { return own.family == seeds.front().family; });
   }
   return out;
 }
