@@ -205,7 +205,7 @@ TEST_CASE("the search list goes on after a domain with SERVFAIL, and does not ap
     for (const char* name : {"good.test", "_many._udp.test"}) lab.ask(name);
     REQUIRE(run_until(lab.loop, [&] { return lab.answers.size() == 2; }));
     CHECK(lab.server.asked.contains("good.test.broken."));
-    for (const auto& [name, answer] : lab.answers) CHECK_MESSAGE(answer.has_value(), name);
+    for (const auto& entry : lab.answers) CHECK_MESSAGE(entry.second.has_value(), entry.first);
   }
   SUBCASE("wildcard") {
     const Search search("wild");
