@@ -76,7 +76,7 @@ MemberState Words::state() {
 }
 
 bool is_event(const std::string& kind) {
-  constexpr std::string_view kNoKind = "?";  // what to_string says past the last one
+  constexpr std::string_view kNoKind = "unknown";  // what to_string says past the last one
   for (unsigned i = 0; to_string(static_cast<Event::Kind>(i)) != kNoKind; ++i) {
     if (kind == to_string(static_cast<Event::Kind>(i))) return true;
   }

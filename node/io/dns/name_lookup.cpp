@@ -142,7 +142,8 @@ void NameLookup::Query::ask(Target& target, const std::string& text) {
     return ares_search(channel_, text.c_str(), ns_c_in, ns_t_srv, &Query::on_services, &target);
   }
   ares_addrinfo_hints hints{};
-  hints.ai_family = target.family;
+  // c-ares 1.18 leaks memory when it is asked only for the IPv6 address of localhost. No server is asked for that name.
+  hints.ai_family = text == "localhost" ? AF_UNSPEC : target.family;
   hints.ai_flags = ARES_AI_NOSORT;
   ares_getaddrinfo(channel_, text.c_str(), nullptr, &hints, &Query::on_answer, &target);
 }

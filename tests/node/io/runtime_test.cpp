@@ -198,9 +198,9 @@ TEST_CASE("a start that fails leaves nothing behind") {
     c.second.bind = {"127.0.0.1:0", taken.to_string()};
     check_message(message_of(c.b.start(c.loop, c.second)), {taken.to_string(), "in use"});
   }
-  SUBCASE("wildcard without advertise") {
-    c.second.bind = {"0.0.0.0:0"};
-    check_message(message_of(c.b.start(c.loop, c.second)), {"--advertise"});
+  SUBCASE("no such interface") {
+    c.second.bind = {"127.0.0.1:0", "nosuch0:0"};
+    check_message(message_of(c.b.start(c.loop, c.second)), {"nosuch0"});
   }
   SUBCASE("a second agent in the same directory") {
     check_message(message_of(c.b.start(c.loop, c.first)), {"already running"});
