@@ -40,13 +40,15 @@ bool Endpoint::is_loopback() const noexcept {
 }
 
 bool Endpoint::is_unusable() const noexcept {
-  if (port == 0 || family == Family::none) return true;
+  if (port == 0 || !is_ip()) return true;
   if (family == Family::v6) return address[0] == std::byte{0xff} || address == ByteArray<16>{};
   const auto first = std::to_integer<unsigned>(address[0]);
   return first == 0 || first >= 224;  // this network, multicast, reserved and broadcast
 }
 
 std::string Endpoint::to_string() const {
+  if (family == Family::relayed) return "a relay";
+  if (family == Family::stream) return "a TLS channel";
   char text[INET6_ADDRSTRLEN] = "none";
   if (family != Family::none) {
     inet_ntop(family == Family::v4 ? AF_INET : AF_INET6, address.data(), text, sizeof text);

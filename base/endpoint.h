@@ -13,7 +13,8 @@
 namespace quorumor {
 
 struct Endpoint {
-  enum class Family : std::uint8_t { none = 0, v4 = 4, v6 = 6 };
+  // `relayed` and `stream` are paths inside the core (membership/parts/path.h). No driver sees them.
+  enum class Family : std::uint8_t { none = 0, relayed = 1, stream = 2, v4 = 4, v6 = 6 };
 
   Family family = Family::none;
   ByteArray<16> address{};  // network order; v4 uses the first 4, the rest is zero
@@ -22,6 +23,7 @@ struct Endpoint {
   static Endpoint v4(std::uint8_t a, std::uint8_t b, std::uint8_t c, std::uint8_t d, std::uint16_t port) noexcept;
   static Endpoint v6(const ByteArray<16>& address, std::uint16_t port) noexcept;
 
+  bool is_ip() const noexcept { return family == Family::v4 || family == Family::v6; }
   bool is_loopback() const noexcept;
   // Any address that no honest member has: unspecified, multicast, broadcast, or port 0.
   bool is_unusable() const noexcept;

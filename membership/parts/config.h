@@ -41,6 +41,8 @@ struct Config {
   std::size_t view_max = 0;      // the most members that are probed in turn and sent gossip; 0: all (partial_view.h)
   std::size_t streams_max = 64;  // at once, both directions
   unsigned proving_pings = 50;   // per second, to endpoints not yet proven; after a rotation, as many more
+  std::size_t relay_bandwidth = 1024 * 1024;  // bytes per second that this node carries for others; 0: it is no relay
+  std::size_t relay_members = 1024;           // hidden members that may name this node as their relay
   std::map<std::string, std::int64_t, std::less<>> of_services;  // by name: the settings that were given
 
   static constexpr std::size_t kViewLeast = 32;  // of view_max, unless that is 0

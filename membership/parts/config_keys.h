@@ -129,6 +129,11 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "Pings per second to addresses that have not yet proven that they belong to a member. The limit keeps liars from "
      "using this node to flood others; a higher one speeds up a mass restart. After a rotation by this node, as many "
      "more pings per second ask who holds the new key."},
+    {"relay_bandwidth", &Config::relay_bandwidth, 0, 1'000'000'000,
+     "Bytes per second that this node carries to and from members behind NAT; 0 refuses to relay. Lower it on metered "
+     "links. A cluster with such members needs at least one reachable member that relays."},
+    {"relay_members", &Config::relay_members, 1, 16'384,
+     "The most members that may use this node as their relay. Each sends it a datagram every 20 seconds."},
 };
 
 static_assert(std::size(kConfigKeys) + 1 == field_count<Config>(), "a member of Config has no entry in kConfigKeys");

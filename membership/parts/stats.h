@@ -20,6 +20,25 @@ struct AddressConflict {
   Endpoint endpoint;
 };
 
+// How this node sends to a member.
+enum class PathKind : std::uint8_t {
+  none,     // no path has answered yet
+  direct,   // by UDP to an address that the member claims
+  punched,  // by UDP to an address of the member's router
+  relayed,  // through one of the member's relays
+  stream    // in a TLS connection
+};
+const char* to_string(PathKind kind) noexcept;  // "none", "direct", "punched", "relayed", "tcp"
+
+// This node's own place in the network.
+struct NetworkView {
+  bool is_hidden = false;            // members cannot reach it unasked, so it uses relays
+  bool has_udp = true;               // false: it sends all frames by TCP
+  std::optional<Endpoint> observed;  // its address as members see it, if that is not one that it claims
+  std::vector<std::string> relays;   // names
+  std::size_t relays_for = 0;        // members that use this node as a relay
+};
+
 struct Stats {
   Counters counters;
   std::array<std::uint64_t, kChannelsMost>
@@ -56,6 +75,7 @@ struct Stats {
   std::size_t foreign_chains = 0;      // chains of epochs that do not meet this node's (services/keys/foreign_chains.h)
   Features features = 0;               // switched on in the cluster
   std::size_t protocol_1_members = 0;  // Alive or Suspect, and of a release without protocol 2
+  NetworkView network;
 };
 
 // What a member uses of this node, by Channel. Valid until the next call into the core.
@@ -81,6 +101,9 @@ struct MemberView {
   Features features = 0;      // that it supports
   std::string_view release;   // empty: not stated
   AnswerPath answers = AnswerPath::none;
+  PathKind path = PathKind::none;
+  std::string_view relay;               // the relay's name, if `path` is relayed
+  bool is_hidden = false;               // it names relays
   std::optional<Duration> heard;        // how long ago its last frame came
   double phi = 0;                       // how unusual its present silence is (round_trips.h)
   std::optional<Duration> round_trip;   // mean, once enough samples are known

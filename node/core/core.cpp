@@ -230,6 +230,15 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   return i.end();
 }
 
+std::span<const Output> NodeCore::set_addresses(Instant now, std::span<const Endpoint> endpoints) {
+  Impl& i = *impl_;
+  i.begin(now);
+  if (i.state.silent || std::ranges::equal(endpoints, i.state.advertise)) return i.end();
+  i.state.advertise.assign(endpoints.begin(), endpoints.end());
+  i.self.advance();
+  return i.end();
+}
+
 void NodeCore::set_wall_clock(Instant now, WallTime wall) {
   impl_->state.wall_offset = wall.time_since_epoch() - now.time_since_epoch();
 }
@@ -542,6 +551,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     const RoundTrips& trips = impl_->probes.round_trips(*m);
     v.proven = contact.proven;
     v.answers = contact.answers;
+    if (contact.proven) v.path = PathKind::direct;
     if (contact.last_heard != Instant{}) v.heard = impl_->state.now - contact.last_heard;
     if (contact.unanswered_since) v.phi = trips.phi(impl_->state.now - *contact.unanswered_since);
     if (trips.samples() >= RoundTrips::kFew) v.round_trip = trips.mean();
@@ -604,6 +614,17 @@ const Keyring& NodeCore::ring() const noexcept { return impl_->state.ring; }
 Snapshot NodeCore::snapshot() const { return impl_->snapshot(); }
 const Authorities& NodeCore::authorities() const noexcept { return impl_->state.authorities; }
 const Verdicts& NodeCore::verdicts() const noexcept { return impl_->state.verdicts; }
+
+const char* to_string(PathKind kind) noexcept {
+  switch (kind) {
+    case PathKind::none: return "none";
+    case PathKind::direct: return "direct";
+    case PathKind::punched: return "punched";
+    case PathKind::relayed: return "relayed";
+    case PathKind::stream: return "tcp";
+  }
+  return "?";
+}
 
 const char* to_string(Cause::Kind kind) noexcept {
   switch (kind) {

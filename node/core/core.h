@@ -97,6 +97,9 @@ class NodeCore {
   // randomness. Takes a new session key and new randomness at once, and a new generation as soon as that is on disk.
   // Until then its claims have the old generation, and name the new session key.
   std::span<const Output> resume(Instant now, WallTime wall, const ByteArray<32>& entropy);
+  // The addresses of this machine have changed: replaces CoreOptions::advertise, and tells the members. The same
+  // addresses again change nothing. Requires: 1 to 4 usable endpoints.
+  std::span<const Output> set_addresses(Instant now, std::span<const Endpoint> endpoints);
 
   // --- commands ---
   // The first epoch of a new cluster. Requires: ring() is empty; the credential has the keymaster role, and a
