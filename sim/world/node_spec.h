@@ -27,8 +27,17 @@ struct NodeSpec {
   std::uint32_t members_told = 0;       // by the authority, at not_before, in its bundle; 0: nothing
   std::vector<Endpoint> advertise;      // what it claims instead of its own address, by mistake or as a lie
   std::optional<std::size_t> replaces;  // a machine that is gone, whose address it takes
+  std::optional<std::size_t> router;    // that it is behind (World::add_router); the zone is then the router's
   Config config;
   EventRules event_rules;
+};
+
+// What the firewall and the link of one machine let through.
+struct Ports {
+  bool is_udp_blocked = false;                 // in both directions
+  bool is_tcp_closed = false;                  // dials to the machine get no answer; it can dial out
+  std::size_t datagram_max = ~std::size_t{0};  // bytes, in both directions; longer datagrams vanish
+  friend bool operator==(const Ports&, const Ports&) = default;
 };
 
 // What an attacker on the path does to one datagram.

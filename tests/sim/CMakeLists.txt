@@ -1,5 +1,6 @@
 quorumor_test(sim SOURCES faults_test.cpp formed_test.cpp liar_test.cpp network_model_test.cpp trace_test.cpp
   world_test.cpp LINKS quorumor_sim_world)
+quorumor_test(sim_nat SOURCES nat_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_falls SOURCES falls_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_rounds SOURCES rounds_test.cpp LINKS quorumor_sim_rounds)
 quorumor_test(sim_sampling SOURCES peer_views_test.cpp LINKS quorumor_sim_sampling LABELS slow)
