@@ -1,5 +1,6 @@
 // The UDP state of one NAT router or stateful firewall, in the terms of RFC 4787: which outside port a datagram leaves
-// by (mapping), and which datagrams may come in (filtering). Addresses are the world's business (sim/world/routing.cpp).
+// by (mapping), and which datagrams may come in (filtering). Addresses are the world's business
+// (sim/world/routing.cpp).
 //
 // * A flow is a machine and a remote endpoint. Only outbound datagrams create and refresh it.
 // * A mapping lasts as long as one of its flows. It keeps the machine's bound port if that is free, as Linux does, so a
@@ -34,6 +35,14 @@ struct RouterSpec {
   Duration mapping_timeout = std::chrono::seconds(30);
   std::optional<std::uint32_t> zone = std::nullopt;  // of its public addresses, as in NodeSpec
   std::uint8_t subnet = 1;  // machines get 192.168.subnet.2, .3 ...; routers with the same subnet repeat addresses
+};
+
+// What the firewall and the link of one machine let through.
+struct Ports {
+  bool is_udp_blocked = false;                 // in both directions
+  bool is_tcp_closed = false;                  // dials to the machine get no answer; it can dial out
+  std::size_t datagram_max = ~std::size_t{0};  // bytes, in both directions; longer datagrams vanish
+  friend bool operator==(const Ports&, const Ports&) = default;
 };
 
 class Router {

@@ -96,7 +96,7 @@ void World::transmit(Index node, const Transmit& t) {
     const Slot slot = new_slot(to);
     Happening& h = *slots_[slot];
     h.from = *source;
-    if (is_routed_) h.to = t.to;
+    h.to = t.to;
     h.sender = node;
     h.data.assign(t.datagram.begin(), t.datagram.end());
     schedule(slot, now_ + delay + after);

@@ -32,14 +32,6 @@ struct NodeSpec {
   EventRules event_rules;
 };
 
-// What the firewall and the link of one machine let through.
-struct Ports {
-  bool is_udp_blocked = false;                 // in both directions
-  bool is_tcp_closed = false;                  // dials to the machine get no answer; it can dial out
-  std::size_t datagram_max = ~std::size_t{0};  // bytes, in both directions; longer datagrams vanish
-  friend bool operator==(const Ports&, const Ports&) = default;
-};
-
 // What an attacker on the path does to one datagram.
 struct PathEffect {
   bool drop = false;

@@ -118,7 +118,7 @@ void World::detach(Index index) {
 void World::roam(Index index, std::optional<RouterId> router, std::optional<std::uint32_t> zone) {
   Node& node = *nodes_[index];
   is_routed_ = true;
-  abandoned_.insert(node.outside);
+  abandoned_.insert(with_port(node.outside, 0));
   streams_->sever(index, false);
   detach(index);
   attach(index, router, zone);
@@ -137,7 +137,7 @@ void World::renumber(RouterId id) {
       continue;
     }
     Node& node = *nodes_[index];
-    abandoned_.insert(node.outside);
+    abandoned_.insert(with_port(node.outside, 0));
     by_endpoint_.erase(node.outside);
     streams_->sever(index, true);
     site.router.forget(index);
@@ -193,8 +193,7 @@ bool World::enters_network(const Happening& h) const {
   if (!passes_ports(h.node, h.data.size())) return false;
   if (is_neighbor(h.sender, h.node)) return h.to == node.endpoint;
   if (!node.router) return h.to == node.outside;
-  return h.to.address == node.outside.address &&
-         sites_[*node.router]->router.admits(now_, h.node, h.to.port, h.from);
+  return h.to.address == node.outside.address && sites_[*node.router]->router.admits(now_, h.node, h.to.port, h.from);
 }
 
 bool World::accepts_dial(Index from, Index to) const {
@@ -204,7 +203,7 @@ bool World::accepts_dial(Index from, Index to) const {
 bool World::is_dial_dropped(Index from, const Endpoint& to) const {
   if (!is_routed_) return false;
   if (const Index receiver = destination(from, to); receiver != kNobody) return !accepts_dial(from, receiver);
-  return is_behind_a_router(to) || abandoned_.contains(to) || node_at(to) != kNobody ||
+  return is_behind_a_router(to) || abandoned_.contains(with_port(to, 0)) || node_at(to) != kNobody ||
          site_by_address_.contains(with_port(to, 0));
 }
 

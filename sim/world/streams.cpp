@@ -41,7 +41,8 @@ void World::Streams::carry_out(Index node, const StreamRequest& r) {
 
 void World::Streams::dial(const Key& key, const Endpoint& from, Index to, bool is_dropped) {
   const bool is_reachable = w.network_.is_reachable(key.first, to) && w.network_.is_reachable(to, key.first);
-  if (!is_dropped && (to == kNobody || !is_reachable)) return tell(key, Kind::closed, {}, 2 * w.network_.latency_most());
+  if (!is_dropped && (to == kNobody || !is_reachable))
+    return tell(key, Kind::closed, {}, 2 * w.network_.latency_most());
   dials[key] = {from, to, ++next_inbound, 0, false, is_dropped};
   try_dial(key);
 }
@@ -222,7 +223,9 @@ void World::Streams::erase_both(const Key& key) {
 }
 
 void World::Streams::sever(Index node, bool keeps_local) {
-  const auto is_lost = [&](Index a, Index b) { return (a == node || b == node) && !(keeps_local && w.is_neighbor(a, b)); };
+  const auto is_lost = [&](Index a, Index b) {
+    return (a == node || b == node) && !(keeps_local && w.is_neighbor(a, b));
+  };
   for (auto& [key, end] : ends) end.is_severed = end.is_severed || is_lost(key.first, end.other.first);
   for (auto& [key, dial] : dials) dial.is_dropped = dial.is_dropped || is_lost(key.first, dial.to);
 }

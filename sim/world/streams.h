@@ -48,7 +48,7 @@ struct World::Streams {
     Index to;
     std::uint64_t order;
     unsigned tries = 0;
-    bool waits = false;  // for the end of a block
+    bool waits = false;       // for the end of a block
     bool is_dropped = false;  // by a router or a closed port; `to` may be kNobody
   };
 

@@ -248,7 +248,7 @@ void World::happen(Slot slot) {
   if (h.node == kNobody) return streams_->tell_outsider(slot);
   Node& node = *nodes_[h.node];
   if (!node.core || node.boot != h.boot) return free_.push_back(slot);
-  if (h.to != Endpoint{} && !enters_network(h)) return free_.push_back(slot);
+  if (is_routed_ && h.to != Endpoint{} && !enters_network(h)) return free_.push_back(slot);
   h.to = {};
   if (node.paused || node.blocked) {
     if (!h.is_stream && ++node.held_datagrams > kSocketBuffer) {

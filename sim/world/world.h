@@ -130,7 +130,8 @@ class World {
   // firewall, where the machines' own addresses change.
   void renumber(RouterId router);
   // The machine gets a new address behind `router`, or a public one in `zone`. A running core is told.
-  void roam(Index node, std::optional<RouterId> router = std::nullopt, std::optional<std::uint32_t> zone = std::nullopt);
+  void roam(Index node, std::optional<RouterId> router = std::nullopt,
+            std::optional<std::uint32_t> zone = std::nullopt);
   std::optional<Instant> readdressed_at(Index node) const;  // the last change of its own or its router's address
   void set_ports(Index node, const Ports& ports);           // not a fault: NetworkModel::mend_all keeps it
   const Ports& ports(Index node) const;
@@ -138,7 +139,7 @@ class World {
   bool is_neighbor(Index a, Index b) const;               // both are behind the same router
   bool is_filtered(Index node) const;                     // its router drops what the machine has not asked for
   bool accepts_dial(Index from, Index to) const;
-  const Endpoint& public_endpoint(Index node) const;        // its own address or its router's, with the bound port
+  const Endpoint& public_endpoint(Index node) const;         // its own address or its router's, with the bound port
   const Endpoint& endpoint_for(Index from, Index to) const;  // what an operator of `from` gives as the address of `to`
   // The machine that a datagram of `from` is addressed to, whether or not a filter admits it; kNobody if none.
   Index destination(Index from, const Endpoint& to) const;
@@ -267,7 +268,7 @@ class World {
   std::map<Endpoint, RouterId> site_by_address_;                                 // shared addresses, with port 0
   std::set<Endpoint> abandoned_;
   bool is_routed_ = false;
-  std::vector<std::unique_ptr<Happening>> slots_;                                // reused, with their buffers
+  std::vector<std::unique_ptr<Happening>> slots_;  // reused, with their buffers
   std::vector<Slot> free_;
   std::priority_queue<Due> queue_;
   std::uint64_t next_order_ = 0, next_meddler_ = 0;
