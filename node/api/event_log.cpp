@@ -23,6 +23,13 @@ api::UserEvent user_event_of(const Event& event) {
   return out;
 }
 
+const char* join_advice(const std::string& reason) {
+  if (reason.starts_with(kTlsFailure)) {
+    return "Check whether another program or a TLS proxy has that port, and whether the agent there is overloaded";
+  }
+  return "Check the address, whether an agent runs there, and whether its port is open for TCP and UDP";
+}
+
 }  // namespace
 
 std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) {
@@ -199,9 +206,7 @@ Sentence describe(const Event& event, const Subject& self) {
     case Event::Kind::seed_refused: return describe_seed(event);
     case Event::Kind::peer_refused: return describe_refused(event);
     case Event::Kind::join_failed:
-      return {LogLevel::warning, "cannot reach " + at + why +
-                                     "; trying again. Check the address, whether an agent runs there, and whether its "
-                                     "port is open for TCP and UDP"};
+      return {LogLevel::warning, "cannot reach " + at + why + "; trying again. " + join_advice(event.reason)};
     case Event::Kind::refuted:
       return {LogLevel::warning,
               "this node was suspected and answered with incarnation " + std::to_string(event.incarnation.value) + why};

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/tls/streams.h"
+#include "node/io/udp/address_watch.h"
 #include "node/io/udp/binding.h"
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
@@ -64,8 +65,11 @@ Runtime::Runtime(asio::io_context& loop, Clock clock, Boot& booted, EventSink on
 
 Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop_, options.bind));
-  for (const Binding& binding : bindings) listening_.push_back(binding.at);
-  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, listening_, booted.core.seeds));
+  std::vector<Endpoint> bound(bindings.size());
+  std::ranges::transform(bindings, bound.begin(), &Binding::at);
+  has_fixed_advertise_ = options.advertise.has_value();
+  route_targets_ = booted.core.seeds;
+  BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, bound, route_targets_));
 
   StreamsOptions with;
   with.streams_max = booted.config->streams_max;
@@ -102,13 +106,8 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   booted.core.event_rules = options.events;
   booted.core.system_of = options.system_of;
   core_ = std::make_unique<NodeCore>(std::move(booted.core), booted.config, clock_.now(), Clock::wall_now());
-  for (Binding& binding : bindings) {
-    const bool is_advertised = std::find(advertised_.begin(), advertised_.end(), binding.at) != advertised_.end();
-    sockets_.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
-      call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
-    });
-    streams_->accept_from(std::move(binding.acceptor));
-  }
+  for (Binding& binding : bindings) listen(std::move(binding));
+  watch_addresses();
   return success();
 }
 
@@ -226,7 +225,13 @@ void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(
 
 void Runtime::carry_out_one(const Event& event) {
   if (!started_) return post([this, event] { carry_out_one(event); });
-  if (on_event_ && !closed_) on_event_(event, Clock::wall_now());
+  if (!on_event_ || closed_) return;
+  // The core sees only that a stream closed.
+  const auto* const dial = event.kind == Event::Kind::join_failed ? streams_->dial_failure(event.endpoint) : nullptr;
+  if (dial == nullptr || !dial->is_tls) return on_event_(event, Clock::wall_now());
+  Event explained = event;
+  explained.reason = kTlsFailure + dial->message;
+  on_event_(explained, Clock::wall_now());
 }
 
 void Runtime::note(const std::string& line) {
@@ -362,6 +367,7 @@ void Runtime::close() {
   if (closed_) return;
   mark_closed();
   timer_.cancel();
+  if (address_watch_) address_watch_->close();
   for (const auto& socket : sockets_.all()) socket->close();
   if (streams_) streams_->close();
   if (resolver_) resolver_->close();

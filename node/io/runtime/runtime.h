@@ -19,11 +19,14 @@
 
 #include <boost/asio/io_context.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <vector>
 
 namespace quorumor {
 
+class AddressWatch;
+struct Binding;
 struct Boot;
 class Streams;
 
@@ -49,6 +52,9 @@ Fallible<void> check_supported(std::string_view needed_by, Features features);
 // The `without_disk` (Runtime::command) of a record that the authority has signed.
 inline constexpr const char* kInForce =
     "it is in force and is told to others, but a restart of this node would forget it";
+
+// The reason of a join_failed event starts with this if TCP connected and TLS failed.
+inline constexpr const char* kTlsFailure = "TLS handshake failed: ";
 
 class Runtime final : public Driver {
  public:
@@ -138,6 +144,11 @@ class Runtime final : public Driver {
   void note(const std::string& line) override;
   void tell_error(const std::string& line);
 
+  void listen(Binding binding);  // roaming.cpp, as the next three
+  void watch_addresses();
+  void follow_interface(const std::string& bind);
+  void follow_advertised();
+
   void resume_if_copied();
   void arm();
   void on_timer();
@@ -161,6 +172,10 @@ class Runtime final : public Driver {
   UdpSockets sockets_;
   std::vector<Endpoint> listening_;
   std::vector<Endpoint> advertised_;
+  bool has_fixed_advertise_ = false;
+  std::vector<Endpoint> route_targets_;                      // the numeric seeds; their routes choose the address
+  std::map<std::string, std::vector<Endpoint>> interfaces_;  // by --bind: the addresses bound for it
+  std::shared_ptr<AddressWatch> address_watch_;
   std::shared_ptr<Streams> streams_;
   MemberAddresses addresses_;
   std::shared_ptr<Persister> persister_;

@@ -16,6 +16,7 @@ using boost::system::error_code;
 
 namespace {
 constexpr std::chrono::seconds kAcceptPause{1};
+constexpr std::size_t kDialFailuresMost = 64;
 
 ByteArray<16> new_secret() {
   ByteArray<16> out;
@@ -66,15 +67,24 @@ void Streams::accept_from(tcp::acceptor listening) {
   accept(listener);
 }
 
+void Streams::stop_accepting(const Endpoint& at) {
+  std::erase_if(listeners_, [&at](const std::shared_ptr<Listener>& listener) {
+    error_code ignored;
+    if (from_asio(listener->acceptor.local_endpoint(ignored)) != at) return false;
+    listener->acceptor.close(ignored);
+    return true;
+  });
+}
+
 void Streams::accept(const std::shared_ptr<Listener>& listener) {
-  if (closed_) return;
+  if (closed_ || !listener->acceptor.is_open()) return;
   listener->acceptor.async_accept([self = weak_from_this(), listener](const error_code& error, tcp::socket socket) {
     if (const auto streams = self.lock()) streams->on_accepted(listener, error, std::move(socket));
   });
 }
 
 void Streams::on_accepted(const std::shared_ptr<Listener>& listener, const error_code& error, tcp::socket socket) {
-  if (closed_) return;
+  if (closed_ || !listener->acceptor.is_open()) return;
   if (!error) take(std::move(socket));
   if (!error || error == asio::error::connection_aborted) return accept(listener);
   ++counters_.accept_failures;
@@ -127,6 +137,7 @@ void Streams::refuse_dial(StreamId id) {
 }
 
 void Streams::dial(const StreamRequest& request) {
+  dial_failures_.erase(request.to);
   if (!admission_.admit_outbound(request.id)) return refuse_dial(request.id);
   auto stream = std::make_shared<TlsStream>(static_cast<StreamOwner&>(*this), request.id, tcp::socket{loop_},
                                             tls_->contexts.client, times_);
@@ -154,6 +165,25 @@ void Streams::carry_out(const StreamRequest& request) {
   }
   if (request.lasting) stream->make_lasting();
   stream->send(request.bytes);
+}
+
+void Streams::end_if(const std::function<bool(const Endpoint& local)>& is_lost) {
+  std::vector<std::shared_ptr<TlsStream>> lost;
+  for (const auto& [id, entry] : streams_) {
+    const auto local = entry.stream->local();
+    if (local && is_lost(*local)) lost.push_back(entry.stream);
+  }
+  for (const auto& stream : lost) stream->finish();
+}
+
+const DialFailure* Streams::dial_failure(const Endpoint& to) const {
+  const auto found = dial_failures_.find(to);
+  return found != dial_failures_.end() ? &found->second : nullptr;
+}
+
+void Streams::on_dial_failure(const Endpoint& to, DialFailure failure) {
+  if (dial_failures_.size() == kDialFailuresMost) dial_failures_.erase(dial_failures_.begin());
+  dial_failures_[to] = std::move(failure);
 }
 
 void Streams::on_event(StreamId id, const StreamEvent& event) {

@@ -15,6 +15,7 @@
 #include "node/io/tls/handshake_budget.h"
 #include "node/io/tls/tls_stream.h"
 
+#include <map>
 #include <unordered_map>
 #include <vector>
 
@@ -35,7 +36,12 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
                                                  DriverCounters& counters, Deliver deliver, IsKnown is_known);
   // Requires: `listening` is open and listens.
   void accept_from(boost::asio::ip::tcp::acceptor listening);
+  void stop_accepting(const Endpoint& at);
   void carry_out(const StreamRequest& request);
+  // Ends the streams whose local address `is_lost`. Delivers `closed` for each before it returns.
+  void end_if(const std::function<bool(const Endpoint& local)>& is_lost);
+  // Why the last dial of this address failed; nullptr if it did not, or if that is no longer known.
+  const DialFailure* dial_failure(const Endpoint& to) const;
   // Closes everything at once; no event is delivered afterwards.
   void close();
 
@@ -55,6 +61,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
 
   void on_event(StreamId id, const StreamEvent& event) override;
   void on_gone(StreamId id) override;
+  void on_dial_failure(const Endpoint& to, DialFailure failure) override;
   void accept(const std::shared_ptr<Listener>& listener);
   void on_accepted(const std::shared_ptr<Listener>& listener, const boost::system::error_code& error,
                    boost::asio::ip::tcp::socket socket);
@@ -72,8 +79,9 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   IsKnown is_known_;
   std::unique_ptr<Private> tls_;
   std::vector<std::shared_ptr<Listener>> listeners_;
-  std::unordered_map<StreamId, Entry> streams_;  // bounded by admission_
-  std::vector<StreamId> undialled_;              // dials whose `closed` event is still to be delivered
+  std::unordered_map<StreamId, Entry> streams_;    // bounded by admission_
+  std::vector<StreamId> undialled_;                // dials whose `closed` event is still to be delivered
+  std::map<Endpoint, DialFailure> dial_failures_;  // at most kDialFailuresMost
   StreamId last_inbound_ = kInboundStream;
   bool closed_ = false;
 };

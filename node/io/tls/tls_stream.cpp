@@ -29,7 +29,7 @@ void TlsStream::connect(const Endpoint& to) {
   if (!failed) close_on_exec(socket());
   socket().async_connect(there, [self = shared_from_this()](const Error& error) {
     if (self->state_ != State::opening) return;
-    if (error) return self->finish();
+    if (error) return self->fail_opening(false, error.message());
     self->handshake(asio::ssl::stream_base::client);
   });
 }
@@ -52,13 +52,28 @@ void TlsStream::on_handshake(const Error& error) {
   StreamEvent event;
   event.kind = StreamEvent::Kind::connected;
   event.peer = peer_;
-  if (error || !export_session(stream_.native_handle(), event.exporter)) return finish();
+  if (error == asio::ssl::error::stream_truncated) return fail_opening(true, "the peer closed the connection");
+  if (error) return fail_opening(true, error.message());
+  if (!export_session(stream_.native_handle(), event.exporter)) {
+    return fail_opening(true, std::string("the peer does not offer the protocol ") + kAlpn);
+  }
   state_ = State::open;
   arm(times_.lifetime);
   read_buffer_.resize(kReadSize);
   owner_->on_event(id_, event);
   write();  // what was sent before the stream was up
   read();
+}
+
+void TlsStream::fail_opening(bool is_tls, std::string message) {
+  if ((id_ & kInboundStream) == 0) owner_->on_dial_failure(peer_, {is_tls, std::move(message)});
+  finish();
+}
+
+std::optional<Endpoint> TlsStream::local() {
+  Error error;
+  const tcp::endpoint at = socket().local_endpoint(error);
+  return error ? std::nullopt : std::optional(from_asio(at));
 }
 
 void TlsStream::read() {
@@ -173,6 +188,11 @@ void TlsStream::arm(Duration from_now) {
 void TlsStream::on_deadline() {
   // It may have been armed anew while this call was already on its way.
   if (deadline_.expiry() > asio::steady_timer::clock_type::now()) return;
+  if (state_ == State::opening) {
+    Error unconnected;
+    socket().remote_endpoint(unconnected);
+    return fail_opening(!unconnected, "timed out");
+  }
   finish();
 }
 

@@ -20,6 +20,8 @@
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
+#include <optional>
+#include <string>
 
 namespace quorumor {
 
@@ -29,8 +31,15 @@ struct StreamTimes {
   Duration linger = 2s;
 };
 
+// Why a dial ended before TLS was up.
+struct DialFailure {
+  bool is_tls = false;  // TCP had connected
+  std::string message;
+};
+
 class StreamOwner {
  public:
+  virtual void on_dial_failure(const Endpoint& to, DialFailure failure) = 0;  // called before `closed`
   virtual void on_event(StreamId id, const StreamEvent& event) = 0;
   // The stream has released all resources. Called before `closed`, if there is one.
   virtual void on_gone(StreamId id) = 0;
@@ -59,6 +68,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void close(Farewell farewell = Farewell::full);  // by the core
   void finish();                                   // ends at once, for any cause: the owner gets `closed`
   void abandon();                                  // closes at once, without further calls to the owner
+  std::optional<Endpoint> local();                 // empty until TCP has chosen an address
 
  private:
   using Error = boost::system::error_code;
@@ -66,6 +76,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
 
   void handshake(boost::asio::ssl::stream_base::handshake_type side);
   void on_handshake(const Error& error);
+  void fail_opening(bool is_tls, std::string message);
   void read();
   void on_read(const Error& error, std::size_t size);
   void write();

@@ -78,23 +78,8 @@ error_code open_acceptor(tcp::acceptor& acceptor, const Endpoint& at) {
   return error;
 }
 
-Fallible<Binding> bind_one(asio::io_context& loop, const Endpoint& where) {
-  for (int attempt = 1;; ++attempt) {
-    Binding out{std::make_shared<UdpSocket>(loop), tcp::acceptor{loop}, {}};
-    if (const error_code error = out.udp->open(where)) {
-      return bind_failure(where, "UDP", error);
-    }
-    out.at = out.udp->local();
-    const error_code error = open_acceptor(out.acceptor, out.at);
-    if (!error) return out;
-    const bool again = where.port == 0 && error == asio::error::address_in_use;
-    if (!again || attempt == kPortAttempts) return bind_failure(out.at, "TCP", error);
-  }
-}
-
 // An interface stands for one address of each IP version, and a host name for its first address.
-Fallible<std::vector<Endpoint>> endpoints_to_bind(const std::string& text) {
-  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(text, "--bind"));
+Fallible<std::vector<Endpoint>> endpoints_to_bind(const HostPort& name) {
   if (auto of_interface = interface_addresses(name.host)) {
     if (of_interface->empty()) {
       return fail("cannot listen on " + name.host + ": the interface is down or has no address; see `ip address`");
@@ -112,10 +97,27 @@ bool has_ipv6(asio::io_context& loop) {
   return error != asio::error::address_family_not_supported;
 }
 
-Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bound, std::span<const Endpoint> seeds) {
+}  // namespace
+
+Fallible<Binding> bind_endpoint(asio::io_context& loop, const Endpoint& where) {
+  for (int attempt = 1;; ++attempt) {
+    Binding out{std::make_shared<UdpSocket>(loop), tcp::acceptor{loop}, {}};
+    if (const error_code error = out.udp->open(where)) {
+      return bind_failure(where, "UDP", error);
+    }
+    out.at = out.udp->local();
+    const error_code error = open_acceptor(out.acceptor, out.at);
+    if (!error) return out;
+    const bool again = where.port == 0 && error == asio::error::address_in_use;
+    if (!again || attempt == kPortAttempts) return bind_failure(out.at, "TCP", error);
+  }
+}
+
+Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bound, std::span<const Endpoint> seeds,
+                                                std::span<const Endpoint> current) {
   std::vector<Endpoint> out;
   for (const Endpoint& at : bound) {
-    auto own = is_wildcard(at) ? own_address(at.family, seeds) : at;
+    auto own = is_wildcard(at) ? own_address(at.family, seeds, current) : at;
     if (!own) continue;
     own->port = at.port;
     out.push_back(*own);
@@ -132,20 +134,20 @@ Fallible<std::vector<Endpoint>> find_advertised(const std::vector<Endpoint>& bou
   return out;
 }
 
-}  // namespace
-
 Fallible<std::vector<Binding>> bind_all(asio::io_context& loop, const std::vector<std::string>& bind) {
   if (bind.empty()) return misuse("no address to listen on; give --bind HOST:PORT");
   std::vector<Binding> out;
   for (const std::string& text : bind) {
-    BOOST_OUTCOME_TRY(const std::vector<Endpoint> endpoints, endpoints_to_bind(text));
+    BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(text, "--bind"));
+    BOOST_OUTCOME_TRY(const std::vector<Endpoint> endpoints, endpoints_to_bind(name));
     for (const Endpoint& at : endpoints) {
       if (!out.empty() && is_wildcard(at) && at.family == Endpoint::Family::v6 && !has_ipv6(loop)) continue;
       if (out.size() == kBindingsMax) {
         return misuse("too many addresses to listen on; at most " + std::to_string(kBindingsMax) + " --bind");
       }
       BOOST_OUTCOME_TRYV(check_bindable(loop, text, at));
-      BOOST_OUTCOME_TRY(Binding made, bind_one(loop, at));
+      BOOST_OUTCOME_TRY(Binding made, bind_endpoint(loop, at));
+      if (interface_addresses(name.host)) made.interface = text;
       out.push_back(std::move(made));
     }
   }

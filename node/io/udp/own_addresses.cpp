@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <memory>
 
@@ -61,7 +62,26 @@ std::optional<std::vector<Endpoint>> interface_addresses(std::string_view name) 
   return found;
 }
 
-std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds) {
+bool interface_has(std::string_view name, const Endpoint& address) {
+  bool has = false;
+  for_each_address([&](std::string_view of, const Endpoint& at) {
+    has = has || (of == name && at.family == address.family && at.address == address.address);
+  });
+  return has;
+}
+
+bool is_own_address(Endpoint at) {
+  at.port = 0;
+  const udp::endpoint local = to_asio<udp>(at);
+  const int probe = ::socket(local.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (probe < 0) return true;
+  const bool is_lost = ::bind(probe, local.data(), static_cast<socklen_t>(local.size())) != 0 && errno == EADDRNOTAVAIL;
+  ::close(probe);
+  return !is_lost;
+}
+
+std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds,
+                                    std::span<const Endpoint> current) {
   // Only the default route leads to the documentation ranges of RFC 5737 and RFC 3849.
   const char* const far = family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9";
   std::vector<Endpoint> targets(seeds.begin(), seeds.end());
@@ -69,6 +89,9 @@ std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const End
   for (const Endpoint& target : targets) {
     if (target.family != family) continue;
     if (const auto source = preferred_source(target)) return source;
+  }
+  for (const Endpoint& at : current) {
+    if (at.family == family && is_own_address(at)) return at;
   }
   std::optional<Endpoint> first;
   for_each_address([&](std::string_view /*of*/, const Endpoint& at) {

@@ -162,7 +162,8 @@ bool UdpSocket::send_from(const Endpoint& source, const Endpoint& to, Bytes data
 
 bool UdpSocket::send(const Endpoint& to, Bytes datagram) {
   if (!socket_.is_open()) return false;
-  if (to == asker_ && asked_at_ != local_) return send_from(asked_at_, to, datagram);
+  // The kernel refuses a source address that the machine has lost since. Then the routes choose one.
+  if (to == asker_ && asked_at_ != local_ && send_from(asked_at_, to, datagram)) return true;
   error_code error;
   socket_.send_to(asio::buffer(datagram.data(), datagram.size()), to_asio<udp>(to), 0, error);
   return !error;

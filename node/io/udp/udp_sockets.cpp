@@ -17,6 +17,16 @@ void UdpSockets::add(std::shared_ptr<UdpSocket> socket, bool is_advertised, UdpS
   all_.push_back(std::move(socket));
 }
 
+std::uint64_t UdpSockets::remove(const Endpoint& at) {
+  const auto found = std::ranges::find(all_, at, &UdpSocket::local);
+  if (found == all_.end()) return 0;
+  const std::shared_ptr<UdpSocket> socket = *found;
+  all_.erase(found);
+  std::erase(advertised_, socket.get());
+  socket->close();
+  return socket->lost();
+}
+
 UdpSocket* UdpSockets::choose(const Endpoint& to) const {
   if (*arrival_ && (*arrival_)->from == to) return (*arrival_)->at;
   const auto fits = [&to](const auto& socket) { return socket->local().family == to.family; };

@@ -24,6 +24,8 @@ class UdpSockets {
 
   // Starts an open socket. `is_advertised`: other members know this node by the socket's own address.
   void add(std::shared_ptr<UdpSocket> socket, bool is_advertised, UdpSocket::Receive receive);
+  // Closes the socket at this address. Returns the number of datagrams that the kernel had dropped for it.
+  std::uint64_t remove(const Endpoint& at);
   // False: dropped.
   bool send(const Endpoint& to, Bytes datagram);
   const std::vector<std::shared_ptr<UdpSocket>>& all() const noexcept { return all_; }

@@ -1,0 +1,203 @@
+"""A small internet in network namespaces: public hosts, NAT routers with hosts behind them, and firewalls.
+
+Public hosts and routers have the addresses 10.N.0.1 on one bridge. Each router has a LAN 192.168.N.0/24.
+"""
+import json
+import os
+import sys
+import unittest
+
+import agents
+import networks
+
+# The kinds of NAT, from the most open to the most strict.
+ONE_TO_ONE = "one-to-one"
+BY_ADDRESS = "filtered by address"
+BY_PORT = "filtered by address and port"
+SYMMETRIC = "a mapping for each destination"
+
+
+class Internet(networks.Namespaces):
+    def __init__(self):
+        super().__init__()
+        self.hosts = {}  # name: address, where it differs from 10.N.0.1
+        self.routers = {}  # a hidden host's name: its router's name
+
+    def host(self, name):
+        return self.hosts.get(name) or super().host(name)
+
+    def ip(self, name, *commands):
+        self._run(name, "ip", "-batch", "-", text="".join(command + "\n" for command in commands))
+
+    def lan(self, router):
+        return f"192.168.{self.numbers[router]}"
+
+    def add_router(self, name, kind, timeout=30):
+        """UDP mappings expire after `timeout` seconds. The first two kinds forward to the first host only."""
+        self.add(name)
+        self.ip(name, "link add lan type bridge", f"addr add {self.lan(name)}.1/24 dev lan", "link set lan up")
+        forward = f"dnat to {self.lan(name)}.2"
+        inbound = {ONE_TO_ONE: forward, BY_ADDRESS: f"ip saddr @contacted meta l4proto udp {forward}"}.get(kind)
+        self._nft(name, f"""table ip router {{
+            set contacted {{ type ipv4_addr; flags dynamic, timeout; timeout {timeout}s; }}
+            chain inbound {{ type nat hook prerouting priority -100; {f'iifname eth0 {inbound};' if inbound else ''} }}
+            chain outbound {{
+                type nat hook postrouting priority 100
+                oifname eth0 masquerade {'fully-random' if kind == SYMMETRIC else ''}
+            }}
+            chain remember {{
+                type filter hook forward priority 0
+                oifname eth0 meta l4proto udp update @contacted {{ ip daddr }}
+            }}
+            chain unasked {{ type filter hook input priority 0; iifname eth0 ct state new drop; }}
+        }}""")
+        settings = {"ipv4/ip_forward": 1, "netfilter/nf_conntrack_udp_timeout": timeout,
+                    "netfilter/nf_conntrack_udp_timeout_stream": timeout}
+        self._run(name, "sh", "-ec", "\n".join(f"echo {value} >/proc/sys/net/{key}" for key, value in settings.items()))
+
+    def add_behind(self, router, name):
+        self.add(name)
+        port = f"port{self.numbers[name]}"
+        self.ip(None, f"link set {port} netns /proc/{os.getpid()}/fd/{self.handles[router].fileno()}")
+        self.ip(router, f"link set {port} master lan up")
+        last = 2 + list(self.routers.values()).count(router)
+        self.routers[name] = router
+        self.move(name, f"{self.lan(router)}.{last}")
+
+    def unplug(self, name):
+        self.ip(name, "addr flush dev eth0 scope global")
+
+    def move(self, name, host=None):
+        """Gives a host or router another address in its network. A router forgets its mappings."""
+        network, last = self.host(name).rsplit(".", 1)
+        self.unplug(name)
+        self.hosts[name] = host or f"{network}.{int(last) + 100}"
+        self.ip(name, f"addr add {self.hosts[name]}/{24 if name in self.routers else 8} dev eth0")
+        if name in self.routers:
+            self.ip(name, f"route add default via {self.lan(self.routers[name])}.1")
+
+    def drop(self, name, match):
+        """Silently drops the packets to this host that fit the nftables expression."""
+        self._nft(name, f"add rule inet loss in {match} drop")
+
+    def drop_both_ways(self, name, match):
+        self.drop(name, match)
+        self._nft(name, "add chain inet loss out { type filter hook postrouting priority 0 ; }\n"
+                        f"add rule inet loss out {match} drop")
+
+    def block_udp(self, name):
+        self.drop_both_ways(name, "meta l4proto udp")
+
+    def close_tcp(self, name):
+        self.drop(name, f"tcp dport {self.PORT}")
+
+    def limit_mtu(self, name, mtu):
+        self.drop_both_ways(name, f"meta l4proto udp meta length > {mtu}")
+
+    def start_counting(self, name):
+        self._nft(name, "add counter inet loss sent\n"
+                        "add chain inet loss count { type filter hook output priority 0 ; }\n"
+                        "add rule inet loss count meta l4proto { tcp, udp } counter name sent")
+
+    def bytes_sent(self, name):
+        """Of UDP and TCP packets with their IP headers, since `start_counting`."""
+        listed = json.loads(self._run(name, "nft", "-j", "list", "counter", "inet", "loss", "sent"))["nftables"]
+        return next(item["counter"]["bytes"] for item in listed if "counter" in item)
+
+
+class Cluster(agents.Place):
+    """Agents with the default settings and no --bind. The first one bootstraps, and is the seed of the others."""
+
+    def __init__(self, program, network):
+        super().__init__(program)
+        self.network = network
+        self.events = {}
+        self.authority()
+        with open(self.path("agent.toml"), "w", encoding="ascii") as settings:
+            settings.write("[bootstrap]\nepoch_interval_min = '1s'\n")
+
+    def bind_words(self, name):
+        return []
+
+    def address(self, name):
+        return self.network.address(name)
+
+    def launch(self, name, *flags, before=None):
+        self.network.add(name)
+        seed = next(iter(self.agents), name)
+        if not os.path.exists(self.path(name)):
+            self.node(name, roles=["keymaster"] if name == seed else [])
+        enter = self.network.enter(name)
+        self.start(name, join=[] if name == seed else [seed], bootstrap=name == seed,
+                   more=("--config", self.path("agent.toml"), *flags), preexec=lambda: (enter(), before and before()))
+        agents.wait(lambda: self.ask(name, "status"), 20)
+        self.events[name] = agents.Followed(os.path.join(self.path(name), "agent.sock")).events
+
+    def running(self):
+        return [name for name, process in self.agents.items() if process.poll() is None]
+
+    def unreached(self):
+        """The pairs (reader, member) in which the reader has no working path to the member."""
+        def is_reached(member):
+            return member and member["state"] == "alive" and not member["failed"] and member["path"] != "none"
+        tables = {reader: self.states(reader) for reader in self.running()}
+        return [(reader, name) for reader, table in tables.items() for name in tables
+                if not is_reached(table.get(name))]
+
+    def settle(self, seconds=60):
+        try:
+            agents.wait(lambda: not self.unreached(), seconds)
+        except AssertionError:
+            raise AssertionError(f"no path after {seconds} s: {self.unreached()}") from None
+
+    def reports(self, kinds, since=0.0):
+        """(reader, event, member) for the events of these kinds, from the time.monotonic() `since` on."""
+        return [(reader, event["event"], event["member"]) for reader, events in self.events.items()
+                for moment, event in list(events) if moment >= since and event.get("event") in kinds]
+
+    def command(self, name, *words):
+        return self.call(*words, "--dir", self.path(name))
+
+    def query(self, asker, *flags):
+        """Empty if all selected members acknowledge a query, otherwise the command's last line."""
+        done = self.command(asker, "query", "ping", *flags)
+        return "" if done.returncode == 0 else f"{asker}: {(done.stdout + done.stderr).strip().splitlines()[-1]}"
+
+    def broadcast(self, sender, payload):
+        """Sends an event, and waits until every agent has delivered it."""
+        def has_it(name):
+            return any((event.get("user_event") or {}).get("payload") == payload for _, event in self.events[name])
+        self.run("event", "news", payload, "--dir", self.path(sender))
+        agents.wait(lambda: all(map(has_it, self.running())), 20, f"the event of {sender} at every member")
+
+    def rotate(self):
+        keymaster = next(iter(self.agents))
+        epoch = int(self.ask(keymaster, "status")["epoch"]) + 1
+        self.run("keys", "rotate", "--timeout", "40s", "--dir", self.path(keymaster))
+        agents.wait(lambda: all(int(self.ask(name, "status")["epoch"]) == epoch for name in self.running()), 10)
+
+
+def open_internet():
+    """Exits with 77, which ctest reports as skipped, where namespaces or NAT are not allowed."""
+    agents.end_well_on_signals()
+    try:
+        network = Internet()
+        network.add_router("trial", BY_ADDRESS)
+    except networks.Refused as why:
+        print(f"skipped: this needs network namespaces with nftables: {why}")
+        sys.exit(77)
+    return network
+
+
+class ClusterTest(unittest.TestCase):
+    """Names of hosts must be unique among the tests of one process."""
+    program = network = None
+
+    def setUp(self):
+        self.cluster = Cluster(self.program, self.network)
+        self.addCleanup(self.cluster.close)
+
+    @classmethod
+    def main(cls):
+        cls.program, cls.network = os.path.abspath(sys.argv.pop(1)), open_internet()
+        unittest.main()
