@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "cli/client/admin_views.h"
+#include "cli/cluster/paths_view.h"
 #include "cli/common/table.h"
 
 #include <algorithm>
@@ -86,6 +87,10 @@ CheckResult census_of(const api::Status& status) {
 }
 
 CheckResult reachable_of(const api::Status& status) {
+  if (status.network && status.network->hidden && status.network->relays.empty()) {
+    return {"address", false,
+            "this node is hidden and has no relay; a reachable member must have relay_bandwidth above 0"};
+  }
   if (!status.often_accused) return {"address", true, "others seldom find this node silent"};
   return {"address", false,
           "others find this node silent again and again: can they reach it at " + text(status.advertised) + "?"};
@@ -124,17 +129,11 @@ std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys&
 }
 
 CheckResult find_closed_paths(const api::Members& others) {
-  std::int64_t direct = 0, answering = 0;
-  for (const api::Member& member : others) {
-    if (member.state == "dead") continue;
-    const std::string path = text(member.answers);
-    answering += path == "direct" || path == "relay" || path == "tls" ? 1 : 0;
-    direct += path == "direct" ? 1 : 0;
-  }
-  const std::string share = std::to_string(direct) + " of " + counted(answering, "member answers", "members answer");
-  if (2 * direct >= answering) return {"network", true, share + " this node directly"};
+  const PathCounts counts = count_paths(others);
+  if (counts.direct + counts.detoured >= counts.probe_only + counts.doubted)
+    return {"network", true, paths_summary(counts)};
   return {"network", false,
-          "only " + share + " this node directly: open its port for UDP, both ways; see `quorumor reachability`"};
+          "only " + paths_summary(counts) + ": open its port for UDP, both ways; see `quorumor reachability`"};
 }
 
 bool is_all_well(const std::vector<CheckResult>& findings) {

@@ -30,9 +30,8 @@ struct CheckResult {
 // `disk_free`: bytes, empty if unknown.
 std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
-// Whether the others answer this node themselves, by UDP, or a firewall has them use relays or TLS. `others`: as the
-// agent lists members, without this node and those that are gone. Half of them may: a link between two is not this
-// node's fault.
+// Fails if most members have no working path: direct, relayed or TCP. One broken link is not this node's fault, and
+// members that were not probed yet count only in the total. `others`: as for count_paths.
 CheckResult find_closed_paths(const api::Members& others);
 // "ok      quorum  ..." a line each, faults first.
 std::string findings_text(const std::vector<CheckResult>& findings);

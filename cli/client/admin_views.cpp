@@ -78,6 +78,18 @@ std::string protocol_line(const api::Protocol& protocol) {
   return out + "; members that speak only 1: " + text(protocol.members_protocol_1);
 }
 
+// Empty for a node that is reached directly and relays for no member.
+std::string network_line(const api::Network& network) {
+  std::string out;
+  const auto add = [&out](const std::string& part) { out += (out.empty() ? "" : "; ") + part; };
+  if (network.hidden)
+    add(network.relays.empty() ? "hidden, and has no relay" : "hidden, relayed by " + text(network.relays));
+  if (network.observed) add("seen at " + text(network.observed));
+  if (!network.udp) add("UDP is blocked, uses TCP");
+  if (const std::size_t n = network.relays_for; n > 0) add("relay for " + text(n) + (n == 1 ? " member" : " members"));
+  return out;
+}
+
 std::string members_line(const api::Keyed<api::Count>& counts, std::size_t failed) {
   const std::string out = nonzero(counts);
   return out.empty() ? "none" : failed == 0 ? out : out + "; " + std::to_string(failed) + " of them failed";
@@ -159,6 +171,7 @@ std::string status_text(const api::Status& s) {
       {"agent", "version " + text(s.version) + ", pid " + text(s.pid) + ", up " + format_age(s.uptime_ms)},
   };
   if (s.protocol) lines.push_back({"protocol", protocol_line(*s.protocol)});
+  if (const auto line = s.network ? network_line(*s.network) : ""; !line.empty()) lines.push_back({"network", line});
   if (s.view > 0) {
     lines.push_back({"view", "probes in turn, and gossips to, " + text(s.view) + " of the members (view_max)"});
   }

@@ -1,6 +1,7 @@
 #include "cli/cluster/members_view.h"
 
 #include "cli/client/admin_views.h"
+#include "cli/cluster/paths_view.h"
 #include "cli/common/table.h"
 
 #include <algorithm>
@@ -30,14 +31,15 @@ Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
           text(m.generation),
           text(m.incarnation),
           format_age(m.since_ms)};
-  if (in_detail) out.insert(out.end(), {text(m.id), tags_line(m.tags), text(m.protocol), text(m.release)});
+  if (in_detail)
+    out.insert(out.end(), {text(m.id), tags_line(m.tags), text(m.protocol), text(m.release), path_text(m)});
   if (with_flags) out.emplace_back(m.failed ? "failed" : "-");
   return out;
 }
 
 Row header(bool in_detail, bool with_flags) {
   Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
-  if (in_detail) out.insert(out.end(), {"ID", "TAGS", "PROTOCOL", "RELEASE"});
+  if (in_detail) out.insert(out.end(), {"ID", "TAGS", "PROTOCOL", "RELEASE", "PATH"});
   if (with_flags) out.emplace_back("FLAGS");
   return out;
 }

@@ -3,6 +3,7 @@
 #include "cli/agent/check_view.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
+#include "cli/cluster/paths_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
@@ -32,6 +33,7 @@ struct CheckOptions {
 struct ReachOptions {
   std::string dir, name, other;
   bool json = false;
+  bool any_path = false;
 };
 
 struct MonitorOptions {
@@ -69,17 +71,6 @@ Fallible<int> wait_for(const WaitOptions& o) {
                       out);
 }
 
-std::string rtt_text(std::int64_t us) {
-  return std::to_string(us / 1000) + "." + std::to_string(us % 1000 + 1000).substr(1, 2) + "ms";
-}
-
-std::string answer_text(const api::Member& member) {
-  const std::string path = text(member.answers);
-  if (path == "relay") return "by relays only";
-  if (path == "tls") return "over TLS only";
-  return path == "none" ? "no" : path;
-}
-
 // Everybody that should answer: the others that are not gone.
 Fallible<api::Members> others_of(const std::string& dir) {
   BOOST_OUTCOME_TRY(auto members, ask_members(dir));
@@ -104,27 +95,13 @@ Fallible<int> check(const CheckOptions& o) {
 
 Fallible<int> reachability(const ReachOptions& o) {
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
-  std::vector<Row> rows;
-  std::size_t direct = 0, expected = 0;  // nobody expects an answer of the dead
-  for (const api::Member& m : others) {
-    const bool is_expected = m.state != "dead";
-    expected += is_expected ? 1 : 0;
-    direct += is_expected && m.answers == "direct" ? 1 : 0;
-    rows.push_back({text(m.name), text(m.state), answer_text(m),
-                    m.heard_ms ? format_age(*m.heard_ms) + " ago" : "never",
-                    m.round_trip_us ? rtt_text(*m.round_trip_us) : "-"});
-  }
-  std::sort(rows.begin(), rows.end());
-  const std::string summary = std::to_string(direct) + " of " + std::to_string(expected) +
-                              (expected == 1 ? " member answers" : " members answer") + " this node directly.\n";
+  const PathCounts counts = count_paths(others);
   boost::json::object out;
-  out["direct"] = direct;
+  out["direct"] = counts.direct;
   out["members"] = api::to_json(others);
-  const int printed =
-      print_answer(o.json,
-                   (rows.empty() ? "" : render_table({"NAME", "STATE", "ANSWERS", "HEARD", "RTT"}, rows)) + summary,
-                   out);
-  return direct == expected ? printed : 1;
+  out["any_path"] = counts.answering();
+  const int printed = print_answer(o.json, reachability_text(others), out);
+  return (o.any_path ? counts.answering() : counts.direct) == counts.expected ? printed : 1;
 }
 
 // What the member `o.name` says of its own round trips.
@@ -221,9 +198,11 @@ void add_watch_commands(CLI::App& app, Chosen& chosen) {
       ->check(duration_between(1ms, 24h));
 
   add_check(app, chosen);
-  add_question<ReachOptions>(
+  const auto reach = add_question<ReachOptions>(
       app, chosen, "reachability",
       "Show how this node reaches each member; exit 1 if a live member is not directly reachable", reachability);
+  app.get_subcommand("reachability")
+      ->add_flag("--any-path", reach->any_path, "Also accept members that answer by a relay or TCP");
   const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round-trip time to a member", rtt);
   c = app.get_subcommand("rtt");
   c->add_option("NAME", r->name, "A member's name")->required();

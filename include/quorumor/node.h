@@ -80,6 +80,10 @@ struct MemberInfo {
   unsigned protocol = 0;                // the highest protocol version that it speaks; 0: not known yet
   std::string release{};                // empty until the cluster has switched on protocol-2
   std::vector<std::string> features{};  // that it supports, such as "protocol-2"
+  // How this node sends to it: "direct", "punched" (through its NAT), "relayed", "tcp" or "none". Empty for this node.
+  std::string path{};
+  std::string relay{};  // the relay's name, if `path` is "relayed"
+  bool hidden = false;  // it cannot be reached directly, so it uses relays
 };
 
 // A change or a problem that this node reports. `kind` is the word that `quorumor events` prints and that the admin API

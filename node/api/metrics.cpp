@@ -43,6 +43,16 @@ void add_families(Text& out, const std::string& prefix, const CounterList& count
   }
 }
 
+void add_network(Text& out, const NetworkView& network) {
+  out.single("hidden", "1 if members cannot reach this node directly, so that it uses relays.",
+             network.is_hidden ? 1 : 0);
+  out.single("address_translated", "1 if members see this node at an address that it does not advertise.",
+             network.observed ? 1 : 0);
+  out.single("udp_blocked", "1 if this node sends all frames by TCP.", network.has_udp ? 0 : 1);
+  out.single("relays", "Relays that this node uses.", network.relays.size());
+  out.single("relay_clients", "Members that use this node as a relay.", network.relays_for);
+}
+
 }  // namespace
 
 std::string metrics_text(const StatusView& view) {
@@ -94,6 +104,7 @@ std::string metrics_text(const StatusView& view) {
   out.single("view_members", "Members that this node probes in turn and gossips to (view_max); 0: all.",
              view.stats.view);
   out.single("address_conflicts", "Pairs of members that claim one address.", view.stats.address_conflicts.size());
+  add_network(out, view.stats.network);
   out.single("key_memory_unlocked_bytes", "Memory for keys that the kernel did not lock: it may be written to swap.",
              view.secret_memory.unlocked);
   out.single("revocations", "Revocations held.", view.stats.revocations);

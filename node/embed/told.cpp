@@ -42,6 +42,9 @@ MemberInfo to_info(const MemberView& view) {
   out.protocol = view.protocol;
   out.release = view.release;
   out.features = feature_names(view.features);
+  if (!view.self) out.path = to_string(view.path);
+  out.relay = view.relay;
+  out.hidden = view.is_hidden;
   if (view.endpoints == nullptr) return out;
   for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
   return out;

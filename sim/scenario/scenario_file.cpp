@@ -7,7 +7,6 @@
 #include "sim/scenario/keys.h"
 
 #include <algorithm>
-#include <map>
 
 namespace quorumor::sim {
 namespace {
@@ -155,11 +154,11 @@ Given given_by(const Override& o) {
 }
 
 void apply_all(const std::vector<Given>& all, Scenario& scenario, Problems& problems) {
-  std::map<std::string, unsigned> elements;  // of each table in the file: an override makes none
+  unsigned actions = 0, adversaries = 0, links = 0;  // of the file: an override makes none
   for (const Given& given : all) {
     const TomlEntry& e = given.entry;
     std::string wrong = misplaced(e);
-    unsigned& known = elements[e.table];
+    unsigned& known = e.table == "action" ? actions : e.table == "adversary" ? adversaries : links;
     if (wrong.empty() && e.element != 0 && given.place.compare(0, 5, "--set") == 0 && e.element > known) {
       wrong = "there is no [[" + e.table + "]] number " + std::to_string(e.element) + " in the file";
     }

@@ -17,7 +17,7 @@ const char* const kMembers = R"([
   {"id": "01", "name": "n1", "state": "alive", "generation": "5", "incarnation": "0", "endpoints": ["127.0.0.1:1"],
    "zone": "z1", "self": true, "since_ms": 61000, "roles": ["keymaster"], "tags": {"role": "web", "rack": "7"}},
   {"id": "02", "name": "db-2", "state": "dead", "generation": "18446744073709551615", "incarnation": "7",
-   "endpoints": [], "zone": "", "self": false, "since_ms": 0}])";
+   "endpoints": [], "zone": "", "self": false, "since_ms": 0, "path": "relayed", "relay": "n3"}])";
 
 }  // namespace
 
@@ -30,11 +30,11 @@ TEST_CASE("the table of members") {
         "db-2  dead   -            -     -          18446744073709551615  7            0s\n");
   CHECK(members_text(members.value(), true) ==
         "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  TAGS             "
-        "PROTOCOL  RELEASE\n"
+        "PROTOCOL  RELEASE  PATH\n"
         "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s  01  role=web,rack=7  "
-        "-         -\n"
+        "-         -        -\n"
         "db-2  dead   -            -     -          18446744073709551615  7            0s     02  -                "
-        "-         -\n");
+        "-         -        relayed:n3\n");
 }
 
 TEST_CASE("whoever watches the members sees what has changed for a while, and those that are gone last") {
@@ -143,6 +143,17 @@ TEST_CASE("the status of a real agent") {
     CAPTURE(part);
     CHECK(worse.find(part) != std::string::npos);
   }
+}
+
+TEST_CASE("the status has a network line only for a node that is hidden or relays") {
+  StatusView s;
+  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
+  CHECK(shown().find("network") == std::string::npos);
+  s.stats.network.relays_for = 2;
+  CHECK(shown().find("network     relay for 2 members\n") != std::string::npos);
+  s.stats.network = {true, false, Endpoint::v4(192, 0, 2, 1, 9), {"a", "b"}, 0};
+  CHECK(shown().find("network     hidden, relayed by a, b; seen at 192.0.2.1:9; UDP is blocked, uses TCP\n") !=
+        std::string::npos);
 }
 
 TEST_CASE("the status tells of a disk that fails, or has failed, and of no other") {

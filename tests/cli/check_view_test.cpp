@@ -102,7 +102,11 @@ TEST_CASE("check: a firewall around this node is its fault, one between two memb
   };
   const Case cases[] = {
       {R"([])", true, "0 of 0 members"},
-      {R"([{"answers": "none"}])", true, "0 of 0 members"},
+      {R"([{"answers": "none"}])", true, "0 of 1 member"},
+      {R"([{"answers": "none", "failed": true}, {"answers": "none", "state": "dead"}])", false, "only 0 of 1 member"},
+      {R"([{"answers": "direct", "path": "relayed"}, {"answers": "tls", "path": "tcp"}])", true,
+       "0 of 2 members answer this node directly, 2 by a relay or TCP"},
+      {R"([{"answers": "direct", "path": "punched"}])", true, "1 of 1 member answers this node directly"},
       {R"([{"answers": "direct"}, {"answers": "relay"}])", true, "1 of 2 members answer this node directly"},
       {R"([{"answers": "direct"}, {"answers": "tls"}, {"answers": "relay"}])", false, "only 1 of 3 members"},
       {R"([{"answers": "tls"}])", false, "only 0 of 1 member answers this node directly: open its port for UDP"}};

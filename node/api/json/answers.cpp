@@ -60,7 +60,10 @@ void MembersJson::add(const MemberView& member) {
                                      .round_trip_us = api::to_us(member.round_trip),
                                      .protocol = only_if(member.protocol != 0, member.protocol),
                                      .release = std::string(member.release),
-                                     .features = feature_names(member.features)});
+                                     .features = feature_names(member.features),
+                                     .path = only_if(!member.self, to_string(member.path)),
+                                     .relay = only_if(!member.relay.empty(), std::string(member.relay)),
+                                     .hidden = member.is_hidden});
 }
 
 std::string MembersJson::finish() && { return std::move(out_) + ']'; }

@@ -59,6 +59,9 @@ QUORUMOR_JSON_OBJECT(Seed, (Text, address), (optional<Text>, member), (bool, sel
                      (optional<Text>, failure), (optional<Text>, failed_at));
 QUORUMOR_JSON_OBJECT(Expiry, (Text, not_after), (Text, warning), (Integer, days_left));
 QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
+// `observed` is this node's address as members see it, unless the node advertises that address.
+QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
+                     (Count, relays_for));
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
                      (Integer, health), (bool, often_accused), (Keyed<Count>, counts), (optional<Census>, census),
@@ -70,7 +73,7 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (vector<AddressConflict>, address_conflicts), (vector<Received<Seed>>, seeds), (Texts, listening),
                      (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
-                     (Texts, standby_authorities), (KeyMemory, key_memory));
+                     (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network));
 
 // --- POST /v1/renew ---
 
@@ -78,11 +81,13 @@ QUORUMOR_JSON_OBJECT(Renewed, (U64, serial), (Text, zone), (Texts, roles), (Expi
 
 // --- GET /v1/members ---
 
+// `path` is "direct", "punched", "relayed" (by the member `relay`), "tcp" or "none". A `hidden` member uses relays.
 QUORUMOR_JSON_OBJECT(Member, (Text, id), (Text, name), (Text, state), (U64, generation), (U64, incarnation),
                      (Texts, endpoints), (Text, zone), (Texts, roles), (Keyed<Text>, tags), (bool, self),
                      (bool, lapsed), (bool, failed), (Integer, since_ms), (optional<Text>, answers),
                      (optional<Integer>, heard_ms), (Hundredths, phi), (optional<Integer>, round_trip_us),
-                     (optional<Count>, protocol), (Text, release), (Texts, features));
+                     (optional<Count>, protocol), (Text, release), (Texts, features), (optional<Text>, path),
+                     (optional<Text>, relay), (bool, hidden));
 using Members = vector<Received<Member>>;
 
 // --- GET /v1/peers ---

@@ -84,6 +84,14 @@ api::Received<api::Seed> seed_of(const SeedStatus& seed) {
            .failed_at = only_if(has_failed, to_text_ms(seed.failed_at))}};
 }
 
+api::Network network_json(const NetworkView& network) {
+  return {.hidden = network.is_hidden,
+          .udp = network.has_udp,
+          .observed = network.observed ? std::optional(network.observed->to_string()) : std::nullopt,
+          .relays = network.relays,
+          .relays_for = network.relays_for};
+}
+
 api::AddressConflict conflict_of(const AddressConflict& c) { return {c.silent, c.other, c.endpoint.to_string()}; }
 
 }  // namespace
@@ -134,7 +142,8 @@ std::string status_json(const StatusView& view) {
       .force_leaves = stats.force_leaves,
       .proofs = stats.proofs,
       .standby_authorities = api::list_of(view.standbys, [](const PublicKey& key) { return to_hex(key); }),
-      .key_memory = {view.secret_memory.bytes, view.secret_memory.unlocked}};
+      .key_memory = {view.secret_memory.bytes, view.secret_memory.unlocked},
+      .network = network_json(stats.network)};
   if (const auto& last = view.disk.last) out.disk.last_failure = api::DiskFailure{to_text_ms(last->at), last->message};
   if (const auto& clock = view.clock) {
     out.clock_warning = api::ClockWarning{to_text_ms(clock->at), api::to_ms(view.now - clock->at), clock->message};
