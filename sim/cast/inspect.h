@@ -16,6 +16,24 @@ inline const Member* held_by(const World& world, World::Index reader, const Node
   return look_into(world, reader).table.find(subject);
 }
 
+// The machine that a datagram is addressed to, as seen from its sender's network.
+inline std::optional<World::Index> receiver_of(const World& world, World::Index from, const Transmit& t) {
+  const World::Index to = world.destination(from, t.to);
+  return to == World::kNobody ? std::nullopt : std::optional{to};
+}
+
+// Whether any machine can dial this one at the address that it claims.
+inline bool is_public(const World& world, World::Index node) {
+  return !world.router_of(node) && !world.ports(node).is_tcp_closed;
+}
+
+// Adversaries forge and name addresses of third parties in 203.0.113.0/24, where no machine is.
+inline bool is_third_party(const Endpoint& e) {
+  Endpoint network = e;
+  network.address[3] = std::byte{0};
+  return network == Endpoint::v4(203, 0, 113, 0, e.port);
+}
+
 // Messages that a core has accepted so far: opened, decoded, fresh.
 inline std::uint64_t accepted_messages(const NodeParts& state) {
   std::uint64_t sum = 0;

@@ -9,6 +9,8 @@
 //              reader speaks under: then a probe that was taken would have been answered. So a probe that was never
 //              taken is no excuse.
 //
+// `reachable` is about a direct path: no closed port on it, and no filter in front of the subject.
+//
 // The same holds for the flag `failed`: no reader sets it by its own probes for a member that was reachable throughout
 // the last two shortest windows, however many members lie.
 //
@@ -54,9 +56,9 @@ class NoFalseDeath final : public Checker {
   // What is done to links is in force from now on; what held before is not known any more. Whatever is not known to be
   // done to processes may be done to links.
   void on_action(const Stage& stage, const std::string& what, World::Index) override {
-    static constexpr std::string_view kToProcesses[] = {"start",  "restart", "crash",   "leave", "pause",
-                                                        "resume", "block",   "unblock", "join",  "event",
-                                                        "rotate", "retire",  "skew",    "renew", "wipe"};
+    static constexpr std::string_view kToProcesses[] = {"start", "restart", "crash", "leave", "pause",  "resume",
+                                                        "block", "unblock", "join",  "event", "rotate", "retire",
+                                                        "skew",  "renew",   "wipe",  "reach"};
     const std::string_view word = std::string_view(what).substr(0, what.find(' '));  // "rotate refused (...)"
     const bool links = std::find(std::begin(kToProcesses), std::end(kToProcesses), word) == std::end(kToProcesses);
     if (links) changed_at_ = stage.world.now();
@@ -65,7 +67,7 @@ class NoFalseDeath final : public Checker {
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     if (doubted_.empty() && !in_hand_) return;
-    const auto to = stage.world.find(t.to);
+    const auto to = receiver_of(stage.world, from, t);
     if (!to) return;
     if (in_hand_ && in_hand_->to == from && in_hand_->from == *to) in_hand_->answers.push_back(tag_of(t.datagram));
     const auto found = doubted_.find(pair_key(from, *to));
@@ -172,7 +174,8 @@ class NoFalseDeath final : public Checker {
     const Member* member = state.table.find(world.id(subject));
     if (!ran || changed_at_ > since || world.has_paths() || world.socket_overflows() > 0) return false;
     const auto proven = member != nullptr ? state.contacts[*member].proven : std::nullopt;
-    if (!proven || world.find(*proven) != subject) return false;
+    if (!proven || world.destination(reader, *proven) != subject || !is_unfiltered(world, reader, subject))
+      return false;
     if (!shares_epoch(stage, reader, subject, since)) return false;
     if (worst(world, reader, subject) + worst(world, subject, reader) >= config.probe_timeout) return false;
     for (Instant at = since; at < now; at += kStep) {
@@ -201,6 +204,14 @@ class NoFalseDeath final : public Checker {
   static bool was_blocked(const Stage& stage, World::Index i, Instant since) {
     const Cast::Role& role = stage.cast[i];
     return role.blocked || (role.unblocked_at && *role.unblocked_at > since);
+  }
+
+  // The subject's router admits a ping at any time; the reader's router admits the ack because of the ping.
+  static bool is_unfiltered(const World& world, World::Index reader, World::Index subject) {
+    const auto passes = [&](World::Index i) {
+      return !world.ports(i).is_udp_blocked && world.ports(i).datagram_max >= kFullDatagram;
+    };
+    return passes(reader) && passes(subject) && (!world.is_filtered(subject) || world.is_neighbor(reader, subject));
   }
 
   static bool is_clear_both_ways(const World& world, Instant at, World::Index a, World::Index b) {

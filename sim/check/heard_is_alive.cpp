@@ -14,6 +14,7 @@
 //   * neither datagrams nor streams get through in both directions: a cut, a flip-flop's shut turn, more than
 //     kLossMost of both lost by chance, or anybody on the path. A stream needs one of the two that listens, and probes
 //     by streams;
+//   * both are behind routers or closed ports, and no public honest member is linked to both in that sense;
 //   * the two hold no epoch's key in common, so that the one cannot read the other;
 //   * the subject has moved its incarnation without an accusation, and its next such move is not due (way_back.h:
 //     10 min at most; tests/membership/state/way_back_test.cpp holds it to that).
@@ -66,8 +67,20 @@ class HeardIsAlive final : public Checker {
     return state.joined && !state.leaving && !state.silent;
   }
 
-  // By datagrams, or by streams that either of the two can open.
+  // Directly, or through a public member if a router or a closed port is in the way.
   static bool is_passable(const Stage& stage, World::Index a, World::Index b) {
+    const World& world = stage.world;
+    if (!is_linked(stage, a, b)) return false;
+    if (is_public(world, a) || is_public(world, b) || world.is_neighbor(a, b)) return true;
+    for (World::Index relay = 0; relay < stage.cast.size(); ++relay) {
+      if (!is_public(world, relay) || !takes_part(stage, relay)) continue;
+      if (is_linked(stage, a, relay) && is_linked(stage, relay, b)) return true;
+    }
+    return false;
+  }
+
+  // By datagrams, or by streams that either of the two can open.
+  static bool is_linked(const Stage& stage, World::Index a, World::Index b) {
     const NetworkModel& network = stage.world.network();
     const Instant now = stage.world.now();
     if (!network.is_open(now, a, b) || !network.is_open(now, b, a)) return false;

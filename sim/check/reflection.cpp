@@ -8,7 +8,7 @@
 //    outsider can let a member's own datagram come late, from where that member really is.
 //  * An address at which no machine stands, or has stood, is never held for proven, whoever claims it.
 //
-// Bound: the addresses that machines have spoken from.
+// Bound: the addresses that machines have spoken from, before and after translation.
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -24,7 +24,8 @@ class NoReflection final : public Checker {
 
   void on_delivery(const Stage& stage, World::Index from, World::Index to, Bytes datagram) override {
     const Endpoint& source = stage.world.handed_from();
-    forged_ = from >= stage.world.size() || stage.world.endpoint(from) != source;
+    // A router's translation is no forgery, and a machine may have roamed since it sent the datagram.
+    forged_ = from >= stage.world.size() || (!stage.world.is_routed() && stage.world.endpoint(from) != source);
     if (!forged_ || !stage.cast.is_honest(to)) return;
     excused_ = is_proven(stage, to, source);
     source_ = source;
@@ -34,6 +35,7 @@ class NoReflection final : public Checker {
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     stood_at_.insert(stage.world.endpoint(from));
+    stood_at_.insert(stage.world.sent_from());
     if (forged_ && t.to == source_) out_ += t.datagram.size();
   }
 

@@ -43,7 +43,7 @@ class NoReplay final : public Checker {
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     if (!stage.cast.is_honest(from) || !stage.world.is_running(from)) return;
-    const auto to = stage.world.find(t.to);
+    const auto to = receiver_of(stage.world, from, t);
     if (!to) return;
     const auto header = header_of(look_into(stage.world, from), stage.world.id(*to), t.datagram);
     if (!header) return;

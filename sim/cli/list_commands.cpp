@@ -83,7 +83,8 @@ int keys() {
       "the\n"
       "                       figures; a name with a dot needs quotes: \"first_detection_s.p99\" = \"< 12\"\n"
       "\n"
-      "Members are written \"all\", \"none\", \"n3\", \"n1..n5, n9\", \"25%\", \"7 random\" or \"4 observers of n3\".");
+      "Members are written \"all\", \"none\", \"n3\", \"n1..n5, n9\", \"25%\", \"7 random\", \"4 observers of n3\" or "
+      "\"3 relays of n3\".");
   return 0;
 }
 

@@ -56,7 +56,7 @@ class Detection final : public Measure {
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     if (open_.empty() || !stage.cast.is_honest(from) || !stage.world.is_running(from)) return;
-    const auto to = stage.world.find(t.to);
+    const auto to = receiver_of(stage.world, from, t);
     const auto found = to ? open_.find(*to) : open_.end();
     if (found == open_.end() || crashes_[found->second].probe) return;
     const auto& impl = CoreAccess::impl(stage.world.peek(from));

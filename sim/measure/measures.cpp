@@ -15,6 +15,7 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage&) {
   out.push_back(joins_measure());
   out.push_back(informed_measure());
   out.push_back(partners_measure());
+  out.push_back(paths_measure());
   out.push_back(costs_measure());
   return out;
 }

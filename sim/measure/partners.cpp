@@ -22,7 +22,7 @@ class Partners final : public Measure {
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {
     if (phase_ != Phase::measured || from == answering_ || from >= stage.cast.size()) return;
     if (!stage.cast.is_honest(from) || stage.cast.byzantine() == 0) return;
-    const auto to = stage.world.find(t.to);
+    const auto to = receiver_of(stage.world, from, t);
     if (!to || *to >= stage.cast.size()) return;
     if (chosen_.size() < stage.cast.size()) chosen_.resize(stage.cast.size());
     const bool lies = !stage.cast.is_honest(*to);

@@ -50,6 +50,10 @@ void Run::perform(const Action& action) {
     case What::renew: on_renew(action); break;
     case What::fall: on_fall(action); break;
     case What::disk: on_disk(action); break;
+    case What::roam: on_roam(action); break;
+    case What::renumber: on_renumber(action); break;
+    case What::close: on_close(action); break;
+    case What::reach: on_reach(action); break;
   }
   // The end of the measured time is no part of it.
   const Duration next = world_.now() - stage_.began + action.every.value_or(scenario_.duration);
@@ -173,6 +177,7 @@ void Run::on_links(const Action& action) {
 void Run::on_mend() {
   world_.network().mend_all();
   world_.network().clear_exceptions();
+  open_ports();
   for (const Index i : links_touched_) cast_.note_disturbed(i, world_.now());
   mark("mend");
 }

@@ -28,6 +28,13 @@ std::vector<Index> pick(const Picks& picks, World& world, const Cast& cast, Elig
     for (const Index i : observers_of(world, picks.subject)) {
       if (out.size() < picks.count && is_eligible(cast, i, eligible)) out.push_back(i);
     }
+  } else if (picks.kind == Kind::relays) {
+    const bool runs = picks.subject < world.size() && world.is_running(picks.subject);
+    const auto names = runs ? world.peek(picks.subject).stats().network.relays : std::vector<std::string>();
+    for (Index i = 0; i < world.size() && out.size() < picks.count; ++i) {
+      const bool is_named = std::find(names.begin(), names.end(), world.spec(i).name) != names.end();
+      if (is_named && is_eligible(cast, i, eligible)) out.push_back(i);
+    }
   } else {
     for (Index i = 0; i < world.size(); ++i) {
       if (is_eligible(cast, i, eligible)) out.push_back(i);

@@ -32,6 +32,7 @@ std::vector<Index> victims(const Picks& picks, const HeartbeatCluster& cluster, 
   }
   std::size_t wanted = running.size();
   if (picks.kind == Picks::Kind::number || picks.kind == Picks::Kind::observers) wanted = picks.count;
+  if (picks.kind == Picks::Kind::relays) wanted = 0;
   if (picks.kind == Picks::Kind::share) wanted = cluster.size() * picks.ppm / kAllPpm;
   rng.shuffle(std::span<Index>(running));
   running.resize(std::min(wanted, running.size()));

@@ -5,6 +5,7 @@
 #include "sim/cast/audience.h"
 #include "sim/measure/measures.h"
 #include "sim/run/casting.h"
+#include "sim/run/placement.h"
 #include "sim/run/runner.h"
 
 #include <functional>
@@ -77,10 +78,22 @@ class Run : private Watcher {
   NetworkModel::Links links_of(const Action& action);
   void later(Duration after, std::function<void()> what);
 
+  // network_actions.cpp
+  void on_roam(const Action& action);
+  void on_renumber(const Action& action);
+  void on_close(const Action& action);
+  void set_ports(Index i);
+  void open_ports();
+  void on_reach(const Action& action);
+  void ping_until_heard(Index from, Index to, Instant since, unsigned looks);
+  void report_reached(RunResult& out) const;
+  void reconnect();
+
   const Scenario& scenario_;
   const RunOptions& options_;
   World world_;
   Drbg rng_;
+  Placement placement_;
   Cast cast_;
   Stage stage_{scenario_, world_, cast_, world_.now()};
   Audience audience_{stage_};
@@ -99,10 +112,13 @@ class Run : private Watcher {
   bool settled_ = true;
   Instant healed_at_;
   std::optional<Duration> settle_time_;
-  Instant end_;                           // of the measured time
-  std::map<Index, Serial> issued_;        // newest credentials, installed or not
-  std::map<Index, Duration> falls_last_;  // how long each fallen member stays down
-  std::set<Index> links_touched_;         // whose links an action has cut or degraded
+  Instant end_;                                 // of the measured time
+  std::map<Index, Serial> issued_;              // newest credentials, installed or not
+  std::map<Index, Duration> falls_last_;        // how long each fallen member stays down
+  std::set<Index> links_touched_;               // whose links an action has cut or degraded
+  std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
+  std::size_t reach_pairs_ = 0;
+  std::vector<double> reached_;  // seconds
   double cpu_begin_ = 0;
 };
 

@@ -30,7 +30,11 @@ const char* name_of(Phase phase) {
 }  // namespace
 
 Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options)
-    : scenario_(scenario), options_(options), world_(seed, options.chain_links), rng_(seed_bytes(seed), "run") {
+    : scenario_(scenario),
+      options_(options),
+      world_(seed, options.chain_links),
+      rng_(seed_bytes(seed), "run"),
+      placement_(scenario, seed) {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
   world_.set_on_fall([this](Index i) { on_fallen(i); });
@@ -100,6 +104,7 @@ void Run::heal() {
     if (cast_[i].paused) set_pause(i, false);
     if (cast_[i].blocked) set_block(i, false);
   }
+  reconnect();
   help_joiners();
   repeat_orders();
   healed_at_ = world_.now();
@@ -130,6 +135,7 @@ RunResult Run::report() {
   out.trace_hash = world_.trace_hash();
   out.interrupted = is_stopped();
   for (const auto& m : measures_) m->report(stage_, out);
+  report_reached(out);
   const auto collect = [&](const Checker& c) {
     out.violation_count += c.count();
     out.violations.insert(out.violations.end(), c.violations().begin(), c.violations().end());

@@ -24,22 +24,30 @@ Run::Index Run::add_member(bool is_first) {
     if (seed != n) spec.seeds.push_back(seed);
   }
   if (is_first) spec.seeds.clear();
+  spec.router = placement_.router_for(world_, n);
   world_.add(std::move(spec));
-  world_.network().set_zone(n, static_cast<std::uint32_t>(n % scenario_.cluster.zones));
+  if (!scenario_.ports.empty()) set_ports(n);
   return n;
 }
 
-// Addresses that an operator would give: of members that run.
+// Addresses that an operator would give: of members that run, and that this one can dial.
 void Run::give_seeds(Index i) {
   Picks seeds;
   seeds.kind = Picks::Kind::number;
   seeds.count = scenario_.cluster.joins_by;
-  world_.set_seeds(i, pick(seeds, world_, cast_, Eligible::running, rng_));
+  if (!world_.is_routed()) return world_.set_seeds(i, pick(seeds, world_, cast_, Eligible::running, rng_));
+  seeds.kind = Picks::Kind::all;
+  std::vector<Index> open = pick(seeds, world_, cast_, Eligible::running, rng_);
+  std::erase_if(open, [&](Index seed) { return seed == i || !world_.accepts_dial(i, seed); });
+  rng_.shuffle(std::span<Index>(open));
+  open.resize(std::min(open.size(), seeds.count));
+  world_.set_seeds(i, std::move(open));
 }
 
 // Whoever waits for seeds of which none runs any more, but for revoked ones, would wait for ever: its operator names it
 // others.
 void Run::help_joiners() {
+  if (world_.is_routed()) return;  // `reconnect` does it
   const auto has_joined = [&](Index i) { return CoreAccess::impl(world_.peek(i)).state.joined; };
   for (Index i = 0; i < cast_.size(); ++i) {
     if (!cast_.is_reader(i) || has_joined(i)) continue;
@@ -135,7 +143,7 @@ void Run::form() {
     world_.network().set_between(z.to, z.from, z.profile);
   }
   for (std::size_t i = 0; i < c.nodes; ++i) cast_.add();
-  if (c.start == Start::formed) {
+  if (c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty()) {
     for (Index i = 0; i < c.nodes; ++i) cast_.note_started(i, world_.now());
     start_formed(world_, c.nodes, c.config, static_cast<std::uint32_t>(c.zones), c.keymasters);
     for (Index i = 0; i < c.nodes; ++i) {

@@ -328,6 +328,13 @@ std::string describe(const Scenario& s) {
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
+  for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";
+  for (const PortsPart& part : s.ports) {
+    const char* const what = part.ports.is_udp_blocked  ? ", no UDP at "
+                             : part.ports.is_tcp_closed ? ", no TCP to "
+                                                        : ", small MTU at ";
+    out += what + part.who.text;
+  }
   std::map<std::string, unsigned> actions;
   for (const Action& a : s.actions) ++actions[to_string(a.what)];
   for (const auto& [what, count] : actions) out += ", " + what + (count > 1 ? " x" + std::to_string(count) : "");

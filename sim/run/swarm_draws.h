@@ -15,5 +15,7 @@ void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 // Crashes in the middle of a call, and failing disks, in half of the scenarios. Mostly of the keymaster; then epochs
 // follow one another too, so that there is something to lose.
 void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
+// In a third of the scenarios: NAT, closed ports, a small MTU, and changes of addresses. Only with protocol 2.
+void draw_networks(std::uint64_t seed, Scenario& scenario);
 
 }  // namespace quorumor::sim

@@ -65,6 +65,17 @@ constexpr Figure kFigures[] = {
     {"sizes_seen", "", false,
      "distinct cluster sizes (live members in a reader's view) that readers saw since the first start"},
     {"settle_s", "s", false, "from the end of the faults to the state that liveness requires"},
+    // Paths.
+    {"reached_s", "s", true,
+     "from an action `reach` until a member has accepted a frame of a peer; one sample per pair"},
+    {"unreached", "", false, "pairs of an action `reach` for which that did not happen in the measured time"},
+    {"hidden_members", "", false,
+     "honest running members that use relays at the end of the measured time; only with NAT, roaming or closed ports"},
+    {"amplification", "", false,
+     "the most bytes that honest members sent to a third party's address for each byte with that forged source; only "
+     "with adversaries"},
+    {"third_party_bytes", "bytes/s", false,
+     "the most bytes per second that honest members sent to one address of a third party; only with adversaries"},
     // Load, a running member and second of the measured time.
     {"messages_sent", "messages/s", false, "datagrams sent per member and second"},
     {"messages_received", "messages/s", false, "datagrams that arrived per member and second"},

@@ -18,10 +18,14 @@ constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "stag
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 19> kActions = {"crash",  "restart", "leave", "pause",     "block",
-                                                       "join",   "churn",   "cut",   "flip-flop", "degrade",
-                                                       "mend",   "skew",    "event", "rotate",    "retire",
-                                                       "revoke", "renew",   "fall",  "disk"};
+constexpr std::array<std::string_view, 23> kActions = {"crash", "restart", "leave",     "pause",   "block", "join",
+                                                       "churn", "cut",     "flip-flop", "degrade", "mend",  "skew",
+                                                       "event", "rotate",  "retire",    "revoke",  "renew", "fall",
+                                                       "disk",  "roam",    "renumber",  "close",   "reach"};
+constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
+                                                   "symmetric",  "firewall",         "mixed"};
+constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
+                                                     "symmetric",  "firewall",         "none"};
 constexpr std::array<std::string_view, 3> kDuring = {"call", "write", "urgent-write"};
 constexpr std::array<std::string_view, 3> kWhere = {"before", "torn", "after"};
 constexpr std::array<std::string_view, 3> kDiskFaults = {"none", "fail", "lose"};
@@ -53,6 +57,13 @@ Complaint rate(V v, std::optional<std::uint32_t>& out) {
   std::uint32_t ppm = 0;
   Complaint wrong = read_rate(v, kAllPpm, ppm);
   if (wrong.empty()) out = ppm;
+  return wrong;
+}
+
+Complaint roams_to(V v, Action& action) {
+  NatChoice choice{};
+  Complaint wrong = word(v, kPlaces, choice);
+  if (wrong.empty()) action.nat = choice > NatChoice::firewall ? NatChoice::none : choice;
   return wrong;
 }
 
@@ -217,12 +228,42 @@ constexpr ScenarioKey kZones[] = {
      [](Scenario& s, unsigned i, V v) { return number(v, 0, 63, s.zone_links[i - 1].to); }},
 };
 
+constexpr ScenarioKey kNatKeys[] = {
+    {"nat", "who", "members",
+     "The members behind these routers. A share or a number is drawn among the members that are no seeds and that no "
+     "earlier [[nat]] has taken. With [[nat]] or [[ports]], start \"formed\" means \"together\".",
+     [](Scenario& s, unsigned i, V v) { return read_picks(v, s.nats[i - 1].who); }},
+    {"nat", "kind", "a word",
+     "\"one-to-one\" (no filter), \"address-filtered\", \"port-filtered\" (by address and port; the default), "
+     "\"symmetric\" (a new mapping for each destination), \"mixed\" (these four in turn) or \"firewall\" "
+     "(port-filtered, without translation). Only \"one-to-one\" admits TCP.",
+     [](Scenario& s, unsigned i, V v) { return word(v, kNats, s.nats[i - 1].kind); }},
+    {"nat", "members_per_router", "a number", "How many members share one router, all with the same port (1).",
+     [](Scenario& s, unsigned i, V v) { return number(v, 1, 200, s.nats[i - 1].members_per_router); }},
+    {"nat", "mapping_timeout", "a duration", "A mapping expires after this time without an outbound datagram (30 s).",
+     [](Scenario& s, unsigned i, V v) { return read_duration(v, 1s, kLong, s.nats[i - 1].mapping_timeout); }},
+};
+
+constexpr ScenarioKey kPortsKeys[] = {
+    {"ports", "who", "members",
+     "The members with these restrictions, which healing does not undo. A share or a number is drawn among the members "
+     "that are no seeds.",
+     [](Scenario& s, unsigned i, V v) { return read_picks(v, s.ports[i - 1].who); }},
+    {"ports", "block_udp", "true or false", "Drop all datagrams from and to these members.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, s.ports[i - 1].ports.is_udp_blocked); }},
+    {"ports", "close_tcp", "true or false", "Drop TCP connections to these members. They can still connect to others.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, s.ports[i - 1].ports.is_tcp_closed); }},
+    {"ports", "datagram_max", "a number", "Drop longer datagrams from and to these members, as a small MTU does.",
+     [](Scenario& s, unsigned i, V v) { return number(v, 64, 65'507, s.ports[i - 1].ports.datagram_max); }},
+};
+
 constexpr ScenarioKey kActionKeys[] = {
     {"action", "do", "a word",
      "\"crash\", \"restart\", \"leave\", \"pause\" (the process stands still), \"block\" (messages wait, timers run "
      "on), \"join\", \"churn\", \"cut\", \"flip-flop\", \"degrade\", \"mend\", \"skew\", \"event\", \"rotate\", "
-     "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call) or \"disk\" "
-     "(a disk fails).",
+     "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call), \"disk\" "
+     "(a disk fails), \"roam\" (a new address), \"renumber\" (a new address of the member's router), \"close\" (ports "
+     "close) or \"reach\" (measures reached_s).",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",
      [](Scenario& s, unsigned i, V v) { return read_duration(v, kNoTime, kLong, action(s, i).at); }},
@@ -235,10 +276,11 @@ constexpr ScenarioKey kActionKeys[] = {
     {"action", "peers", "members",
      "The other side of a cut, flip-flop or degradation (default: all other members). For a join: the seeds (default: "
      "joins_by honest members that run). For a renewal: the members that pass the new credentials on before their "
-     "owners have them.",
+     "owners have them. For `reach`: the members that ping `who` (default: all others).",
      [](Scenario& s, unsigned i, V v) { return read_picks(v, action(s, i).peers); }},
     {"action", "for", "a duration",
-     "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever) or disk fault lasts, or a churned "
+     "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed port lasts, "
+     "or a churned "
      "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never). "
      "For an event: its TTL (default: 60 s; at most 1 h).",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
@@ -273,6 +315,14 @@ constexpr ScenarioKey kActionKeys[] = {
      "The fault of a disk: \"fail\" (each write returns an error) or \"lose\" (a crash loses the writes that the node "
      "did not wait for).",
      [](Scenario& s, unsigned i, V v) { return word(v, kDiskFaults, action(s, i).disk); }},
+    {"action", "nat", "a word",
+     "Where `roam` leads: behind a new router of a kind as in [[nat]], except \"mixed\", or with \"none\" to a public "
+     "address (default: a new address in the same network).",
+     [](Scenario& s, unsigned i, V v) { return roams_to(v, action(s, i)); }},
+    {"action", "block_udp", "true or false", "`close` drops all datagrams from and to `who`.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).ports.is_udp_blocked); }},
+    {"action", "close_tcp", "true or false", "`close` drops new TCP connections to `who`.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).ports.is_tcp_closed); }},
 };
 
 constexpr ScenarioKey kAdversaryKeys[] = {
@@ -315,6 +365,8 @@ std::vector<ScenarioKey> all_keys() {
   add(profile_keys<network>("network"));
   add(kZones);
   add(profile_keys<zone_link>("zone_link"));
+  add(kNatKeys);
+  add(kPortsKeys);
   add(kActionKeys);
   add(profile_keys<degraded>("action"));
   add(kAdversaryKeys);
@@ -325,6 +377,9 @@ std::vector<ScenarioKey> all_keys() {
 }  // namespace
 
 const char* to_string(Protocol protocol) noexcept { return kProtocols[static_cast<std::size_t>(protocol)].data(); }
+const char* to_string(NatChoice choice) noexcept {
+  return choice == NatChoice::none ? "none" : kNats[static_cast<std::size_t>(choice)].data();
+}
 const char* to_string(Action::What what) noexcept { return kActions[static_cast<std::size_t>(what)].data(); }
 
 std::span<const ScenarioKey> scenario_keys() noexcept {
@@ -333,7 +388,7 @@ std::span<const ScenarioKey> scenario_keys() noexcept {
 }
 
 bool is_array_table(std::string_view table) noexcept {
-  return table == "action" || table == "adversary" || table == "zone_link";
+  return table == "action" || table == "adversary" || table == "zone_link" || table == "nat" || table == "ports";
 }
 
 bool is_free_table(std::string_view table) noexcept {
@@ -357,6 +412,8 @@ void ensure_element(Scenario& s, std::string_view table, unsigned element, unsig
   if (table == "action") grow(s.actions);
   if (table == "adversary") grow(s.adversaries);
   if (table == "zone_link") grow(s.zone_links);
+  if (table == "nat") grow(s.nats);
+  if (table == "ports") grow(s.ports);
 }
 
 }  // namespace quorumor::sim

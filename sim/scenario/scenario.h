@@ -7,6 +7,7 @@
 #include "membership/parts/config.h"
 #include "sim/disk/disk.h"
 #include "sim/net/network_model.h"
+#include "sim/net/router.h"
 
 #include <string>
 #include <vector>
@@ -32,14 +33,15 @@ struct Lifeguard {
 
 // A choice of members, resolved when it is used, among the members that exist then.
 //   "all"  "none"  "n3"  "n1..n5, n9"  "25%"  "7 random"  "4 observers of n3" (the best-ranked under the newest epoch)
+//   "3 relays of n3" (those that it names then)
 // Shares and numbers draw among the eligible members (run/casting.h).
 struct Picks {
-  enum class Kind : std::uint8_t { none, all, listed, share, number, observers };
+  enum class Kind : std::uint8_t { none, all, listed, share, number, observers, relays };
   Kind kind = Kind::none;
   std::vector<std::pair<std::size_t, std::size_t>> ranges;  // listed: first and last
   std::uint32_t ppm = 0;                                    // share
-  std::size_t count = 0;                                    // number, observers
-  std::size_t subject = 0;                                  // observers
+  std::size_t count = 0;                                    // number, observers, relays
+  std::size_t subject = 0;                                  // observers, relays
   std::string text;                                         // as it was written
 };
 
@@ -78,6 +80,34 @@ struct ZoneLink {
   LinkProfile profile;
 };
 
+// A kind of router as a scenario names it. The first five are NatKind's.
+enum class NatChoice : std::uint8_t {
+  one_to_one,
+  address_filtered,
+  port_filtered,
+  symmetric,
+  firewall,
+  mixed,  // the four kinds of NAT in turn
+  none    // a public address
+};
+const char* to_string(NatChoice choice) noexcept;
+
+// Members behind routers, from their first start on (run/placement.h).
+struct NatPart {
+  Picks who;
+  NatChoice kind = NatChoice::port_filtered;
+  std::size_t members_per_router = 1;
+  Duration mapping_timeout = RouterSpec{}.mapping_timeout;
+  unsigned line = 0;
+};
+
+// Members with closed ports or a small MTU, from their first start on.
+struct PortsPart {
+  Picks who;
+  Ports ports;
+  unsigned line = 0;
+};
+
 struct Action {
   enum class What : std::uint8_t {
     crash,    // without a leave; the disk stays
@@ -90,7 +120,7 @@ struct Action {
     cut,        // between `who` and `peers` (default: all others), for `lasts` or to the end; one_way: from `who`
     flip_flop,  // the same links, open and shut by turns
     degrade,    // links between `who` and `peers` get `profile`; one_way: from `who` only
-    mend,       // undoes every cut, flip-flop and degradation
+    mend,       // undoes every cut, flip-flop, degradation and `close`
     skew,       // wall clocks of `who`, by `offset`
     event,      // each of `who` broadcasts one user event
     rotate,     // a keymaster begins the next epoch
@@ -99,7 +129,11 @@ struct Action {
     renew,      // the authority issues them newer credentials; `peers` hand these out first, if given: then the
                 // operator of each installs its own `lasts` later, or never
     fall,       // crashes in the middle of a call: its remaining outputs do not happen; starts again after `lasts`
-    disk        // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
+    disk,       // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
+    roam,       // `who` get new addresses: behind new routers of kind `nat`, or else where they are
+    renumber,   // the routers of `who` get new public addresses
+    close,      // `ports` of `who` close, for `lasts` or to the end
+    reach       // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
   };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
@@ -116,7 +150,9 @@ struct Action {
   LinkProfile profile;    // degrade
   Fall fall;              // fall; its `outputs` is drawn
   Disk::Fault disk = Disk::Fault::none;
-  unsigned line = 0;  // in the file, for messages
+  std::optional<NatChoice> nat;  // roam
+  Ports ports;                   // close
+  unsigned line = 0;             // in the file, for messages
 };
 const char* to_string(Action::What what) noexcept;
 
@@ -158,6 +194,8 @@ struct Scenario {
   ClusterPart cluster;
   LinkProfile network;  // everywhere
   std::vector<ZoneLink> zone_links;
+  std::vector<NatPart> nats;
+  std::vector<PortsPart> ports;
   std::vector<Action> actions;
   std::vector<AdversaryPart> adversaries;
   CheckPart check;

@@ -22,8 +22,12 @@ std::size_t members_of(const Scenario& s) {
   return out;
 }
 
+bool is_relative(const Picks& picks) {
+  return picks.kind == Picks::Kind::observers || picks.kind == Picks::Kind::relays;
+}
+
 void check_picks(const Picks& picks, std::size_t members, const std::string& where, Problems& out) {
-  std::size_t greatest = picks.kind == Picks::Kind::observers ? picks.subject : 0;
+  std::size_t greatest = is_relative(picks) ? picks.subject : 0;
   for (const auto& [first, last] : picks.ranges) greatest = std::max(greatest, last);
   if (greatest >= members) {
     out.push_back(where + ": there is no n" + std::to_string(greatest) + "; members are n0 to n" +
@@ -48,10 +52,10 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   }
   check_picks(a.who, members, where, out);
   check_picks(a.peers, members, where, out);
-  if (!takes_links(a.what) &&
-      ((a.peers.kind != Picks::Kind::none && a.what != What::join && a.what != What::renew) || a.one_way)) {
-    out.push_back(where +
-                  ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join and renew");
+  const bool takes_peers = a.what == What::join || a.what == What::renew || a.what == What::reach;
+  if (!takes_links(a.what) && ((a.peers.kind != Picks::Kind::none && !takes_peers) || a.one_way)) {
+    out.push_back(
+        where + ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew and reach");
   }
   const bool halts = a.what == What::pause || a.what == What::block;
   if ((halts || a.what == What::churn) && !a.lasts) out.push_back(where + ": `for` is missing");
@@ -66,6 +70,14 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   if (a.what != What::fall && !(a.fall == Fall{})) out.push_back(where + ": `during` and `where` belong to fall");
   if (a.fall.during == Fall::During::call && a.fall.where != Fall::Where::before) {
     out.push_back(where + ": `where` needs `during`: \"write\" or \"urgent-write\"");
+  }
+  if (a.what != What::roam && a.nat) out.push_back(where + ": `nat` belongs to roam");
+  if ((a.what == What::close) == (a.ports == Ports{})) {
+    out.push_back(where + (a.what == What::close ? ": give block_udp = true or close_tcp = true"
+                                                 : ": `block_udp` and `close_tcp` belong to close, or to [[ports]]"));
+  }
+  if (a.lasts && (a.what == What::roam || a.what == What::renumber || a.what == What::reach)) {
+    out.push_back(where + ": it does not end, so remove `for`");
   }
   if (a.what == What::skew && !a.offset) out.push_back(where + ": `offset` is missing");
   if (a.what == What::degrade && a.profile == LinkProfile{}) {
@@ -88,6 +100,41 @@ void check_profile(const LinkProfile& p, const std::string& where, Problems& out
                   duration_text(p.latency->most));
   }
   if (p.reorder_ppm.value_or(0) != 0 && !p.reorder_delay) out.push_back(where + ": reorder needs reorder_delay");
+}
+
+// Members are placed before they run, so they have neither observers nor relays yet.
+void check_placed(const Scenario& s, const Picks& who, const std::string& where, Problems& out) {
+  if (who.text.empty() && who.kind == Picks::Kind::none) out.push_back(where + ": `who` is missing");
+  if (is_relative(who)) out.push_back(where + ": \"" + who.text + "\" is not known at the start; name the members");
+  check_picks(who, members_of(s), where, out);
+  if (s.cluster.protocol == Protocol::heartbeat) out.push_back(where + ": protocol \"heartbeat\" does not support it");
+}
+
+bool names_first(const Picks& who) {
+  const auto is_first = [](const auto& range) { return range.first == 0; };
+  return who.kind == Picks::Kind::all || std::any_of(who.ranges.begin(), who.ranges.end(), is_first);
+}
+
+void check_networks(const Scenario& s, Problems& out) {
+  const std::string seed = ": the others join by n0, so it must accept TCP; leave n0 out of `who`";
+  std::uint64_t ppm = 0;
+  for (const NatPart& nat : s.nats) {
+    const std::string where = line_of("nat", nat.line);
+    check_placed(s, nat.who, where, out);
+    const bool is_one_network = nat.who.kind == Picks::Kind::all && nat.members_per_router >= members_of(s);
+    if (names_first(nat.who) && nat.kind != NatChoice::one_to_one && !is_one_network) out.push_back(where + seed);
+    if (nat.who.kind == Picks::Kind::share) ppm += nat.who.ppm;
+  }
+  if (!s.nats.empty() && s.cluster.parameters.features == initial_features(1)) {
+    out.push_back("[[nat]] needs protocol 2; set wire_protocol = 2 in [cluster]");
+  }
+  if (ppm > kAllPpm) out.push_back("the shares of all [[nat]] add up to more than 100%");
+  for (const PortsPart& part : s.ports) {
+    const std::string where = line_of("ports", part.line);
+    check_placed(s, part.who, where, out);
+    if (part.ports == Ports{}) out.push_back(where + ": give block_udp = true, close_tcp = true or datagram_max");
+    if (names_first(part.who) && part.ports.is_tcp_closed) out.push_back(where + seed);
+  }
 }
 
 // Shares of liars cannot exceed one whole.
@@ -136,6 +183,7 @@ Problems find_problems(const Scenario& s) {
     check_action(s, a, out);
     check_profile(a.profile, line_of("action", a.line), out);
   }
+  check_networks(s, out);
   check_adversaries(s, out);
   return out;
 }

@@ -7,6 +7,7 @@
 #include "sim/scenario/keys.h"
 
 #include <algorithm>
+#include <map>
 
 namespace quorumor::sim {
 namespace {
@@ -154,11 +155,11 @@ Given given_by(const Override& o) {
 }
 
 void apply_all(const std::vector<Given>& all, Scenario& scenario, Problems& problems) {
-  unsigned actions = 0, adversaries = 0, links = 0;  // of the file: an override makes none
+  std::map<std::string, unsigned> elements;  // of each table in the file: an override makes none
   for (const Given& given : all) {
     const TomlEntry& e = given.entry;
     std::string wrong = misplaced(e);
-    unsigned& known = e.table == "action" ? actions : e.table == "adversary" ? adversaries : links;
+    unsigned& known = elements[e.table];
     if (wrong.empty() && e.element != 0 && given.place.compare(0, 5, "--set") == 0 && e.element > known) {
       wrong = "there is no [[" + e.table + "]] number " + std::to_string(e.element) + " in the file";
     }

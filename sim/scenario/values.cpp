@@ -59,7 +59,7 @@ bool parse_list(const std::string& text, Picks& out) {
   return true;
 }
 
-// "7 random", "4 observers of n3"
+// "7 random", "4 observers of n3", "3 relays of n3"
 bool parse_counted(const std::string& text, Picks& out) {
   const std::size_t space = text.find(' ');
   std::uint64_t count = 0;
@@ -72,6 +72,10 @@ bool parse_counted(const std::string& text, Picks& out) {
   if (rest == "random") {
     out.kind = Picks::Kind::number;
     return true;
+  }
+  if (constexpr std::string_view kRelays = "relays of "; rest.starts_with(kRelays)) {
+    out.kind = Picks::Kind::relays;
+    return parse_member(rest.substr(kRelays.size()), out.subject);
   }
   if (rest.compare(0, kObservers.size(), kObservers) != 0) return false;
   out.kind = Picks::Kind::observers;

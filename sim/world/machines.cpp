@@ -29,7 +29,6 @@ Endpoint World::next_address(std::optional<std::uint32_t> zone) {
 World::Index World::make(NodeSpec spec, const Node* twin_of) {
   auto node = std::make_unique<Node>();
   const auto n = nodes_.size();
-  node->endpoint = spec.replaces ? nodes_[*spec.replaces]->endpoint : next_address(spec.zone);
   network_.set_zone(n, spec.zone.value_or(0));
   const SigningKey identity = SigningKey::generate(rng_);
   node->identity_seed = identity.seed();
@@ -53,9 +52,13 @@ World::Index World::make(NodeSpec spec, const Node* twin_of) {
     node->credential = twin_of->credential;
   }
   node->spec = std::move(spec);
-  by_endpoint_.insert_or_assign(node->endpoint, n);
   views_.add(node->credential.credential.id);
-  nodes_.push_back(std::move(node));
+  const NodeSpec& given = nodes_.emplace_back(std::move(node))->spec;
+  if (given.replaces) {
+    take_place(n, *given.replaces);
+  } else {
+    attach(n, given.router, given.zone);
+  }
   return n;
 }
 

@@ -47,10 +47,8 @@ void World::remove_meddler(Index node, std::uint64_t meddler) { nodes_[node]->me
 void World::move(Index index, std::uint32_t zone) {
   Node& node = *nodes_[index];
   QUORUMOR_ASSERT(!node.core);
-  by_endpoint_.erase(node.endpoint);
-  node.endpoint = next_address(zone);
-  by_endpoint_.emplace(node.endpoint, index);
-  network_.set_zone(index, zone);
+  detach(index);
+  attach(index, std::nullopt, zone);
 }
 
 World::PathId World::set_path(std::function<PathEffect(Index from, Index to, Bytes datagram)> path) {
@@ -64,7 +62,7 @@ World::Index World::node_at(const Endpoint& endpoint) const {
 }
 
 std::optional<World::Index> World::find(const Endpoint& endpoint) const {
-  const Index at = node_at(endpoint);
+  const Index at = destination(kNobody, endpoint);
   return at == kNobody ? std::nullopt : std::optional{at};
 }
 
@@ -80,9 +78,12 @@ void World::transmit(Index node, const Transmit& t) {
   if (t.datagram.size() > limits::kDatagram) ++oversized_;
   mix(static_cast<std::uint64_t>(now_.time_since_epoch().count()));
   mix(load_le<std::uint64_t>(t.datagram.data() + t.datagram.size() - 8));
-  if (capturing_) captured_.push_back({now_, nodes_[node]->endpoint, t.to, to_vector(t.datagram)});
+  const Index to = destination(node, t.to);
+  const auto source = is_routed_ ? leave_network(node, to, t) : nodes_[node]->endpoint;
+  sent_from_ = source.value_or(nodes_[node]->endpoint);
+  if (capturing_) captured_.push_back({now_, sent_from_, t.to, to_vector(t.datagram)});
   if (tap_) tap_(node, t);
-  const Index to = node_at(t.to);
+  if (!source) return;
   Duration delay{};
   bool dropped = false;
   for (const auto& [id, path] : paths_) {
@@ -94,7 +95,8 @@ void World::transmit(Index node, const Transmit& t) {
   for (const Duration after : network_.datagram(now_, node, to, t.datagram.size(), rng_)) {
     const Slot slot = new_slot(to);
     Happening& h = *slots_[slot];
-    h.from = nodes_[node]->endpoint;
+    h.from = *source;
+    h.to = t.to;
     h.sender = node;
     h.data.assign(t.datagram.begin(), t.datagram.end());
     schedule(slot, now_ + delay + after);

@@ -27,6 +27,7 @@ struct NodeSpec {
   std::uint32_t members_told = 0;       // by the authority, at not_before, in its bundle; 0: nothing
   std::vector<Endpoint> advertise;      // what it claims instead of its own address, by mistake or as a lie
   std::optional<std::size_t> replaces;  // a machine that is gone, whose address it takes
+  std::optional<std::size_t> router;    // that it is behind (World::add_router); the zone is then the router's
   Config config;
   EventRules event_rules;
 };

@@ -4,6 +4,7 @@
 #include "sim/world/world_parts.h"
 
 #include <algorithm>
+#include <set>
 
 namespace quorumor::sim {
 namespace {
@@ -25,7 +26,10 @@ void World::Streams::tell(const Key& key, Kind kind, Bytes data, Duration after)
 void World::Streams::carry_out(Index node, const StreamRequest& r) {
   const Key key{node, r.id};
   switch (r.action) {
-    case StreamRequest::Action::dial: return dial(key, w.nodes_[node]->endpoint, w.node_at(r.to));
+    case StreamRequest::Action::dial: {
+      const Index to = w.destination(node, r.to);
+      return dial(key, w.stream_source(node, to), to, w.is_dial_dropped(node, r.to));
+    }
     case StreamRequest::Action::send:
       if (const auto held = places.find(node); r.authenticated && held != places.end()) held->second.proven(r.id);
       return send(key, r.bytes);
@@ -35,15 +39,17 @@ void World::Streams::carry_out(Index node, const StreamRequest& r) {
 
 // --- connecting ----------------------------------------------------------------------------------------------------
 
-void World::Streams::dial(const Key& key, const Endpoint& from, Index to) {
+void World::Streams::dial(const Key& key, const Endpoint& from, Index to, bool is_dropped) {
   const bool is_reachable = w.network_.is_reachable(key.first, to) && w.network_.is_reachable(to, key.first);
-  if (to == kNobody || !is_reachable) return tell(key, Kind::closed, {}, 2 * w.network_.latency_most());
-  dials[key] = {from, to, ++next_inbound, 0, false};
+  if (!is_dropped && (to == kNobody || !is_reachable))
+    return tell(key, Kind::closed, {}, 2 * w.network_.latency_most());
+  dials[key] = {from, to, ++next_inbound, 0, false, is_dropped};
   try_dial(key);
 }
 
 void World::Streams::try_dial(const Key& key) {
   Dial& dial = dials.at(key);
+  if (dial.is_dropped) return retry_dial(key, dial);
   const Node& target = *w.nodes_[dial.to];
   dial.waits = target.blocked;
   if (dial.waits) return;
@@ -60,6 +66,11 @@ void World::Streams::try_dial(const Key& key) {
     dials.erase(key);
     return target.core ? connect(key, done, *total) : tell(key, Kind::closed, {}, *total);
   }
+  retry_dial(key, dial);
+}
+
+void World::Streams::retry_dial(const Key& key, Dial& dial) {
+  dial.waits = false;
   if (dial.tries == kRetransmissionsMax) {
     dials.erase(key);
     return tell(key, Kind::closed, {}, Duration{});
@@ -124,7 +135,7 @@ void World::Streams::connect(const Key& key, const Dial& dial, Duration after) {
     h.is_stream = true;
     h.stream = client ? key.second : inbound.second;
     h.kind = Kind::connected;
-    h.from = client ? w.nodes_[dial.to]->endpoint : dial.from;
+    h.from = client ? w.endpoint_for(key.first, dial.to) : dial.from;
     h.exporter = exporter;
     h.data.clear();
     w.schedule(slot, w.now_ + after);
@@ -167,6 +178,7 @@ void World::Streams::push(const Key& key, End& end, Piece piece) {
 
 // False: the link is shut. True: it is on its way; if it was the last one, `end` is gone.
 bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
+  if (end.is_severed) return false;
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
   end.in_order = std::max(end.in_order, w.now_ + *after);
@@ -210,18 +222,29 @@ void World::Streams::erase_both(const Key& key) {
   forget(other);
 }
 
+void World::Streams::sever(Index node, bool keeps_local) {
+  const auto is_lost = [&](Index a, Index b) {
+    return (a == node || b == node) && !(keeps_local && w.is_neighbor(a, b));
+  };
+  for (auto& [key, end] : ends) end.is_severed = end.is_severed || is_lost(key.first, end.other.first);
+  for (auto& [key, dial] : dials) dial.is_dropped = dial.is_dropped || is_lost(key.first, dial.to);
+}
+
 // --- the end of a process ------------------------------------------------------------------------------------------
 
 void World::Streams::reset(Index node) {
   std::vector<std::pair<std::uint64_t, Key>> others;
+  std::set<Key> unaware;
   for (auto at = ends.lower_bound({node, 0}); at != ends.end() && at->first.first == node; at = ends.erase(at)) {
     others.emplace_back(at->second.order, at->second.other);
+    if (at->second.is_severed) unaware.insert(at->second.other);
   }
   places.erase(node);
   dials.erase(dials.lower_bound({node, 0}), dials.lower_bound({node + 1, 0}));
   std::sort(others.begin(), others.end());
   for (const auto& [order, other] : others) {
     forget(other);
+    if (unaware.contains(other)) continue;
     const Duration after = w.network_.latency(node, other.first, w.rng_);
     if (w.network_.is_open(w.now_, node, other.first)) tell(other, Kind::closed, {}, after);
   }
@@ -232,7 +255,7 @@ void World::Streams::reset(Index node) {
 StreamId World::open_stream(Index to, const Endpoint& from, std::function<void(const StreamEvent&)> heard) {
   const StreamId id = streams_->next_outsider++;
   streams_->outsiders[id] = std::move(heard);
-  streams_->dial({kNobody, id}, from, to);
+  streams_->dial({kNobody, id}, from, to, to != kNobody && !accepts_dial(kNobody, to));
   return id;
 }
 

@@ -41,23 +41,29 @@ struct World::Streams {
     std::size_t held_bytes = 0;
     unsigned tries = 0;
     bool owes_drained = false;
+    bool is_severed = false;  // an address of the connection is lost
   };
   struct Dial {
     Endpoint from;
     Index to;
     std::uint64_t order;
     unsigned tries = 0;
-    bool waits = false;  // for the end of a block
+    bool waits = false;       // for the end of a block
+    bool is_dropped = false;  // by a router or a closed port; `to` may be kNobody
   };
 
   explicit Streams(World& world) : w(world) {}
   void carry_out(Index node, const StreamRequest& r);
   void reset(Index node);   // its process is gone: connected peers are told at once
   void accept(Index node);  // its block has ended: pending dials to it connect
+  // The machine has lost its address: its streams and dials fall silent, except those within its own network if
+  // `keeps_local`.
+  void sever(Index node, bool keeps_local);
   void tell_outsider(Slot slot);
 
-  void dial(const Key& key, const Endpoint& from, Index to);
+  void dial(const Key& key, const Endpoint& from, Index to, bool is_dropped);
   void try_dial(const Key& key);
+  void retry_dial(const Key& key, Dial& dial);
   void connect(const Key& key, const Dial& dial, Duration after);
   bool admit(const Key& inbound, const Endpoint& from);
   void forget(const Key& key);  // an end is gone

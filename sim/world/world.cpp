@@ -83,7 +83,7 @@ void World::start(Index index, bool bootstrap) {
   QUORUMOR_ASSERT(is_stored);
   read_disk(node, options);
   options.advertise = node.spec.advertise.empty() ? std::vector{node.endpoint} : node.spec.advertise;
-  for (const Index seed : node.spec.seeds) options.seeds.push_back(nodes_[seed]->endpoint);
+  for (const Index seed : node.spec.seeds) options.seeds.push_back(endpoint_for(index, seed));
   options.event_rules = node.spec.event_rules;
   options.software = {"simulated", reserved_kinds_};
   rng_.fill(options.entropy);
@@ -113,7 +113,7 @@ void World::crash(Index index) {
   node.held.clear();
   node.outbox.clear();
   node.held_datagrams = node.outbox_datagrams = 0;
-  node.paused = node.blocked = node.fallen = false;
+  node.paused = node.blocked = node.fallen = node.owes_addresses = false;
   node.fall.reset();
   node.owed = {};
   node.disk.crash();
@@ -166,6 +166,7 @@ void World::set_pause(Index index, bool paused) {
   node.paused = paused;
   if (paused) return;
   look_at_clock(index);
+  tell_addresses(index);
   let_go(index);
   node.due.reset();
   if (node.core) note_deadline(index);
@@ -224,6 +225,7 @@ World::Slot World::new_slot(Index node) {
   h.boot = node == kNobody ? 0 : nodes_[node]->boot;
   h.is_stream = false;
   h.sender = kNobody;
+  h.to = {};
   h.call = nullptr;
   return slot;
 }
@@ -246,6 +248,8 @@ void World::happen(Slot slot) {
   if (h.node == kNobody) return streams_->tell_outsider(slot);
   Node& node = *nodes_[h.node];
   if (!node.core || node.boot != h.boot) return free_.push_back(slot);
+  if (is_routed_ && h.to != Endpoint{} && !enters_network(h)) return free_.push_back(slot);
+  h.to = {};
   if (node.paused || node.blocked) {
     if (!h.is_stream && ++node.held_datagrams > kSocketBuffer) {
       ++socket_overflows_;
@@ -260,6 +264,7 @@ void World::happen(Slot slot) {
     event.peer = h.from;
     event.exporter = h.exporter;
     event.data = h.data;
+    if (stream_tap_) stream_tap_(h.node, event);
     carry_out(h.node, node.core->on_stream(now_, h.stream, event));
   } else {
     handed_from_ = h.from;

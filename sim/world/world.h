@@ -13,6 +13,7 @@
 #include "node/core/core.h"
 #include "sim/disk/disk.h"
 #include "sim/net/network_model.h"
+#include "sim/net/router.h"
 #include "sim/world/node_spec.h"
 #include "sim/world/views.h"
 
@@ -20,6 +21,7 @@
 #include <map>
 #include <memory>
 #include <queue>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -118,6 +120,30 @@ class World {
   std::uint64_t add_meddler(Index node, Meddler meddler);
   void remove_meddler(Index node, std::uint64_t meddler);  // not from within it
 
+  // --- routers, roaming and closed ports (routing.cpp) ---
+  // A machine gets behind a router by NodeSpec::router or by `roam`. Its `endpoint` is then its own, private address.
+  using RouterId = std::size_t;
+  RouterId add_router(const RouterSpec& spec);
+  const RouterSpec& router(RouterId router) const;
+  std::optional<RouterId> router_of(Index node) const;
+  // The router gets a new public address, and loses its mappings and streams. No core is told, except behind a
+  // firewall, where the machines' own addresses change.
+  void renumber(RouterId router);
+  // The machine gets a new address behind `router`, or a public one in `zone`. A running core is told.
+  void roam(Index node, std::optional<RouterId> router = std::nullopt,
+            std::optional<std::uint32_t> zone = std::nullopt);
+  std::optional<Instant> readdressed_at(Index node) const;  // the last change of its own or its router's address
+  void set_ports(Index node, const Ports& ports);           // not a fault: NetworkModel::mend_all keeps it
+  const Ports& ports(Index node) const;
+  bool is_routed() const noexcept { return is_routed_; }  // routers, roaming or closed ports have been used
+  bool is_neighbor(Index a, Index b) const;               // both are behind the same router
+  bool is_filtered(Index node) const;                     // its router drops what the machine has not asked for
+  bool accepts_dial(Index from, Index to) const;
+  const Endpoint& public_endpoint(Index node) const;         // its own address or its router's, with the bound port
+  const Endpoint& endpoint_for(Index from, Index to) const;  // what an operator of `from` gives as the address of `to`
+  // The machine that a datagram of `from` is addressed to, whether or not a filter admits it; kNobody if none.
+  Index destination(Index from, const Endpoint& to) const;
+
   // --- attackers on the path, and outsiders ---
   // Called for each datagram that is sent (`to` may be kNobody), after the tap and before the network's own faults. All
   // that are set are called, in that order; delays add up. None of them may set or remove one.
@@ -125,7 +151,7 @@ class World {
   PathId set_path(std::function<PathEffect(Index from, Index to, Bytes datagram)> path);
   void remove_path(PathId path) { paths_.erase(path); }
   bool has_paths() const noexcept { return !paths_.empty(); }
-  // Delivers a made-up datagram, or a captured one again.
+  // Delivers a made-up datagram, or a captured one again. No router or closed port stops it.
   void inject(Index to, const Endpoint& from, Bytes datagram);
   // Opens a stream as an outsider, from an address of its own: TLS accepts anybody, as the daemon's does. `heard` gets
   // what a core would (connected, data, closed); it may feed and close the stream. Feed the stream once it is
@@ -143,12 +169,15 @@ class World {
 
   // Called for each datagram that is sent, even if it is lost.
   void set_tap(std::function<void(Index from, const Transmit&)> tap) { tap_ = std::move(tap); }
+  const Endpoint& sent_from() const noexcept { return sent_from_; }  // the source of the last, after translation
   // Called for each datagram that a core is handed: before the core has it, and after the core's answers to it have
   // been tapped. `from` is the real sender, kNobody if it was injected.
   using Handed = std::function<void(Index from, Index to, Bytes)>;
   void set_delivery(Handed before) { delivery_ = std::move(before); }
   void set_delivered(Handed after) { delivered_ = std::move(after); }
   const Endpoint& handed_from() const noexcept { return handed_from_; }  // the source of the last, true or forged
+  // Called for each event of a stream, before the core has it.
+  void set_stream_tap(std::function<void(Index to, const StreamEvent&)> tap) { stream_tap_ = std::move(tap); }
 
   // --- time ---
   Instant now() const noexcept { return now_; }
@@ -176,6 +205,7 @@ class World {
  private:
   struct Node;
   struct Happening;
+  struct Site;
   struct Streams;
   struct Waiting;
   using Slot = std::uint32_t;
@@ -192,6 +222,17 @@ class World {
   };
   Index make(NodeSpec spec, const Node* twin_of);
   Endpoint next_address(std::optional<std::uint32_t> zone);
+  void number_router(RouterId router);
+  void attach(Index node, std::optional<RouterId> router, std::optional<std::uint32_t> zone);
+  void attach_outside(Index node, std::optional<std::uint32_t> zone);
+  void take_place(Index node, Index gone);
+  void detach(Index node);
+  void tell_addresses(Index node);
+  bool passes_ports(Index node, std::size_t size) const;
+  std::optional<Endpoint> leave_network(Index from, Index receiver, const Transmit& t);
+  bool enters_network(const Happening& h) const;
+  bool is_dial_dropped(Index from, const Endpoint& to) const;
+  Endpoint stream_source(Index from, Index to);
   void carry_out(Index node, std::span<const Output> outputs);
   void transmit(Index node, const Transmit& t);
   void send(Index node, const Output& output);
@@ -223,7 +264,11 @@ class World {
   Instant now_;
   std::vector<std::unique_ptr<Node>> nodes_;
   boost::unordered_flat_map<Endpoint, Index, std::hash<Endpoint>> by_endpoint_;  // never iterated
-  std::vector<std::unique_ptr<Happening>> slots_;                                // reused, with their buffers
+  std::vector<std::unique_ptr<Site>> sites_;                                     // by RouterId
+  std::map<Endpoint, RouterId> site_by_address_;                                 // shared addresses, with port 0
+  std::set<Endpoint> abandoned_;
+  bool is_routed_ = false;
+  std::vector<std::unique_ptr<Happening>> slots_;  // reused, with their buffers
   std::vector<Slot> free_;
   std::priority_queue<Due> queue_;
   std::uint64_t next_order_ = 0, next_meddler_ = 0;
@@ -235,8 +280,9 @@ class World {
   std::map<PathId, std::function<PathEffect(Index, Index, Bytes)>> paths_;
   PathId next_path_ = 1;
   std::function<void(Index, const Transmit&)> tap_;
+  std::function<void(Index, const StreamEvent&)> stream_tap_;
   Handed delivery_, delivered_;
-  Endpoint handed_from_;
+  Endpoint handed_from_, sent_from_;
   bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false, reserved_kinds_ = false;
   std::vector<Captured> captured_;
   std::vector<Recorded> events_;

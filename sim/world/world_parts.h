@@ -12,9 +12,23 @@ struct World::Waiting {
   ByteVector bytes;
 };
 
+// A router and the network behind it.
+struct World::Site {
+  explicit Site(const RouterSpec& s) : spec(s), router(s) {}
+  RouterSpec spec;
+  Router router;
+  Endpoint address;                    // if its machines share one
+  std::map<Endpoint, Index> machines;  // by their own addresses
+  std::size_t leases = 0;
+};
+
 struct World::Node {
   NodeSpec spec;
-  Endpoint endpoint;
+  Endpoint endpoint, outside;  // its own address, and its public one
+  std::optional<RouterId> router;
+  Ports ports;
+  std::optional<Instant> readdressed_at;
+  bool owes_addresses = false;  // its core has not been told of its new address
   Secret<32> identity_seed;
   SignedCredential credential;
   std::vector<ByteVector> endorsements;  // of its bundle
@@ -45,6 +59,7 @@ struct World::Happening {
   std::uint64_t boot = 0;
   bool is_stream = false;
   Endpoint from;
+  Endpoint to;             // of a datagram that has yet to pass the receiver's router and ports
   Index sender = kNobody;  // of a datagram
   StreamId stream = 0;
   StreamEvent::Kind kind = StreamEvent::Kind::closed;

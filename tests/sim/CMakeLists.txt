@@ -1,5 +1,6 @@
 quorumor_test(sim SOURCES faults_test.cpp formed_test.cpp liar_test.cpp network_model_test.cpp trace_test.cpp
   world_test.cpp LINKS quorumor_sim_world)
+quorumor_test(sim_nat SOURCES nat_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_falls SOURCES falls_test.cpp LINKS quorumor_sim_world)
 quorumor_test(sim_rounds SOURCES rounds_test.cpp LINKS quorumor_sim_rounds)
 quorumor_test(sim_sampling SOURCES peer_views_test.cpp LINKS quorumor_sim_sampling LABELS slow)
@@ -9,6 +10,7 @@ quorumor_test(sim_adversary MEMO
   SOURCES adversary_test.cpp claims_adversary_test.cpp flood_adversary_test.cpp
     keymaster_adversary_test.cpp lying_seed_test.cpp outsider_test.cpp quiet_adversary_test.cpp
   LINKS quorumor_sim_adversary)
+quorumor_test(sim_networks MEMO SOURCES networks_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_memo SOURCES memo_test.cpp LINKS quorumor_sim_world quorumor_sim_memo LABELS slow)
 
 # The program itself, as people call it. What runs for long under a sanitizer carries the label `release`.
