@@ -1,7 +1,7 @@
 // StreamReader over any bytes, and decode_stream_message over the frames that it cuts. The first input byte picks
 // the cap and the size of the pieces that the stream arrives in. Frames must not depend on the pieces; a message
 // that is accepted must encode again to something that decodes to the same fields. Each frame is also read as a frame
-// of a connection with channels.
+// of a connection with channels. The whole input is also read as the ticket and as an echo of a visit.
 #include "../tests/wire/messages/message_samples.h"
 
 #include "base/codec.h"
@@ -10,6 +10,7 @@
 #include "target.h"
 #include "wire/channel_frame.h"
 #include "wire/first_frame.h"
+#include "wire/visit.h"
 
 using namespace quorumor;
 
@@ -68,6 +69,19 @@ void check_channel_frame(Bytes frame) {
   const ChannelFrame second = decode_channel_frame(Bytes(encoded).subspan(kChannelLengthSize)).value();
   QUORUMOR_ASSERT(second.type == first.value().type && second.channel == first.value().channel);
   QUORUMOR_ASSERT(second.credit == first.value().credit && equal(second.message, first.value().message));
+}
+
+void check_visit(Bytes input) {
+  if (const auto ticket = decode_visit_ticket(input)) {
+    ByteVector encoded;
+    append_visit_ticket(*ticket, encoded);
+    QUORUMOR_ASSERT(decode_visit_ticket(Bytes(encoded).subspan(4)) == ticket);
+  }
+  if (const auto echo = decode_echo(input)) {
+    ByteVector encoded(input.size());
+    encode_echo(*echo, encoded);
+    QUORUMOR_ASSERT(decode_echo(encoded) == echo);
+  }
 }
 
 void check_refusal(Refusal reason) {
@@ -146,6 +160,7 @@ FUZZ_TARGET(stream, mutate_frame) {
   const std::size_t cap = first % 2 == 0 ? limits::kStreamUnauthenticated : limits::kStreamMessage;
   const std::size_t piece = 1 + first / 2;
   const Bytes stream = input.subspan(1);
+  check_visit(stream);
   check_channel_frame(stream);  // of a size that StreamReader does not cut
   QUORUMOR_ASSERT(read_in_pieces(stream, cap, piece) == read_in_pieces(stream, cap, input.size()));
 }

@@ -132,6 +132,7 @@ struct Hello {  # the first frame of each side, sealed: wire/first_frame.h
   wantsAll @6 :Bool;     # this client knows no member but itself: the server tells it every member at once
   features @7 :UInt32;   # that the sender supports (wire/features.h); uses former padding
   channels @8 :Bool;     # channel frames follow the hellos (wire/channel_frame.h); uses former padding
+  visit @9 :Bool;        # the client only tests its network (wire/visit.h); uses former padding
 }
 
 struct Ring {

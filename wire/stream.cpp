@@ -25,6 +25,7 @@ bool read_hello(schema::Hello::Reader from, Hello& to) {
   to.probe = from.getProbe();
   to.wants_all = from.getWantsAll();
   to.channels = from.getChannels();
+  to.visit = from.getVisit();
   const auto endorsements = from.getEndorsements();
   if (endorsements.size() > to.endorsements.capacity()) return false;
   for (const capnp::Data::Reader each : endorsements) {
@@ -148,6 +149,7 @@ void write_hello(const Hello& from, schema::Hello::Builder to) {
   to.setProbe(from.probe);
   to.setWantsAll(from.wants_all);
   to.setChannels(from.channels);
+  to.setVisit(from.visit);
   if (from.endorsements.empty()) return;
   auto endorsements = to.initEndorsements(static_cast<unsigned>(from.endorsements.size()));
   for (unsigned i = 0; i < from.endorsements.size(); ++i) endorsements.set(i, to_data(from.endorsements[i]));

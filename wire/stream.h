@@ -37,6 +37,7 @@ struct Hello {
   boost::container::static_vector<Bytes, kEndorsedMax> endorsements{};
   Features features = 0;  // as stated; see supported_features
   bool channels = false;  // channel frames follow the hellos (channel_frame.h); the server repeats the flag
+  bool visit = false;     // the client only tests its network (visit.h); the server repeats the flag
 };
 struct RingEntryView {
   Bytes announcement;  // content || signature

@@ -4,6 +4,7 @@
 
 #include "seeds.h"
 #include "wire/message_unchecked.h"
+#include "wire/visit.h"
 
 namespace quorumor::fuzz {
 namespace {
@@ -174,6 +175,15 @@ void make_odd_streams(Rng& rng) {
   long_frame[0] = std::byte{0xff};
   store_le<std::uint32_t>(&long_frame[1], 5 * 1024);
   save("stream/long_frame", long_frame);
+
+  ByteVector echo(1 + kEchoLeast);
+  encode_echo({}, MutableBytes(echo).subspan(1));
+  save("stream/echo_request", echo);
+  encode_echo({{}, Endpoint::v4(192, 0, 2, 1, 1)}, MutableBytes(echo).subspan(1));
+  save("stream/echo_reply", echo);
+  ByteVector ticket;
+  append_visit_ticket({{}, kProtocol2, Endpoint::v6({std::byte{0xfd}}, 1)}, ticket);
+  save("stream/visit_ticket", Bytes(ticket).subspan(3));  // the length's last byte is the target's first
 }
 
 void make_refused_streams(Rng& rng) {

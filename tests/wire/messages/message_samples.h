@@ -206,8 +206,8 @@ inline bool same(const StreamMessage& a, const StreamMessage& b) {
                     same_entry) &&
          std::equal(a.ring.chain.begin(), a.ring.chain.end(), b.ring.chain.begin(), b.ring.chain.end(),
                     [](Bytes x, Bytes y) { return equal(x, y); }) &&
-         a.hello.wants_all == b.hello.wants_all && a.hello.channels == b.hello.channels && same(a.tree, b.tree) &&
-         same_rumors(a.rumors, b.rumors);
+         a.hello.wants_all == b.hello.wants_all && a.hello.channels == b.hello.channels &&
+         a.hello.visit == b.hello.visit && same(a.tree, b.tree) && same_rumors(a.rumors, b.rumors);
 }
 
 }  // namespace quorumor::test
