@@ -145,14 +145,19 @@ std::string findings_text(const std::vector<CheckResult>& findings) {
   std::stable_partition(sorted.begin(), sorted.end(), [](const CheckResult& f) { return !f.is_well; });
   std::string out;
   for (const CheckResult& f : sorted) {
-    out += std::string(f.is_well ? "ok      " : "FAILED  ") + padded(f.subject, 12) + printable(f.text) + "\n";
+    const char* const verdict = f.is_warning ? "warning " : "ok      ";
+    out += (f.is_well ? verdict : "FAILED  ") + padded(f.subject, 12) + printable(f.text) + "\n";
   }
   return out;
 }
 
 json::object findings_json(const std::vector<CheckResult>& findings) {
   json::array list;
-  for (const CheckResult& f : findings) list.push_back({{"subject", f.subject}, {"ok", f.is_well}, {"text", f.text}});
+  for (const CheckResult& f : findings) {
+    json::object finding{{"subject", f.subject}, {"ok", f.is_well}, {"text", f.text}};
+    if (f.is_warning) finding["warning"] = true;
+    list.push_back(std::move(finding));
+  }
   json::object out;
   out["ok"] = is_all_well(findings);
   out["findings"] = std::move(list);

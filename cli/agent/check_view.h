@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumor {
@@ -25,6 +26,11 @@ struct CheckResult {
   std::string subject;  // "quorum"
   bool is_well = false;
   std::string text;
+  bool is_warning = false;  // well, but the operator should read it
+
+  static CheckResult warning(std::string subject, std::string text) {
+    return {std::move(subject), true, std::move(text), true};
+  }
 };
 
 // `disk_free`: bytes, empty if unknown.

@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/check_view.h"
+#include "cli/agent/seed_visit.h"
 #include "cli/agent/settings_report.h"
 #include "cli/client/embedded_node.h"
 #include "cli/common/answer.h"
@@ -10,23 +11,20 @@
 #include "cli/common/path_option.h"
 #include "cli/common/table.h"
 #include "node/io/clock.h"
-#include "node/io/dns/name_lookup.h"
-#include "node/io/store/host_port.h"
+#include "node/io/runtime/boot.h"
 #include "node/io/store/state_directory.h"
 #include "node/io/udp/binding.h"
-
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <sys/resource.h>
 #include <sys/timex.h>
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 
 namespace quorumor {
 namespace {
 
-constexpr std::chrono::seconds kSeedPatience{3};
 constexpr rlim_t kFilesNeeded = 256;
 
 struct DoctorOptions {
@@ -82,53 +80,104 @@ CheckResult look_at_limits() {
               (is_enough ? "" : "; raise it with ulimit -n (systemd: LimitNOFILE=)")};
 }
 
-CheckResult look_at_port(const AgentSettings& settings) {
-  boost::asio::io_context loop;
+// The agent's own sockets if its port is free. Otherwise any port will do for the echoes.
+struct OwnSockets {
+  std::vector<std::shared_ptr<UdpSocket>> udp;
+  std::vector<Endpoint> bound;  // empty if the port is not free
+};
+
+CheckResult look_at_port(boost::asio::io_context& loop, const AgentSettings& settings, OwnSockets& out) {
   const auto bound = bind_all(loop, settings.bind);
-  if (!bound) return {"port", false, bound.error().message};
+  if (!bound) {
+    for (const Endpoint& any : {Endpoint::v4(0, 0, 0, 0, 0), Endpoint::v6({}, 0)}) {
+      auto socket = std::make_shared<UdpSocket>(loop);
+      if (!socket->open(any)) out.udp.push_back(std::move(socket));
+    }
+    return {"port", false, bound.error().message};
+  }
   std::string where;
-  for (const Binding& binding : bound.value()) where += (where.empty() ? "" : ", ") + binding.at.to_string();
+  for (const Binding& binding : bound.value()) {
+    where += (where.empty() ? "" : ", ") + binding.at.to_string();
+    out.udp.push_back(binding.udp);
+    out.bound.push_back(binding.at);
+  }
   return {"port", true, where + " is free, for UDP and TCP"};
 }
 
-Fallible<Endpoint> first_address(const HostPort& name) {
-  if (is_numeric(name)) {
-    BOOST_OUTCOME_TRY(const auto found, resolve(name));
-    return found.front();
-  }
-  boost::asio::io_context loop;
-  NameLookup lookup(loop);
-  NameLookup::Answer answer = fail("cannot resolve '" + name.host + "': no answer in time");
-  lookup.ask(name, [&](const NameLookup::Answer& given) {
-    answer = given;
-    loop.stop();
-  });
-  loop.run();
-  if (!answer) return answer.error();
-  return answer.value().front();
+// Empty if the directory has no credential, which another finding reports.
+Fallible<std::optional<VisitIdentity>> load_identity(const AgentSettings& settings) {
+  auto directory = StateDirectory::open(settings.dir);
+  if (!directory) return std::optional<VisitIdentity>{};
+  auto bundle = directory.value().bundle();
+  if (!bundle || !bundle.value()) return std::optional<VisitIdentity>{};
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({settings.passphrase_file, settings.passphrase_credential}));
+  BOOST_OUTCOME_TRYV(directory.value().unlock(passphrase));
+  BOOST_OUTCOME_TRY(SigningKey key, directory.value().identity());
+  return std::optional(VisitIdentity{std::move(*bundle.value()), std::move(key)});
 }
 
-// One TCP connection. UDP cannot be tried from outside a cluster: members answer nobody whom they do not know.
-CheckResult look_at_seed(const std::string& text) {
-  const std::string subject = "seed";
-  const auto name = parse_host_port(text, "--join");
-  if (!name) return {subject, false, name.error().message};
-  const auto found = first_address(name.value());
-  if (!found) return {subject, false, found.error().message};
-  const Endpoint& at = found.value();
-  namespace asio = boost::asio;
-  asio::io_context loop;
-  asio::ip::tcp::socket socket(loop);
-  boost::system::error_code result = asio::error::timed_out;
-  const std::string whole = at.to_string();
-  const std::size_t colon = whole.rfind(':');
-  const std::string host = whole.front() == '[' ? whole.substr(1, colon - 2) : whole.substr(0, colon);
-  socket.async_connect({asio::ip::make_address(host), at.port},
-                       [&](boost::system::error_code error) { result = error; });
-  loop.run_for(kSeedPatience);
-  if (!result) return {subject, true, text + " takes TCP connections; UDP must be open too"};
-  return {subject, false,
-          text + ": " + result.message() + "; check the address, that member and the firewalls between"};
+// The configured seeds, or without any, the introducers in the node's bundle.
+std::vector<HostPort> seeds_to_test(const AgentSettings& settings, const std::optional<VisitIdentity>& identity,
+                                    std::vector<CheckResult>& findings) {
+  std::vector<std::string> notes;
+  const bool has_introducers = settings.join.empty() && identity;
+  const auto texts = has_introducers ? usable_introducers(identity->bundle.told(), notes) : settings.join;
+  for (const std::string& note : notes) findings.push_back(CheckResult::warning("seed", note));
+  std::vector<HostPort> out;
+  for (const std::string& text : texts) {
+    const auto seed = parse_seed(text, "--join");
+    seed ? out.push_back(seed.value()) : findings.push_back({"seed", false, seed.error().message});
+  }
+  return out;
+}
+
+std::vector<Endpoint> look_at_advertised(const AgentSettings& settings, const std::vector<Endpoint>& bound,
+                                         const std::vector<HostPort>& seeds, std::vector<CheckResult>& findings) {
+  if (bound.empty()) return {};
+  std::vector<Endpoint> numeric;
+  for (const HostPort& seed : seeds) {
+    if (const auto at = Endpoint::parse(seed.to_string())) numeric.push_back(*at);
+  }
+  const auto advertise = settings.advertise.empty() ? std::nullopt : std::optional(settings.advertise);
+  const auto advertised = choose_advertised(advertise, bound, numeric);
+  if (advertised) return advertised.value();
+  findings.push_back({"address", false, advertised.error().message});
+  return {};
+}
+
+void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& findings) {
+  std::optional<VisitIdentity> identity;
+  if (auto loaded = load_identity(settings)) {
+    identity = std::move(loaded.value());
+  } else if (settings.passphrase_credential.empty()) {
+    findings.push_back({"identity", false, loaded.error().message});
+  } else {
+    // A systemd credential exists only inside the service, so the agent may well be able to read it.
+    findings.push_back(CheckResult::warning("identity", loaded.error().message));
+  }
+  Subject self{.directory = settings.dir, .name = {}};
+  if (identity) {
+    self.name = identity->bundle.credential.credential.name;
+    self.has_shared_secret = identity->bundle.credential.credential.has_role(kSharedSecretRole);
+  }
+  boost::asio::io_context loop;
+  OwnSockets sockets;
+  findings.push_back(look_at_port(loop, settings, sockets));
+  const std::vector<HostPort> seeds = seeds_to_test(settings, identity, findings);
+  const std::vector<Endpoint> advertised = look_at_advertised(settings, sockets.bound, seeds, findings);
+
+  SeedVisits visits(loop, sockets.udp, std::move(identity), settings.config.stream_deadline);
+  std::vector<SeedReport> reports;
+  for (const HostPort& seed : seeds) {
+    const SeedReport& report = reports.emplace_back(visits.visit(seed));
+    // Hosts often share one list of seeds.
+    if (seeds.size() > 1 && std::ranges::count(advertised, report.at) > 0) {
+      findings.push_back({"seed", true, report.name + " is this node itself"});
+      continue;
+    }
+    std::ranges::move(judge_seed(report, self), std::back_inserter(findings));
+  }
+  if (const auto nat = judge_nat(reports, advertised)) findings.push_back(*nat);
 }
 
 Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {
@@ -142,8 +191,7 @@ Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {
   }
   findings.push_back(look_at_clock(now));
   findings.push_back(look_at_limits());
-  findings.push_back(look_at_port(settings));
-  for (const std::string& seed : settings.join) findings.push_back(look_at_seed(seed));
+  look_at_network(settings, findings);
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
   return is_all_well(findings) ? printed : 1;
 }
@@ -156,7 +204,9 @@ void add_doctor_command(CLI::App& app, Chosen& chosen) {
   add_path(c, "--config", o->flags.config, "The agent's configuration file");
   add_agent_flags(c, o->flags);
   c->add_flag("--json", o->json, "Print JSON");
-  c->footer("Give the flags that you will start the agent with. Nothing is changed.");
+  c->footer(
+      "Give the flags that you will start the agent with. Tests TCP, UDP, NAT and the MTU against each seed, with this "
+      "node's credential. Nothing is changed, and the node does not join. A warning does not change the exit code.");
   c->callback([o, &chosen] {
     chosen = [o] {
       const auto loaded = load_agent(o->flags);

@@ -6,6 +6,7 @@
 #include "cli/common/number_option.h"
 #include "node/api/address.h"
 #include "node/io/store/host_port.h"
+#include "pki/files/file.h"
 
 #include <algorithm>
 #include <thread>

@@ -108,6 +108,8 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   connection.peer = std::move(peer);
   connection.peer_features = supported_features(hello.version_max, hello.features);
   connection.reader.set_cap(limits::kStreamMessage);
+  // A visitor does not become a member.
+  if (connection.is_inbound() && hello.visit) return connection.user->on_open(connection, hello);
   s_.floors.readmit(connection.peer.id);
   intake_.take({RumorKind::credential, hello.credential, {}});
   if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
@@ -131,6 +133,7 @@ bool Connections::has_features(const Connection& connection) const noexcept {
 
 void Connections::append_hello(Connection& connection, const Hello& wishes) {
   StreamMessage message = make_hello(s_, connection.is_inbound(), connection.exporter, wishes.probe);
+  message.hello.visit = wishes.visit;
   message.hello.wants_all = wishes.wants_all;
   message.hello.channels = wishes.channels;
   append_first_frame(message, s_.cluster, connection.is_inbound(), connection.exporter, connection.out);

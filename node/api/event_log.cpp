@@ -88,9 +88,6 @@ std::string describe(Refusal refusal, const Subject& self) {
   return "for an unknown reason; trying again";
 }
 
-namespace {
-
-// Why this node does not take a seed's word: the fault is the seed's, and so is the remedy.
 std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
   switch (refusal) {
     case Refusal::could_not_open:
@@ -116,6 +113,8 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
   }
   return "it did not speak the protocol; check that the address is a quorumor agent's";
 }
+
+namespace {
 
 // The payload is the application's: it may be secret, and it is not for logs.
 Sentence sentence_of_user_event(const Event& event, const std::string& member) {

@@ -31,6 +31,9 @@ struct Subject {
 Sentence describe(const Event& event, const Subject& self);
 // "credential expired; ask your authority to renew it: ..."
 std::string describe(Refusal refusal, const Subject& self);
+inline constexpr const char* kTryingAgain = "; trying again";  // ends the texts of refusals that may pass
+// Why this node refused a seed, and what to do there. `clocks` is added where time is the reason.
+std::string fault_of_seed(Refusal refusal, const std::string& clocks);
 // The command that renews this node's credential.
 std::string renewal_advice(const Subject& self);
 

@@ -175,6 +175,7 @@ std::span<const Output> NodeCore::start(Instant now) {
 
 std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from, Bytes datagram) {
   impl_->begin(now);
+  if (impl_->visits.on_datagram(from, datagram)) return impl_->state.out.list();
   // Garbage costs no more than its rejection: what else is due is due as before.
   if (!impl_->receiver.on_datagram(from, datagram)) return impl_->state.out.list();
   return impl_->end();

@@ -6,6 +6,7 @@
 #include "membership/spread/gossiper.h"
 #include "membership/state/reaper.h"
 #include "membership/streams/channels.h"
+#include "membership/streams/visits.h"
 #include "node/core/member_writer.h"
 #include "node/core/own_events.h"
 #include "node/core/parts.h"
@@ -39,6 +40,7 @@ struct NodeCore::Impl {
   KeyService key_service{state, epochs, keys};
   FrameIntake frames{state, reaper, sender, intake};
   Connections connections{state, intake};
+  Visits visits{state, connections};
   Channels channels{state, connections};
   Sessions sessions{state, connections, reaper, intake, frames};
   Probes probes{state, transitions, sender, sessions};
