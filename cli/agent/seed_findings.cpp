@@ -66,7 +66,8 @@ CheckResult judge_stream(const SeedReport& report, const Subject& self) {
 CheckResult judge_detour(const SeedReport& report, std::string subject, const std::string& fault,
                          const std::string& remedy) {
   if (has_detours(report)) {
-    return CheckResult::warning(std::move(subject), fault + "; the agent will use TCP instead. To avoid that, " + remedy);
+    return CheckResult::warning(std::move(subject),
+                                fault + "; the agent will use TCP instead. To avoid that, " + remedy);
   }
   return {std::move(subject), false, fault + "; " + remedy + ". TCP cannot replace UDP yet: " + kEnableProtocol2};
 }
@@ -96,8 +97,8 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
   std::vector<CheckResult> out{judge_stream(report, self)};
   const std::string seed = "'" + report.answer.seed + "'";
   if (report.answer.kind == VisitAnswer::Kind::no_visits) {
-    out.push_back(CheckResult::warning(
-        "udp", "cannot test UDP, NAT or the MTU against " + seed + ", whose release is too old; upgrade that member"));
+    out.push_back(CheckResult::warning("udp", "cannot test UDP, NAT or the MTU against " + seed +
+                                                  ", whose release is too old; upgrade that member"));
   }
   if (!has_ticket(report)) return out;
   if (!report.socket) {
@@ -134,7 +135,8 @@ std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::s
   }
   if (!has_detours(*report)) {
     return CheckResult{"nat", false,
-                       "behind NAT: " + sees + ", and " + kEnableProtocol2 + ". Or forward a port, and set --advertise"};
+                       "behind NAT: " + sees + ", and " + kEnableProtocol2 +
+                           ". Or forward a port, and set --advertise"};
   }
   const char* const mapping =
       maps_each_destination(*report, reports) ? ". Each seed sees another address, so hole punching may fail" : "";

@@ -58,7 +58,8 @@ SeedReport SeedVisits::visit(const HostPort& seed) {
     return best;
   }
   std::vector<Endpoint>& addresses = found.value();
-  std::stable_partition(addresses.begin(), addresses.end(), [&](const Endpoint& at) { return socket_for(at) != nullptr; });
+  std::stable_partition(addresses.begin(), addresses.end(),
+                        [&](const Endpoint& at) { return socket_for(at) != nullptr; });
   addresses.resize(std::min(addresses.size(), kAddressesTried));
   for (const Endpoint& at : addresses) {
     SeedReport report;

@@ -20,7 +20,7 @@ struct VisitIdentity {
 
 class SeedVisits {
  public:
-  // Without an identity, a visit ends after the TLS handshake. `patience` is for the handshake, and again for the hello.
+  // Without an identity, a visit ends after the TLS handshake. `patience` limits the handshake, then the hello.
   // Requires: the sockets are open on `loop`, and not started.
   SeedVisits(boost::asio::io_context& loop, std::vector<std::shared_ptr<UdpSocket>> sockets,
              std::optional<VisitIdentity> identity, Duration patience);

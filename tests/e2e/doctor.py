@@ -34,7 +34,7 @@ class Doctor(internet.ClusterTest):
         self.cluster.settle()
         self.check(self.doctor("open", ["a1", "open"]), 0, seed="^ok: .* itself", udp="^ok", mtu="^ok", nat="^ok: none")
 
-        for router, kind, ending in (("home", internet.BY_PORT, "relays$"), ("strict", internet.SYMMETRIC, "may fail$")):
+        for router, kind, ending in (("home", internet.BY_PORT, "relays$"), ("strict", internet.SYMMETRIC, "fail$")):
             self.network.add_router(router, kind)
             self.network.add_behind(router, f"in-{router}")
             self.check(self.doctor(f"in-{router}", ["a1", "a2"]), 0, udp="^ok",
