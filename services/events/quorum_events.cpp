@@ -1,7 +1,10 @@
 #include "services/events/quorum_events.h"
 
+#include "defense/quorum/committee.h"
+
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -37,7 +40,13 @@ EpochList drawing_epochs(const Keyring& ring) {
 
 QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
                            Deliveries& deliveries, EventGate& gate)
-    : s_(needs), counters_(counters), transitions_(transitions), store_(store), deliveries_(deliveries), gate_(gate) {
+    : s_(needs),
+      counters_(counters),
+      transitions_(transitions),
+      store_(store),
+      deliveries_(deliveries),
+      gate_(gate),
+      member_since_(s_.now) {
   store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
   });
@@ -60,7 +69,9 @@ void QuorumEvents::take(const EventKey& statement) {
   const auto absorbs = [&](const Done& done) { return held->at < done.ends && done.content == content; };
   if (std::any_of(done_.begin(), done_.end(), absorbs)) return deliveries_.add(statement.origin, statement.at);
   const Instant until = held->until - EventStore::kSkew;
-  open_.emplace(Statement{content, statement}, until);
+  follow_quorum();
+  const std::size_t needed = std::max(needed_, assumed_for(until - (held->ends - held->at)));
+  open_.emplace(Statement{content, statement}, Terms{until, needed});
   if (statement.origin == s_.id()) {
     Own& own = own_[content];
     if (own.until < until) own = {store_.notice_of(statement), until};
@@ -71,8 +82,30 @@ void QuorumEvents::take(const EventKey& statement) {
   if (s_.policy->may_count(subject(), witness)) judge(content);
 }
 
-// The statements of one content lie together, ordered by signer.
-QuorumEvents::Count QuorumEvents::count(const Digest& content) const {
+void QuorumEvents::follow_quorum() {
+  const std::size_t before = std::exchange(needed_, s_.policy->quorum().threshold);
+  if (needed_ <= before) return;
+  for (auto& [statement, terms] : open_) terms.needed = std::max(terms.needed, needed_);
+}
+
+// Keeps statements that need more than the present k from counting after a restart.
+void QuorumEvents::retire(const Digest& content) {
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
+    if (at->second.needed > needed_) deliveries_.add(at->first.key.origin, at->first.key.at);
+  }
+}
+
+// The k of the smallest cluster that tolerates a liar, if the statement is older than this node's knowledge.
+std::size_t QuorumEvents::assumed_for(Instant signed_at) const {
+  const Keyring::Entry* const newest = s_.ring.newest_with_key();
+  if (signed_at + EventStore::kSkew >= member_since_ || !s_.policy->probes_itself()) return 1;
+  const ClusterParameters given =
+      newest != nullptr ? newest->announcement.announcement.parameters : ClusterParameters{};
+  return tolerated_liars(kQuorumMembersMin, given.beta_ppm) + 1;
+}
+
+// The statements of one content lie together, ordered by signer. Those that need more than `needed_most` are ignored.
+QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t needed_most) const {
   Count out;
   Witness witness;
   witness.epochs = drawing_epochs(s_.ring);
@@ -80,10 +113,13 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content) const {
   Instant longest;
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
     const EventKey& key = at->first.key;
-    if (at->second <= s_.now || key.at.generation <= s_.verdicts.copied_through(key.origin)) continue;
+    const Terms& terms = at->second;
+    if (terms.until <= s_.now || key.at.generation <= s_.verdicts.copied_through(key.origin)) continue;
+    if (terms.needed > needed_most) continue;
+    out.needed = std::max(out.needed, terms.needed);
     if (!out.statements.empty() && out.statements.back().origin == key.origin) {
-      if (at->second > longest) out.statements.back() = key;
-      longest = std::max(longest, at->second);
+      if (terms.until > longest) out.statements.back() = key;
+      longest = std::max(longest, terms.until);
       continue;
     }
     witness.accuser = key.origin;
@@ -91,7 +127,7 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content) const {
     if (!s_.policy->may_count(drawn_for, witness)) continue;
     out.witnesses.push_back(witness);
     out.statements.push_back(key);
-    longest = at->second;
+    longest = terms.until;
   }
   out.tally = s_.policy->judge(drawn_for, out.witnesses, {});
   return out;
@@ -102,8 +138,10 @@ void QuorumEvents::judge(const Digest& content) {
     was_gated_ = true;
     return;
   }
-  const Count counted = count(content);
-  if (!counted.tally.condemned || counted.statements.empty()) return;
+  Count counted = count(content, kAll);
+  if (counted.needed > needed_) retire(content);
+  while (!counted.is_enough() && counted.needed > needed_) counted = count(content, counted.needed - 1);
+  if (!counted.is_enough()) return;
   const auto held = [this](const EventKey& key) -> const auto& { return store_.origin(key.origin)->events.at(key.at); };
   const auto is_earlier = [&](const EventKey& a, const EventKey& b) { return held(a).at < held(b).at; };
   Event out = store_.notice_of(*std::min_element(counted.statements.begin(), counted.statements.end(), is_earlier));
@@ -148,8 +186,12 @@ void QuorumEvents::report(const Digest& content, Event notice) const {
   notice.kind = Event::Kind::undeliverable;
   notice.reason = "event " + notice.topic + ": ";
   if (transitions_.may_declare()) {
+    std::size_t needed = 1;  // by this node's statements, which have just ended
+    for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
+      if (at->first.key.origin == s_.id()) needed = std::max(needed, at->second.needed);
+    }
     notice.reason += "of the members drawn for such events too few have signed it in time; " +
-                     std::to_string(count(content).tally.needed) + " must";
+                     std::to_string(std::max(needed, count(content, kAll).tally.needed)) + " must";
   } else {
     notice.reason +=
         "this node cannot act on a quorum, because it has not synced with or heard enough members; run `quorumor "
@@ -159,6 +201,7 @@ void QuorumEvents::report(const Digest& content, Event notice) const {
 }
 
 void QuorumEvents::on_ring() {
+  follow_quorum();
   judged_ = {};
   judge_some(kAll);
 }
@@ -168,6 +211,7 @@ void QuorumEvents::on_timer() {
   unwritten_ = std::min(unwritten_, done_.size());
   if (s_.now < look_at_) return;
   look_at_ = s_.now + kLookEvery;
+  follow_quorum();
   if (transitions_.may_declare() && std::exchange(was_gated_, false)) {
     on_ring();
   } else {

@@ -7,10 +7,16 @@
 // * This node delivers only while it could declare a death (Transitions::may_declare). An eclipsed node, or one that
 //   has just started, may compute k for too few members.
 // * A statement counts until its TTL ends, even if its signer restarts meanwhile.
+// * A statement counts only towards the largest k that was in force since it arrived. Otherwise leaves would lower k
+//   and deliver what too few have signed. Later statements are not bound by it, so it cannot block the event.
+// * A newcomer is not told of leaves, so it cannot know the k of statements from before its start. It assumes at least
+//   the k of kQuorumMembersMin members: one such statement is never enough.
+// * That k is not stored. A statement that needs more than the present k enters the record of deliveries, so a restart
+//   ignores it.
 // * No statement is discarded for not counting yet. Open statements are judged again when the gate opens or the epochs
 //   change, and kJudgedAgain contents are judged each second because the standing of members changes.
 // * A delivered event absorbs all statements that were signed before the last of its own statements ended. Otherwise
-//   late signers would cause it twice. Statements enter the record of deliveries only when they are used or absorbed.
+//   late signers would cause it twice. Statements enter the record of deliveries when they are used or absorbed.
 // * If the event is not delivered when this node's own statement ends, the application gets Event::undeliverable.
 //
 // Bound: statements live in the event store, and this class only indexes them. So each signer has its own share, and
@@ -47,6 +53,7 @@ class QuorumEvents {
   void on_timer();
   std::optional<Instant> next_deadline() const;
 
+  void note_returning() noexcept { member_since_ = Instant::min(); }  // this node was a member before it started
   void restore(const std::vector<EventSnapshot::Agreed>& agreed);
   // Adds all delivered contents, or only those since note_written.
   void save(EventSnapshot& out, bool all) const;
@@ -62,7 +69,11 @@ class QuorumEvents {
     EventKey key;
     friend auto operator<=>(const Statement&, const Statement&) = default;
   };
-  using Open = std::map<Statement, Instant>;  // with the end of each statement's TTL
+  struct Terms {
+    Instant until;           // the end of its TTL
+    std::size_t needed = 1;  // the largest k since it arrived
+  };
+  using Open = std::map<Statement, Terms>;
   struct Own {
     Event notice;
     Instant until;
@@ -74,9 +85,15 @@ class QuorumEvents {
     std::vector<Witness> witnesses;    // one for each signer that is drawn, or may be once others are out of reach
     std::vector<EventKey> statements;  // of each of them, the one that lasts longest
     Tally tally;
+    std::size_t needed = 0;  // the largest of the statements considered; 0: there is none
+
+    bool is_enough() const noexcept { return tally.condemned && tally.counting >= needed && !statements.empty(); }
   };
 
-  Count count(const Digest& content) const;
+  void follow_quorum();
+  void retire(const Digest& content);
+  std::size_t assumed_for(Instant signed_at) const;
+  Count count(const Digest& content, std::size_t needed_most) const;
   void judge(const Digest& content);
   void judge_some(std::size_t contents);
   void note_done(const EventSnapshot::Agreed& agreed);
@@ -88,11 +105,13 @@ class QuorumEvents {
   EventStore& store_;
   Deliveries& deliveries_;
   EventGate& gate_;
+  Instant member_since_;  // the start of this process, unless it has a stored member list
   Open open_;
   std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
   std::deque<Done> done_;      // oldest first
   std::size_t unwritten_ = 0;  // at the end of done_
   Digest judged_{};            // the last content that was judged again
+  std::size_t needed_ = 1;     // k when it was last read; no open statement needs less
   bool was_gated_ = false;     // a judgement was skipped because the gate was closed
   Instant look_at_;
 };

@@ -29,6 +29,11 @@ struct QuorumLab {
     }));
   }
   std::size_t needed() { return world.peek(0).stats().quorum.threshold; }
+  void shrink_to(std::size_t remaining) {
+    for (std::size_t i = remaining; i < world.size(); ++i) world.leave(i);
+    world.run_for(5s);
+    for (std::size_t i = remaining; i < world.size(); ++i) world.crash(i);
+  }
 };
 
 }  // namespace
@@ -239,4 +244,65 @@ TEST_CASE("quorum event: a statement counts after its signer's restart, and a re
   lab.world.start(0);
   lab.world.run_for(20s);
   CHECK(lab.told("deploy") == 5);
+}
+
+TEST_CASE("quorum event: leaves that lower the quorum do not deliver what too few have signed") {
+  struct Shrink {
+    std::size_t members, signers, remaining;
+  };
+  for (const Shrink& shrink : {Shrink{5, 1, 3}, Shrink{17, 3, 4}}) {
+    const std::size_t members = shrink.members, signers = shrink.signers;
+    CAPTURE(members);
+    QuorumLab lab(members);
+    REQUIRE(lab.needed() == signers + 1);
+    for (std::size_t i = 0; i < signers; ++i) REQUIRE_FALSE(lab.sign(i, "deploy", "v2", 10min));
+    lab.world.run_for(5s);
+    lab.shrink_to(shrink.remaining);
+    REQUIRE(lab.world.run_until([&] { return lab.needed() <= signers; }, 3min));
+    lab.world.run_for(15s);
+    CHECK(lab.told("deploy") == 0);
+
+    lab.world.clear_events();
+    for (const std::size_t i : {0U, 1U}) {  // a restart forgets the former quorum
+      lab.world.restart(i);
+      lab.world.run_for(20s);
+    }
+    CHECK(lab.told("deploy") == 0);
+
+    lab.world.clear_events();
+    for (std::size_t i = 0; i < lab.needed(); ++i) REQUIRE_FALSE(lab.sign(i, "deploy"));
+    lab.world.run_for(5s);
+    CHECK(lab.told("deploy") == shrink.remaining);  // new statements need only the new quorum
+  }
+}
+
+TEST_CASE("quorum event: a newcomer does not act on one signature from a time when the cluster was larger") {
+  QuorumLab lab(5);
+  REQUIRE_FALSE(lab.sign(0, "deploy", "v2", 10min));
+  lab.world.run_for(5s);
+  lab.shrink_to(2);
+  REQUIRE(lab.world.run_until([&] { return lab.needed() == 1; }, 3min));
+  lab.world.run_for(15s);
+  lab.world.clear_events();
+  const auto late = lab.world.add(spec("late", {0}));
+  lab.world.start(late);
+  lab.world.run_for(20s);
+  REQUIRE_FALSE(lab.sign(0, "fresh"));  // the newcomer can act on a quorum
+  lab.world.run_for(5s);
+  REQUIRE(lab.told("fresh") == 3);
+  CHECK(CoreAccess::impl(lab.world.peek(late)).quorum_events.statements() == 1);
+  lab.world.restart(late);
+  lab.world.run_for(20s);
+  CHECK(lab.told("deploy") == 0);
+}
+
+TEST_CASE("quorum event: in a cluster of three one signature is enough, also for a member that was down") {
+  QuorumLab lab(3);
+  lab.world.run_for(15s);
+  lab.world.crash(2);
+  REQUIRE_FALSE(lab.sign(0, "deploy", "v2", 10min));
+  lab.world.run_for(30s);
+  lab.world.start(2);
+  lab.world.run_for(20s);
+  CHECK(lab.told("deploy") == 3);
 }
