@@ -61,8 +61,19 @@ std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
     if (Present& held = names.at(other.view.name); outlives(other, held)) held = other;
   }
 
+  // A restarted node can meet members before its first sync ends.
+  const auto is_up = [](const auto& entry) { return entry.second.status == Status::up; };
+  if (own_status_ == Status::unconfirmed && std::any_of(names.begin(), names.end(), is_up)) {
+    own_status_ = Status::up;
+    return update(table);
+  }
+
   std::vector<Change> out;
-  for (const auto& [name, present] : names) compare(present, out);
+  for (const bool is_own : {true, false}) {
+    for (const auto& [name, present] : names) {
+      if (present.view.self == is_own) compare(present, out);
+    }
+  }
   for (auto entry = told_.begin(); entry != told_.end();) {
     Told& told = entry->second;
     const bool has_left = std::exchange(told.has_left, false);

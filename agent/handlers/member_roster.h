@@ -8,6 +8,7 @@
 //    from a sync or from the stored member list is not enough: that member may be long dead.
 //  * Of several ids, the newest process stands for the name. If it is down, an older one that is up and was heard
 //    after it takes over.
+//  * This node's own join comes before all others, as in Serf, so that a script can reset its state on it.
 //  * An update is a change of tags. A new address is a leave and a join, because Serf never updates an address and its
 //    scripts do not expect that.
 //  * A name is reaped when the table has no id with that name.
@@ -58,7 +59,7 @@ class MemberRoster {
   void compare(const Present& present, std::vector<Change>& out);
 
   std::map<std::string, Told, std::less<>> told_;
-  Status own_status_ = Status::unconfirmed;  // this node is up from its join until its leave is complete
+  Status own_status_ = Status::unconfirmed;  // up from its join or the first member met, until it has left
   bool expects_join_ = false;
 };
 

@@ -173,6 +173,18 @@ TEST_CASE("roster: this node is up from its join until its leave is complete") {
   CHECK(lab.changes() == "leave me 192.0.2.1");
 }
 
+TEST_CASE("roster: this node's join precedes all other joins") {
+  RosterLab lab;
+  lab.add(1, "a", 1);
+  lab.add(2, "me", 2).self = true;
+  lab.add(3, "z", 3);
+  SUBCASE("when they come in one update") { lab.roster.on_notice(member_news(Kind::joined, "me")); }
+  SUBCASE("when it meets members before its first sync ends") {}
+  CHECK(lab.changes() == "join me 192.0.2.2; join a 192.0.2.1; join z 192.0.2.3");
+  lab.roster.on_notice(member_news(Kind::joined, "me"));
+  CHECK(lab.changes() == "");
+}
+
 TEST_CASE("roster: after any history, each name's events are in sequence and a load balancer has the live members") {
   const std::set<std::pair<Kind, Kind>> allowed{
       {Kind::member_forgotten, Kind::member_alive}, {Kind::member_alive, Kind::member_updated},
