@@ -2,22 +2,87 @@
 
 #include "node/core/parts.h"
 
+#include <map>
+#include <string>
+
 namespace quorumor {
 namespace {
 
+// Who has declared each number and name.
+class DeclaredBy {
+ public:
+  void begin(std::string owner) { owner_ = std::move(owner); }
+  void name(std::string_view what, std::string_view text) { claim(std::string(what) + " `" + std::string(text) + "`"); }
+  template <class Number>
+  void number(std::string_view what, Number value) {
+    claim(std::string(what) + " " + std::to_string(static_cast<unsigned>(value)));
+  }
+  void budgets(std::span<const Budget> all) {
+    for (const Budget& budget : all) {
+      number("budget channel", budget.channel);
+      name("budget", budget.name);
+    }
+  }
+  const std::string& clash() const noexcept { return clash_; }
+
+ private:
+  void claim(const std::string& what) {
+    const auto [held, is_new] = owners_.emplace(what, owner_);
+    if (!is_new && clash_.empty()) clash_ = held->second + " and " + owner_ + " both declare " + what + "; change one";
+  }
+
+  std::map<std::string, std::string> owners_;
+  std::string owner_, clash_;
+};
+
+void declare_core(DeclaredBy& by) {
+  by.begin("the core");
+#define QUORUMOR_DECLARE_COUNTER(counter, ...) by.name("counter", #counter);
+  QUORUMOR_COUNTERS(QUORUMOR_DECLARE_COUNTER, QUORUMOR_DECLARE_COUNTER)
+#undef QUORUMOR_DECLARE_COUNTER
+  for (const ConfigKey& key : kConfigKeys) by.name("setting", key.name);
+  by.budgets(budgets::kOfMembership);
+  using enum Persist::What;
+  for (const Persist::What slot : {generation, ring, members, credential}) by.number("file slot", slot);
+}
+
+void require_no_clash() {
+  static const std::string clash = find_clash(declared_services());
+  if (!clash.empty()) assertion_failed(clash.c_str(), __FILE__, __LINE__);
+}
+
 template <class Entry>
 std::vector<Entry> with_declared(std::span<const Entry> own, std::span<const Entry> ServiceDeclaration::*of_service) {
+  require_no_clash();
   std::vector<Entry> all(own.begin(), own.end());
   for (const ServiceDeclaration* service : declared_services()) {
-    for (const Entry& entry : service->*of_service) {
-      for (const Entry& earlier : all) QUORUMOR_ASSERT(earlier.name != entry.name);
-      all.push_back(entry);
-    }
+    for (const Entry& entry : service->*of_service) all.push_back(entry);
   }
   return all;
 }
 
 }  // namespace
+
+std::string find_clash(std::span<const ServiceDeclaration* const> services) {
+  DeclaredBy by;
+  declare_core(by);
+  for (const ServiceDeclaration* service : services) {
+    by.begin("service `" + std::string(service->name) + "`");
+    by.name("the name", service->name);
+    for (const RumorKind kind : service->rumors) by.number("rumor kind", kind);
+    for (const MessageRule& rule : service->messages) by.number("message kind", rule.kind);
+    if (service->stream_channel) by.number("stream channel", *service->stream_channel);
+    by.budgets(service->budgets);
+    for (const ServiceCounter& counter : service->counters) by.name("counter", counter.name);
+    for (const ConfigKey& key : service->settings) by.name("setting", key.name);
+    for (const ServiceCommand& command : service->commands) by.name("command", command.name);
+    if (service->file) {
+      by.number("file slot", service->file->slot);
+      by.name("file", service->file->name);
+    }
+  }
+  return by.clash();
+}
 
 std::span<const ConfigKey> declared_settings() {
   static const auto settings = with_declared<ConfigKey>(kConfigKeys, &ServiceDeclaration::settings);
@@ -38,14 +103,14 @@ const StoredFile* declared_file(Persist::What slot) noexcept {
 
 DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transitions& transitions, Sender& sender)
     : services_(parts.services) {
+  require_no_clash();
   std::span<std::uint64_t> counters = parts.counters.of_services;
   for (const ServiceDeclaration* declaration : declared_services()) {
     const std::size_t count = declaration->counters.size();
     QUORUMOR_ASSERT(count <= counters.size());
     ByteVector file;
     if (const auto& stored = declaration->file) {
-      QUORUMOR_ASSERT(static_cast<std::size_t>(stored->slot) < kPersistKinds &&
-                      declared_file(stored->slot) == &*stored);
+      QUORUMOR_ASSERT(static_cast<std::size_t>(stored->slot) < kPersistKinds);
       file = std::move(parts.files[stored->slot]);
     }
     owned_.push_back(declaration->make({{parts}, self, transitions, sender, counters.first(count), file}));

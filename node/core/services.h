@@ -8,6 +8,9 @@ namespace quorumor {
 struct NodeParts;
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept;
+// The first number or name that two services share, or a service and the core, as one line that names both. Empty if
+// there is none. A program with such a list ends with this line when it first uses settings, budgets or a core.
+std::string find_clash(std::span<const ServiceDeclaration* const> services);
 // The membership protocol's entries come first, then those of each service.
 std::span<const ConfigKey> declared_settings();
 std::span<const Budget> declared_budgets();  // indexed by Channel
