@@ -62,14 +62,15 @@ CheckResult judge_stream(const SeedReport& report, const Subject& self) {
   return judge_answer(report, self);
 }
 
-// A fault of UDP, which the agent can work around by TCP.
-CheckResult judge_detour(const SeedReport& report, std::string subject, const std::string& fault,
+// A fault of UDP, which the agent works around if the cluster allows it.
+CheckResult judge_detour(const SeedReport& report, std::string subject, const std::string& fault, const char* detour,
                          const std::string& remedy) {
   if (has_detours(report)) {
     return CheckResult::warning(std::move(subject),
-                                fault + "; the agent will use TCP instead. To avoid that, " + remedy);
+                                fault + "; the agent will " + detour + ". To avoid that, " + remedy);
   }
-  return {std::move(subject), false, fault + "; " + remedy + ". TCP cannot replace UDP yet: " + kEnableProtocol2};
+  return {std::move(subject), false,
+          fault + "; " + remedy + ". The agent cannot work around this, because " + kEnableProtocol2};
 }
 
 Endpoint seen_address(const SeedReport& report) { return report.observed.value_or(report.answer.ticket.observed); }
@@ -102,10 +103,10 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
   }
   if (!has_ticket(report)) return out;
   if (!report.socket) {
-    out.push_back(judge_detour(report, "udp", "no UDP socket has the IP version of " + report.at.to_string(),
+    out.push_back(judge_detour(report, "udp", "no UDP socket has the IP version of " + report.at.to_string(), "use TCP",
                                "add a --bind of that version"));
   } else if (!report.observed) {
-    out.push_back(judge_detour(report, "udp", seed + " does not answer UDP",
+    out.push_back(judge_detour(report, "udp", seed + " does not answer UDP", "use TCP",
                                "open UDP in both directions between this machine and " + report.at.to_string()));
   } else {
     out.push_back({"udp", true, seed + " answers UDP"});
@@ -115,7 +116,7 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
                       : judge_detour(report, "mtu",
                                      full + "are lost to or from " + seed + ", and those of " +
                                          std::to_string(report.largest_echo) + " pass",
-                                     "raise the path's MTU to 1280 or let fragments through"));
+                                     "split them", "raise the path's MTU to 1280 or let fragments through"));
   }
   return out;
 }

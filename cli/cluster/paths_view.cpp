@@ -10,7 +10,10 @@ namespace quorumor {
 namespace {
 
 bool has_answered(const api::Member& member) { return member.answers.value_or("none") != "none"; }
-bool has_detour(const api::Member& member) { return member.path == "relayed" || member.path == "tcp"; }
+// `answers` describes the last probe. A hidden member may have got a direct path since then.
+bool has_detour(const api::Member& member) {
+  return member.path == "relayed" || member.path == "tcp" || (member.hidden && member.answers == "relay");
+}
 
 std::string answer_text(const api::Member& member) {
   if (!has_answered(member)) return "no";

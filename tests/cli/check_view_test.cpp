@@ -104,6 +104,8 @@ TEST_CASE("check: a firewall around this node is its fault, one between two memb
       {R"([])", true, "0 of 0 members"},
       {R"([{"answers": "none"}])", true, "0 of 1 member"},
       {R"([{"answers": "none", "failed": true}, {"answers": "none", "state": "dead"}])", false, "only 0 of 1 member"},
+      {R"([{"answers": "relay", "path": "punched", "hidden": true}])", true,
+       "0 of 1 member answers this node directly, 1 by a relay or TCP"},
       {R"([{"answers": "direct", "path": "relayed"}, {"answers": "tls", "path": "tcp"}])", true,
        "0 of 2 members answer this node directly, 2 by a relay or TCP"},
       {R"([{"answers": "direct", "path": "punched"}])", true, "1 of 1 member answers this node directly"},
