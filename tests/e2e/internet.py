@@ -1,10 +1,12 @@
 """A small internet in network namespaces: public hosts, NAT routers with hosts behind them, and firewalls.
 
-Public hosts and routers have the addresses 10.N.0.1 on one bridge. Each router has a LAN 192.168.N.0/24.
+Public hosts and routers have the addresses 10.N.0.1 on one bridge. All routers have the same LAN, 192.168.1.0/24,
+as home routers do. Packets from outside to a private address vanish without an error.
 """
 import json
 import os
 import sys
+import time
 import unittest
 
 import agents
@@ -15,6 +17,9 @@ ONE_TO_ONE = "one-to-one"
 BY_ADDRESS = "filtered by address"
 BY_PORT = "filtered by address and port"
 SYMMETRIC = "a mapping for each destination"
+
+LAN = "192.168.1"
+NOWHERE = "10.0.0.254"  # the default gateway of the public hosts; no host has this address
 
 
 class Internet(networks.Namespaces):
@@ -29,14 +34,23 @@ class Internet(networks.Namespaces):
     def ip(self, name, *commands):
         self._run(name, "ip", "-batch", "-", text="".join(command + "\n" for command in commands))
 
-    def lan(self, router):
-        return f"192.168.{self.numbers[router]}"
+    def add(self, name):
+        if name not in self.handles:
+            super().add(name)
+            self._route(name)
+
+    def _route(self, name):
+        if name in self.routers:
+            self.ip(name, f"route add default via {LAN}.1")
+        else:
+            self.ip(name, f"neigh replace {NOWHERE} lladdr 02:00:00:00:00:fe dev eth0",
+                    f"route add default via {NOWHERE}")
 
     def add_router(self, name, kind, timeout=30):
         """UDP mappings expire after `timeout` seconds. The first two kinds forward to the first host only."""
         self.add(name)
-        self.ip(name, "link add lan type bridge", f"addr add {self.lan(name)}.1/24 dev lan", "link set lan up")
-        forward = f"dnat to {self.lan(name)}.2"
+        self.ip(name, "link add lan type bridge", f"addr add {LAN}.1/24 dev lan", "link set lan up")
+        forward = f"dnat to {LAN}.2"
         inbound = {ONE_TO_ONE: forward, BY_ADDRESS: f"ip saddr @contacted meta l4proto udp {forward}"}.get(kind)
         self._nft(name, f"""table ip router {{
             set contacted {{ type ipv4_addr; flags dynamic, timeout; timeout {timeout}s; }}
@@ -62,7 +76,7 @@ class Internet(networks.Namespaces):
         self.ip(router, f"link set {port} master lan up")
         last = 2 + list(self.routers.values()).count(router)
         self.routers[name] = router
-        self.move(name, f"{self.lan(router)}.{last}")
+        self.move(name, f"{LAN}.{last}")
 
     def unplug(self, name):
         self.ip(name, "addr flush dev eth0 scope global")
@@ -71,10 +85,9 @@ class Internet(networks.Namespaces):
         """Gives a host or router another address in its network. A router forgets its mappings."""
         network, last = self.host(name).rsplit(".", 1)
         self.unplug(name)
-        self.hosts[name] = host or f"{network}.{int(last) + 100}"
+        self.hosts[name] = host or f"{network}.{int(last) % 100 + 101}"
         self.ip(name, f"addr add {self.hosts[name]}/{24 if name in self.routers else 8} dev eth0")
-        if name in self.routers:
-            self.ip(name, f"route add default via {self.lan(self.routers[name])}.1")
+        self._route(name)
 
     def drop(self, name, match):
         """Silently drops the packets to this host that fit the nftables expression."""
@@ -122,16 +135,27 @@ class Cluster(agents.Place):
     def address(self, name):
         return self.network.address(name)
 
-    def launch(self, name, *flags, before=None):
+    def launch(self, name, *flags, before=None, settings=None):
+        """`settings` is the text of a configuration file that replaces the common one."""
         self.network.add(name)
+        config = self.path("agent.toml" if settings is None else f"{name}.toml")
+        if settings is not None:
+            with open(config, "w", encoding="ascii") as file:
+                file.write(settings)
         seed = next(iter(self.agents), name)
         if not os.path.exists(self.path(name)):
             self.node(name, roles=["keymaster"] if name == seed else [])
         enter = self.network.enter(name)
         self.start(name, join=[] if name == seed else [seed], bootstrap=name == seed,
-                   more=("--config", self.path("agent.toml"), *flags), preexec=lambda: (enter(), before and before()))
+                   more=("--config", config, *flags), preexec=lambda: (enter(), before and before()))
         agents.wait(lambda: self.ask(name, "status"), 20)
         self.events[name] = agents.Followed(os.path.join(self.path(name), "agent.sock")).events
+
+    def launch_behind(self, router, kind, *names):
+        self.network.add_router(router, kind)
+        for name in names:
+            self.network.add_behind(router, name)
+            self.launch(name)
 
     def running(self):
         return [name for name, process in self.agents.items() if process.poll() is None]
@@ -162,6 +186,24 @@ class Cluster(agents.Place):
         """Empty if all selected members acknowledge a query, otherwise the command's last line."""
         done = self.command(asker, "query", "ping", *flags)
         return "" if done.returncode == 0 else f"{asker}: {(done.stdout + done.stderr).strip().splitlines()[-1]}"
+
+    def seconds_until_reached(self, name, askers, limit=30):
+        """Until each asker has got this member's answer to a query."""
+        begun, left = time.monotonic(), list(askers)
+        while left := [asker for asker in left if self.query(asker, "--node", name, "--timeout", "1s")]:
+            assert time.monotonic() - begun < limit, f"{left} do not reach {name} after {limit} s"
+        return time.monotonic() - begun
+
+    def crash(self, name):
+        """Kills the agent, and returns the seconds until all others have declared it dead."""
+        def deaths():
+            return {reader: moment for reader in self.running() for moment, event in list(self.events[reader])
+                    if moment >= killed and event.get("event") == "dead" and event["member"] == name}
+        killed = time.monotonic()
+        self.agents[name].kill()
+        self.agents[name].wait()
+        agents.wait(lambda: len(deaths()) == len(self.running()), 40, f"the death of {name} at every member")
+        return max(deaths().values()) - killed
 
     def broadcast(self, sender, payload):
         """Sends an event, and waits until every agent has delivered it."""
@@ -196,6 +238,33 @@ class ClusterTest(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(self.program, self.network)
         self.addCleanup(self.cluster.close)
+
+    def run(self, result=None):
+        self.result = result or self.defaultTestResult()
+        return super().run(self.result)
+
+    def tearDown(self):
+        if any(test is self for test, _ in self.result.failures + self.result.errors):
+            for name in self.cluster.agents:
+                print(f"--- the end of {name}'s log", *self.cluster.log(name).splitlines()[-25:], sep="\n",
+                      file=sys.stderr)
+
+    def check_services(self):
+        """Each member's query and event reaches all members, and so does a new key."""
+        for name in self.cluster.running():
+            self.assertEqual(self.cluster.query(name), "")
+            self.cluster.broadcast(name, f"from {name} at {time.monotonic()}")
+        self.cluster.rotate()
+
+    def check_succeeds(self, name, *words):
+        """Tries for a while: `reachability` needs a probe of each member, and `sync` a moment without another sync."""
+        end = time.monotonic() + 30
+        while (done := self.cluster.command(name, *words)).returncode != 0 and time.monotonic() < end:
+            time.sleep(0.5)
+        self.assertEqual(done.returncode, 0, f"{name}: {words}: {done.stdout}{done.stderr}")
+
+    def check_nobody_failed(self, but=()):
+        self.assertEqual([report for report in self.cluster.reports({"failed", "dead"}) if report[2] not in but], [])
 
     @classmethod
     def main(cls):

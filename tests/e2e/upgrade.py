@@ -137,6 +137,16 @@ def form_old_cluster(c):
     c.wait_until_formed()
 
 
+def check_doctor(c):
+    step("doctor against a seed of the old release")
+    place = c.using(c.new)
+    place.node("visitor")
+    said = place.run("doctor", "--dir", place.path("visitor"), *place.bind_words("visitor"),
+                     "--join", place.address("n1"))
+    assert "accepts this node" in said and "cannot test UDP" in said, said
+    assert "visitor" not in place.states("n1"), place.states("n1")
+
+
 def upgrade(c, name):
     """Events are sent while the node is down and after it is back. It restarts without a seed."""
     step(f"upgrading {name}")
@@ -279,6 +289,7 @@ def check_new_cluster(old, new, flags):
 
 def roll(c):
     form_old_cluster(c)
+    check_doctor(c)
     for name in NAMES[:5]:
         upgrade(c, name)
     check_versions(c)
