@@ -48,7 +48,7 @@ bool Endpoint::is_unusable() const noexcept {
 
 std::string Endpoint::to_string() const {
   if (family == Family::relayed) return "a relay";
-  if (family == Family::stream) return "a TLS channel";
+  if (family == Family::stream) return "a tunnel";
   char text[INET6_ADDRSTRLEN] = "none";
   if (family != Family::none) {
     inet_ntop(family == Family::v4 ? AF_INET : AF_INET6, address.data(), text, sizeof text);

@@ -16,9 +16,10 @@ set(fuzz_targets
   "admin|quorumor_cli"
   "decode|quorumor_cli_offline"
   "insider|quorumor_sim_check|quorumor_sim_memo"
+  "paths|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")
 
-set(fuzz_decoders envelope message introduction stream records files texts decode insider)
+set(fuzz_decoders envelope message introduction stream records files texts decode insider paths)
 
 add_library(quorumor_fuzz STATIC support/message_mutator.cpp support/stream_mutator.cpp)
 target_include_directories(quorumor_fuzz PUBLIC support ${PROJECT_SOURCE_DIR}/tests)

@@ -11,6 +11,17 @@ namespace {
 constexpr std::uint8_t kLeavingFlag = 1;
 constexpr std::uint8_t kFeaturesField = 1;
 constexpr std::uint8_t kReleaseField = 2;
+constexpr std::uint8_t kReachField = 3;
+constexpr unsigned kHiddenFlag = 1, kNarrowFlag = 2, kNoUdpFlag = 4;
+
+ByteVector encode_reach(const Reach& reach) {
+  ByteVector out{static_cast<std::byte>((reach.is_hidden ? kHiddenFlag : 0) | (reach.is_narrow ? kNarrowFlag : 0) |
+                                        (reach.lacks_udp ? kNoUdpFlag : 0))};
+  for (const NodeId& relay : reach.relays) out.insert(out.end(), relay.begin(), relay.end());
+  return out;
+}
+
+}  // namespace
 
 // Where the family says v6 the address must be one: Endpoint folds a mapped IPv4 address into v4, and what
 // decodes to the same value must not have two encodings.
@@ -35,8 +46,6 @@ void write_endpoint(Writer& out, const Endpoint& endpoint) noexcept {
   out.raw(Bytes(endpoint.address).first(endpoint.family == Endpoint::Family::v4 ? 4 : 16));
   out.u16(endpoint.port);
 }
-
-}  // namespace
 
 ByteArray<limits::kCoreContent> encode_core(const Core& core) noexcept {
   ByteArray<limits::kCoreContent> content;
@@ -86,6 +95,11 @@ std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
       out.features = in.u32();
       return in.finish() ? FieldReading::known : FieldReading::bad_value;
     }
+    if (tag == kReachField) {
+      out.reach = value;
+      const bool is_whole = value.size() % sizeof(NodeId) == 1 && value.size() / sizeof(NodeId) <= Reach::kRelaysMax;
+      return is_whole ? FieldReading::known : FieldReading::bad_value;
+    }
     if (tag != kReleaseField) return FieldReading::unknown;
     out.release = as_text(value);
     return is_valid_release(out.release) ? FieldReading::known : FieldReading::bad_value;
@@ -95,12 +109,22 @@ std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
   return out;
 }
 
-ByteVector encode_body_fields(Features features, std::string_view release) {
+Reach decode_reach(Bytes value) {
+  Reader in(value);
+  const unsigned flags = in.u8();
+  Reach reach{(flags & kHiddenFlag) != 0, (flags & kNarrowFlag) != 0, (flags & kNoUdpFlag) != 0, {}};
+  reach.relays.resize(in.left() / sizeof(NodeId));
+  for (NodeId& relay : reach.relays) relay = in.array<16>();
+  return reach;
+}
+
+ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach) {
   ByteArray<sizeof(Features)> bits;
   store_le(bits.data(), features);
   ByteVector out;
   append_field(out, kFeaturesField, bits);
   if (is_valid_release(release)) append_field(out, kReleaseField, as_bytes(release));
+  if (reach != Reach{}) append_field(out, kReachField, encode_reach(reach));
   return out;
 }
 

@@ -7,9 +7,11 @@
 // Body content:  version u8 = 1 | id 16 | protocol min u8 | protocol max u8 | endpoint count u8
 //                | {family u8 (4 or 6) | address 4 or 16 | port u16} ... | metadata bytes16 | fields (wire/fields.h)
 // Body fields:   1: features u32 | 2: release, printable ASCII without spaces
+//                | 3: reach = flags u8 (bit 0: hidden, 1: narrow, 2: no UDP; others ignored) | 0 to 4 relay ids
 // Protocol 1 refuses a body with fields, so members add them only once the cluster has switched on kProtocol2.
 #pragma once
 
+#include "base/codec.h"
 #include "base/endpoint.h"
 #include "base/result.h"
 #include "base/strong.h"
@@ -60,15 +62,29 @@ struct Body {
   friend bool operator==(const Body&, const Body&) = default;
 };
 
+// How a member can be reached, if not simply by UDP at its endpoints (docs/protocol/paths.md).
+struct Reach {
+  static constexpr std::size_t kRelaysMax = 4;
+
+  bool is_hidden = false;  // datagrams to its endpoints do not arrive unasked
+  bool is_narrow = false;  // long datagrams do not arrive
+  bool lacks_udp = false;
+  std::vector<NodeId> relays;
+  friend bool operator==(const Reach&, const Reach&) = default;
+};
+
 struct BodyFields {
   Features features = 0;
   std::string_view release;  // empty: not stated
+  Bytes reach;               // for decode_reach
   std::size_t skipped = 0;   // fields that this release does not know
 };
 // Empty if the fields are not valid. `release` points into them.
 std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept;
 // Leaves out a release that is not valid.
-ByteVector encode_body_fields(Features features, std::string_view release);
+ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach = {});
+// Requires: BodyFields::reach.
+Reach decode_reach(Bytes value);
 bool is_valid_release(std::string_view text) noexcept;
 
 // malformed: the bytes do not have the layout. bad_value: they do, with a value that no honest member sends.
@@ -86,6 +102,10 @@ Result<Body, ClaimError> decode_body(Bytes content);
 bool is_valid(const Body& body) noexcept;
 // The id that an undecoded body is about; nullopt if it is too short to have one, or of another version.
 std::optional<NodeId> peek_body_id(Bytes content) noexcept;
+
+// One endpoint in the layout of a body. An invalid one is read as unusable. Requires, to write: an IP address.
+Endpoint read_endpoint(Reader& in) noexcept;
+void write_endpoint(Writer& out, const Endpoint& endpoint) noexcept;
 
 inline Digest core_digest(Bytes content) noexcept { return hash("quorumor core", {content}); }
 inline Digest body_digest(Bytes content) noexcept { return hash("quorumor body", {content}); }

@@ -101,7 +101,7 @@ class MemberSampler final : public Sampler {
   }
   NetworkHashes hashes_of(const ByteArray<16>& secret, const Member& member) const noexcept {
     NetworkHashes out = groups_.hash(secret, endpoint_of(s_, member).value_or(Endpoint{}), member.id());
-    if (!s_.contacts[member].proven) out[0] = 0;
+    if (const auto& proven = s_.contacts[member].proven; !proven || !claims(member, *proven)) out[0] = 0;
     return out;
   }
 

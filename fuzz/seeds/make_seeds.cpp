@@ -40,5 +40,6 @@ int main() {
   quorumor::fuzz::make_core_seeds();
   quorumor::fuzz::make_insider_seeds();
   quorumor::fuzz::make_stream_seeds();
+  quorumor::fuzz::make_path_seeds();
   return 0;
 }

@@ -1,12 +1,15 @@
 #include "membership/detect/address_conflicts.h"
 
+#include "membership/parts/paths.h"
+
 #include <algorithm>
 
 namespace quorumor {
 
 void AddressConflicts::on_silent(const Member& member) {
   const auto endpoint = endpoint_of(s_, member);
-  if (!endpoint || !member.is_live() || !member.core) return;
+  // Members behind different routers may have the same private address.
+  if (!endpoint || !member.is_live() || !member.core || reach_of(member).is_hidden) return;
   for (const Member* other : s_.table.all()) {
     if (other == &member || (other != s_.self && !other->is_live()) || !other->body) continue;
     const auto& claimed = other->body->endpoints;

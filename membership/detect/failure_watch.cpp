@@ -41,7 +41,8 @@ void FailureWatch::on_missed(Member& member, const ProbeResult& result) {
   if (!s_.policy->probes_itself() || !can_fail(member)) return;
   Watched& watched = entry_of(member);
   // Without a stream the miss may only mean that UDP is blocked, which is no reason to doubt other members.
-  const bool is_whole = result.by_stream || (!s_.config.stream_probe && result.kind != ProbeKind::first);
+  const bool is_whole =
+      result.by_stream || ((!s_.config.stream_probe || has_relays(member)) && result.kind != ProbeKind::first);
   const bool is_first = is_whole && !std::exchange(watched.by_stream, true);
   const bool is_isolated = is_first && !result.relay_answered;
   // By the second miss an ordinary crash has accusers. Without them, other crashes may have gone unreported too.

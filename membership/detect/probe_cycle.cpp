@@ -119,6 +119,21 @@ void ProbeCycle::meet_those_heard_of() {
   }
 }
 
+// An indirect path is in use before anybody has answered on it.
+bool ProbeCycle::needs_proof(const Member& member) const {
+  const auto& proven = s_.contacts[member].proven;
+  return member.is_live() && (!proven || (!proven->is_ip() && !member.met));
+}
+
+// Members without relays go first, because the others are reached through them.
+void ProbeCycle::prove_all() {
+  for (const bool hidden : {false, true}) {
+    for (const Member* const m : s_.table.all()) {
+      if (m != s_.self && has_relays(*m) == hidden && needs_proof(*m)) prove(m->id());
+    }
+  }
+}
+
 void ProbeCycle::prove(const NodeId& id) {
   if (to_prove_.empty()) prove_at_ = s_.now;
   if (to_prove_.size() < s_.table.size()) to_prove_.push_back(id);
@@ -129,7 +144,7 @@ void ProbeCycle::prove_one() {
   while (!to_prove_.empty()) {
     Member* member = s_.table.find(to_prove_.front());
     to_prove_.pop_front();
-    if (member == nullptr || member == s_.self || s_.contacts[*member].proven || !member->is_live()) continue;
+    if (member == nullptr || member == s_.self || !needs_proof(*member)) continue;
     if (!member->met && s_.policy->probes_itself()) {
       // Its turn comes when there is room: half of the probes are others'.
       if (probes_.running() >= Probes::kProbesMost / 2) return to_prove_.push_back(member->id());

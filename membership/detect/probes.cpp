@@ -37,7 +37,7 @@ Duration Probes::stretch(Duration timeout, const Member& target, ProbeKind kind)
 }
 
 bool Probes::ping(Member& to, const Sender::Options& options) {
-  const auto address = options.to ? options.to : endpoint_of(s_, to);
+  const auto address = options.to ? options.to : path_to(s_, to);
   if (!address) return false;
   const Sequence sequence = return_path_.next(to.id(), address);
   const bool sent = sender_.send(to, sender_.blank(MessageKind::ping, sequence), options);
@@ -52,7 +52,7 @@ bool Probes::is_running(const NodeId& target, ProbeKind kind) const noexcept {
 
 bool Probes::begin(Member& target, ProbeKind kind) {
   if (!has_room(kind) || is_running(target.id(), kind)) return false;
-  const auto address = endpoint_of(s_, target);
+  const auto address = path_to(s_, target);
   if (!address) return false;
   const Sequence sequence = return_path_.next(target.id(), address);
   Sender::Options options;
@@ -100,6 +100,7 @@ void Probes::second_try(Flight& probe) {
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return;
   Sender::Options options;
+  options.to = probe.address;  // the sequence would prove that address, wherever it was learned
   options.introduce = may_introduce(*target);
   sender_.send(*target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ask_relays(*target, probe, s_.config.indirect_probes);
@@ -110,7 +111,7 @@ void Probes::second_try(Flight& probe) {
 void Probes::try_elsewhere(Flight& probe) {
   Member* const target = s_.table.find(probe.target);
   if (target == nullptr || !probe.elsewhere.empty()) return;
-  for (const Endpoint& address : endpoints_of(s_, *target)) {
+  for (const Endpoint& address : paths_to(s_, *target)) {
     if (address == probe.address) continue;
     Sender::Options options;
     options.to = address;
@@ -123,7 +124,7 @@ void Probes::try_elsewhere(Flight& probe) {
 bool Probes::may_relay(const Member& relay, const Member& target) const noexcept {
   if (&relay == s_.self || &relay == &target || relay.state != MemberState::alive || !s_.contacts[relay].proven)
     return false;
-  if (!relay.body || !target.body) return true;
+  if (!relay.body || !target.body || has_relays(target)) return true;
   const auto &from = relay.body->endpoints, &to = target.body->endpoints;
   const auto are_alike = [](const Endpoint& a, const Endpoint& b) { return a.family == b.family; };
   return std::find_first_of(from.begin(), from.end(), to.begin(), to.end(), are_alike) != from.end();
@@ -160,7 +161,9 @@ void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
 void Probes::try_stream(Flight& probe) {
   if (probe.kind == ProbeKind::cycle) s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, false, false});
   const Member* target = s_.table.find(probe.target);
-  const auto endpoint = target != nullptr && s_.config.stream_probe ? endpoint_of(s_, *target) : std::nullopt;
+  // A tunnel would only repeat the pings.
+  const bool may_dial = target != nullptr && s_.config.stream_probe && !has_relays(*target);
+  const auto endpoint = may_dial ? endpoint_of(s_, *target) : std::nullopt;
   const bool dialled =
       endpoint && streams_.dial_probe(*endpoint, probe.fails_at - s_.now, probe.kind == ProbeKind::last);
   probe.dialled = probe.dialled || dialled;
@@ -170,7 +173,10 @@ void Probes::try_stream(Flight& probe) {
 bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
   Contact& contact = s_.contacts.own(from);
   contact.answered_last_ping = true;
-  contact.answers = direct ? AnswerPath::direct : AnswerPath::relay;
+  const PathKind path = direct ? kind_of_path(s_, from) : PathKind::relayed;
+  contact.answers = path == PathKind::relayed  ? AnswerPath::relay
+                    : path == PathKind::stream ? AnswerPath::stream
+                                               : AnswerPath::direct;
   contact.unanswered_since.reset();
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     Flight& probe = probes_[i];
@@ -283,6 +289,7 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
 void Probes::probe_again(Member& target, Flight& probe) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
   Sender::Options options;
+  options.to = probe.address;
   options.introduce = probe.pings % 4 == 1 && may_introduce(target);
   sender_.send(target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ++probe.pings;

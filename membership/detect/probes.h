@@ -13,9 +13,9 @@
 //           Why: neither a lossy path nor a liar that keeps relays from trying may reduce a last probe to a single
 //           ping, and a crash on good paths must still be found without delay.
 //
-// A member may claim several addresses. A probe pings each other address once: with the second ping if the last answer
-// did not come directly, else when the relays have had their time; a last probe at its start. An answer proves that
-// address, and this node uses it from then on.
+// A member may have several addresses and relays. A probe pings each other path once: with the second ping if the last
+// answer did not come directly, else when the relays have had their time; a last probe at its start. An answer proves
+// that address, and this node uses it from then on.
 //
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
@@ -115,7 +115,7 @@ class Probes {
     Endpoint address;   // of its first ping
     Sequence sequence;  // of its pings
     Sequence carried;   // of those that relays carry; Sequence{} before the first
-    boost::container::static_vector<Sequence, limits::kEndpoints> elsewhere;  // of pings to its other addresses
+    boost::container::static_vector<Sequence, Paths::static_capacity> elsewhere;  // of pings on its other paths
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
     bool dialled = false;

@@ -10,7 +10,7 @@ Sequence ReturnPath::next(const NodeId& whom, const std::optional<Endpoint>& at)
   return Sequence{counter_ << kTokenBits | token(counter_, whom, at)};
 }
 
-bool ReturnPath::proves(const NodeId& whom, const Endpoint& from, Sequence answered) const noexcept {
+bool ReturnPath::proves(const NodeId& whom, const std::optional<Endpoint>& from, Sequence answered) const noexcept {
   const std::uint64_t counter = answered.value >> kTokenBits;
   if ((counter_ - counter) % kCounters >= kRecent) return false;
   return (answered.value & ((std::uint64_t{1} << kTokenBits) - 1)) == token(counter, whom, from);

@@ -33,7 +33,7 @@ class ReturnPath {
   // to; nullopt if a relay carries it.
   Sequence next(const NodeId& whom, const std::optional<Endpoint>& at) noexcept;
   // True if `answered` was sent to `whom` at `from`, within the last kRecent pings.
-  bool proves(const NodeId& whom, const Endpoint& from, Sequence answered) const noexcept;
+  bool proves(const NodeId& whom, const std::optional<Endpoint>& from, Sequence answered) const noexcept;
 
  private:
   std::uint64_t token(std::uint64_t counter, const NodeId& whom, const std::optional<Endpoint>& at) const noexcept;

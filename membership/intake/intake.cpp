@@ -250,12 +250,18 @@ IntakeResult Intake::body(const Rumor& rumor) {
   if (!decoded.value().fields.empty() && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   const auto& endpoints = decoded.value().endpoints;
   const auto& proven = s_.contacts[*member].proven;
-  if (proven && std::find(endpoints.begin(), endpoints.end(), *proven) == endpoints.end()) {
+  if (proven && claims(*member, *proven) && std::ranges::count(endpoints, *proven) == 0) {
     s_.contacts.own(*member).proven.reset();
   }
-  const bool update = member->state_since != s_.now && member->is_live();
-  member->body = HeldBody(to_vector(rumor.record), std::move(decoded.value()));
+  HeldBody held(to_vector(rumor.record), std::move(decoded.value()));
+  // Relays change by themselves, which is no news for handlers.
+  const bool is_only_reach = member->body && *member->body->reach != *held.reach &&
+                             member->body->endpoints == held.endpoints &&
+                             equal(member->body->metadata(), held.metadata());
+  const bool update = member->state_since != s_.now && member->is_live() && !is_only_reach;
+  member->body = std::move(held);
   s_.snapshot_dirty = true;
+  if (member->body->fields_size != 0 && !restoring_) s_.effects.post(BodyChanged{*id});
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
   if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);

@@ -9,6 +9,8 @@ struct Ablation {
   bool shrinking_windows = false;  // LHA-Suspicion: without it, a window has its minimum length from the start
   bool buddy_system = false;       // without it, a suspect learns of the suspicion only by gossip
   bool proofs = false;             // not of Lifeguard: without them, two signed stories are counted and convict nobody
+  bool relay_tests = false;        // without them, a hidden node keeps the relays that first accepted it
+  bool path_challenges = false;    // without them, a relay sends to the source of a client's latest request
   // LocalHealth::fix switches off LHA-Probe.
 };
 

@@ -28,7 +28,8 @@ struct Contact {
   Instant last_heard;                       // when a frame last arrived that it made after all others
   std::optional<Instant> unanswered_since;  // when the oldest unanswered ping was sent to it
   std::optional<Instant> introduced_at;     // when an introduction was last sent to it
-  std::optional<Endpoint> proven;           // a claimed endpoint at which it has received a datagram (return_path.h)
+  Instant sent_at;                          // when a datagram was last sent to it without a relay
+  std::optional<Endpoint> proven;           // the path in use; an address has passed a challenge (return_path.h)
   EntryName stated;                         // the newest epoch that its present process states that it holds
   EntryName used;                           // the newest epoch under which it sent a frame
   EntryName last_frame;                     // the epoch of its last frame

@@ -90,7 +90,14 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
   ONE(unknown_rumors, "Rumors of a later release that were skipped.") \
   ONE(unknown_messages, "Messages of a later release that were skipped.") \
   ONE(unknown_stream_frames, "Stream frames of a later release that were skipped.") \
-  ONE(unknown_fields, "Record fields of a later release that were skipped.")
+  ONE(unknown_fields, "Record fields of a later release that were skipped.") \
+  ONE(frames_carried, "Frames that this node passed on as a relay.") \
+  ONE(bytes_carried, "Bytes that this node passed on as a relay.") \
+  ONE(frames_not_carried, "Frames that this node did not pass on: no path, or over relay_bandwidth.") \
+  ONE(relays_replaced, "Relays that this node replaced because they failed its test.") \
+  ONE(holes_punched, "Direct paths found to hidden members.") \
+  ONE(tunnels_opened, "Streams that ran in frames because TCP could not connect.") \
+  ONE(datagrams_split, "Datagrams sent in parts because of a small MTU.")
 // clang-format on
 
 #define QUORUMOR_COUNTER_MEMBER(name, help) std::uint64_t name = 0;

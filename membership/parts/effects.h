@@ -107,8 +107,17 @@ struct DigestConfirmed {
   NodeId member{};
 };
 
-using Effect = std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue,
-                            RecordHeld, RevocationHeld, TwoStories, EventsHeld, MemberForgotten, DigestConfirmed>;
+// This member has a new body, which may name other addresses or relays.
+struct BodyChanged {
+  NodeId member{};
+};
+
+// Members accuse this node: its paths may be broken.
+struct SelfAccused {};
+
+using Effect =
+    std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue, RecordHeld,
+                 RevocationHeld, TwoStories, EventsHeld, MemberForgotten, DigestConfirmed, BodyChanged, SelfAccused>;
 
 class Effects {
  public:

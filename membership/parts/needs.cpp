@@ -5,16 +5,20 @@
 namespace quorumor {
 namespace {
 
-bool may_send_to(const Needs<ReadsAddresses>& own, const Endpoint& e) noexcept {
-  return !e.is_unusable() && (!e.is_loopback() || own.is_loopback_cluster());
-}
-
 bool has_version_of(const Needs<ReadsAddresses>& own, const Endpoint& e) noexcept {
   const auto is_alike = [&e](const Endpoint& ours) { return ours.family == e.family; };
   return std::any_of(own.advertise.begin(), own.advertise.end(), is_alike);
 }
 
 }  // namespace
+
+bool may_send_to(const Needs<ReadsAddresses>& own, const Endpoint& address) noexcept {
+  return !address.is_unusable() && (!address.is_loopback() || own.is_loopback_cluster());
+}
+
+bool claims(const Member& member, const Endpoint& address) noexcept {
+  return member.body && std::ranges::count(member.body->endpoints, address) != 0;
+}
 
 Links::Handle link_to(const Needs<UsesLinks, UsesContacts>& own, const Member& member) {
   const Links::Handle held = own.contacts[member].link;
@@ -56,7 +60,8 @@ void UsesOutputs::event(Event::Kind kind, const Member& member, std::string reas
 }
 
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
-  if (const auto& proven = own.contacts[member].proven) return proven;
+  const auto& proven = own.contacts[member].proven;
+  if (proven && proven->is_ip() && (!member.body || claims(member, *proven))) return proven;
   if (!member.body) return std::nullopt;
   std::optional<Endpoint> of_other_family;
   for (const Endpoint& e : member.body->endpoints) {

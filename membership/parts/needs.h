@@ -123,9 +123,10 @@ struct ReadsSelf {
 
 struct ReadsAddresses {
   template <class From>
-  explicit ReadsAddresses(From& from) : advertise(from.advertise) {}
+  explicit ReadsAddresses(From& from) : advertise(from.advertise), reach(from.reach) {}
   bool is_loopback_cluster() const noexcept { return !advertise.empty() && advertise.front().is_loopback(); }
   const std::vector<Endpoint>& advertise;
+  const Reach& reach;  // as this node's claim states it
 };
 
 // The policy in force; replaced when the newest epoch requires another one.
@@ -201,9 +202,13 @@ std::uint64_t pair_digest(const Needs<ReadsSelf, ReadsTable, ReadsVerdicts>& own
 
 std::size_t alive_members(const MemberTable& table) noexcept;  // Alive and counted, this node included
 
-// Where a member can be reached: its proven endpoint, else the first usable endpoint of its body, of an IP version that
-// this node has if there is one. Loopback addresses are refused outside loopback clusters: a lying member must not
-// direct this node at its own local services.
+// False for addresses that no member may direct this node at.
+bool may_send_to(const Needs<ReadsAddresses>& own, const Endpoint& address) noexcept;
+bool claims(const Member& member, const Endpoint& address) noexcept;
+
+// A member's claimed address; paths.h says where to send. It is the proven one, else the first usable endpoint of its
+// body, of an IP version that this node has if there is one. Loopback addresses are refused outside loopback clusters:
+// a lying member must not direct this node at its own local services.
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 // Where to look for the member when that endpoint is silent: all its usable endpoints of this node's IP versions.
 using Endpoints = boost::container::static_vector<Endpoint, limits::kEndpoints>;

@@ -133,8 +133,10 @@ std::size_t Sender::write_introduction(Member& to, const Keyring::Entry& entry, 
 }
 
 std::size_t Sender::most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept {
-  if (s_.contacts[to].proven == address) return limits::kDatagram;
-  if (metered_from_ == address) return std::min(limits::kDatagram, metered_left_);
+  const std::size_t whole = is_relayed(address) ? path::kCarriedMax : limits::kDatagram;
+  // An introduction cannot be split, because its receiver may be unable to open the parts.
+  if (is_validated(s_, to, address)) return introduces && is_narrow(to) ? limits::kUnprovenIntroduction : whole;
+  if (metered_from_ == address) return std::min(whole, metered_left_);
   return introduces ? limits::kUnprovenIntroduction : limits::kUnprovenPing;
 }
 
@@ -145,11 +147,14 @@ Bytes Sender::encode(const Message& message) {
 }
 
 bool Sender::send(Member& to, Message& message, const Options& options) {
-  const auto address = options.to ? options.to : endpoint_of(s_, to);
+  const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
+  const bool is_valid = is_validated(s_, to, *address);
+  // None of the member's relays is in reach. Only probes try its claimed address then.
+  if (!is_valid && !options.to && s_.contacts[to].proven && message.kind != MessageKind::ping) return false;
   const Links::Handle link = link_to(s_, to);
   if (link == Links::kNone) return false;
 
@@ -166,22 +171,70 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const std::size_t most = used > 0 ? with_introduction : most_to(to, *address, false);
   if (used + bare > most) return false;
   Options rumors = options;
-  rumors.gossip = options.gossip && s_.contacts[to].proven == address && !is_refused;
+  rumors.gossip = options.gossip && is_valid && !is_refused;
   rumors.with_own_core = options.with_own_core && !is_refused;
   if (!add_rumors(to, message, most - used - bare, rumors)) return false;
-  if (s_.contacts[to].proven == address) add_reserved(to, message, most - used - bare);
+  if (is_valid) add_reserved(to, message, most - used - bare);
 
   const Bytes plain = encode(message);
   message.is_unknown = false;  // callers may fill the message again
   if (plain.empty()) return false;
   const MutableBytes sealed = s_.links.seal(link, *entry, plain, space.subspan(used));
   if (sealed.empty()) return false;
-  used += sealed.size();
-  if (metered_from_ == *address) metered_left_ -= std::min(metered_left_, used);
-  s_.out.transmit(*address, used);
-  ++s_.counters.datagrams_out;
-  s_.counters.bytes_out += used;
+  if (!emit(to, *address, used + sealed.size(), is_valid && used == 0)) return false;
   if (!is_service_kind(message.kind)) ++s_.counters.messages_out[static_cast<std::size_t>(message.kind)];
+  if (has_relays(to)) keeper_->on_sent_to_hidden(to);
+  return true;
+}
+
+bool Sender::send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance) {
+  const Keyring::Entry* const entry = entry_for(to);
+  if (s_.silent || entry == nullptr || to.state == MemberState::evicted || !s_.out.room()) return false;
+  const Links::Handle link = link_to(s_, to);
+  const Bytes plain = path::encode(message, plain_);
+  if (link == Links::kNone || plain.empty()) return false;
+  if (plain.size() + limits::kShortOverhead > std::max(allowance, most_to(to, path, false))) return false;
+  const Bytes sealed = s_.links.seal(link, *entry, plain, s_.out.datagram_space());
+  const bool is_segment = std::holds_alternative<path::Segment>(message);
+  if (is_segment && has_relays(to)) keeper_->on_sent_to_hidden(to);
+  const bool is_data = is_segment || std::holds_alternative<path::Carry>(message);
+  return !sealed.empty() && emit(to, path, sealed.size(), is_data && is_validated(s_, to, path));
+}
+
+// Sends the `size` bytes that were sealed into the outputs' datagram space.
+bool Sender::emit(const Member& to, const Endpoint& path, std::size_t size, bool may_split) {
+  if (metered_from_ == path) metered_left_ -= std::min(metered_left_, size);
+  const Bytes sealed = s_.out.datagram_space().first(size);
+  const bool splits = may_split && path.is_ip() && size > path::kNarrow && is_narrow(to);
+  if (splits || is_relayed(path)) return emit_wrapped(to, path, sealed);
+  if (is_stream(path)) {
+    keeper_->send_in_stream(to, sealed);
+  } else {
+    s_.out.transmit(path, size);
+    s_.contacts.own(to).sent_at = s_.now;
+  }
+  ++s_.counters.datagrams_out;
+  s_.counters.bytes_out += size;
+  return true;
+}
+
+// Inside one frame to a relay, or inside several to the member itself. A relay is never reached through a relay, and a
+// part is never split, so the recursion ends.
+bool Sender::emit_wrapped(const Member& to, const Endpoint& path, Bytes sealed) {
+  ByteArray<limits::kDatagram> copy;  // the next frame is sealed into the same space
+  std::ranges::copy(sealed, copy.begin());
+  const Bytes datagram = Bytes(copy).first(sealed.size());
+  if (is_relayed(path)) {
+    const Member* const relay = s_.table.find(member_of(path));
+    if (relay == nullptr || !has_direct_path(s_, *relay)) return false;
+    return send(*relay, path::Carry{to.id(), 0, datagram}, Endpoint(*s_.contacts[*relay].proven));
+  }
+  ++s_.counters.datagrams_split;
+  path::Part part{++split_number_, 0, static_cast<std::uint16_t>(datagram.size()), {}};
+  for (Bytes rest = datagram; !rest.empty(); rest = rest.subspan(part.bytes.size()), ++part.index) {
+    part.bytes = rest.first(std::min(rest.size(), path::kPartSize));
+    if (!send(to, part, path)) return false;
+  }
   return true;
 }
 
@@ -207,9 +260,11 @@ Bytes Sender::seal_bare(Member& to, Message& message, MutableBytes out, bool wit
 
 bool Sender::gossip(Member& to) {
   if (s_.queue.empty() || !s_.contacts[to].proven || is_too_old(s_, to)) return false;
+  const auto path = path_to(s_, to);
+  if (!path || !is_validated(s_, to, *path)) return false;
   Message& message = blank(MessageKind::want);
   const std::size_t fixed = limits::kShortOverhead + message_size(message);
-  s_.queue.take(limits::kDatagram - fixed, retransmit_limit(s_.config.retransmit_mult, s_.live), to.id(),
+  s_.queue.take(most_to(to, *path, false) - fixed, retransmit_limit(s_.config.retransmit_mult, s_.live), to.id(),
                 message.rumors);
   if (message.rumors.empty()) return false;
   Options options;

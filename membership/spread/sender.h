@@ -5,11 +5,13 @@
 //     answers;
 //   * an endpoint that the receiver claims but has not proven, unasked: limits::kUnprovenPing, or
 //     kUnprovenIntroduction.
+// The path (paths.h) decides how a sealed datagram leaves: whole, in parts, inside a frame to a relay, or in a stream.
 // A message that does not fit is not sent. An introduction that does not fit is left out, and the message goes alone.
 #pragma once
 
-#include "membership/parts/needs.h"
+#include "membership/parts/paths.h"
 #include "membership/spread/rumor_key.h"
+#include "wire/path_message.h"
 
 #include <array>
 
@@ -24,7 +26,7 @@ class Sender {
   explicit Sender(const Needs& needs) : s_(needs) {}
 
   struct Options {
-    std::optional<Endpoint> to;      // default: endpoint_of(member)
+    std::optional<Endpoint> to;      // default: path_to(member)
     bool introduce = false;          // put an introduction before the message
     bool reply = false;              // mark it as an answer
     bool with_own_core = false;      // the receiver's belief of this node is outdated
@@ -58,22 +60,33 @@ class Sender {
   // While this object lives, a datagram of `bytes` bytes from `from` is being answered.
   class Metering {
    public:
-    Metering(Sender& sender, const Endpoint& from, std::size_t bytes) noexcept : sender_(sender) {
+    Metering(Sender& sender, const Endpoint& from, std::size_t bytes) noexcept
+        : sender_(sender), from_before_(sender.metered_from_), left_before_(sender.metered_left_) {
       sender_.metered_from_ = from;
       sender_.metered_left_ = limits::kAmplification * bytes;
     }
-    ~Metering() { sender_.metered_from_ = {}; }
+    ~Metering() {
+      sender_.metered_from_ = from_before_;
+      sender_.metered_left_ = left_before_;
+    }
     Metering(const Metering&) = delete;
     Metering& operator=(const Metering&) = delete;
 
    private:
     Sender& sender_;
+    Endpoint from_before_;
+    std::size_t left_before_;
   };
+  // Must be called before a path other than UDP is used.
+  void set_keeper(PathKeeper& keeper) noexcept { keeper_ = &keeper; }
   // The longest datagram that `to` may be sent at this address now.
   std::size_t most_to(const Member& to, const Endpoint& address, bool introduces) const noexcept;
   // False if nothing could be sent: no address, no epoch key, no link, too long for its address, no room in this call,
   // or a service's kind for a member of protocol 1.
   bool send(Member& to, Message& message, const Options& options);
+  // Sends a message about paths. An address that is not validated gets what `most_to` allows, or `allowance` bytes if
+  // the caller has a reason of its own to trust it. Challenges and responses are never split: they test the MTU.
+  bool send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance = 0);
   // Queues a verified rumor of a service's kind for gossip. False while the cluster admits members of protocol 1.
   bool spread(const RumorKey& key, const Rumor& rumor);
   // Sends only if there is at least one rumor to tell `to`. The carrier is an empty Want.
@@ -90,12 +103,17 @@ class Sender {
   void fill_header(Member& to, Message& message);
   bool add_rumors(Member& to, Message& message, std::size_t budget, const Options& options);
   void add_reserved(const Member& to, Message& message, std::size_t budget) const;
+  bool is_narrow(const Member& to) const noexcept { return s_.reach.is_narrow || reach_of(to).is_narrow; }
+  bool emit(const Member& to, const Endpoint& path, std::size_t size, bool may_split);
+  bool emit_wrapped(const Member& to, const Endpoint& path, Bytes sealed);
   std::size_t write_introduction(Member& to, const Keyring::Entry& entry, bool reply, MutableBytes out);
 
   // Empty if the receiver would refuse the message. That should never happen, so it is counted.
   Bytes encode(const Message& message);
 
   Needs s_;
+  PathKeeper* keeper_ = nullptr;
+  std::uint8_t split_number_ = 0;
   std::pair<const Member*, EntryName> answered_{};
   Endpoint metered_from_;  // no address: nothing is being answered
   std::size_t metered_left_ = 0;

@@ -30,7 +30,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.endpoints = s_.advertise;
   body.metadata = s_.metadata;
   if (has_all(cluster_features(s_), kProtocol2)) {
-    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release);
+    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release, s_.reach);
     if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   }
   const ByteVector body_record = encode_body(body);
@@ -75,6 +75,7 @@ Duration SelfClaim::pause(Duration longest) const noexcept {
 
 void SelfClaim::refute(Duration longest) {
   if (s_.leaving || s_.self->evidence().witnesses().empty()) return;
+  s_.effects.post(SelfAccused{});
   const Instant at = refuted_at_ ? *refuted_at_ + pause(longest) : s_.now;
   if (at <= s_.now) return refute_now();
   refute_at_ = refute_at_ ? std::min(*refute_at_, at) : at;

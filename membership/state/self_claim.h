@@ -14,7 +14,7 @@ class SelfClaim {
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, UsesGeneration, UsesMetadata, ReadsSelf,
                                 ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth, UsesPolicy,
                                 UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
-                                UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware>;
+                                UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware, UsesEffects>;
 
   explicit SelfClaim(const Needs& needs) : s_(needs) {}
 

@@ -28,7 +28,7 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
   if (&to == s_.self || !may_have_channels(to) || s_.silent) return SendResult::unreachable;
   auto found = links_.find(to.id());
   if (found == links_.end()) {
-    const auto endpoint = endpoint_of(s_, to);
+    const auto endpoint = dial_address_of(s_, to);
     if (!endpoint || !to.body) return SendResult::unreachable;
     if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
     const bool may_dial = make_room(true) && dials_.own(to).take(s_.now, kDials);
@@ -39,6 +39,11 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
   if (!found->second.multiplexer.send(channel, message)) return SendResult::full;
   flush(found->second);
   return SendResult::queued;
+}
+
+const Connection* Channels::connection_to(const NodeId& peer) const {
+  const auto found = links_.find(peer);
+  return found != links_.end() ? found->second.connection : nullptr;
 }
 
 void Channels::resume(const NodeId& from, ChannelId channel) {
@@ -59,7 +64,7 @@ bool Channels::make_room(bool is_dialled) {
     Connection* const candidate = link.connection;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
-  if (used < std::max<std::size_t>(1, s_.config.streams_max / (is_dialled ? 8 : 4))) return true;
+  if (used < std::max<std::size_t>(1, s_.config.streams_max / 4)) return true;
   if (idlest != nullptr)
     idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
   return false;

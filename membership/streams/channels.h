@@ -8,8 +8,7 @@
 //
 //  * Two members share one connection. If both dial at once, the dial of the lower id wins, and no message is lost.
 //  * A connection closes after kIdle without traffic, and when its peer is gone, restarts or loses its credential.
-//  * Dialled connections use an eighth of `streams_max` at most, and accepted ones a quarter. So joins, syncs and
-//  probes
+//  * Dialled connections use a quarter of `streams_max` at most, and so do accepted ones. So joins, syncs and probes
 //    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
 //    longest idle connection closes after kIdleCrowded.
 //
@@ -52,6 +51,9 @@ class Channels final : private ConnectionUser {
   SendResult send(const Member& to, ChannelId channel, Bytes message);
   // Delivers again after the service has returned Reading::paused. Until then the member can send one window at most.
   void resume(const NodeId& from, ChannelId channel);
+
+  // nullptr if there is none, open or being dialled.
+  const Connection* connection_to(const NodeId& peer) const;
 
   void on_timer();
   std::optional<Instant> next_deadline() const { return links_.empty() ? std::nullopt : std::optional(check_at_); }

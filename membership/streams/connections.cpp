@@ -16,16 +16,25 @@ Connection& Connections::add(StreamId id, const Endpoint& endpoint) {
   return connection;
 }
 
-Connection* Connections::dial(const Endpoint& to, ConnectionUser& user) {
+Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel) {
   if (s_.silent || size() >= s_.config.streams_max) return nullptr;
   Connection& connection = add(next_outbound_++, to);
   connection.user = &user;
-  s_.out.push(StreamRequest{StreamRequest::Action::dial, connection.id, to, {}});
+  request(StreamRequest{StreamRequest::Action::dial, connection.id, to, {}});
+  if (may_tunnel && to.is_ip()) tunneller_->stand_by(connection.id, to);
   return &connection;
+}
+
+void Connections::request(const StreamRequest& request) {
+  if (!tunneller_->take(request)) s_.out.push(request);
 }
 
 void Connections::on_stream(StreamId id, const StreamEvent& event) {
   removed_.clear();
+  on_event(id, event);
+}
+
+void Connections::on_event(StreamId id, const StreamEvent& event) {
   const auto found = connections_.find(id);
   if (found == connections_.end()) {
     if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) {
@@ -142,7 +151,7 @@ void Connections::append_hello(Connection& connection, const Hello& wishes) {
 void Connections::send(Connection& connection) {
   if (connection.is_open()) connection.user->on_traffic(connection, 0, connection.out.size());
   connection.is_draining = true;
-  s_.out.push(StreamRequest{
+  request(StreamRequest{
       StreamRequest::Action::send, connection.id, {}, connection.out, connection.is_open(), connection.is_lasting});
 }
 
@@ -175,7 +184,7 @@ void Connections::report_refusal(const Connection& connection, Refusal reason) {
 }
 
 void Connections::close(Connection& connection) {
-  s_.out.push(StreamRequest{StreamRequest::Action::close, connection.id, {}, {}});
+  request(StreamRequest{StreamRequest::Action::close, connection.id, {}, {}});
   remove(connection);
 }
 

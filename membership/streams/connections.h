@@ -75,6 +75,19 @@ class ConnectionUser {
   ~ConnectionUser() = default;
 };
 
+// Runs connections in frames where TCP cannot connect (membership/paths/tunnels.h). It stands between Connections and
+// the driver, and reports through Connections::on_event, never from within these calls.
+class Tunneller {
+ public:
+  // Returns true if the request is for a tunnel, and the driver must not get it.
+  virtual bool take(const StreamRequest& request) = 0;
+  // A TCP dial has begun. If it does not connect, a tunnel to the member at that address may replace it.
+  virtual void stand_by(StreamId id, const Endpoint& to) = 0;
+
+ protected:
+  ~Tunneller() = default;
+};
+
 class Connections {
  public:
   static constexpr std::size_t kOfPeerMost = 2;  // inbound
@@ -87,8 +100,11 @@ class Connections {
   // Called by each user's constructor.
   void add_user(ConnectionUser& user) { users_.push_back(&user); }
 
-  // Returns nullptr at the limit, or if this node is silent.
-  Connection* dial(const Endpoint& to, ConnectionUser& user);
+  // Must be called before the first connection.
+  void set_tunneller(Tunneller& tunneller) noexcept { tunneller_ = &tunneller; }
+
+  // Returns nullptr at the limit, or if this node is silent. `to`: see dial_address_of.
+  Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
   // For a user that admits a client: if the client has kOfPeerMost connections, closes the oldest that is not lasting.
   void make_room_for(const NodeId& client);
   // Appends this side's hello to `out`. `wishes` has the flags that say what will run on the connection.
@@ -101,7 +117,9 @@ class Connections {
   // True if the peer has every feature that the cluster has switched on, which may change after the hello.
   bool has_features(const Connection& connection) const noexcept;
 
+  // From the driver, as the first step of a call into the core.
   void on_stream(StreamId id, const StreamEvent& event);
+  void on_event(StreamId id, const StreamEvent& event);
   // Closes every connection with this peer. If `peer` is this node itself, closes all connections.
   void drop(const NodeId& peer);
   void on_erase(const Member& peer) { drop(peer.id()); }
@@ -117,11 +135,13 @@ class Connections {
   void on_hello(Connection& connection, const Hello& hello);
   void report_refusal(const Connection& connection, Refusal reason);
   void remove(Connection& connection);
+  void request(const StreamRequest& request);
   template <class Predicate>
   void close_if(const Predicate& predicate);
 
   Needs s_;
   Intake& intake_;
+  Tunneller* tunneller_ = nullptr;
   std::vector<ConnectionUser*> users_;
   std::map<StreamId, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> removed_;  // kept until a later call: outputs point into their buffers

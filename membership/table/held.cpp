@@ -58,6 +58,7 @@ HeldBody::HeldBody(ByteVector bytes, Body parsed)
       fields_size(static_cast<std::uint16_t>(parsed.fields.size())) {
   endpoints.shrink_to_fit();
   features = supported_features(parsed.protocol_max, fields().features);
+  if (const Bytes stated = fields().reach; !stated.empty()) reach.own() = decode_reach(stated);
 }
 
 std::uint8_t HeldBody::protocol() const noexcept {

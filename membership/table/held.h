@@ -3,6 +3,7 @@
 // fields that are seldom needed are decoded again.
 #pragma once
 
+#include "base/shared.h"
 #include "crypto/identity/credential.h"
 #include "wire/claims.h"
 
@@ -58,6 +59,7 @@ struct HeldBody {
 
   ByteVector record;
   std::vector<Endpoint> endpoints;
+  Shared<Reach> reach;  // most members state none, and then it takes no memory
   std::uint16_t metadata_size = 0, fields_size = 0;
   Features features = 0;  // that the member supports
 

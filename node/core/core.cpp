@@ -183,7 +183,7 @@ std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from,
 
 std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const StreamEvent& event) {
   impl_->begin(now);
-  impl_->connections.on_stream(stream, event);
+  if (!impl_->network.tunnels.hides(stream, event)) impl_->connections.on_stream(stream, event);
   return impl_->end();
 }
 
@@ -236,6 +236,7 @@ std::span<const Output> NodeCore::set_addresses(Instant now, std::span<const End
   i.begin(now);
   if (i.state.silent || std::ranges::equal(endpoints, i.state.advertise)) return i.end();
   i.state.advertise.assign(endpoints.begin(), endpoints.end());
+  i.network.on_moved();
   i.self.advance();
   return i.end();
 }
@@ -431,7 +432,7 @@ Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId
   if (peer == nullptr) return NoSync::unknown;
   if (peer == i.state.self) return NoSync::itself;
   if (is_revoked(*peer)) return NoSync::evicted;
-  const auto endpoint = endpoint_of(i.state, *peer);
+  const auto endpoint = dial_address_of(i.state, *peer);
   if (!endpoint) return NoSync::no_address;
   const auto begun = i.sessions.begin(*endpoint, SyncCause::command);
   if (!begun) return NoSync::busy;
@@ -522,6 +523,7 @@ Stats NodeCore::stats() const {
   out.proofs = s.verdicts.convictions();
   out.force_leaves = s.verdicts.force_leaves();
   out.features = cluster_features(s);
+  out.network = impl_->network.view();
   out.address_conflicts = impl_->probes.conflicts().list();
   for (const ForeignChains::Chain& c : s.foreign.all()) out.foreign_chains += c.told ? 1 : 0;
   return out;
@@ -550,9 +552,13 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     }
     const Contact& contact = impl_->state.contacts[*m];
     const RoundTrips& trips = impl_->probes.round_trips(*m);
-    v.proven = contact.proven;
+    if (contact.proven && contact.proven->is_ip()) v.proven = contact.proven;
     v.answers = contact.answers;
-    if (contact.proven) v.path = PathKind::direct;
+    v.path = kind_of_path(impl_->state, *m);
+    v.is_hidden = has_relays(*m);
+    if (v.path == PathKind::relayed) {
+      v.relay = impl_->state.table.find(member_of(*path_to(impl_->state, *m)))->credential->credential.name;
+    }
     if (contact.last_heard != Instant{}) v.heard = impl_->state.now - contact.last_heard;
     if (contact.unanswered_since) v.phi = trips.phi(impl_->state.now - *contact.unanswered_since);
     if (trips.samples() >= RoundTrips::kFew) v.round_trip = trips.mean();

@@ -53,7 +53,8 @@ struct NodeCore::Impl {
   Watch watch{state, sender, probes, probe_cycle, accuser, transitions, intake};
   Gossiper gossiper{state, sender};
   Relayer relayer{state, sender, frames, probes};
-  Receiver receiver{state, sender, frames, probes, leave, relayer, watch};
+  Network network{state, state.reach, self, sender, connections, channels};
+  Receiver receiver{state, sender, frames, probes, leave, relayer, watch, network};
   Anchors anchors{state};
   Joiner joiner{state, sessions, probe_cycle, frames, anchors};
   RollCall roll_call{state, sessions};

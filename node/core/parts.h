@@ -25,6 +25,7 @@ struct NodeParts {
   DrawChain draws;
   Generation generation;
   std::vector<Endpoint> advertise;
+  Reach reach;
   ByteVector metadata;
   Software software;
   Config config;

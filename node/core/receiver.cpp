@@ -9,6 +9,11 @@ namespace quorumor {
 bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
   ++s_.counters.datagrams_in;
   s_.counters.bytes_in += datagram.size();
+  return receive(from, datagram, 0);
+}
+
+// `depth`: the path messages around the datagram.
+bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth) {
   if (s_.silent) return false;
   auto head = parse_head(datagram);
   if (!head) return drop(head.error()), false;
@@ -31,6 +36,8 @@ bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
     return introduced.changed;
   }
   Member& member = *opened.value().sender;
+  if (is_stream(from) && member_of(from) != member.id()) return drop(DropReason::unexpected), introduced.changed;
+  if (path::is_message(opened.value().plain)) return on_path_frame(opened.value(), from, depth) || introduced.changed;
   if (!s_.quotas.take(s_.now, member, Channel::frames)) return drop(DropReason::over_limit), introduced.changed;
   if (!decode_message(opened.value().plain, message_)) return drop(DropReason::malformed), true;
   if (member.state == MemberState::evicted) {
@@ -39,6 +46,29 @@ bool Receiver::on_datagram(const Endpoint& from, Bytes datagram) {
   }
   const Sender::Answering answering(sender_, member, opened.value().under);
   apply(opened.value(), from, message_);
+  return true;
+}
+
+// Not charged to Channel::frames: a relay must not pay for what others send through it. The datagram inside is charged
+// to its own sender, and the other messages have their own limits.
+bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& from, unsigned depth) {
+  const Member& member = *frame.sender;
+  if (member.state == MemberState::evicted) return ++s_.counters.frames_of_evicted, drop(DropReason::unexpected), false;
+  if (!network_.is_enabled()) return drop(DropReason::unexpected), false;
+  const auto message = path::decode(frame.plain);
+  if (!message && message.error() == path::Error::unknown_kind) return ++s_.counters.unknown_messages, false;
+  if (!message) return drop(DropReason::malformed), false;
+  s_.contacts.on_frame(s_.now, member, frame.under, false);
+  std::optional<Network::Inner> inner;
+  {
+    const Sender::Answering answering(sender_, member, frame.under);
+    inner = network_.on_path_message(member, from, message.value());
+  }
+  if (!inner) return true;
+  if (depth == kDepthMax) return drop(DropReason::unexpected), true;
+  ByteArray<limits::kDatagram> copy;  // opening it overwrites plain_
+  std::ranges::copy(inner->datagram, copy.begin());
+  receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1);
   return true;
 }
 
@@ -184,7 +214,7 @@ void Receiver::act(Member& member, const Endpoint& from, const EntryName& under,
     case MessageKind::want:
       if (message.wants.empty()) return;
       if (!s_.quotas.take(s_.now, member, Channel::wants)) return drop(DropReason::over_limit);
-      return answer_want(member, from, message);
+      return on_want(member, from, message);
     case MessageKind::relay:
       if (!relayer_.forward(member, from, message)) drop(DropReason::over_limit);
       return;
@@ -200,24 +230,19 @@ void Receiver::act(Member& member, const Endpoint& from, const EntryName& under,
   if (result == MessageResult::unexpected) drop(DropReason::unexpected);
 }
 
-bool Receiver::claims(const Member& member, const Endpoint& endpoint) const noexcept {
-  if (!member.body) return false;
-  const auto& claimed = member.body->endpoints;
-  return std::find(claimed.begin(), claimed.end(), endpoint) != claimed.end();
-}
-
 // That a frame came from an address which its owner claims shows little: a source is easily forged. What is sent there
 // and answered shows it.
 void Receiver::challenge(Member& member, const Endpoint& from) {
-  if (s_.contacts[member].proven == from || !claims(member, from)) return;
-  probes_.ping(member, Sender::bare(from));
+  if (!is_plainly_reached(s_, member)) return;
+  const auto& proven = s_.contacts[member].proven;
+  if (!from.is_ip() && !proven) probes_.ping(member, Sender::bare());
+  if (proven != from && claims(member, from)) probes_.ping(member, Sender::bare(from));
 }
 
 void Receiver::on_ack(Member& member, const Endpoint& from, Epoch epoch, const Message& message,
                       Sender::Options options) {
-  if (s_.contacts[member].proven != from && claims(member, from) && probes_.proves(member, from, message.sequence)) {
-    s_.contacts.own(member).proven = from;
-  }
+  network_.routes.on_ack(member, from,
+                         [&](const Endpoint& path) { return probes_.proves(member, path, message.sequence); });
   const bool agrees = probes_.wants_digests() && message.digest == pair_digest(s_, member);
   if (probes_.on_ack(member, message.sequence, true, agrees)) {
     s_.services.tell(&Service::on_probe_acked, member, epoch);
@@ -236,7 +261,15 @@ void Receiver::ask_for_body(Member& member, const Endpoint& from) {
   sender_.send(member, question, Sender::bare(from));
 }
 
-void Receiver::answer_want(Member& member, const Endpoint& from, const Message& message) {
+// A hidden member asks from an address that may get only short answers. The others go through its relay.
+void Receiver::on_want(Member& member, const Endpoint& from, const Message& message) {
+  if (answer_want(member, from, message) || is_plainly_reached(s_, member) || is_validated(s_, member, from)) return;
+  if (const auto path = path_to(s_, member); path && is_validated(s_, member, *path))
+    answer_want(member, *path, message);
+}
+
+// False if a record did not fit.
+bool Receiver::answer_want(Member& member, const Endpoint& from, const Message& message) {
   Message& answer = sender_.blank(MessageKind::want);
   const std::size_t bare = limits::kShortOverhead + message_size(answer) + kRumorListOverhead;
   const auto room = [&] {
@@ -246,10 +279,12 @@ void Receiver::answer_want(Member& member, const Endpoint& from, const Message& 
   std::size_t budget = room();
   const Sender::Options options = Sender::bare(from);
   unsigned sent = 0;
+  bool is_whole = true;
   const auto add = [&](RumorKind kind, Bytes record, Bytes payload = {}) {
     const Rumor rumor{kind, record, payload};
     const std::size_t size = rumor_size(rumor);
     if (size > budget || answer.rumors.size() == answer.rumors.capacity()) {
+      is_whole = false;
       // Events are asked for one by one, and of long ones a datagram holds one.
       if (kind != RumorKind::event || answer.rumors.empty() || sent + 1 == kAnswersMost) return;
       sender_.send(member, answer, options);
@@ -286,6 +321,7 @@ void Receiver::answer_want(Member& member, const Endpoint& from, const Message& 
     }
   }
   if (!answer.rumors.empty()) sender_.send(member, answer, options);
+  return is_whole;
 }
 
 }  // namespace quorumor

@@ -7,6 +7,7 @@
 #include "membership/detect/own_leave.h"
 #include "membership/detect/relayer.h"
 #include "membership/detect/watch.h"
+#include "membership/paths/network.h"
 #include "membership/table/per_member.h"
 
 namespace quorumor {
@@ -14,19 +15,29 @@ namespace quorumor {
 class Receiver {
  public:
   static constexpr unsigned kAnswersMost = 4;  // datagrams in answer to one Want
+  static constexpr unsigned kDepthMax = 2;     // a carried datagram, in a frame that came in parts
   // Signature checks of introductions, by the network that they come from: whoever has an epoch's key can forge them,
   // and nobody is proven to have sent one. What is refused arrives by gossip or a sync.
   static constexpr SourceShares::Rates kIntroductions{{200, 1s, 400}, {100, 1s, 200}};
   static constexpr std::uint32_t kIntroductionMost =
       MemberQuotas::kChecksOfOne + 1;  // the credential's, and the core's
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsSelf, UsesPublicRng, ReadsRing, UsesLinks, UsesTable, UsesContacts,
-                      ReadsVerdicts, UsesQuotas, UsesPolicy, UsesCounters, ReadsConfig, ReadsSilent, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesPublicRng, ReadsRing, UsesLinks, UsesTable, UsesContacts,
+                                ReadsAddresses, ReadsVerdicts, UsesQuotas, UsesPolicy, UsesCounters, ReadsConfig,
+                                ReadsSilent, UsesServices>;
 
   Receiver(const Needs& needs, Sender& sender, FrameIntake& frames, Probes& probes, OwnLeave& leave, Relayer& relayer,
-           Watch& watch)
-      : s_(needs), sender_(sender), frames_(frames), probes_(probes), leave_(leave), relayer_(relayer), watch_(watch) {}
+           Watch& watch, Network& network)
+      : s_(needs),
+        sender_(sender),
+        frames_(frames),
+        probes_(probes),
+        leave_(leave),
+        relayer_(relayer),
+        watch_(watch),
+        network_(network) {
+    network.set_receiver([this](const Endpoint& from, Bytes datagram) { on_datagram(from, datagram); });
+  }
 
   // False: nothing in the datagram was authenticated, and only counters have changed.
   bool on_datagram(const Endpoint& from, Bytes datagram);
@@ -47,6 +58,8 @@ class Receiver {
     bool changed = false;  // the introduction contained something new
     EntryName under;
   };
+  bool receive(const Endpoint& from, Bytes datagram, unsigned depth);
+  bool on_path_frame(const FrameIntake::Opened& frame, const Endpoint& from, unsigned depth);
   Introduced accept_introduction(const Endpoint& from, const EpochTag4& tag, Bytes& datagram);
   void take_introduction(const Introduction& introduction, const NodeId& of, Introduced& out);
   bool holds(const Introduction& introduction, const NodeId& of) const noexcept;
@@ -57,9 +70,9 @@ class Receiver {
   void act(Member& member, const Endpoint& from, const EntryName& under, const Message& message,
            const Sender::Options& options);
   void ask_for_body(Member& member, const Endpoint& from);
-  bool claims(const Member& member, const Endpoint& endpoint) const noexcept;
   void challenge(Member& member, const Endpoint& from);
-  void answer_want(Member& member, const Endpoint& from, const Message& message);
+  void on_want(Member& member, const Endpoint& from, const Message& message);
+  bool answer_want(Member& member, const Endpoint& from, const Message& message);
   void on_ack(Member& member, const Endpoint& from, Epoch epoch, const Message& message, Sender::Options options);
   void drop(DropReason reason) noexcept { ++s_.counters.dropped[static_cast<std::size_t>(reason)]; }
 
@@ -70,6 +83,7 @@ class Receiver {
   OwnLeave& leave_;
   Relayer& relayer_;
   Watch& watch_;
+  Network& network_;
   PerMember<Told> told_{s_.table};
   std::vector<NodeId> observers_;  // scratch
   SourceShares introductions_{s_.links.secret("quorumor introductions"), kIntroductions, 256};

@@ -24,7 +24,7 @@ std::vector<Joiner::Seed>::iterator Joiner::find_seed(const Endpoint& endpoint) 
 
 bool Joiner::may_be_seed(const Endpoint& endpoint) const {
   const bool own = std::find(s_.advertise.begin(), s_.advertise.end(), endpoint) != s_.advertise.end();
-  return !own && !endpoint.is_unusable();
+  return !own && (is_stream(endpoint) || !endpoint.is_unusable());
 }
 
 // At the limit a remembered seed makes room for one that is given now, else the one that was given last.
@@ -60,7 +60,8 @@ void Joiner::add_seeds(std::span<const Endpoint> endpoints, bool remembered) {
 // A member that is lost or only remembered may answer at any of its addresses. Requires: it has one.
 Endpoint Joiner::any_endpoint_of(const Member& member) {
   const Endpoints all = endpoints_of(s_, member);
-  return all.size() < 2 ? *endpoint_of(s_, member) : all[static_cast<std::size_t>(s_.secret_rng.below(all.size()))];
+  if (all.size() < 2 || has_relays(member)) return *dial_address_of(s_, member);
+  return all[static_cast<std::size_t>(s_.secret_rng.below(all.size()))];
 }
 
 template <class Fits>
@@ -70,7 +71,7 @@ void Joiner::remember_some(const Fits& fits) {
   if (held >= static_cast<std::ptrdiff_t>(kRemembered)) return;
   const std::size_t missing = kRemembered - static_cast<std::size_t>(held);
   const auto members = s_.sampler.draw_spread(s_.table.all(), missing, [&](const Member& m) {
-    const auto endpoint = endpoint_of(s_, m);
+    const auto endpoint = dial_address_of(s_, m);
     return &m != s_.self && !is_revoked(m) && endpoint && find_seed(*endpoint) == seeds_.end() && fits(m);
   });
   for (const Member* const member : members) {
@@ -81,7 +82,9 @@ void Joiner::remember_some(const Fits& fits) {
 }
 
 void Joiner::remember_members() {
-  if (redraws_ == 0) remember_some([this](const Member& m) { return anchors_.has(m) && !was_gone(m); });
+  if (redraws_ == 0)
+    remember_some([this](const Member& m) { return anchors_.has(m) && !was_gone(m) && !has_relays(m); });
+  remember_some([](const Member& m) { return !was_gone(m) && !has_relays(m); });
   remember_some([](const Member& m) { return !was_gone(m); });
   remember_some([](const Member& m) { return m.state != MemberState::left; });
   remember_some([](const Member&) { return true; });
@@ -122,7 +125,7 @@ void Joiner::set_named_seeds(std::span<const Endpoint> endpoints, std::span<cons
 
 bool Joiner::is_member(const Endpoint& endpoint) const {
   for (const auto& m : s_.table.all()) {
-    if (m->is_live() && s_.contacts[*m].proven == endpoint) return true;
+    if (m->is_live() && s_.contacts[*m].proven && dial_address_of(s_, *m) == endpoint) return true;
   }
   return false;
 }
@@ -193,7 +196,7 @@ void Joiner::seek_witness() {
     const bool is_out = m.state == MemberState::left || m.state == MemberState::evicted;
     return &m != s_.self && !is_out && endpoint_of(s_, m);
   });
-  if (whom != nullptr) sessions_.begin(*endpoint_of(s_, *whom), SyncCause::epochs);
+  if (whom != nullptr) sessions_.begin(*dial_address_of(s_, *whom), SyncCause::epochs);
 }
 
 void Joiner::seek_foreign() {
@@ -207,7 +210,7 @@ void Joiner::seek_foreign() {
   const Member* whom = s_.sampler.draw_one(s_.table.all(), [&](const Member& m) {
     return endpoint_of(s_, m) && s_.foreign.is_shown_by(m.id(), wishing, s_.now);
   });
-  if (whom != nullptr) sessions_.begin(*endpoint_of(s_, *whom), SyncCause::epochs);
+  if (whom != nullptr) sessions_.begin(*dial_address_of(s_, *whom), SyncCause::epochs);
 }
 
 // Each of the lost is dialled about as often as one member's turn comes, whatever the size of the cluster: everybody
@@ -237,7 +240,7 @@ void Joiner::bring_ring(const NodeId& peer) { dial_if_idle(s_.table.find(peer), 
 void Joiner::dial_if_idle(Member* member, Duration pause) {
   const auto is_too_soon = [&](const Member& m) { return synced_at_[m] && s_.now - *synced_at_[m] < pause; };
   if (member == nullptr || !s_.joined || is_too_soon(*member)) return;
-  const auto endpoint = endpoint_of(s_, *member);
+  const auto endpoint = dial_address_of(s_, *member);
   if (!endpoint) return;
   synced_at_.own(*member) = s_.now;
   sessions_.begin(*endpoint, SyncCause::records);
@@ -269,11 +272,11 @@ void Joiner::sync_with_somebody() {
   const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
   Member* const whom = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
     const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
-    return is_peer(s_, m) && !recently;
+    return is_peer(s_, m) && !recently && dial_address_of(s_, m);
   });
   if (whom == nullptr) return;
   synced_at_.own(*whom) = s_.now;
-  sessions_.begin(*s_.contacts[*whom].proven, cause);
+  sessions_.begin(*dial_address_of(s_, *whom), cause);
 }
 
 std::optional<Instant> Joiner::next_deadline() const {
@@ -307,9 +310,7 @@ void Joiner::on_ended(const StreamEnded& ended) {
     // A ring of one's own from before is not enough: whoever has just been wiped knows no cluster to be joined.
     const bool has_ring = s_.ring.newest_with_key() != nullptr;
     if (has_ring && ended.peer_has_ring) set_joined("synced with " + ended.endpoint.to_string());
-    for (const auto& m : s_.table.all()) {
-      if (m->is_live() && !s_.contacts[*m].proven && m != s_.self) probe_cycle_.prove(m->id());
-    }
+    probe_cycle_.prove_all();
     if (has_ring || ended.inbound) return;
   }
   if (ended.purpose == Sessions::Purpose::join) tell_failure(ended);

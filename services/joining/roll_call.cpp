@@ -25,7 +25,7 @@ void RollCall::strike_off(const Member& member) noexcept {
 
 bool RollCall::dial(const Member& member) {
   Endpoints all = endpoints_of(s_, member);
-  if (all.size() < 2) all = {*endpoint_of(s_, member)};
+  if (all.size() < 2 || has_relays(member)) all = {*dial_address_of(s_, member)};
   const auto is_dialled = [this](const Endpoint& at) { return sessions_.begin(at, SyncCause::lost).has_value(); };
   return std::count_if(all.begin(), all.end(), is_dialled) == std::ssize(all);
 }

@@ -75,7 +75,8 @@ bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration>
     probes += session->purpose == Purpose::probe ? 1 : 0;
   }
   const bool is_spare = purpose == Purpose::probe && !last_probe && connections_.size() >= most / 2;
-  Connection* const connection = is_spare && probes >= most / 8 ? nullptr : connections_.dial(to, *this);
+  Connection* const connection =
+      is_spare && probes >= most / 8 ? nullptr : connections_.dial(to, *this, purpose != Purpose::probe);
   if (connection == nullptr) return false;
   if (deadline) connection->deadline = std::min(connection->deadline, s_.now + *deadline);
   add(*connection, purpose, purpose == Purpose::join ? SyncCause::seed : SyncCause::digests);

@@ -1,0 +1,73 @@
+#include "membership/parts/paths.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// Appends the listed relays that this node can send to. Each sender starts at another one, which spreads the load.
+void add_relays(const PathNeeds& own, const Member& to, const std::vector<NodeId>& relays, bool needs_udp, Paths& out) {
+  for (std::size_t i = 0; i < relays.size(); ++i) {
+    const Member* const relay = own.table.find(relays[(id_prefix(own.id()) % relays.size() + i) % relays.size()]);
+    if (relay == nullptr || relay == &to || !relay->is_live() || !has_direct_path(own, *relay)) continue;
+    if (!needs_udp || !reach_of(*relay).lacks_udp) out.push_back(by_relay(relay->id()));
+  }
+}
+
+bool contains(const Paths& paths, const Endpoint& path) noexcept {
+  return std::find(paths.begin(), paths.end(), path) != paths.end();
+}
+
+}  // namespace
+
+bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept {
+  const auto& proven = own.contacts[member].proven;
+  return proven && !is_relayed(*proven);
+}
+
+Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept {
+  Paths out;
+  if (is_plainly_reached(own, member) || &member == own.self) return out;
+  const Reach& theirs = reach_of(member);
+  // A node without UDP sends through its own relays, so that it needs no connection to each member.
+  if (own.reach.lacks_udp) add_relays(own, member, own.reach.relays, true, out);
+  if (out.empty()) add_relays(own, member, theirs.relays, false, out);
+  if (!own.reach.lacks_udp && !theirs.lacks_udp) return out;
+  const bool share_a_stream =
+      std::ranges::count(own.reach.relays, member.id()) != 0 || std::ranges::count(theirs.relays, own.id()) != 0;
+  if (share_a_stream || (out.empty() && theirs.relays.empty())) out.insert(out.begin(), by_stream(member.id()));
+  return out;
+}
+
+Paths paths_to(const PathNeeds& own, const Member& member) noexcept {
+  Paths out = indirect_paths_to(own, member);
+  for (const Endpoint& claimed : endpoints_of(own, member)) out.push_back(claimed);
+  return out;
+}
+
+std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) noexcept {
+  const auto& proven = own.contacts[member].proven;
+  if (has_direct_path(own, member)) return proven;
+  const Paths indirect = indirect_paths_to(own, member);
+  if (indirect.empty()) return endpoint_of(own, member);
+  return proven && contains(indirect, *proven) ? *proven : indirect.front();
+}
+
+bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) noexcept {
+  if (path.is_ip()) return own.contacts[member].proven == path;
+  return path == by_stream(member.id()) || contains(indirect_paths_to(own, member), path);
+}
+
+PathKind kind_of_path(const PathNeeds& own, const Member& member) noexcept {
+  const auto path = path_to(own, member);
+  if (!path || !is_validated(own, member, *path)) return PathKind::none;
+  if (path->is_ip()) return claims(member, *path) ? PathKind::direct : PathKind::punched;
+  return is_relayed(*path) ? PathKind::relayed : PathKind::stream;
+}
+
+std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own,
+                                        const Member& member) noexcept {
+  return has_relays(member) ? by_stream(member.id()) : endpoint_of(own, member);
+}
+
+}  // namespace quorumor

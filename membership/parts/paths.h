@@ -1,0 +1,61 @@
+// Chooses the path for every frame to a member (docs/protocol/paths.md). A path is an Endpoint of one of three kinds:
+//
+//   an IP address    by UDP; limited to small datagrams until the member has answered a challenge there
+//   by_relay(id)     through that member, which passes it on
+//   by_stream(id)    in a TLS channel to the member itself
+//
+// Relays and streams need no challenge, because they cannot deliver to a stranger: a relay sends only on paths that it
+// has validated, and a stream's peer has authenticated. No function allocates.
+#pragma once
+
+#include "membership/parts/needs.h"
+
+namespace quorumor {
+
+inline Endpoint by_relay(const NodeId& relay) noexcept { return {Endpoint::Family::relayed, relay, 0}; }
+inline Endpoint by_stream(const NodeId& peer) noexcept { return {Endpoint::Family::stream, peer, 0}; }
+inline bool is_relayed(const Endpoint& path) noexcept { return path.family == Endpoint::Family::relayed; }
+inline bool is_stream(const Endpoint& path) noexcept { return path.family == Endpoint::Family::stream; }
+// Requires: the path is not an IP address.
+inline const NodeId& member_of(const Endpoint& path) noexcept { return path.address; }
+
+inline const Reach& reach_of(const Member& member) noexcept {
+  return member.body ? *member.body->reach : *Shared<Reach>();
+}
+inline bool has_relays(const Member& member) noexcept { return !reach_of(member).relays.empty(); }
+// True if this node and the member reach each other by UDP at a claimed address.
+inline bool is_plainly_reached(const Needs<ReadsAddresses>& own, const Member& member) noexcept {
+  const Reach& theirs = reach_of(member);
+  return !own.reach.lacks_udp && !theirs.lacks_udp && theirs.relays.empty();
+}
+
+using PathNeeds = Needs<ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts>;
+using Paths = boost::container::static_vector<Endpoint, 1 + Reach::kRelaysMax + limits::kEndpoints>;
+
+// True if the path in use reaches the member without a relay.
+bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
+// The streams and relays that lead to the member now, best first. Empty if it is plainly reached.
+Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept;
+// Where to look for a silent member: those paths, and its claimed addresses.
+Paths paths_to(const PathNeeds& own, const Member& member) noexcept;
+// The path in use if it still exists, otherwise the best indirect one, otherwise a claimed address.
+std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) noexcept;
+// True if the path may get whole datagrams and gossip.
+bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) noexcept;
+PathKind kind_of_path(const PathNeeds& own, const Member& member) noexcept;
+// What to dial for a stream: a claimed address, or by_stream(member) for a tunnel to a member with relays.
+std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
+
+// What the sender needs from the machines that maintain paths.
+class PathKeeper {
+ public:
+  // A frame that cannot be queued is lost, as a datagram may be.
+  virtual void send_in_stream(const Member& to, Bytes datagram) = 0;
+  // Called for each message to a member with relays.
+  virtual void on_sent_to_hidden(const Member& to) = 0;
+
+ protected:
+  ~PathKeeper() = default;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,38 @@
+#include "membership/paths/assembler.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+Assembler::Slot& Assembler::slot_for(const NodeId& sender, const path::Part& part) {
+  Slot *oldest = nullptr, *oldest_of_sender = nullptr;
+  std::size_t of_sender = 0;
+  for (Slot& slot : slots_) {
+    if (oldest == nullptr || slot.begun < oldest->begun) oldest = &slot;
+    if (slot.missing == 0 || slot.sender != sender) continue;
+    if (slot.number == part.number && slot.total == part.total) return slot;
+    if (oldest_of_sender == nullptr || slot.begun < oldest_of_sender->begun) oldest_of_sender = &slot;
+    ++of_sender;
+  }
+  Slot* slot = of_sender == kOfSender ? oldest_of_sender : oldest;
+  if (slot == nullptr || (of_sender < kOfSender && slot->missing != 0 && slots_.size() < kSlots)) {
+    slot = &slots_.emplace_back();
+  }
+  slot->sender = sender;
+  slot->number = part.number;
+  slot->total = part.total;
+  slot->missing = (1U << ((part.total + path::kPartSize - 1) / path::kPartSize)) - 1;
+  slot->begun = ++begun_;
+  return *slot;
+}
+
+std::optional<Bytes> Assembler::add(const NodeId& sender, const path::Part& part) {
+  Slot& slot = slot_for(sender, part);
+  std::ranges::copy(part.bytes, slot.bytes.begin() + part.index * path::kPartSize);
+  slot.missing &= ~(1U << part.index);
+  if (slot.missing != 0) return std::nullopt;
+  slot.begun = 0;
+  return Bytes(slot.bytes).first(slot.total);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,106 @@
+#include "membership/paths/carrier.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr std::size_t kCarryOverhead = limits::kDatagram - path::kCarriedMax;
+
+Rate bytes_per_second(std::size_t bytes) {
+  const auto units = static_cast<std::uint32_t>(std::max<std::size_t>(bytes, 1));
+  return {units, 1s, std::max<std::uint32_t>(units, limits::kDatagram)};
+}
+
+}  // namespace
+
+Carrier::Carrier(const Needs& needs, Sender& sender, Routes& routes)
+    : s_(needs),
+      sender_(sender),
+      routes_(routes),
+      half_(bytes_per_second(s_.config.relay_bandwidth / 2)),
+      quarter_(bytes_per_second(s_.config.relay_bandwidth / 4)) {}
+
+bool Carrier::accepts(const Member& client) {
+  if (s_.config.relay_bandwidth == 0 || s_.leaving || s_.reach.is_hidden || !s_.reach.relays.empty()) return false;
+  const Routes::Lease* const lease = routes_.lease_of(client);
+  return (lease != nullptr && lease->is_client) || routes_.clients() < s_.config.relay_members;
+}
+
+void Carrier::grant(const Member& client, const Endpoint& path) {
+  routes_.lease_to_client(client, path, kLease);
+  sender_.send(client, path::Held{true, path}, path);
+}
+
+void Carrier::challenge(const Member& client, const Endpoint& address) {
+  sender_.send(client, path::Challenge{tokens_.next(client.id(), address)}, address);
+}
+
+void Carrier::on_hold(const Member& client, const Endpoint& from) {
+  if (is_relayed(from)) return;
+  if (!accepts(client)) return static_cast<void>(sender_.send(client, path::Held{}, from));
+  if (is_validated(s_, client, from) || s_.without.path_challenges) return grant(client, from);
+  Routes::Lease* const lease = routes_.lease_of(client);
+  const auto old = s_.contacts[client].proven;
+  if (lease != nullptr && lease->is_client && old && old->is_ip()) {
+    // The client repeats its request. By then the old address has had its time.
+    if (!lease->doubted_at) lease->doubted_at = s_.now;
+    challenge(client, *old);
+    if (s_.now < *lease->doubted_at + s_.config.probe_timeout * 3 / 4) return;
+  }
+  challenge(client, from);
+}
+
+// A response for the address in use counts from any source, because an attacker may deliver its copy first.
+void Carrier::on_response(const Member& client, const Endpoint& from, Sequence token) {
+  const auto old = s_.contacts[client].proven;
+  if (old && tokens_.proves(client.id(), *old, token)) {
+    if (accepts(client)) grant(client, *old);
+  } else if (from.is_ip() && tokens_.proves(client.id(), from, token) && accepts(client)) {
+    const Routes::Lease* const lease = routes_.lease_of(client);
+    const bool old_answers = lease != nullptr && lease->is_client && old && old->is_ip() && !lease->doubted_at;
+    if (!old_answers) grant(client, from);
+  }
+}
+
+bool Carrier::take_bandwidth(Source& source, std::uint32_t bytes) {
+  if (source.assured.allows(s_.now, kAssured, bytes) && assured_.take(s_.now, half_, bytes)) {
+    return source.assured.take(s_.now, kAssured, bytes);
+  }
+  return source.shared.allows(s_.now, quarter_, bytes) && shared_.take(s_.now, half_, bytes) &&
+         source.shared.take(s_.now, quarter_, bytes);
+}
+
+void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::Carry& carry) {
+  const std::size_t bytes = carry.datagram.size() + kCarryOverhead;
+  const Member* const target = s_.table.find(carry.to);
+  Source& source = sources_.own(sender);
+  const bool may_carry = s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender &&
+                         carry.hops < path::kHopsMax && take_bandwidth(source, static_cast<std::uint32_t>(bytes));
+  if (may_carry && from.is_ip() && !is_validated(s_, sender, from)) {
+    const bool is_same = source.address == from && s_.now < source.heard_at + kReturnLife;
+    source.credit = (is_same ? source.credit : 0) + limits::kAmplification * bytes;
+    source.address = from;
+    source.heard_at = s_.now;
+  }
+  if (!may_carry || !pass_on(*target, carry, bytes)) return static_cast<void>(++s_.counters.frames_not_carried);
+  ++s_.counters.frames_carried;
+  s_.counters.bytes_carried += bytes;
+}
+
+bool Carrier::pass_on(const Member& target, const path::Carry& carry, std::size_t bytes) {
+  const path::Carry next{carry.to, static_cast<std::uint8_t>(carry.hops + 1), carry.datagram};
+  const auto path = path_to(s_, target);
+  const bool is_valid = path && is_validated(s_, target, *path);
+  if (is_valid && !is_relayed(*path)) return sender_.send(target, next, *path);
+  if (sources_[target].credit >= bytes && s_.now < sources_[target].heard_at + kReturnLife) {
+    Source& source = sources_.own(target);
+    source.credit -= bytes;
+    return sender_.send(target, next, source.address, bytes);
+  }
+  if (!is_valid || next.hops == path::kHopsMax) return false;
+  const Member& relay = *s_.table.find(member_of(*path));
+  return sender_.send(relay, next, *path_to(s_, relay));
+}
+
+}  // namespace quorumor

@@ -1,0 +1,215 @@
+#include "membership/paths/exposure.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool is_open_member(const Member& member) noexcept {
+  const Reach& reach = reach_of(member);
+  return member.state == MemberState::alive && member.body && !reach.is_hidden && reach.relays.empty();
+}
+
+template <class List, class Predicate>
+std::size_t count_where(const List& list, const Predicate& predicate) {
+  return static_cast<std::size_t>(std::count_if(list.begin(), list.end(), predicate));
+}
+
+template <class List>
+auto* entry_with(List& list, const NodeId& id) {
+  const auto found = std::find_if(list.begin(), list.end(), [&](const auto& entry) { return entry.id == id; });
+  return found != list.end() ? &*found : nullptr;
+}
+
+}  // namespace
+
+void Exposure::on_moved() {
+  witnesses_.clear();
+  knocks_.clear();
+  round_ = 0;
+  due_ = s_.now;
+}
+
+void Exposure::on_doubt() {
+  wants_knocks_ = true;
+  const Instant at = std::max(s_.now, doubt_at_);
+  if (round_ == 0 && (!due_ || at < *due_)) due_ = at;
+}
+
+// The same /24 or /48.
+bool Exposure::is_neighbor(const Endpoint& address) const noexcept {
+  const std::ptrdiff_t prefix = address.family == Endpoint::Family::v4 ? 3 : 6;
+  return std::ranges::any_of(s_.advertise, [&](const Endpoint& own) {
+    return own.family == address.family &&
+           std::equal(own.address.begin(), own.address.begin() + prefix, address.address.begin());
+  });
+}
+
+// A member with a restricted link would pass its restriction on to this node. It is asked only by a node that has one
+// too, so that two such members can both recover.
+void Exposure::draw_witnesses() {
+  const bool is_restricted = found_.is_narrow || found_.lacks_udp;
+  for (const bool is_choosy : {true, false}) {
+    const auto fits = [&](const Member& m) {
+      if (&m == s_.self || !is_open_member(m) || entry_with(witnesses_, m.id()) != nullptr) return false;
+      const auto address = endpoint_of(s_, m);
+      if (!address || (s_.contacts[m].proven != address && !found_.lacks_udp)) return false;
+      if (reach_of(m).is_narrow || reach_of(m).lacks_udp) return !is_choosy && is_restricted && witnesses_.empty();
+      return !is_choosy || !is_neighbor(*address);
+    };
+    if (witnesses_.size() == kWitnesses) return;
+    for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), kWitnesses - witnesses_.size(), fits)) {
+      witnesses_.push_back({m->id(), *endpoint_of(s_, *m)});
+    }
+  }
+}
+
+// The members that this node has not sent to for the longest time: a filter has forgotten them first.
+void Exposure::draw_knocks() {
+  while (knocks_.size() < knocks_.capacity()) {
+    const Member* stalest = nullptr;
+    Instant oldest = s_.now - kMappingLife;
+    for (const Member* const m : s_.table.all()) {
+      const bool fits = m != s_.self && m->state == MemberState::alive && m->met && !reach_of(*m).lacks_udp &&
+                        entry_with(witnesses_, m->id()) == nullptr && entry_with(knocks_, m->id()) == nullptr;
+      if (!fits || s_.contacts[*m].sent_at >= oldest || is_neighbor(endpoint_of(s_, *m).value_or(Endpoint{}))) continue;
+      stalest = m;
+      oldest = s_.contacts[*m].sent_at;
+    }
+    if (stalest == nullptr) return;
+    knocks_.push_back({stalest->id()});
+  }
+}
+
+// A full-size challenge goes only to an address that has responded in this check.
+void Exposure::challenge(const Member& member, const Endpoint& path, std::size_t size) {
+  path::Challenge message{tokens_.next(member.id(), path)};
+  message.size = size;
+  sender_.send(member, message, path, size + limits::kShortOverhead);
+}
+
+void Exposure::ask(const Witness& witness) {
+  const Member* const member = s_.table.find(witness.id);
+  if (member == nullptr || witness.has_passed_full_size) return;
+  challenge(*member, witness.address, 0);
+  if (witness.by_udp > 0) challenge(*member, witness.address, limits::kPlain);
+  const bool has_udp = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
+  if (!has_udp && round_ > 2) challenge(*member, by_stream(witness.id), 0);
+}
+
+// Through a witness, so that the challenge opens no mapping towards the member.
+void Exposure::knock(const Knock& knock) {
+  const Member* const member = s_.table.find(knock.id);
+  if (member == nullptr || knock.has_arrived || knock.carried >= kEnough) return;
+  const path::Challenge message{tokens_.next(knock.id, std::nullopt), path::Challenge::Route::claimed};
+  sender_.send(*member, message, by_relay(witnesses_[round_ % witnesses_.size()].id));
+}
+
+void Exposure::on_response(const Member& member, const Endpoint& from, const path::Response& response) {
+  if (Knock* const knocked = entry_with(knocks_, member.id())) {
+    if (!tokens_.proves(member.id(), std::nullopt, response.token)) return;
+    ++knocked->carried;
+    knocked->has_arrived = knocked->has_arrived || from.is_ip();
+    return;
+  }
+  Witness* const witness = entry_with(witnesses_, member.id());
+  if (witness == nullptr || is_relayed(from) || !tokens_.proves(member.id(), from, response.token)) return;
+  note_observed(*witness, from, response);
+  judge_address();
+  if (is_stream(from)) return static_cast<void>(++witness->by_stream);
+  routes_.on_proven(member, from);
+  if (response.size == limits::kPlain) {
+    witness->has_passed_full_size = true;
+  } else if (witness->by_udp++ == 0) {
+    challenge(member, from, limits::kPlain);
+  }
+}
+
+// A connection has a port of its own. Without an address, the witness has dialled this node.
+void Exposure::note_observed(Witness& witness, const Endpoint& from, const path::Response& response) {
+  if (is_neighbor(witness.address)) return;
+  const auto is_observed = [&](const Endpoint& own) {
+    return own == *response.observed || (is_stream(from) && own.address == response.observed->address);
+  };
+  witness.sees_other = response.observed && std::ranges::none_of(s_.advertise, is_observed);
+  witness.observed = response.observed.value_or(Endpoint{});
+}
+
+// A translation is believed at once, and its end only when the check is over.
+void Exposure::judge_address() {
+  const std::size_t other = count_where(witnesses_, [](const Witness& w) { return w.sees_other == true; });
+  if (other < std::min<std::size_t>(2, witnesses_.size())) return;
+  found_.is_translated = true;
+  const auto says_so = [](const Witness& w) { return w.sees_other == true; };
+  found_.observed = std::find_if(witnesses_.begin(), witnesses_.end(), says_so)->observed;
+}
+
+void Exposure::judge_transport(bool is_final) {
+  const auto any = [this](const auto& predicate) { return count_where(witnesses_, predicate) > 0; };
+  if (any([](const Witness& w) { return w.by_udp > 0; })) {
+    found_.lacks_udp = false;
+  } else if (any([](const Witness& w) { return w.by_stream >= kEnough; })) {
+    found_.lacks_udp = true;
+  }
+  if (any([](const Witness& w) { return w.by_udp >= kEnough && !w.has_passed_full_size; })) {
+    found_.is_narrow = true;
+  } else if (is_final && any([](const Witness& w) { return w.has_passed_full_size; })) {
+    found_.is_narrow = false;
+  }
+  // Before the end, a witness that has not responded may still be on its way.
+  const auto sees = [this](bool other) {
+    return count_where(witnesses_, [other](const Witness& w) { return w.sees_other == other; });
+  };
+  const auto says_other = [](const Witness& w) { return w.sees_other == true; };
+  if (round_ > 1 && sees(true) > sees(false)) {
+    found_.is_translated = true;
+    found_.observed = std::find_if(witnesses_.begin(), witnesses_.end(), says_other)->observed;
+  } else if (is_final && sees(true) < 2 && sees(false) > 0) {
+    found_.is_translated = false;
+    found_.observed.reset();
+  }
+}
+
+// Two members must agree, because one may lie.
+void Exposure::judge_filter() {
+  if (count_where(knocks_, [](const Knock& k) { return k.has_arrived; }) > 0) {
+    found_.is_filtered = false;
+  } else if (count_where(knocks_, [](const Knock& k) { return k.carried >= kEnough; }) >= 2) {
+    found_.is_filtered = true;
+  }
+}
+
+bool Exposure::is_complete() const noexcept {
+  const bool has_knocked = knocks_.empty() || count_where(knocks_, [](const Knock& k) { return k.has_arrived; }) > 0;
+  return has_knocked && count_where(witnesses_, [](const Witness& w) { return !w.has_passed_full_size; }) == 0;
+}
+
+void Exposure::on_timer() {
+  if (!due_ || s_.now < *due_) return;
+  draw_witnesses();
+  if (witnesses_.empty()) {
+    due_ = s_.now + s_.config.probe_interval;
+    return;
+  }
+  if (round_ == 0) {
+    doubt_at_ = s_.now + kDoubtInterval;
+    const bool may_be_filtered = std::exchange(wants_knocks_, false) || found_.is_filtered;
+    if (may_be_filtered && !found_.is_translated && !found_.lacks_udp) draw_knocks();
+  }
+  const bool is_final = ++round_ > kRounds || is_complete();
+  judge_transport(is_final);
+  judge_filter();
+  due_ = s_.now + s_.config.probe_timeout;
+  if (!is_final) {
+    for (const Witness& witness : witnesses_) ask(witness);
+    for (const Knock& each : knocks_) knock(each);
+    return;
+  }
+  const bool was_answered = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
+  on_moved();
+  due_.reset();
+  if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheck;
+  if (!was_answered || wants_knocks_) due_ = s_.now + kDoubtInterval;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,92 @@
+// Finds out how this node is connected. It checks after joining, after a change of address, when it is in doubt, and
+// regularly while it has a restriction. A check challenges up to kWitnesses members in different networks, in rounds of
+// one probe timeout.
+//
+//   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in this node's
+//                own network abstain, because no router stands between them.
+//   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
+//                Tested only after an accusation.
+//   narrow       a witness responds to short challenges, but not to one of full size.
+//   no UDP       no witness responds by UDP, but one does in a stream.
+//
+// Lying witnesses can make a node use relays that it does not need, which costs only bytes. They can also hide a
+// translation. Then the node is accused, and the test for a filter finds it.
+#pragma once
+
+#include "membership/detect/return_path.h"
+#include "membership/parts/sampler.h"
+#include "membership/paths/routes.h"
+#include "membership/spread/sender.h"
+
+namespace quorumor {
+
+class Exposure {
+ public:
+  static constexpr std::size_t kWitnesses = 3;
+  static constexpr unsigned kRounds = 10;
+  static constexpr unsigned kEnough = 4;  // responses on one path that convict the silent other path
+  static constexpr Duration kMappingLife = 30s;
+  static constexpr Duration kDoubtInterval = 30s;  // between checks because of doubts, and while UDP is missing
+  static constexpr Duration kRecheck = 5min;
+
+  struct Findings {
+    bool is_translated = false, is_filtered = false, is_narrow = false, lacks_udp = false;
+    std::optional<Endpoint> observed;  // if translated
+
+    bool is_hidden() const noexcept { return is_translated || is_filtered; }
+  };
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
+                                UsesSampler, UsesLinks>;
+
+  Exposure(const Needs& needs, Sender& sender, Routes& routes) : s_(needs), sender_(sender), routes_(routes) {}
+
+  const Findings& found() const noexcept { return found_; }
+  // Checks again at once.
+  void on_moved();
+  // This node was accused, or a member answered it by TLS alone.
+  void on_doubt();
+  void on_response(const Member& member, const Endpoint& from, const path::Response& response);
+  void on_timer();
+  std::optional<Instant> next_deadline() const noexcept { return due_; }
+
+ private:
+  struct Witness {
+    NodeId id{};
+    Endpoint address;
+    unsigned by_udp = 0, by_stream = 0;  // responses
+    bool has_passed_full_size = false;
+    std::optional<bool> sees_other{};  // than a claimed address; empty: it has not said, or abstains
+    Endpoint observed{};
+  };
+  struct Knock {
+    NodeId id{};
+    unsigned carried = 0;  // responses
+    bool has_arrived = false;
+  };
+  bool is_neighbor(const Endpoint& address) const noexcept;
+  void draw_witnesses();
+  void draw_knocks();
+  void ask(const Witness& witness);
+  void challenge(const Member& member, const Endpoint& path, std::size_t size);
+  void knock(const Knock& knock);
+  void note_observed(Witness& witness, const Endpoint& from, const path::Response& response);
+  void judge_address();
+  void judge_transport(bool is_final);
+  void judge_filter();
+  bool is_complete() const noexcept;
+
+  Needs s_;
+  Sender& sender_;
+  Routes& routes_;
+  ReturnPath tokens_{s_.links.secret("quorumor exposure")};
+  Findings found_;
+  boost::container::static_vector<Witness, kWitnesses> witnesses_;
+  boost::container::static_vector<Knock, kWitnesses> knocks_;
+  unsigned round_ = 0;  // 0: no check runs
+  bool wants_knocks_ = false;
+  std::optional<Instant> due_ = Instant{};
+  Instant doubt_at_;  // the earliest time for a check because of a doubt
+};
+
+}  // namespace quorumor

@@ -1,0 +1,159 @@
+#include "membership/paths/network.h"
+
+#include "membership/parts/cluster_features.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+Network::Network(const Needs& needs, Reach& reach, SelfClaim& self, Sender& sender, Connections& connections,
+                 Channels& channels)
+    : s_(needs), reach_(reach), self_(self), sender_(sender), channels_(channels), tunnels(s_, sender, connections) {
+  s_.services.add(kDeclaration, *this);
+  sender.set_keeper(*this);
+}
+
+bool Network::is_enabled() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
+
+std::optional<Network::Inner> Network::on_path_message(const Member& sender, const Endpoint& from,
+                                                       const path::Message& message) {
+  if (const auto* const carry = std::get_if<path::Carry>(&message)) {
+    if (is_relayed(from)) return std::nullopt;  // relays pass a frame on, and never nest it
+    if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
+    carrier_.on_carry(sender, from, *carry);
+  } else if (const auto* const part = std::get_if<path::Part>(&message)) {
+    if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), *part) : std::nullopt) return Inner{from, *whole};
+  } else if (const auto* const segment = std::get_if<path::Segment>(&message)) {
+    tunnels.on_segment(sender, from, *segment);
+  } else if (const auto* const response = std::get_if<path::Response>(&message)) {
+    carrier_.on_response(sender, from, response->token);
+    exposure_.on_response(sender, from, *response);
+    relays_.on_response(sender, from, response->token);
+    puncher_.on_response(sender, from, response->token);
+  } else if (const auto* const held = std::get_if<path::Held>(&message)) {
+    relays_.on_held(sender, *held);
+  } else {
+    on_request(sender, from, message);
+  }
+  return std::nullopt;
+}
+
+void Network::on_request(const Member& sender, const Endpoint& from, const path::Message& message) {
+  if (!budgets_.own(sender).requests.take(s_.now, kRequests)) {
+    ++s_.counters.dropped[static_cast<std::size_t>(DropReason::over_limit)];
+  } else if (const auto* const challenge = std::get_if<path::Challenge>(&message)) {
+    respond(sender, from, *challenge);
+  } else if (const auto* const offer = std::get_if<path::Offer>(&message)) {
+    puncher_.on_offer(sender, from, *offer);
+  } else {
+    carrier_.on_hold(sender, from);
+  }
+}
+
+// A response has the size of its challenge.
+void Network::respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge) {
+  using Route = path::Challenge::Route;
+  path::Response response{challenge.token, std::nullopt, challenge.size};
+  if (challenge.route == Route::relay)
+    return static_cast<void>(sender_.send(asker, response, by_relay(challenge.relay)));
+  if (from.is_ip()) response.observed = from;
+  const Connection* const connection = is_stream(from) ? channels_.connection_to(asker.id()) : nullptr;
+  if (connection != nullptr && connection->is_inbound()) response.observed = connection->endpoint;
+  sender_.send(asker, response, from);
+  if (challenge.route == Route::source) return puncher_.on_challenge(asker, from);
+  const auto claimed = endpoint_of(s_, asker);
+  response.size = 0;
+  if (claimed && budgets_.own(asker).knocks.take(s_.now, kKnocks)) sender_.send(asker, response, *claimed);
+}
+
+// A member with relays keeps its own connection open. Dialling it would need a tunnel, and that needs frames.
+void Network::send_in_stream(const Member& to, Bytes datagram) {
+  if (!has_relays(to) || channels_.connection_to(to.id()) != nullptr) channels_.send(to, kFrameChannel, datagram);
+}
+
+Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
+  if (is_enabled()) receive_(by_stream(peer.id()), datagram);
+  return Reading::taken;
+}
+
+void Network::on_frame(Member&, const std::optional<Endpoint>& from, const Message& message) {
+  if (from && is_relayed(*from) && message.kind == MessageKind::ping) relays_.on_probed_through(member_of(*from));
+}
+
+void Network::on_effect(const Effect& effect) {
+  if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
+    if (const Member* const member = s_.table.find(changed->member)) routes.route(*member);
+  } else if (!is_active()) {
+    return;
+  } else if (std::holds_alternative<SelfAccused>(effect)) {
+    exposure_.on_doubt();
+    relays_.on_accused();
+  } else if (const auto* const probe = std::get_if<ProbeResult>(&effect); probe != nullptr && probe->by_stream) {
+    if (probe->answered) exposure_.on_doubt();
+  }
+}
+
+void Network::on_moved() {
+  exposure_.on_moved();
+  relays_.refresh();
+}
+
+void Network::on_erase(const Member& member) {
+  routes.on_erase(member);
+  puncher_.on_erase(member);
+}
+
+bool Network::is_claim_outdated() const {
+  const Exposure::Findings& found = exposure_.found();
+  const auto relays = relays_.granted();
+  return found.is_hidden() != reach_.is_hidden || found.is_narrow != reach_.is_narrow ||
+         found.lacks_udp != reach_.lacks_udp ||
+         !std::equal(relays.begin(), relays.end(), reach_.relays.begin(), reach_.relays.end());
+}
+
+void Network::claim() {
+  const Exposure::Findings& found = exposure_.found();
+  const auto relays = relays_.granted();
+  const bool reroutes = found.lacks_udp || reach_.lacks_udp;
+  reach_ = {found.is_hidden(), found.is_narrow, found.lacks_udp, {relays.begin(), relays.end()}};
+  if (reroutes) routes.route_all();
+  claimed_at_ = s_.now;
+  self_.advance();
+}
+
+void Network::on_timer() {
+  routes.on_timer();
+  tunnels.on_timer();
+  puncher_.on_timer();
+  if (!is_active()) return;
+  exposure_.on_timer();
+  relays_.on_timer();
+  if (!is_claim_outdated()) return claim_at_.reset();
+  // The short wait lets the relays of one draw share one claim.
+  if (!claim_at_) claim_at_ = std::max(s_.now + s_.config.probe_timeout / 2, claimed_at_ + kClaimInterval);
+  if (s_.now < *claim_at_) return;
+  claim_at_.reset();
+  claim();
+}
+
+std::optional<Instant> Network::next_deadline() const {
+  std::optional<Instant> next = routes.next_deadline();
+  keep_earlier(next, tunnels.next_deadline());
+  keep_earlier(next, puncher_.next_deadline());
+  if (!is_active()) return next;
+  keep_earlier(next, exposure_.next_deadline());
+  keep_earlier(next, relays_.next_deadline());
+  if (is_claim_outdated()) keep_earlier(next, claim_at_.value_or(s_.now));
+  return next;
+}
+
+NetworkView Network::view() const {
+  NetworkView out{reach_.is_hidden, !reach_.lacks_udp, exposure_.found().observed, {}, routes.clients()};
+  if (out.observed && relays_.observed()) out.observed = relays_.observed();
+  for (const NodeId& id : reach_.relays) {
+    if (const Member* const relay = s_.table.find(id)) out.relays.emplace_back(relay->credential->credential.name);
+  }
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,96 @@
+// Joins the machines that maintain paths (docs/protocol/paths.md). It passes each path message to the machine that it
+// concerns, responds to challenges, and states this node's reach in its claim.
+//
+// Nothing here runs before the cluster has switched on protocol 2, because older members know neither the messages nor
+// the field of the body.
+#pragma once
+
+#include "membership/paths/assembler.h"
+#include "membership/paths/carrier.h"
+#include "membership/paths/puncher.h"
+#include "membership/paths/tunnels.h"
+#include "membership/state/self_claim.h"
+#include "membership/streams/channels.h"
+
+#include <functional>
+
+namespace quorumor {
+
+class Network final : public Service, private PathKeeper {
+ public:
+  static constexpr ChannelId kFrameChannel = 250;
+  static constexpr ServiceDeclaration kDeclaration{.name = "paths", .stream_channel = kFrameChannel};
+  // Challenges, holds and offers of one member. A check sends it four a second.
+  static constexpr Rate kRequests{10, 1s, 40};
+  // Responses to an address that a member only claims.
+  static constexpr Rate kKnocks{1, 5s, 2 * Exposure::kEnough};
+  static constexpr Duration kClaimInterval = 1s;  // members accept one claim a second
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts, ReadsRing,
+                                ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsAblation, UsesSampler, UsesPublicRng,
+                                UsesCounters, UsesLinks, UsesOutputs, UsesServices>;
+
+  // A datagram that came inside path messages. It is valid until the next one is opened.
+  struct Inner {
+    Endpoint from;
+    Bytes datagram;
+  };
+
+  // `reach` is the one that `needs` reads.
+  Network(const Needs& needs, Reach& reach, SelfClaim& self, Sender& sender, Connections& connections,
+          Channels& channels);
+  // Where frames from streams go. Must be called before the first connection.
+  void set_receiver(std::function<void(const Endpoint&, Bytes)> receive) { receive_ = std::move(receive); }
+
+  bool is_enabled() const noexcept;
+  // Handles an authenticated path message. Returns the datagram in it, if that is complete and for this node.
+  std::optional<Inner> on_path_message(const Member& sender, const Endpoint& from, const path::Message& message);
+  // This node's addresses have changed.
+  void on_moved();
+  NetworkView view() const;
+
+  // The core calls on_erase, on_timer and next_deadline as it does for all services.
+  void on_start() override { routes.route_all(); }
+  void on_erase(const Member& member) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  Reading on_channel_message(const Member& peer, Bytes datagram) override;
+  void on_effect(const Effect& effect) override;
+  void on_gap() override { relays_.refresh(); }
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
+
+ private:
+  struct Budgets {
+    Gcra requests, knocks;
+  };
+  void send_in_stream(const Member& to, Bytes datagram) override;
+  void on_sent_to_hidden(const Member& to) override { puncher_.on_sent(to); }
+  void on_request(const Member& sender, const Endpoint& from, const path::Message& message);
+  void respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge);
+  bool is_active() const noexcept { return s_.joined && !s_.leaving && is_enabled(); }
+  bool is_claim_outdated() const;
+  void claim();
+
+  Needs s_;
+  Reach& reach_;
+  SelfClaim& self_;
+  Sender& sender_;
+  Channels& channels_;
+
+ public:
+  Routes routes{s_};
+  Tunnels tunnels;
+
+ private:
+  Carrier carrier_{s_, sender_, routes};
+  Exposure exposure_{s_, sender_, routes};
+  OwnRelays relays_{s_, sender_, exposure_.found()};
+  Puncher puncher_{s_, sender_, routes, relays_};
+  Assembler assembler_;
+  PerMember<Budgets> budgets_{s_.table};
+  std::function<void(const Endpoint&, Bytes)> receive_;
+  std::optional<Instant> claim_at_;
+  Instant claimed_at_ = Instant::min();
+};
+
+}  // namespace quorumor

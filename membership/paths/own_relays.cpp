@@ -1,0 +1,175 @@
+#include "membership/paths/own_relays.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+boost::container::static_vector<NodeId, Reach::kRelaysMax> OwnRelays::granted() const {
+  boost::container::static_vector<NodeId, Reach::kRelaysMax> out;
+  for (const bool has_failed : {false, true}) {
+    for (const Entry& entry : entries_) {
+      if (entry.is_granted && entry.has_failed == has_failed && out.size() < out.capacity()) out.push_back(entry.id);
+    }
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+OwnRelays::Entry* OwnRelays::find(const NodeId& id) noexcept {
+  const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return e.id == id; });
+  return found != entries_.end() ? &*found : nullptr;
+}
+
+// A node that can be dialled gains nothing from a relay without UDP.
+bool OwnRelays::may_serve(const Member& member) const noexcept {
+  const Reach& reach = reach_of(member);
+  return &member != s_.self && member.is_live() && member.body && !reach.is_hidden && reach.relays.empty() &&
+         (!reach.lacks_udp || found_.is_hidden());
+}
+
+void OwnRelays::draw(std::size_t count, bool is_temporary) {
+  for (const bool needs_udp : {true, false}) {
+    count = std::min(count, entries_.capacity() - entries_.size());
+    if (count == 0) return;
+    const auto fits = [&](const Member& m) {
+      return may_serve(m) && m.state == MemberState::alive && reach_of(m).lacks_udp != needs_udp &&
+             s_.now >= shunned_until_[m] && find(m.id()) == nullptr &&
+             (found_.lacks_udp ? endpoint_of(s_, m).has_value() : has_direct_path(s_, m));
+    };
+    for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), count, fits)) {
+      entries_.push_back({m->id(), s_.now, is_temporary ? std::optional(s_.now) : std::nullopt});
+      --count;
+    }
+  }
+}
+
+void OwnRelays::review() {
+  review_at_ = s_.now + s_.config.probe_interval;
+  const auto is_over = [this](const Entry& entry) {
+    const Member* const member = s_.table.find(entry.id);
+    const bool has_expired = entry.temporary_since && s_.now >= *entry.temporary_since + kTemporary;
+    return !is_needed() || member == nullptr || !may_serve(*member) || has_expired;
+  };
+  entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_over), entries_.end());
+  const auto is_sound = [](const Entry& entry) { return !entry.has_failed && !entry.temporary_since; };
+  const auto sound = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_sound));
+  if (is_needed() && sound < kWanted) draw(kWanted - sound, false);
+}
+
+void OwnRelays::refresh() {
+  silent_at_ = s_.now + kSilence * s_.config.probe_interval;
+  for (Entry& entry : entries_) {
+    if (entry.step == Step::idle) entry.due = s_.now;
+  }
+}
+
+void OwnRelays::on_probed_through(const NodeId& relay) {
+  if (find(relay) != nullptr) silent_at_ = s_.now + kSilence * s_.config.probe_interval;
+}
+
+void OwnRelays::on_accused() {
+  if (!is_needed() || s_.without.relay_tests) return;
+  const auto is_temporary = [](const Entry& entry) { return entry.temporary_since.has_value(); };
+  const auto old = std::find_if(entries_.begin(), entries_.end(), is_temporary);
+  if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryMin) return;
+  const std::size_t before = entries_.size();
+  draw(1, true);
+  if (old < entries_.begin() + static_cast<std::ptrdiff_t>(before) && entries_.size() > before) entries_.erase(old);
+  for (Entry& entry : entries_) entry.test_at = s_.now;
+  refresh();
+}
+
+void OwnRelays::rest(Entry& entry, bool has_failed) {
+  if (has_failed && !entry.has_failed) review_at_ = s_.now;
+  entry.has_failed = has_failed && !s_.without.relay_tests;
+  entry.step = Step::idle;
+  entry.due = s_.now + (has_failed ? kShunned : kKeepalive);
+}
+
+// As many as have a substitute.
+void OwnRelays::drop_failed() {
+  const auto is_lasting = [](const Entry& entry) { return entry.is_granted && !entry.temporary_since; };
+  while (static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_lasting)) > kWanted) {
+    auto worst =
+        std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return is_lasting(e) && e.has_failed; });
+    if (worst == entries_.end()) {  // the failed relay has recovered, and keeps its place
+      worst = std::prev(std::find_if(entries_.rbegin(), entries_.rend(), is_lasting).base());
+    } else if (const Member* const member = s_.table.find(worst->id)) {
+      shunned_until_.own(*member) = s_.now + kShunned;
+      ++s_.counters.relays_replaced;
+    }
+    entries_.erase(worst);
+  }
+}
+
+void OwnRelays::on_held(const Member& relay, const path::Held& held) {
+  Entry* const entry = find(relay.id());
+  if (entry == nullptr || entry->step != Step::holding) return;
+  if (!held.is_granted) {
+    shunned_until_.own(relay) = s_.now + kShunned;
+    entries_.erase(entries_.begin() + (entry - entries_.data()));
+    return;
+  }
+  if (held.observed) observed_ = held.observed;
+  entry->is_granted = true;
+  if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
+    rest(*entry, false);
+  } else {
+    entry->step = Step::testing;
+    entry->tries = 0;
+    entry->due = s_.now;
+  }
+  drop_failed();
+}
+
+void OwnRelays::test(Entry& entry, const Member& relay) {
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && m.state == MemberState::alive && &m != &relay; };
+  const Member* const helper = s_.sampler.draw_one(s_.table.all(), fits);
+  const auto path = helper != nullptr ? path_to(s_, *helper) : std::nullopt;
+  if (!path) return rest(entry, false);
+  const path::Challenge challenge{tokens_.next(helper->id(), by_relay(relay.id())), path::Challenge::Route::relay,
+                                  relay.id(), message_size(sender_.blank(MessageKind::ping))};
+  sender_.send(*helper, challenge, *path);
+}
+
+void OwnRelays::on_response(const Member& helper, const Endpoint& from, Sequence token) {
+  Entry* const entry = is_relayed(from) ? find(member_of(from)) : nullptr;
+  if (entry == nullptr || entry->step != Step::testing || !tokens_.proves(helper.id(), from, token)) return;
+  entry->test_at = s_.now + kKeepalive / 2;
+  rest(*entry, false);
+}
+
+void OwnRelays::proceed(Entry& entry, const Member& relay) {
+  if (entry.step == Step::idle) {
+    entry.step = Step::holding;
+    entry.tries = 0;
+  }
+  if (entry.tries++ == kTries) return rest(entry, true);
+  entry.due = s_.now + s_.config.probe_timeout;
+  if (entry.step == Step::testing) return test(entry, relay);
+  const bool has_udp = !found_.lacks_udp && !reach_of(relay).lacks_udp;
+  if (const auto path = has_udp ? endpoint_of(s_, relay) : by_stream(relay.id()))
+    sender_.send(relay, path::Hold{}, *path);
+}
+
+void OwnRelays::on_timer() {
+  if (!next_deadline()) return;
+  if (s_.now >= review_at_) review();
+  if (s_.now >= silent_at_) refresh();
+  for (auto entry = entries_.begin(); entry != entries_.end();) {
+    const Member* const relay = s_.table.find(entry->id);
+    if (relay != nullptr && s_.now >= entry->due) proceed(*entry, *relay);
+    const bool has_refused = !entry->is_granted && entry->step == Step::idle;
+    if (relay != nullptr && has_refused) shunned_until_.own(*relay) = s_.now + kShunned;
+    entry = relay == nullptr || has_refused ? entries_.erase(entry) : std::next(entry);
+  }
+}
+
+std::optional<Instant> OwnRelays::next_deadline() const noexcept {
+  if (!is_needed() && entries_.empty()) return std::nullopt;
+  Instant next = std::min(review_at_, silent_at_);
+  for (const Entry& entry : entries_) next = std::min(next, entry.due);
+  return next;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,81 @@
+#include "membership/paths/routes.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+void Routes::use(const Member& member, const std::optional<Endpoint>& path) {
+  if (s_.contacts[member].proven != path) s_.contacts.own(member).proven = path;
+}
+
+void Routes::route(const Member& member) {
+  if (&member == s_.self) return;
+  const auto proven = s_.contacts[member].proven;
+  const Reach& theirs = reach_of(member);
+  const bool has_udp = !s_.reach.lacks_udp && !theirs.lacks_udp;
+  if (proven && lease_of(member) != nullptr && (has_udp || is_stream(*proven))) return;
+  leases_.erase(member.id());
+  if (is_plainly_reached(s_, member)) return use(member, proven && claims(member, *proven) ? proven : std::nullopt);
+  const Paths indirect = indirect_paths_to(s_, member);
+  if (!indirect.empty()) return use(member, std::ranges::count(indirect, proven) != 0 ? proven : indirect.front());
+  // No relay is in reach yet. path_to takes one as soon as it is.
+  const auto other = std::ranges::find_if(theirs.relays, [this](const NodeId& id) { return id != s_.id(); });
+  use(member, other != theirs.relays.end() ? std::optional(by_relay(*other)) : std::nullopt);
+}
+
+void Routes::route_all() {
+  for (const Member* const member : s_.table.all()) {
+    if (member->body) route(*member);
+  }
+}
+
+void Routes::on_proven(const Member& member, const Endpoint& address) {
+  if (s_.reach.lacks_udp || reach_of(member).lacks_udp) return;
+  if (lease_of(member) != nullptr && s_.contacts[member].proven != address) return;
+  if (has_relays(member)) {
+    Lease& lease = leases_[member.id()];
+    lease.until = std::max(lease.until, s_.now + confirm_interval() * 5 / 2);
+  } else if (!claims(member, address)) {
+    return;
+  }
+  use(member, address);
+}
+
+void Routes::on_ack(const Member& member, const Endpoint& from, FunctionRef<bool(const Endpoint&)> was_sent_on) {
+  if (s_.contacts[member].proven != from && claims(member, from) && was_sent_on(from)) return on_proven(member, from);
+  if (is_plainly_reached(s_, member) || lease_of(member) != nullptr) return;
+  for (const Endpoint& path : indirect_paths_to(s_, member)) {
+    if (was_sent_on(path)) return use(member, path);
+  }
+}
+
+void Routes::lease_to_client(const Member& member, const Endpoint& path, Duration duration) {
+  leases_[member.id()] = {s_.now + duration, true, std::nullopt};
+  use(member, path);
+}
+
+void Routes::end_lease(const Member& member) {
+  leases_.erase(member.id());
+  route(member);
+}
+
+Routes::Lease* Routes::lease_of(const Member& member) noexcept {
+  const auto found = leases_.find(member.id());
+  return found != leases_.end() ? &found->second : nullptr;
+}
+
+std::size_t Routes::clients() const noexcept {
+  return static_cast<std::size_t>(
+      std::count_if(leases_.begin(), leases_.end(), [](const auto& entry) { return entry.second.is_client; }));
+}
+
+void Routes::on_timer() {
+  if (s_.now < sweep_at_) return;
+  sweep_at_ = s_.now + kSweep;
+  for (auto it = leases_.begin(); it != leases_.end();) {
+    const auto lease = it++;
+    if (s_.now >= lease->second.until) end_lease(*s_.table.find(lease->first));
+  }
+}
+
+}  // namespace quorumor

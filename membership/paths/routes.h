@@ -1,0 +1,61 @@
+// Keeps each member's path in use (Contact::proven) up to date.
+//
+//  * A claimed address of a plainly reached member stays in use until the member stops claiming it.
+//  * A direct path to a hidden member is a lease, because the router forgets the mapping without notice. When the lease
+//    ends, frames go through one of the member's relays again.
+//  * An indirect path is in use as soon as the member's body names it.
+//
+// Bound: one lease for each member.
+#pragma once
+
+#include "base/function_ref.h"
+#include "membership/parts/paths.h"
+
+#include <map>
+
+namespace quorumor {
+
+class Routes {
+ public:
+  static constexpr Duration kSweep = 250ms;  // between looks for ended leases
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, UsesContacts>;
+
+  struct Lease {
+    Instant until;
+    bool is_client = false;             // this node is the member's relay
+    std::optional<Instant> doubted_at;  // of a client: it asked from another address, and the old one was challenged
+  };
+
+  explicit Routes(const Needs& needs) : s_(needs) {}
+
+  // Call when the member's body has changed.
+  void route(const Member& member);
+  // Call when this node's own reach has changed, and at its start.
+  void route_all();
+  // The member has answered a challenge at this address. A lease on another path stays.
+  void on_proven(const Member& member, const Endpoint& address);
+  // The member has answered a ping. `was_sent_on` tells whether the ping went on a given path.
+  void on_ack(const Member& member, const Endpoint& from, FunctionRef<bool(const Endpoint&)> was_sent_on);
+  // Makes the member a client of this relay, or renews that.
+  void lease_to_client(const Member& member, const Endpoint& path, Duration duration);
+  void end_lease(const Member& member);
+  // nullptr if there is none. Valid until the lease ends.
+  Lease* lease_of(const Member& member) noexcept;
+  std::size_t clients() const noexcept;
+  // How often a direct path to a hidden member must be confirmed to stay in use.
+  Duration confirm_interval() const noexcept { return std::min<Duration>(s_.config.probe_interval, 5s); }
+
+  void on_erase(const Member& member) { leases_.erase(member.id()); }
+  void on_timer();
+  std::optional<Instant> next_deadline() const { return leases_.empty() ? std::nullopt : std::optional(sweep_at_); }
+
+ private:
+  void use(const Member& member, const std::optional<Endpoint>& path);
+
+  Needs s_;
+  std::map<NodeId, Lease> leases_;
+  Instant sweep_at_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,190 @@
+#include "membership/paths/tunnels.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/parts/service.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool is_client(StreamId id) noexcept { return (id & kInboundStream) == 0; }
+
+StreamEvent event_of(StreamEvent::Kind kind, Bytes data = {}) noexcept { return {kind, {}, {}, data}; }
+
+}  // namespace
+
+Tunnels::Tunnels(const Needs& needs, Sender& sender, Connections& connections)
+    : s_(needs), sender_(sender), connections_(connections) {
+  connections.set_tunneller(*this);
+}
+
+Tunnels::Tunnel& Tunnels::add(StreamId id, const NodeId& peer, std::uint64_t number, Instant start_at) {
+  return tunnels_.emplace(id, Tunnel{peer, number, ReliableStream(s_.config.probe_timeout), start_at}).first->second;
+}
+
+void Tunnels::stand_by(StreamId id, const Endpoint& to) {
+  if (!has_all(cluster_features(s_), kProtocol2)) return;
+  for (const Member* const m : s_.table.all()) {
+    // Frames to a member without UDP may depend on this very connection.
+    if (!m->is_live() || !s_.contacts[*m].proven || is_stream(*s_.contacts[*m].proven)) continue;
+    if (endpoint_of(s_, *m) != to) continue;
+    add(id, m->id(), s_.public_rng.next_u64(), s_.now + kHeadStart).races_tcp = true;
+    return;
+  }
+}
+
+bool Tunnels::take(const StreamRequest& request) {
+  if (request.action == StreamRequest::Action::dial) {
+    if (is_stream(request.to)) add(request.id, member_of(request.to), s_.public_rng.next_u64(), s_.now);
+    return is_stream(request.to);
+  }
+  const auto found = tunnels_.find(request.id);
+  if (found == tunnels_.end()) return false;
+  Tunnel& tunnel = found->second;
+  if (request.action == StreamRequest::Action::send) {
+    tunnel.stream.write(request.bytes);
+    tunnel.owes_drained = true;
+    tunnel.is_authenticated = tunnel.is_authenticated || request.authenticated;
+    return true;
+  }
+  const auto lingering =
+      std::count_if(tunnels_.begin(), tunnels_.end(), [](const auto& t) { return t.second.is_closed; });
+  tunnel.is_closed = true;
+  tunnel.is_broken = !tunnel.is_connected || static_cast<std::size_t>(lingering) >= s_.config.streams_max / 2;
+  tunnel.stream.finish();
+  return !std::exchange(tunnel.races_tcp, false);
+}
+
+bool Tunnels::hides(StreamId id, const StreamEvent& event) {
+  const auto found = tunnels_.find(id);
+  if (found == tunnels_.end()) return false;
+  Tunnel& tunnel = found->second;
+  if (tunnel.races_tcp && event.kind != StreamEvent::Kind::closed) return tunnels_.erase(found), false;
+  if (std::exchange(tunnel.races_tcp, false)) tunnel.start_at = std::min(tunnel.start_at, s_.now);
+  return true;
+}
+
+bool Tunnels::make_room_for(const NodeId& peer) {
+  std::size_t inbound = 0, of_peer = 0;
+  auto oldest = tunnels_.end();
+  for (auto it = tunnels_.lower_bound(kInboundStream); it != tunnels_.end(); ++it) {
+    if (it->second.is_closed) continue;
+    ++inbound;
+    of_peer += it->second.peer == peer ? 1 : 0;
+    if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
+  }
+  if (of_peer >= kOfPeerMax) return false;
+  if (inbound < s_.config.streams_max / 4) return true;
+  if (oldest == tunnels_.end()) return false;
+  oldest->second.is_broken = true;
+  serve(oldest, std::nullopt);
+  return true;
+}
+
+void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::Segment& segment) {
+  using Type = path::Segment::Type;
+  auto found = std::find_if(tunnels_.begin(), tunnels_.end(), [&](const auto& t) {
+    return t.second.peer == peer.id() && t.second.number == segment.tunnel &&
+           is_client(t.first) != segment.is_from_client;
+  });
+  const bool opens = segment.is_from_client && segment.type == Type::data && segment.number == 0 && segment.next == 0;
+  if (found == tunnels_.end() && opens && make_room_for(peer.id())) {
+    add(next_inbound_, peer.id(), segment.tunnel, s_.now);
+    found = tunnels_.find(next_inbound_++);
+  }
+  if (found == tunnels_.end()) {
+    const bool waits = segment.type == Type::data || segment.type == Type::end;
+    if (waits)
+      sender_.send(peer, path::Segment{segment.tunnel, Type::reset, !segment.is_from_client, 0, 0, 0, {}}, from);
+    return;
+  }
+  Tunnel& tunnel = found->second;
+  tunnel.is_broken = tunnel.is_broken || segment.type == Type::reset;
+  tunnel.stream.receive(s_.now, segment);
+  serve(found, from);
+}
+
+void Tunnels::connect(StreamId id, Tunnel& tunnel) {
+  tunnel.is_connected = true;
+  ++s_.counters.tunnels_opened;
+  if (std::exchange(tunnel.races_tcp, false)) s_.out.push(StreamRequest{StreamRequest::Action::close, id, {}, {}});
+  const NodeId own = s_.id();
+  ByteArray<8> number;
+  store_le(number.data(), tunnel.number);
+  StreamEvent event = event_of(StreamEvent::Kind::connected);
+  event.peer = by_stream(tunnel.peer);
+  event.exporter = is_client(id) ? hash("quorumor tunnel", {own, tunnel.peer, number})
+                                 : hash("quorumor tunnel", {tunnel.peer, own, number});
+  connections_.on_event(id, event);
+}
+
+// The connection's user may write to the tunnel or close it at each event.
+void Tunnels::deliver(StreamId id, Tunnel& tunnel) {
+  if (!tunnel.is_connected && (!is_client(id) || tunnel.stream.is_acknowledged())) connect(id, tunnel);
+  if (!tunnel.is_connected) return;
+  // The peer may already answer the last batch, and the user expects to hear of its departure first.
+  do {
+    if (tunnel.owes_drained && tunnel.stream.is_drained() && !tunnel.is_closed) {
+      tunnel.owes_drained = false;
+      connections_.on_event(id, event_of(StreamEvent::Kind::drained));
+    }
+    auto bytes = tunnel.stream.read();
+    if (!bytes) return;
+    if (!bytes->empty() && !tunnel.is_closed) connections_.on_event(id, event_of(StreamEvent::Kind::data, *bytes));
+    wipe(*bytes);
+  } while (true);
+}
+
+// Until the peer has a validated path, short segments go back to where its own came from.
+void Tunnels::transmit(StreamId id, Tunnel& tunnel, const std::optional<Endpoint>& source) {
+  const Member* const peer = s_.table.find(tunnel.peer);
+  auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
+  if (source && (!path || !is_validated(s_, *peer, *path))) path = source;
+  tunnel.stream.transmit(s_.now, [&](path::Segment& segment) {
+    segment.tunnel = tunnel.number;
+    segment.is_from_client = is_client(id);
+    if (path) sender_.send(*peer, segment, *path);
+  });
+}
+
+std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept {
+  if (!tunnel.is_connected) return tunnel.start_at + kOpenPatience * s_.config.probe_timeout;
+  const auto since = tunnel.stream.stalled_since();
+  return since ? std::optional(*since + s_.config.stream_deadline) : std::nullopt;
+}
+
+void Tunnels::serve(TunnelMap::iterator entry, const std::optional<Endpoint>& source) {
+  const StreamId id = entry->first;
+  Tunnel& tunnel = entry->second;
+  if (const auto at = gives_up_at(tunnel); at && s_.now >= *at) tunnel.is_broken = true;
+  if (!tunnel.is_broken && s_.now < tunnel.start_at) return;
+  if (!tunnel.is_broken) deliver(id, tunnel);
+  if (!tunnel.is_broken) transmit(id, tunnel, source);
+  if (!tunnel.is_broken && !tunnel.stream.has_ended() && !tunnel.stream.is_delivered()) return;
+  const bool tells = !tunnel.is_closed && !tunnel.races_tcp;
+  tunnels_.erase(entry);
+  if (tells) connections_.on_event(id, event_of(StreamEvent::Kind::closed));
+}
+
+// An event may add or close other tunnels, so the search starts again by id.
+void Tunnels::on_timer() {
+  for (auto it = tunnels_.begin(); it != tunnels_.end();) {
+    const StreamId id = it->first;
+    serve(it, std::nullopt);
+    it = tunnels_.upper_bound(id);
+  }
+}
+
+std::optional<Instant> Tunnels::next_deadline() const noexcept {
+  std::optional<Instant> next;
+  for (const auto& [id, tunnel] : tunnels_) {
+    const bool may_drain = tunnel.owes_drained && tunnel.stream.is_drained() && !tunnel.is_closed;
+    if (tunnel.is_broken || may_drain) return s_.now;
+    if (const auto due = tunnel.stream.next_deadline()) keep_earlier(next, std::max(*due, tunnel.start_at));
+    keep_earlier(next, gives_up_at(tunnel));
+  }
+  return next;
+}
+
+}  // namespace quorumor

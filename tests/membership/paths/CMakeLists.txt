@@ -1,0 +1,1 @@
+quorumor_test(membership_paths MEMO LINKS quorumor_test_labs)

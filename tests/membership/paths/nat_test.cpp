@@ -1,0 +1,133 @@
+// Members behind routers, in simulated clusters.
+#include "site.h"
+
+#include <algorithm>
+
+using namespace quorumor;
+using namespace quorumor::test;
+using sim::NatKind;
+
+TEST_CASE("members behind each kind of router are full members") {
+  Site site(3);
+  for (const NatKind kind :
+       {NatKind::one_to_one, NatKind::address_filtered, NatKind::port_filtered, NatKind::symmetric}) {
+    const auto router = site.router(kind);
+    site.add(router);
+    site.add(router);
+  }
+  site.settle();
+  for (Site::Index i = 0; i < site.world.size(); ++i) {
+    CHECK(site.state(i).reach.is_hidden == (i >= 3));
+    CHECK(site.relays_of(i).size() == (i >= 3 ? 3 : 0));
+  }
+  CHECK(site.stays_calm(70s));
+  CHECK(site.world.count(Event::Kind::member_updated) == 0);
+  CHECK(site.path(5, 10) == PathKind::relayed);
+  CHECK(site.world.peek(0).stats().network.relays_for == 8);
+  CHECK(site.spreads_event(10, 500));
+  CHECK(site.syncs(10, 8));
+  CHECK(site.syncs(0, 9));
+  site.world.crash(9);
+  CHECK(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 9); }, 20s));
+}
+
+TEST_CASE("a cluster without NAT names no relays, and sends no path messages after its first check") {
+  Site site(5);
+  site.settle();
+  const auto others = [&] {
+    std::uint64_t out = site.total(&Counters::datagrams_out);
+    for (Site::Index i = 0; i < 5; ++i) {
+      CHECK(site.state(i).reach == Reach{});
+      for (const std::uint64_t count : site.state(i).counters.messages_out) out -= count;
+    }
+    return out;
+  };
+  const std::uint64_t before = others();
+  site.world.run_for(6min);
+  CHECK(others() == before);
+}
+
+TEST_CASE("a node that refuses to relay is not chosen, and a full one takes no more") {
+  Site site(1);
+  site.config.relay_bandwidth = 0;
+  const auto refuser = site.add(std::nullopt);
+  site.config = {};
+  site.config.relay_members = 1;
+  const auto small = site.add(std::nullopt);
+  site.hide();
+  site.hide();
+  site.settle();
+  CHECK(site.world.peek(0).stats().network.relays_for == 2);
+  CHECK(site.world.peek(refuser).stats().network.relays_for == 0);
+  CHECK(site.world.peek(small).stats().network.relays_for == 1);
+}
+
+TEST_CASE("a crashed relay is replaced") {
+  Site site(6);
+  const auto hidden = site.hide();
+  site.settle();
+  const auto lost = site.relays_of(hidden).back();
+  site.world.crash(lost);
+  site.world.run_for(25s);
+  const auto relays = site.relays_of(hidden);
+  CHECK(relays.size() == 3);
+  CHECK(std::ranges::count(relays, lost) == 0);
+  CHECK(site.state(hidden).counters.refutations == 0);
+}
+
+TEST_CASE("steady traffic takes a direct path, and falls back without loss when it ends") {
+  Site site(3);
+  const auto shared = site.router();
+  const auto a = site.add(shared), neighbor = site.add(shared), b = site.hide(), closed = site.hide(NatKind::symmetric);
+  site.settle();
+  for (const auto& [to, kind] :
+       {std::pair(b, PathKind::punched), {neighbor, PathKind::direct}, {closed, PathKind::relayed}}) {
+    CHECK(site.chat(a, to, 200) == 200);
+    CHECK(site.path(a, to) == kind);
+    site.world.run_for(40s);
+    CHECK(site.path(a, to) == PathKind::relayed);
+    CHECK(site.chat(a, to, 5) == 5);
+  }
+}
+
+TEST_CASE("a member is reached within five seconds of a new address") {
+  Site site(4);
+  const auto router = site.router();
+  const auto mover = site.add(router), peer = site.hide();
+  site.settle();
+  const auto is_reached = [&] {
+    site.world.run_for(4500ms);
+    return site.chat(peer, mover, 2) == 2 && site.chat(1, mover, 2) == 2;
+  };
+  site.world.renumber(router);
+  CHECK(is_reached());
+  site.world.roam(mover, site.router(NatKind::symmetric));
+  CHECK(is_reached());
+  site.world.roam(mover, std::nullopt, 77);
+  CHECK(is_reached());
+  CHECK(site.state(mover).reach == Reach{});
+  site.world.roam(mover, router);
+  CHECK(is_reached());
+  CHECK(site.world.count(Event::Kind::member_dead) + site.world.count(Event::Kind::member_failed) == 0);
+}
+
+TEST_CASE("a firewall without translation is found after an accusation") {
+  Site site(24);
+  const auto walled = site.add(site.world.add_router({NatKind::firewall, 5s, 900}));
+  site.world.run_for(4min);
+  CHECK(site.state(walled).reach.is_hidden);
+  CHECK(site.world.count(Event::Kind::member_dead) == 0);
+}
+
+TEST_CASE("hidden members and their only relay may restart") {
+  Site site(1);
+  const auto a = site.hide(), b = site.hide();
+  site.settle();
+  for (const Site::Index node : {Site::Index{0}, a}) {
+    site.world.restart(node);
+    site.settle(30s);
+    CHECK(site.state(node).joined);
+    CHECK(site.chat(a, b, 3) == 3);
+    CHECK(site.chat(b, a, 3) == 3);
+  }
+}

@@ -1,0 +1,70 @@
+// Closed ports and small MTUs, in simulated clusters.
+#include "site.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+TEST_CASE("a member without UDP uses its relays' streams, and returns to UDP when it can") {
+  Site site(6);
+  const auto hidden = site.hide(), blocked = site.add(std::nullopt, {.is_udp_blocked = true});
+  site.settle(15s);
+  CHECK(site.state(blocked).reach.lacks_udp);
+  CHECK(site.relays_of(blocked).size() == 3);
+  CHECK(site.path(site.relays_of(blocked).front(), blocked) == PathKind::stream);
+  for (Site::Index other = 0; other <= hidden; ++other) {
+    CHECK_FALSE(site.state(other).reach.lacks_udp);
+    CHECK(site.chat(other, blocked, 2) == 2);
+    CHECK(site.chat(blocked, other, 2) == 2);
+  }
+  CHECK(site.stays_calm(70s));
+  CHECK(site.syncs(hidden, blocked));
+  site.world.set_ports(blocked, {});
+  CHECK(site.stays_calm(40s));
+  CHECK(site.state(blocked).reach == Reach{});
+}
+
+TEST_CASE("a cluster without UDP works by TCP, also behind a router") {
+  Site site(4, 1, {.is_udp_blocked = true});
+  const auto hidden = site.add(site.router(), {.is_udp_blocked = true});
+  site.settle(45s);
+  CHECK(site.path(1, 2) == PathKind::stream);
+  CHECK(site.relays_of(hidden).size() == 3);
+  CHECK(site.stays_calm(70s));
+  CHECK(site.spreads_event(2));
+  site.world.crash(3);
+  CHECK(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 3); }, 30s));
+}
+
+TEST_CASE("syncs use tunnels where only the seed accepts TCP") {
+  Site site(1);
+  for (int i = 0; i < 4; ++i) site.add(std::nullopt, {.is_tcp_closed = true});
+  site.settle(20s);
+  CHECK(site.state(1).synced_with.size() == kSyncsToDeclare);
+  CHECK(site.syncs(1, 2));
+  site.world.crash(4);
+  CHECK(site.world.run_until([&] { return site.world.all_see(MemberState::dead, 4); }, 22s));
+}
+
+TEST_CASE("long datagrams pass a small MTU in parts") {
+  Site site(3);
+  const auto narrow = site.add(std::nullopt, {.datagram_max = 548}),
+             hidden = site.add(site.router(), {.datagram_max = 548});
+  site.settle();
+  CHECK(site.state(narrow).reach.is_narrow);
+  CHECK(site.state(hidden).reach.is_narrow);
+  CHECK(site.spreads_event(hidden, 500));
+  CHECK(site.total(&Counters::datagrams_split) > 0);
+  CHECK(site.syncs(narrow, hidden));
+}
+
+TEST_CASE("a sync passes a tunnel that loses and repeats frames") {
+  Site site(3);
+  const auto a = site.hide(), b = site.hide();
+  site.settle();
+  site.world.set_loss(100'000);
+  site.world.set_duplication(100'000);
+  CHECK(site.syncs(a, b));
+  site.world.set_loss(0);
+  site.world.run_for(20s);
+  for (const auto node : {a, b}) CHECK(CoreAccess::impl(site.world.core(node)).network.tunnels.size() == 0);
+}
