@@ -141,6 +141,8 @@ std::string find_overflow(const World& world, World::Index node) {
   check("late claims", impl.late.size(), LateClaims::kMost);
   check("links", s.links.size(), kLinksMax);
   check("streams", impl.connections.size(), s.config.streams_max);
+  check("tunnels", impl.network.tunnels.size(), 2 * s.config.streams_max);
+  check("relay's clients", impl.network.routes.clients(), s.config.relay_members);
   check("probes", impl.probes.running(), Probes::kProbesMost);
   check("live events", impl.event_store.size(), EventStore::kMost);
   check("origins of live events", impl.event_store.origins(), EventStore::kOriginsMost);
