@@ -87,6 +87,10 @@ class Links {
   // Requires: entry has a key; plain <= kPlain; out.size() >= plain.size() + kShortOverhead.
   MutableBytes seal(Handle peer, const Keyring::Entry& entry, Bytes plain, MutableBytes out);
 
+  // For simulated liars, which read and rewrite their own frames. Empty if the peer's key is unusable.
+  // Requires: entry has a key.
+  PairKeys keys_of(Handle peer, const Keyring::Entry& entry) const { return derive(at(peer), entry); }
+
   // --- opening ---
 
   // The sender and the epoch that a short frame names, not authenticated yet.

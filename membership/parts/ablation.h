@@ -11,6 +11,9 @@ struct Ablation {
   bool proofs = false;             // not of Lifeguard: without them, two signed stories are counted and convict nobody
   bool relay_tests = false;        // without them, a hidden node keeps the relays that first accepted it
   bool path_challenges = false;    // without them, a relay sends to the source of a client's latest request
+  bool relay_shares = false;       // without them, the first senders to ask get all of a relay's bandwidth
+  bool offer_limits = false;       // without them, a node challenges the address of every offer at once
+  bool witnesses = false;          // without them, a node believes one member about its address, even when accused
   // LocalHealth::fix switches off LHA-Probe.
 };
 

@@ -64,6 +64,7 @@ void Carrier::on_response(const Member& client, const Endpoint& from, Sequence t
 }
 
 bool Carrier::take_bandwidth(Source& source, std::uint32_t bytes) {
+  if (s_.without.relay_shares) return shared_.take(s_.now, bytes_per_second(s_.config.relay_bandwidth), bytes);
   if (source.assured.allows(s_.now, kAssured, bytes) && assured_.take(s_.now, half_, bytes)) {
     return source.assured.take(s_.now, kAssured, bytes);
   }

@@ -31,6 +31,7 @@ void Exposure::on_moved() {
 }
 
 void Exposure::on_doubt() {
+  if (s_.without.witnesses) return;
   wants_knocks_ = true;
   const Instant at = std::max(s_.now, doubt_at_);
   if (round_ == 0 && (!due_ || at < *due_)) due_ = at;
@@ -49,6 +50,7 @@ bool Exposure::is_neighbor(const Endpoint& address) const noexcept {
 // too, so that two such members can both recover.
 void Exposure::draw_witnesses() {
   const bool is_restricted = found_.is_narrow || found_.lacks_udp;
+  const std::size_t wanted = s_.without.witnesses ? 1 : kWitnesses;
   for (const bool is_choosy : {true, false}) {
     const auto fits = [&](const Member& m) {
       if (&m == s_.self || !is_open_member(m) || entry_with(witnesses_, m.id()) != nullptr) return false;
@@ -57,8 +59,8 @@ void Exposure::draw_witnesses() {
       if (reach_of(m).is_narrow || reach_of(m).lacks_udp) return !is_choosy && is_restricted && witnesses_.empty();
       return !is_choosy || !is_neighbor(*address);
     };
-    if (witnesses_.size() == kWitnesses) return;
-    for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), kWitnesses - witnesses_.size(), fits)) {
+    if (witnesses_.size() == wanted) return;
+    for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), wanted - witnesses_.size(), fits)) {
       witnesses_.push_back({m->id(), *endpoint_of(s_, *m)});
     }
   }

@@ -37,7 +37,7 @@ class Exposure {
   };
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                UsesSampler, UsesLinks>;
+                                ReadsAblation, UsesSampler, UsesLinks>;
 
   Exposure(const Needs& needs, Sender& sender, Routes& routes) : s_(needs), sender_(sender), routes_(routes) {}
 

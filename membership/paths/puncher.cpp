@@ -21,6 +21,7 @@ void Puncher::on_sent(const Member& to) {
 }
 
 void Puncher::on_offer(const Member& peer, const Endpoint& from, const path::Offer& offer) {
+  if (s_.without.offer_limits && offer.observed) challenge(peer, *offer.observed);
   const auto found = pairs_.find(peer.id());
   Pair* const pair = found != pairs_.end() ? &found->second : offer.is_reply ? nullptr : begin(peer);
   if (pair == nullptr) return;

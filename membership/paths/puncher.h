@@ -23,7 +23,7 @@ class Puncher {
   static constexpr std::size_t kPairsMax = 32;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
-                                UsesCounters, UsesLinks>;
+                                ReadsAblation, UsesCounters, UsesLinks>;
 
   Puncher(const Needs& needs, Sender& sender, Routes& routes, const OwnRelays& relays)
       : s_(needs), sender_(sender), routes_(routes), relays_(relays) {}
