@@ -179,7 +179,7 @@ void make_orders() {
 
 void make_extended() {
   Body body{node(1), 1, 2, {Endpoint::v4(192, 0, 2, 1, 7947)}, {}, encode_body_fields(kProtocol2, "1.0")};
-  append_field(body.fields, 3, as_bytes("later"));
+  append_field(body.fields, 9, as_bytes("later"));
   const Wrong wrong = wrong_content(RumorKind::body, "body_fields", encode_body(body));
   wrong.at(18, "of_protocol_1", byte(1));
   wrong.at(30, "features_short", byte(3));

@@ -33,6 +33,7 @@ class Outputs {
     list_.emplace_back(Transmit{to, Bytes(arena_.get() + used_, size)});
     used_ += size;
   }
+  void request(const StreamRequest& request) { list_.emplace_back(request); }
   void push(Output output) {
     const Persist* const persist = std::get_if<Persist>(&output);
     const bool goes_first = persist != nullptr && persist->before_sending;

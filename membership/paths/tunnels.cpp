@@ -108,7 +108,7 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
 void Tunnels::connect(StreamId id, Tunnel& tunnel) {
   tunnel.is_connected = true;
   ++s_.counters.tunnels_opened;
-  if (std::exchange(tunnel.races_tcp, false)) s_.out.push(StreamRequest{StreamRequest::Action::close, id, {}, {}});
+  if (std::exchange(tunnel.races_tcp, false)) s_.out.request({StreamRequest::Action::close, id, {}, {}});
   const NodeId own = s_.id();
   ByteArray<8> number;
   store_le(number.data(), tunnel.number);

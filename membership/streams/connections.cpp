@@ -26,7 +26,7 @@ Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may
 }
 
 void Connections::request(const StreamRequest& request) {
-  if (!tunneller_->take(request)) s_.out.push(request);
+  if (!tunneller_->take(request)) s_.out.request(request);
 }
 
 void Connections::on_stream(StreamId id, const StreamEvent& event) {

@@ -71,12 +71,12 @@ TEST_CASE("extension fields of a body") {
   };
   const Row rows[] = {{"none", "", 0},
                       {"known ones", "0104000100000002010041", 0},
-                      {"unknown ones", "030100ff7f0000", 2},
+                      {"unknown ones", "090100ff7f0000", 2},
                       {"a critical unknown one", "830000", std::nullopt},
                       {"tag 0", "000000", std::nullopt},
-                      {"one tag twice", "030000030000", std::nullopt},
-                      {"descending tags", "040000030000", std::nullopt},
-                      {"a value that is cut off", "030200ff", std::nullopt},
+                      {"one tag twice", "090000090000", std::nullopt},
+                      {"descending tags", "0a0000090000", std::nullopt},
+                      {"a value that is cut off", "090200ff", std::nullopt},
                       {"a tag alone", "03", std::nullopt},
                       {"short features", "010300010000", std::nullopt},
                       {"an empty release", "020000", std::nullopt},
@@ -100,12 +100,12 @@ TEST_CASE("extension fields of a body") {
 TEST_CASE("fields are bounded, and a body of protocol 1 has none") {
   Body body = extended_body();
   body.fields.clear();
-  append_field(body.fields, 3, ByteVector(limits::kBodyFields - 3));
+  append_field(body.fields, 9, ByteVector(limits::kBodyFields - 3));
   CHECK(is_valid(body));
   ByteVector content = encode_body(body);
   content[18] = std::byte{1};  // protocol max
   CHECK_FALSE(decode_body(content));
-  append_field(body.fields, 4, {});
+  append_field(body.fields, 10, {});
   CHECK_FALSE(is_valid(body));
 }
 
