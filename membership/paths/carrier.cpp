@@ -63,10 +63,12 @@ void Carrier::on_response(const Member& client, const Endpoint& from, Sequence t
   }
 }
 
-bool Carrier::take_bandwidth(Source& source, std::uint32_t bytes) {
+bool Carrier::take_bandwidth(Source& source, const Member& target, std::uint32_t bytes) {
   if (s_.without.relay_shares) return shared_.take(s_.now, bytes_per_second(s_.config.relay_bandwidth), bytes);
-  if (source.assured.allows(s_.now, kAssured, bytes) && assured_.take(s_.now, half_, bytes)) {
-    return source.assured.take(s_.now, kAssured, bytes);
+  Gcra& pair = source.to[target.slot % source.to.size()];
+  if (pair.allows(s_.now, kAssuredOfPair, bytes) && source.assured.allows(s_.now, kAssured, bytes) &&
+      assured_.take(s_.now, half_, bytes)) {
+    return pair.take(s_.now, kAssuredOfPair, bytes) && source.assured.take(s_.now, kAssured, bytes);
   }
   return source.shared.allows(s_.now, quarter_, bytes) && shared_.take(s_.now, half_, bytes) &&
          source.shared.take(s_.now, quarter_, bytes);
@@ -77,7 +79,8 @@ void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::C
   const Member* const target = s_.table.find(carry.to);
   Source& source = sources_.own(sender);
   const bool may_carry = s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender &&
-                         carry.hops < path::kHopsMax && take_bandwidth(source, static_cast<std::uint32_t>(bytes));
+                         carry.hops < path::kHopsMax &&
+                         take_bandwidth(source, *target, static_cast<std::uint32_t>(bytes));
   if (may_carry && from.is_ip() && !is_validated(s_, sender, from)) {
     const bool is_same = source.address == from && s_.now < source.heard_at + kReturnLife;
     source.credit = (is_same ? source.credit : 0) + limits::kAmplification * bytes;

@@ -7,6 +7,9 @@
 //    address gets three bytes for each byte that came from it.
 //  * Half of `relay_bandwidth` is reserved for each sender's first kAssured bytes, which covers probes. All other
 //    traffic shares the second half, and one sender gets half of that. So flooders cannot starve the failure detector.
+//  * Only kAssuredOfPair of that goes to one receiver. Otherwise a liar could use up an honest sender's reserve by
+//  asking
+//    it for long answers.
 //
 // A relay can still drop or delay frames. own_relays.h deals with that.
 #pragma once
@@ -16,6 +19,8 @@
 #include "membership/paths/routes.h"
 #include "membership/spread/sender.h"
 
+#include <array>
+
 namespace quorumor {
 
 class Carrier {
@@ -23,6 +28,7 @@ class Carrier {
   static constexpr Duration kLease = 45s;  // clients renew after 20 s
   static constexpr Duration kReturnLife = 5s;
   static constexpr Rate kAssured{4096, 1s, 16384};  // bytes of one sender
+  static constexpr Rate kAssuredOfPair{1024, 1s, 6144};
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts,
                                 ReadsLeaving, ReadsAblation, UsesCounters, UsesLinks>;
@@ -37,14 +43,15 @@ class Carrier {
  private:
   struct Source {
     Gcra assured, shared;
-    Endpoint address;  // not validated
+    std::array<Gcra, 16> to;  // by the receiver's slot in the table
+    Endpoint address;         // not validated
     Instant heard_at;
     std::size_t credit = 0;  // bytes that may go there
   };
   bool accepts(const Member& client);
   void grant(const Member& client, const Endpoint& path);
   void challenge(const Member& client, const Endpoint& address);
-  bool take_bandwidth(Source& source, std::uint32_t bytes);
+  bool take_bandwidth(Source& source, const Member& target, std::uint32_t bytes);
   bool pass_on(const Member& target, const path::Carry& carry, std::size_t bytes);
 
   Needs s_;
