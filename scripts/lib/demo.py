@@ -9,6 +9,8 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e"))
+import internet  # noqa: E402
+import networks  # noqa: E402
 from agents import Place, wait  # noqa: E402
 
 QUORUMOR = os.path.abspath(sys.argv[1])
@@ -197,6 +199,32 @@ def simulate():
               f"declared dead: {value['false_deaths']}")
 
 
+def hide():
+    """Must come last: this process then stays in a network namespace of its own."""
+    say("Another cluster, in network namespaces: a laptop behind a home router joins with --join alone")
+    try:
+        network = internet.Internet()
+        network.add_router("router", internet.BY_PORT)
+        network.add_behind("router", "laptop")
+    except networks.Refused as why:
+        print(f"Skipped: this needs root or user namespaces, iproute2 and nftables ({why}).")
+        return
+    cluster = internet.Cluster(QUORUMOR, network)
+    for name in ("server1", "server2", "server3", "laptop"):
+        cluster.launch(name)
+    words = ("reachability", "--any-path", "--dir", cluster.path("server2"))
+    wait_for("a path to each member", lambda: not cluster.unreached() and cluster.call(*words).returncode == 0, 30)
+    print(f"The laptop has {network.host('laptop')}, and its router {network.host('router')}. server2's paths:")
+    print(cluster.call(*words).stdout.rstrip())
+    network.move("router")
+    try:
+        took = cluster.seconds_until_reached("laptop", ["server2"])
+    except AssertionError as late:
+        fail(str(late))
+    print(f"The router's address changes to {network.host('router')}. The laptop answers a query {took:.1f} s later.")
+    cluster.close()
+
+
 def main():
     names = ["n1", "n2", "n3", "n4", "n5"]
     form_cluster(names)
@@ -213,6 +241,7 @@ def main():
     PLACE.agents["n2"].wait(timeout=15)
     wait_for("left everywhere", lambda: all(PLACE.states(n)["n2"]["state"] == "left" for n in names if n != "n2"), 15)
     table("n1")
+    hide()
     say(f"Done in {time.monotonic() - STARTED:.0f} s; everything is stopped and removed.")
     binary = os.path.relpath(QUORUMOR)
     print(f"""Try next:

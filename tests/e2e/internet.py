@@ -3,8 +3,11 @@
 Public hosts and routers have the addresses 10.N.0.1 on one bridge. All routers have the same LAN, 192.168.1.0/24,
 as home routers do. Packets from outside to a private address vanish without an error.
 """
+import concurrent.futures
 import json
 import os
+import socket
+import struct
 import sys
 import time
 import unittest
@@ -54,6 +57,8 @@ class Internet(networks.Namespaces):
         inbound = {ONE_TO_ONE: forward, BY_ADDRESS: f"ip saddr @contacted meta l4proto udp {forward}"}.get(kind)
         self._nft(name, f"""table ip router {{
             set contacted {{ type ipv4_addr; flags dynamic, timeout; timeout {timeout}s; }}
+            set own {{ type ipv4_addr; elements = {{ {self.host(name)} }} }}
+            chain misdirected {{ type filter hook prerouting priority -300; iifname eth0 ip daddr != @own drop; }}
             chain inbound {{ type nat hook prerouting priority -100; {f'iifname eth0 {inbound};' if inbound else ''} }}
             chain outbound {{
                 type nat hook postrouting priority 100
@@ -88,6 +93,19 @@ class Internet(networks.Namespaces):
         self.hosts[name] = host or f"{network}.{int(last) % 100 + 101}"
         self.ip(name, f"addr add {self.hosts[name]}/{24 if name in self.routers else 8} dev eth0")
         self._route(name)
+        if name in self.routers.values():
+            # Neighbours still send packets for the old address here.
+            self._nft(name, "flush set ip router contacted\nflush set ip router own\n"
+                            f"add element ip router own {{ {self.hosts[name]} }}")
+            self._forget_mappings(name)
+
+    def _forget_mappings(self, router):
+        """As `conntrack -F`. By itself, Linux would keep the mappings that inbound packets have created."""
+        netfilter, delete_connections, request_with_ack = 12, 0x102, 5
+        with self.inside(router), socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, netfilter) as link:
+            link.send(struct.pack("IHHIIB3x", 20, delete_connections, request_with_ack, 0, 0, socket.AF_INET))
+            if error := -struct.unpack_from("i", link.recv(4096), 16)[0]:
+                raise networks.Refused(f"flushing conntrack: {os.strerror(error)}")
 
     def drop(self, name, match):
         """Silently drops the packets to this host that fit the nftables expression."""
@@ -188,11 +206,18 @@ class Cluster(agents.Place):
         return "" if done.returncode == 0 else f"{asker}: {(done.stdout + done.stderr).strip().splitlines()[-1]}"
 
     def seconds_until_reached(self, name, askers, limit=30):
-        """Until each asker has got this member's answer to a query."""
-        begun, left = time.monotonic(), list(askers)
-        while left := [asker for asker in left if self.query(asker, "--node", name, "--timeout", "1s")]:
-            assert time.monotonic() - begun < limit, f"{left} do not reach {name} after {limit} s"
-        return time.monotonic() - begun
+        """Until each asker has got this member's answer to a query. Each starts a query every 0.4 s."""
+        def ask(asker):
+            if not self.query(asker, "--node", name):
+                answered.setdefault(asker, time.monotonic())
+        begun, answered = time.monotonic(), {}
+        with concurrent.futures.ThreadPoolExecutor(32 * len(askers)) as pool:
+            while left := [asker for asker in askers if asker not in answered]:
+                assert time.monotonic() - begun < limit, f"{left} do not reach {name} after {limit} s"
+                for asker in left:
+                    pool.submit(ask, asker)
+                time.sleep(0.4)
+        return max(answered.values()) - begun
 
     def crash(self, name):
         """Kills the agent, and returns the seconds until all others have declared it dead."""
