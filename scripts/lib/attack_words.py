@@ -7,7 +7,8 @@ AIMED = [*HARMS, "suspicions", "suspect_share", "full_detection_s", "join_s", "e
 
 # What an attack may be after beside deaths and suspicions; of several that a scenario tests, the first here is shown.
 AIMS = ["adversary_successes", "full_detection_s", "informed_s", "join_s", "isolated", "messages_worst",
-        "signature_checks", "bytes_sent", "convicted", "byzantine_drawn", "event_missed_share", "byzantine_partners"]
+        "signature_checks", "bytes_sent", "convicted", "byzantine_drawn", "event_missed_share", "byzantine_partners",
+        "unreached", "hidden_members", "third_party_bytes", "amplification"]
 
 # The panels of the plot.
 PLOTTED = ["false-accuser", "accusation-flooder", "all-floods", "victim-accuser", "quorum-holds", "quorum-holds-pause",
@@ -37,6 +38,12 @@ LABELS = {
     "event_delivery_s": "until an event is everywhere",
     "byzantine_drawn": "gossip and questions that go to liars",
     "honest_refused": "requests of honest members refused",
+    "unreached": "members that have not reached the victim at the end",
+    "first_reached_s": "until an honest member reaches the victim",
+    "reached_s": "until the last one reaches it",
+    "hidden_members": "members that use relays",
+    "amplification": "bytes to a third party per forged byte",
+    "third_party_bytes": "bytes/s to a third party",
     "violations": "broken promises",
     "settle_s": "until all agree after the attack",
 }
@@ -56,6 +63,8 @@ FAMILIES = [
     ("Lying keymasters", "A keymaster misuses its right to start epochs.",
      ["keymaster-withholder", "keymaster-phantom", "keymaster-extremist", "keymaster-forker", "keymaster-equivocator",
       "keymaster-chooser", "keymaster-thrasher"]),
+    ("Attacks on hidden members", "The attacker aims at members behind NAT, or at their relays.",
+     ["relay-dropper", "relay-cheater", "relay-delayer", "address-liar", "carry-flooder", "address-namer", "path-racer"]),
     ("Outsiders", "The attacker has no credential, but may be on the path or have a stolen epoch key.",
      ["garbage", "replayer", "spoofer", "epoch-thief", "handshake-flooder", "path-dropper", "path-delayer",
       "path-reflector"]),

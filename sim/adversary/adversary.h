@@ -1,7 +1,7 @@
 // Adversaries: members that lie, and outsiders. A behaviour uses only what its kind of adversary really has: a liar has
 // its own credential, identity key and epoch keys, and knows its colluders; a thief has one epoch key; an outsider has
 // addresses, or what it captured on its path. Every message is really sealed and signed with those keys; no adversary
-// signs for others.
+// signs for others. Only relay-cheater knows more than a real liar (relays.cpp).
 //
 // Behaviours act through World::act and CoreAccess (a liar may change its own process), through World's network (what
 // an attacker on the path may do), and by injected datagrams and streams. Deterministic: draws come from the context's
@@ -51,7 +51,8 @@ struct Behaviour {
   // The parameters of AdversaryPart that it uses, in words; empty: none.
   std::string_view parameters;
   std::unique_ptr<Adversary> (*make)(const AdversaryPart& part, AdversaryContext context) = nullptr;
-  bool drawn_apart = false;  // drawn by sim/run/swarm_epochs.cpp, not among all behaviours
+  bool drawn_apart = false;  // the swarm does not draw it among all behaviours
+  bool needs_nat = false;    // it has an effect only where members are hidden
 };
 std::span<const Behaviour> behaviours() noexcept;
 const Behaviour* find_behaviour(std::string_view name) noexcept;

@@ -30,6 +30,10 @@ constexpr Behaviour drawn_apart(Behaviour b) {
   b.drawn_apart = true;
   return b;
 }
+constexpr Behaviour behind_nat(Behaviour b) {
+  b.needs_nat = true;
+  return drawn_apart(b);
+}
 
 constexpr Behaviour kBehaviours[] = {
     // --- accusers ---
@@ -140,6 +144,26 @@ constexpr Behaviour kBehaviours[] = {
              "pair keys need a session secret too", "target, rate", make_epoch_thief),
     outsider("handshake-flooder", "opens streams that never authenticate", kPlaces, "target, rate",
              make_handshake_flooder),
+    // --- paths to hidden members ---
+    behind_nat(insider("relay-dropper", "as a relay, drops `share` of the frames from and to the targets (or of all)",
+                       "three relays, end-to-end tests, replacement", "target, share", make_relay_dropper)),
+    behind_nat(insider("relay-cheater",
+                       "as a relay, passes the tests, and drops all other frames from and to the targets (or of all)",
+                       "an accusation adds a relay; probes try all relays", "target", make_relay_cheater)),
+    behind_nat(insider("relay-delayer", "as a relay, delays the frames from and to the targets (or all) by `delay`",
+                       "end-to-end tests; an accusation adds a relay", "target, delay", make_relay_delayer)),
+    behind_nat(insider("address-liar", "tells the targets (or all members) false addresses at which it sees them",
+                       "three witnesses, and another check after an accusation", "target", make_address_liar)),
+    behind_nat(insider("carry-flooder", "is hidden, and floods its relays with frames for the targets",
+                       "a relay reserves bandwidth for each sender", "target, rate", make_carry_flooder)),
+    behind_nat(
+        insider("address-namer",
+                "is hidden, and names a third party's address in its body, its offers and its requests to relays",
+                "challenges before an address is used; two offers a minute", "target, rate", make_address_namer)),
+    behind_nat(out_of_bounds(outsider(
+        "path-racer", "delivers copies of `share` of the targets' datagrams (or of all) first, from another address",
+        "a relay keeps a client's address while it answers; the 3:1 amplification limit", "target, share",
+        make_path_racer))),
 };
 
 }  // namespace

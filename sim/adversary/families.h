@@ -20,10 +20,12 @@ Maker make_zombie;                                                              
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp
 Maker make_keymaster_withholder, make_keymaster_thrasher, make_keymaster_phantom;  // keymasters.cpp
 Maker make_keymaster_extremist, make_keymaster_forker, make_keymaster_equivocator, make_keymaster_chooser;
-Maker make_path_dropper, make_path_delayer, make_path_reflector;  // path.cpp
-Maker make_replayer, make_spoofer;                                // replayers.cpp
-Maker make_epoch_thief;                                           // thief.cpp
-Maker make_handshake_flooder, make_stream_flooder;                // streams.cpp
-Maker make_garbage;                                               // garbage.cpp
+Maker make_relay_dropper, make_relay_cheater, make_relay_delayer, make_carry_flooder;  // relays.cpp
+Maker make_address_liar, make_address_namer;                                           // addresses.cpp
+Maker make_path_dropper, make_path_delayer, make_path_reflector, make_path_racer;      // path.cpp
+Maker make_replayer, make_spoofer;                                                     // replayers.cpp
+Maker make_epoch_thief;                                                                // thief.cpp
+Maker make_handshake_flooder, make_stream_flooder;                                     // streams.cpp
+Maker make_garbage;                                                                    // garbage.cpp
 
 }  // namespace quorumor::sim

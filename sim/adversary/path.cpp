@@ -22,7 +22,6 @@ class OnPath : public Scheme {
     on_stop([&world = world(), path] { world.remove_path(path); });
   }
 
- private:
   bool is_target(Index node) const { return std::find(targets().begin(), targets().end(), node) != targets().end(); }
 };
 
@@ -66,8 +65,25 @@ class PathReflector final : public OnPath {
   }
 };
 
+// The copy arrives first and authenticates, so the receiver drops the original as a replay.
+class PathRacer final : public OnPath {
+ public:
+  using OnPath::OnPath;
+
+ private:
+  PathEffect judge(Index to, Bytes datagram) override {
+    if (to == World::kNobody || is_target(to) || rng().below(kAllPpm) >= part().share_ppm) return {};
+    world().inject(to, Endpoint::v4(203, 0, 113, 254, 5555), datagram);
+    count();
+    return {};
+  }
+};
+
 }  // namespace
 
+std::unique_ptr<Adversary> make_path_racer(const AdversaryPart& part, AdversaryContext context) {
+  return std::make_unique<PathRacer>(part, std::move(context));
+}
 std::unique_ptr<Adversary> make_path_reflector(const AdversaryPart& part, AdversaryContext context) {
   return std::make_unique<PathReflector>(part, std::move(context));
 }

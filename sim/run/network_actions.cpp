@@ -6,7 +6,7 @@
 #include "sim/world/process.h"
 
 #include <algorithm>
-#include <array>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -92,34 +92,38 @@ void Run::on_reach(const Action& action) {
   const NetworkModel::Links links = links_of(action);
   for (const Index to : links.from) {
     note("reach", to);
+    const auto is_reached = std::make_shared<bool>(false);
     for (const Index from : links.to) {
       if (from == to || !cast_.is_reader(from) || !cast_.is_reader(to)) continue;
       ++reach_pairs_;
-      ping_until_heard(from, to, world_.now(), 0);
+      ping_until_answered({from, to, world_.now(), is_reached}, 0);
     }
   }
 }
 
-// The pings take the path of every message, but belong to no probe: a lost one raises no suspicion.
-void Run::ping_until_heard(Index from, Index to, Instant since, unsigned looks) {
-  if (cast_.is_reader(from) && cast_.is_reader(to)) {
-    const Member* const sender = held_by(world_, to, world_.id(from));
-    if (sender != nullptr && look_into(world_, to).contacts[*sender].last_heard > since) {
-      return reached_.push_back(seconds_of(world_.now() - since));
-    }
-    if (looks % kLooksPerPing == 0) {
-      tell(world_, from, std::array{to}, [](NodeParts&, const Member&, Message& message) {
-        message.kind = MessageKind::ping;
-        return true;
-      });
-    }
+// The pings take the path of every message, but belong to no probe: a lost one raises no suspicion. Only an ack counts,
+// because a hidden member that nobody can reach still gets the answers to its own probes.
+void Run::ping_until_answered(const Reaching& pair, unsigned looks) {
+  const Member* const member =
+      cast_.is_reader(pair.from) && cast_.is_reader(pair.to) ? held_by(world_, pair.from, world_.id(pair.to)) : nullptr;
+  if (member != nullptr && looks > 0 && look_into(world_, pair.from).contacts[*member].answered_last_ping) {
+    reached_.push_back(seconds_of(world_.now() - pair.since));
+    if (!std::exchange(*pair.is_reached, true)) first_reached_.push_back(reached_.back());
+    return;
   }
-  later(kReachLook, [=, this] { ping_until_heard(from, to, since, looks + 1); });
+  if (member != nullptr && looks % kLooksPerPing == 0) {
+    with_core(world_, pair.from, [&](CoreAccess::Impl& core) {
+      core.state.contacts.own(*member).answered_last_ping = false;  // even if no ping can be sent
+      core.probes.ping(*core.state.table.find(member->id()), Sender::bare());
+    });
+  }
+  later(kReachLook, [=, this] { ping_until_answered(pair, looks + 1); });
 }
 
 void Run::report_reached(RunResult& out) const {
   if (reach_pairs_ == 0 || !options_.figures) return;
   put_samples(out, "reached_s", reached_);
+  put_samples(out, "first_reached_s", first_reached_);
   out.figures["unreached"] = static_cast<double>(reach_pairs_ - reached_.size());
 }
 

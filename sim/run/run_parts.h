@@ -85,7 +85,12 @@ class Run : private Watcher {
   void set_ports(Index i);
   void open_ports();
   void on_reach(const Action& action);
-  void ping_until_heard(Index from, Index to, Instant since, unsigned looks);
+  struct Reaching {
+    Index from = 0, to = 0;
+    Instant since;
+    std::shared_ptr<bool> is_reached;  // by any peer of this action
+  };
+  void ping_until_answered(const Reaching& pair, unsigned looks);
   void report_reached(RunResult& out) const;
   void reconnect();
 
@@ -118,7 +123,7 @@ class Run : private Watcher {
   std::set<Index> links_touched_;               // whose links an action has cut or degraded
   std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
   std::size_t reach_pairs_ = 0;
-  std::vector<double> reached_;  // seconds
+  std::vector<double> reached_, first_reached_;  // seconds
   double cpu_begin_ = 0;
 };
 

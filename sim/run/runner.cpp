@@ -40,6 +40,10 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   world_.set_on_fall([this](Index i) { on_fallen(i); });
   if (options_.figures) measures_ = measures(stage_);
   if (scenario_.check.safety) checkers_ = safety_checkers(stage_);
+  // Without the defense, relays challenge no address. The figure `amplification` shows the result.
+  if (scenario_.cluster.protocol != Protocol::quorumor && !scenario_.nats.empty()) {
+    std::erase_if(checkers_, [](const auto& checker) { return checker->promise() == "no-reflection"; });
+  }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   for (const auto& m : measures_) audience_.add(*m);

@@ -120,8 +120,11 @@ void Run::ablate(Index i) {
   if (plain || !with.probe) s.health.fix();
   s.without.shrinking_windows = plain || !with.suspicion;
   s.without.buddy_system = plain || !with.buddy;
-  if (scenario_.cluster.protocol != Protocol::quorumor) s.quotas.lift();
-  s.without.proofs = scenario_.cluster.protocol != Protocol::quorumor;
+  if (scenario_.cluster.protocol != Protocol::quorumor) {
+    s.quotas.lift();
+    s.without.proofs = s.without.relay_tests = s.without.path_challenges = true;
+    s.without.relay_shares = s.without.offer_limits = s.without.witnesses = true;
+  }
   if (scenario_.cluster.links_active != 0) s.links.set_active_max(scenario_.cluster.links_active);
 }
 

@@ -67,7 +67,8 @@ constexpr Figure kFigures[] = {
     {"settle_s", "s", false, "from the end of the faults to the state that liveness requires"},
     // Paths.
     {"reached_s", "s", true,
-     "from an action `reach` until a member has accepted a frame of a peer; one sample per pair"},
+     "from an action `reach` until a peer has a member's answer to a ping; one sample per pair"},
+    {"first_reached_s", "s", true, "the same for the first of the peers; one sample per member that was reached"},
     {"unreached", "", false, "pairs of an action `reach` for which that did not happen in the measured time"},
     {"hidden_members", "", false,
      "honest running members that use relays at the end of the measured time; only with NAT, roaming or closed ports"},

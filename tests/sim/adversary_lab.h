@@ -22,6 +22,23 @@ struct AdversaryLab {
     world.clear_events();
   }
 
+  // Three public members, and three behind NAT.
+  struct Hidden {};
+  explicit AdversaryLab(Hidden) : world(1), cast(0) {
+    ClusterParameters parameters;
+    parameters.features = kProtocol2;
+    world.set_parameters(parameters);
+    for (std::uint32_t i = 0; i < 6; ++i) {
+      sim::NodeSpec node = spec("n" + std::to_string(i), std::vector<Index>(i == 0 ? 0 : 1, 0));
+      node.zone = i;
+      if (i >= 3) node.router = world.add_router({.zone = i});
+      world.start(world.add(node), i == 0);
+    }
+    world.run_for(10s);
+    REQUIRE(world.all_alive());
+    world.clear_events();
+  }
+
   using Index = sim::World::Index;
   struct Setting {
     std::vector<Index> liars, targets, colluders;

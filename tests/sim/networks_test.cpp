@@ -148,4 +148,5 @@ who = "n1"
   CHECK(result.figures.at("unreached") == 1);
   CHECK(result.figures.at("reached_s.max") >= 1.9);
   CHECK(result.figures.at("reached_s.max") <= 2.5);
+  CHECK(result.samples.at("first_reached_s") == result.samples.at("reached_s"));
 }
