@@ -41,7 +41,10 @@ Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept {
 
 Paths paths_to(const PathNeeds& own, const Member& member) noexcept {
   Paths out = indirect_paths_to(own, member);
-  for (const Endpoint& claimed : endpoints_of(own, member)) out.push_back(claimed);
+  for (const Endpoint& claimed : endpoints_of(own, member)) {
+    // Behind another router, a member may have this node's private address.
+    if (out.empty() || std::ranges::count(own.advertise, claimed) == 0) out.push_back(claimed);
+  }
   return out;
 }
 

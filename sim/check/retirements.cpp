@@ -1,8 +1,9 @@
 // An epoch is given up only by who can do without it: a member that obeys a retirement holds a newer key, and has heard
 // enough distinct members speak under one: half of those that it holds for alive, 32 at most (PROTOCOL section 3).
 // Heard is any frame that it accepted, which is more than the acks to its own probes that the protocol counts, so this
-// never accuses who obeyed rightly. Of a frame that an attacker on the path passed on, its sealer is heard. Bound: one
-// epoch for each pair of members.
+// never accuses who obeyed rightly. Of a frame that an attacker on the path passed on, its sealer is heard. Frames
+// inside relays' frames, parts and streams cannot be seen from outside: where those occur, the reader's own note of
+// each member's newest epoch counts too. Bound: one epoch for each pair of members.
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -27,15 +28,17 @@ class Retirements final : public Checker {
 
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     if (speaker_ == World::kNobody || accepted_messages(look_into(stage.world, to)) == before_) return;
-    Heard& heard = heard_[pair_key(to, speaker_)];
-    const unsigned boot = stage.cast[to].boots;
-    if (heard.boot != boot) heard = {boot, {}};
-    heard.under = std::max(heard.under, under_);
+    note(stage, to, speaker_, under_);
+  }
+
+  void on_second(const Stage& stage) override {
+    for (World::Index i = 0; i < stage.cast.size() && stage.world.is_routed(); ++i) note_wrapped(stage, i);
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind != Event::Kind::epoch_retired || !stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
+    note_wrapped(stage, r.node);
     const Epoch floor = state.ring.retired_floor();
     const Keyring::Entry* newest = state.ring.newest_with_key();
     if (newest == nullptr || newest->epoch() <= floor) return complain(stage, r.node, "without a newer key");
@@ -60,6 +63,21 @@ class Retirements final : public Checker {
     unsigned boot = 0;  // the reader's
     Epoch under;        // the greatest
   };
+  void note(const Stage& stage, World::Index reader, World::Index speaker, Epoch under) {
+    Heard& heard = heard_[pair_key(reader, speaker)];
+    const unsigned boot = stage.cast[reader].boots;
+    if (heard.boot != boot) heard = {boot, {}};
+    heard.under = std::max(heard.under, under);
+  }
+  void note_wrapped(const Stage& stage, World::Index reader) {
+    if (!stage.world.is_running(reader)) return;
+    const NodeParts& state = look_into(stage.world, reader);
+    for (const Member* const m : state.table.all()) {
+      const bool is_wrapped = stage.world.is_routed() || state.reach != Reach{} || reach_of(*m) != Reach{};
+      const auto speaker = is_wrapped ? stage.world.find(m->id()) : std::nullopt;
+      if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
+    }
+  }
   static World::Index sealed_by(const Stage& stage, World::Index to, const ShortFrame& frame) {
     const auto prefix = unmask_short(frame.bytes, stage.world.id(to), frame.under->secrets).sender_prefix;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {

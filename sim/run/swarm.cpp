@@ -319,6 +319,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_reflection(seed, s);
   draw_forgetting(seed, s);
   draw_backlog(seed, s);
+  draw_networks(seed, s);
   return s;
 }
 
