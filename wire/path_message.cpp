@@ -5,8 +5,8 @@
 namespace quorumor::path {
 namespace {
 
-// A relay answers a hold with a challenge and a grant, which must stay within the amplification limit.
-constexpr std::size_t kHoldSize = 24;
+// Of holds and offers: that of a challenge. Each causes up to three at an address, which is the amplification limit.
+constexpr std::size_t kRequestSize = 27;
 constexpr std::uint8_t kFromClient = 0x80;
 
 std::optional<Endpoint> read_address(Reader& in, bool& is_sound) noexcept {
@@ -96,7 +96,7 @@ struct FieldWriter {
     address(m.observed);
     pad_to(m.size);
   }
-  void operator()(const Hold&) const noexcept { pad_to(kHoldSize); }
+  void operator()(const Hold&) const noexcept { pad_to(kRequestSize); }
   void operator()(const Held& m) const noexcept {
     out.u8(m.is_granted ? 1 : 0);
     address(m.observed);
@@ -104,6 +104,7 @@ struct FieldWriter {
   void operator()(const Offer& m) const noexcept {
     out.u8(m.is_reply ? 1 : 0);
     address(m.observed);
+    pad_to(kRequestSize);
   }
   void operator()(const Segment& m) const noexcept {
     out.u64(m.tunnel);

@@ -23,7 +23,8 @@ class ProbeCycle {
   void on_timer();
   void on_gap();
   std::optional<Instant> next_deadline() const;
-  // Queues all members whose paths should be proven soon. At most as many wait as there are members.
+  // Queues a member whose path should be proven soon. At most as many wait as there are members.
+  void prove(const NodeId& id);
   void prove_all();
   // This node has just joined. For kMeetsFor it probes each member that it hears of by gossip, once. Why: two that join
   // at the same time are in neither's list, so none would ping the other before its turn in the cycle: n periods at
@@ -42,7 +43,6 @@ class ProbeCycle {
   void ping_a_lost_one();
   void ask_for_parts();
   bool needs_proof(const Member& member) const;
-  void prove(const NodeId& id);
   void prove_one();
 
   Needs s_;

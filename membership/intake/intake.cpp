@@ -259,9 +259,10 @@ IntakeResult Intake::body(const Rumor& rumor) {
                              member->body->endpoints == held.endpoints &&
                              equal(member->body->metadata(), held.metadata());
   const bool update = member->state_since != s_.now && member->is_live() && !is_only_reach;
+  const bool has_moved = member->body && member->body->endpoints != held.endpoints;
   member->body = std::move(held);
   s_.snapshot_dirty = true;
-  if (member->body->fields_size != 0 && !restoring_) s_.effects.post(BodyChanged{*id});
+  if ((has_moved || member->body->fields_size != 0) && !restoring_) s_.effects.post(BodyChanged{*id});
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
   if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);

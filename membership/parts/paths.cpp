@@ -70,7 +70,7 @@ PathKind kind_of_path(const PathNeeds& own, const Member& member) noexcept {
 
 std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own,
                                         const Member& member) noexcept {
-  return has_relays(member) ? by_stream(member.id()) : endpoint_of(own, member);
+  return has_relays(member) && reach_of(member).is_hidden ? by_stream(member.id()) : endpoint_of(own, member);
 }
 
 }  // namespace quorumor

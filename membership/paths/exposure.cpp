@@ -5,11 +5,6 @@
 namespace quorumor {
 namespace {
 
-bool is_open_member(const Member& member) noexcept {
-  const Reach& reach = reach_of(member);
-  return member.state == MemberState::alive && member.body && !reach.is_hidden && reach.relays.empty();
-}
-
 template <class List, class Predicate>
 std::size_t count_where(const List& list, const Predicate& predicate) {
   return static_cast<std::size_t>(std::count_if(list.begin(), list.end(), predicate));
@@ -30,6 +25,18 @@ void Exposure::on_moved() {
   due_ = s_.now;
 }
 
+// Accusers dial a member before they accuse it.
+void Exposure::on_accused() {
+  if (found_.lacks_udp && (!dialled_at_ || s_.now > *dialled_at_ + kMappingLife)) found_.is_filtered = true;
+  on_doubt();
+}
+
+void Exposure::on_dialled(const Endpoint& from) {
+  if (is_neighbor(from)) return;
+  dialled_at_ = s_.now;
+  if (found_.lacks_udp) found_.is_filtered = false;
+}
+
 void Exposure::on_doubt() {
   if (s_.without.witnesses) return;
   wants_knocks_ = true;
@@ -46,22 +53,23 @@ bool Exposure::is_neighbor(const Endpoint& address) const noexcept {
   });
 }
 
-// A member with a restricted link would pass its restriction on to this node. It is asked only by a node that has one
-// too, so that two such members can both recover.
+// Members in other networks come first. Members without UDP are asked only if there are no others: then UDP is of no
+// use to this node either, and they may have regained it.
 void Exposure::draw_witnesses() {
-  const bool is_restricted = found_.is_narrow || found_.lacks_udp;
   const std::size_t wanted = s_.without.witnesses ? 1 : kWitnesses;
-  for (const bool is_choosy : {true, false}) {
+  enum class Choice : std::uint8_t { elsewhere, with_udp, any };
+  for (const Choice choice : {Choice::elsewhere, Choice::with_udp, Choice::any}) {
     const auto fits = [&](const Member& m) {
-      if (&m == s_.self || !is_open_member(m) || entry_with(witnesses_, m.id()) != nullptr) return false;
+      const Reach& reach = reach_of(m);
       const auto address = endpoint_of(s_, m);
-      if (!address || (s_.contacts[m].proven != address && !found_.lacks_udp)) return false;
-      if (reach_of(m).is_narrow || reach_of(m).lacks_udp) return !is_choosy && is_restricted && witnesses_.empty();
-      return !is_choosy || !is_neighbor(*address);
+      if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address) return false;
+      if (entry_with(witnesses_, m.id()) != nullptr) return false;
+      if (reach.lacks_udp || found_.lacks_udp) return choice == (reach.lacks_udp ? Choice::any : Choice::with_udp);
+      return s_.contacts[m].proven == address && (choice != Choice::elsewhere || !is_neighbor(*address));
     };
-    if (witnesses_.size() == wanted) return;
+    if (witnesses_.size() == wanted || (choice == Choice::any && !witnesses_.empty() && !found_.lacks_udp)) return;
     for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), wanted - witnesses_.size(), fits)) {
-      witnesses_.push_back({m->id(), *endpoint_of(s_, *m)});
+      witnesses_.push_back({m->id(), *endpoint_of(s_, *m), reach_of(*m).is_narrow});
     }
   }
 }
@@ -149,11 +157,11 @@ void Exposure::judge_address() {
 void Exposure::judge_transport(bool is_final) {
   const auto any = [this](const auto& predicate) { return count_where(witnesses_, predicate) > 0; };
   if (any([](const Witness& w) { return w.by_udp > 0; })) {
-    found_.lacks_udp = false;
+    if (std::exchange(found_.lacks_udp, false)) found_.is_filtered = false;  // that was about TCP
   } else if (any([](const Witness& w) { return w.by_stream >= kEnough; })) {
     found_.lacks_udp = true;
   }
-  if (any([](const Witness& w) { return w.by_udp >= kEnough && !w.has_passed_full_size; })) {
+  if (any([](const Witness& w) { return !w.is_narrow && w.by_udp >= kEnough && !w.has_passed_full_size; })) {
     found_.is_narrow = true;
   } else if (is_final && any([](const Witness& w) { return w.has_passed_full_size; })) {
     found_.is_narrow = false;

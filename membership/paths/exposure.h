@@ -5,7 +5,7 @@
 //   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in this node's
 //                own network abstain, because no router stands between them.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
-//                Tested only after an accusation.
+//                Tested only after an accusation. Without UDP: the node is accused, and nobody has dialled it lately.
 //   narrow       a witness responds to short challenges, but not to one of full size.
 //   no UDP       no witness responds by UDP, but one does in a stream.
 //
@@ -44,8 +44,11 @@ class Exposure {
   const Findings& found() const noexcept { return found_; }
   // Checks again at once.
   void on_moved();
-  // This node was accused, or a member answered it by TLS alone.
+  // A member has answered by TLS alone.
   void on_doubt();
+  void on_accused();
+  // A TCP connection has come from this address.
+  void on_dialled(const Endpoint& from);
   void on_response(const Member& member, const Endpoint& from, const path::Response& response);
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
@@ -54,6 +57,7 @@ class Exposure {
   struct Witness {
     NodeId id{};
     Endpoint address;
+    bool is_narrow = false;              // by its own claim
     unsigned by_udp = 0, by_stream = 0;  // responses
     bool has_passed_full_size = false;
     std::optional<bool> sees_other{};  // than a claimed address; empty: it has not said, or abstains
@@ -86,6 +90,7 @@ class Exposure {
   unsigned round_ = 0;  // 0: no check runs
   bool wants_knocks_ = false;
   std::optional<Instant> due_ = Instant{};
+  std::optional<Instant> dialled_at_;
   Instant doubt_at_;  // the earliest time for a check because of a doubt
 };
 

@@ -66,9 +66,10 @@ void Network::respond(const Member& asker, const Endpoint& from, const path::Cha
   if (claimed && budgets_.own(asker).knocks.take(s_.now, kKnocks)) sender_.send(asker, response, *claimed);
 }
 
-// A member with relays keeps its own connection open. Dialling it would need a tunnel, and that needs frames.
+// A hidden member keeps its own connection open. Dialling it would need a tunnel, and that needs frames.
 void Network::send_in_stream(const Member& to, Bytes datagram) {
-  if (!has_relays(to) || channels_.connection_to(to.id()) != nullptr) channels_.send(to, kFrameChannel, datagram);
+  const bool may_dial = dial_address_of(s_, to) != by_stream(to.id());
+  if (may_dial || channels_.connection_to(to.id()) != nullptr) channels_.send(to, kFrameChannel, datagram);
 }
 
 Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
@@ -83,14 +84,20 @@ void Network::on_frame(Member&, const std::optional<Endpoint>& from, const Messa
 void Network::on_effect(const Effect& effect) {
   if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
     if (const Member* const member = s_.table.find(changed->member)) routes.route(*member);
+    relays_.on_changed(changed->member);
   } else if (!is_active()) {
     return;
   } else if (std::holds_alternative<SelfAccused>(effect)) {
-    exposure_.on_doubt();
+    exposure_.on_accused();
     relays_.on_accused();
   } else if (const auto* const probe = std::get_if<ProbeResult>(&effect); probe != nullptr && probe->by_stream) {
     if (probe->answered) exposure_.on_doubt();
   }
+}
+
+bool Network::on_stream(StreamId id, const StreamEvent& event) {
+  if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled(event.peer);
+  return tunnels.hides(id, event);
 }
 
 void Network::on_moved() {

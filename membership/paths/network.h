@@ -45,6 +45,8 @@ class Network final : public Service, private PathKeeper {
   bool is_enabled() const noexcept;
   // Handles an authenticated path message. Returns the datagram in it, if that is complete and for this node.
   std::optional<Inner> on_path_message(const Member& sender, const Endpoint& from, const path::Message& message);
+  // Sees each event of the driver's streams first. Returns true if Connections must not get it.
+  bool on_stream(StreamId id, const StreamEvent& event);
   // This node's addresses have changed.
   void on_moved();
   NetworkView view() const;

@@ -57,14 +57,23 @@ void OwnRelays::review() {
 }
 
 void OwnRelays::refresh() {
-  silent_at_ = s_.now + kSilence * s_.config.probe_interval;
+  silent_at_ = s_.now + silence();
   for (Entry& entry : entries_) {
     if (entry.step == Step::idle) entry.due = s_.now;
   }
 }
 
 void OwnRelays::on_probed_through(const NodeId& relay) {
-  if (find(relay) != nullptr) silent_at_ = s_.now + kSilence * s_.config.probe_interval;
+  if (find(relay) != nullptr) silent_at_ = s_.now + silence();
+}
+
+void OwnRelays::on_changed(const NodeId& member) {
+  Entry* const entry = find(member);
+  if (entry == nullptr) return;
+  review_at_ = s_.now;
+  if (!entry->is_granted || entry->step == Step::testing) return;
+  entry->step = Step::idle;
+  entry->due = s_.now;
 }
 
 void OwnRelays::on_accused() {

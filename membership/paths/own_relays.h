@@ -6,7 +6,7 @@
 //    node that is cut off keeps its relays.
 //  * An accusation adds a temporary relay and removes none. Otherwise a lying observer could force new draws until
 //    liars hold all places. The temporary relay also defeats liars that pass tests and drop everything else.
-//  * A running node is probed about once a period. After kSilence periods without a probe through a relay, it renews
+//  * A running node is probed about once a period. After 1.5 periods without a probe through a relay, it renews
 //    all mappings. That finds a new address of its router, which nothing else announces.
 //
 // Bound: kEntriesMax relays and candidates.
@@ -23,7 +23,6 @@ class OwnRelays {
   static constexpr std::size_t kWanted = 3;
   static constexpr std::size_t kEntriesMax = 8;
   static constexpr unsigned kTries = 4;
-  static constexpr int kSilence = 2;
   static constexpr Duration kKeepalive = 20s;  // many routers forget a mapping after 30 s
   static constexpr Duration kShunned = 10s;    // a candidate that has refused or failed
   static constexpr Duration kTemporary = 10min;
@@ -43,6 +42,8 @@ class OwnRelays {
   void on_held(const Member& relay, const path::Held& held);
   void on_response(const Member& helper, const Endpoint& from, Sequence token);
   void on_probed_through(const NodeId& relay);
+  // The member has a new body. If it is a relay, it may have a new address.
+  void on_changed(const NodeId& member);
   void on_accused();
   // Renews and tests all relays now.
   void refresh();
@@ -61,6 +62,7 @@ class OwnRelays {
     Instant test_at{};  // the earliest time for the next test
   };
   bool is_needed() const noexcept { return found_.is_hidden() || found_.lacks_udp; }
+  Duration silence() const noexcept { return s_.config.probe_interval * 3 / 2; }
   Entry* find(const NodeId& id) noexcept;
   bool may_serve(const Member& member) const noexcept;
   void draw(std::size_t count, bool is_temporary);

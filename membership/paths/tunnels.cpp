@@ -8,6 +8,8 @@
 namespace quorumor {
 namespace {
 
+constexpr std::size_t kSegmentLeast = limits::kShortOverhead + 23;  // bytes of a frame without data
+
 bool is_client(StreamId id) noexcept { return (id & kInboundStream) == 0; }
 
 StreamEvent event_of(StreamEvent::Kind kind, Bytes data = {}) noexcept { return {kind, {}, {}, data}; }
@@ -69,16 +71,15 @@ bool Tunnels::make_room_for(const NodeId& peer) {
   std::size_t inbound = 0, of_peer = 0;
   auto oldest = tunnels_.end();
   for (auto it = tunnels_.lower_bound(kInboundStream); it != tunnels_.end(); ++it) {
-    if (it->second.is_closed) continue;
+    if (it->second.is_closed || it->second.is_broken) continue;
     ++inbound;
     of_peer += it->second.peer == peer ? 1 : 0;
     if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
   }
-  if (of_peer >= kOfPeerMax) return false;
+  if (of_peer >= kOfPeerMax || tunnels_.size() >= s_.config.streams_max) return false;
   if (inbound < s_.config.streams_max / 4) return true;
   if (oldest == tunnels_.end()) return false;
   oldest->second.is_broken = true;
-  serve(oldest, std::nullopt);
   return true;
 }
 
@@ -102,7 +103,8 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
   Tunnel& tunnel = found->second;
   tunnel.is_broken = tunnel.is_broken || segment.type == Type::reset;
   tunnel.stream.receive(s_.now, segment);
-  serve(found, from);
+  tunnel.has_news = true;
+  tunnel.source = from;
 }
 
 void Tunnels::connect(StreamId id, Tunnel& tunnel) {
@@ -137,10 +139,13 @@ void Tunnels::deliver(StreamId id, Tunnel& tunnel) {
 }
 
 // Until the peer has a validated path, short segments go back to where its own came from.
-void Tunnels::transmit(StreamId id, Tunnel& tunnel, const std::optional<Endpoint>& source) {
+void Tunnels::transmit(StreamId id, Tunnel& tunnel) {
   const Member* const peer = s_.table.find(tunnel.peer);
   auto path = peer != nullptr ? path_to(s_, *peer) : std::nullopt;
-  if (source && (!path || !is_validated(s_, *peer, *path))) path = source;
+  const auto source = std::exchange(tunnel.source, std::nullopt);
+  const bool answers = source && peer != nullptr && (!path || !is_validated(s_, *peer, *path));
+  if (answers) path = source;
+  const Sender::Metering metering(sender_, answers ? *source : Endpoint{}, kSegmentLeast);
   tunnel.stream.transmit(s_.now, [&](path::Segment& segment) {
     segment.tunnel = tunnel.number;
     segment.is_from_client = is_client(id);
@@ -154,13 +159,14 @@ std::optional<Instant> Tunnels::gives_up_at(const Tunnel& tunnel) const noexcept
   return since ? std::optional(*since + s_.config.stream_deadline) : std::nullopt;
 }
 
-void Tunnels::serve(TunnelMap::iterator entry, const std::optional<Endpoint>& source) {
+void Tunnels::serve(TunnelMap::iterator entry) {
   const StreamId id = entry->first;
   Tunnel& tunnel = entry->second;
+  tunnel.has_news = false;
   if (const auto at = gives_up_at(tunnel); at && s_.now >= *at) tunnel.is_broken = true;
   if (!tunnel.is_broken && s_.now < tunnel.start_at) return;
   if (!tunnel.is_broken) deliver(id, tunnel);
-  if (!tunnel.is_broken) transmit(id, tunnel, source);
+  if (!tunnel.is_broken) transmit(id, tunnel);
   if (!tunnel.is_broken && !tunnel.stream.has_ended() && !tunnel.stream.is_delivered()) return;
   const bool tells = !tunnel.is_closed && !tunnel.races_tcp;
   tunnels_.erase(entry);
@@ -171,7 +177,7 @@ void Tunnels::serve(TunnelMap::iterator entry, const std::optional<Endpoint>& so
 void Tunnels::on_timer() {
   for (auto it = tunnels_.begin(); it != tunnels_.end();) {
     const StreamId id = it->first;
-    serve(it, std::nullopt);
+    serve(it);
     it = tunnels_.upper_bound(id);
   }
 }
@@ -180,7 +186,7 @@ std::optional<Instant> Tunnels::next_deadline() const noexcept {
   std::optional<Instant> next;
   for (const auto& [id, tunnel] : tunnels_) {
     const bool may_drain = tunnel.owes_drained && tunnel.stream.is_drained() && !tunnel.is_closed;
-    if (tunnel.is_broken || may_drain) return s_.now;
+    if (tunnel.is_broken || tunnel.has_news || may_drain) return s_.now;
     if (const auto due = tunnel.stream.next_deadline()) keep_earlier(next, std::max(*due, tunnel.start_at));
     keep_earlier(next, gives_up_at(tunnel));
   }

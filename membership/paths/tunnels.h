@@ -1,4 +1,4 @@
-// Runs a connection in sealed frames when TCP cannot reach the peer: at once for a member with relays, and for another
+// Runs a connection in sealed frames when TCP cannot reach the peer: at once for a hidden member, and for another
 // member if its TCP port refuses, or has not answered after kHeadStart. The connection's user sees no difference.
 //
 // Frames are encrypted end to end, so a tunnel needs no TLS. Its exporter, which the hellos sign, is a hash of both ids
@@ -29,6 +29,7 @@ class Tunnels final : private Tunneller {
 
   // Returns true if a tunnel has replaced this stream of the driver, so that the event must be ignored.
   bool hides(StreamId id, const StreamEvent& event);
+  // Connections hears of it at the next timer. The segment may have come in a channel, which must not change meanwhile.
   void on_segment(const Member& peer, const Endpoint& from, const path::Segment& segment);
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept;
@@ -45,6 +46,8 @@ class Tunnels final : private Tunneller {
     bool owes_drained = false;
     bool is_closed = false;  // by its user; it lingers until the peer has everything
     bool is_broken = false;
+    bool has_news = false;             // a segment has come
+    std::optional<Endpoint> source{};  // of it
   };
   using TunnelMap = std::map<StreamId, Tunnel>;
 
@@ -54,8 +57,8 @@ class Tunnels final : private Tunneller {
   bool make_room_for(const NodeId& peer);
   void connect(StreamId id, Tunnel& tunnel);
   void deliver(StreamId id, Tunnel& tunnel);
-  void transmit(StreamId id, Tunnel& tunnel, const std::optional<Endpoint>& source);
-  void serve(TunnelMap::iterator entry, const std::optional<Endpoint>& source);
+  void transmit(StreamId id, Tunnel& tunnel);
+  void serve(TunnelMap::iterator entry);
   std::optional<Instant> gives_up_at(const Tunnel& tunnel) const noexcept;
 
   Needs s_;

@@ -32,7 +32,9 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
     if (!endpoint || !to.body) return SendResult::unreachable;
     if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
     const bool may_dial = make_room(true) && dials_.own(to).take(s_.now, kDials);
-    Connection* const connection = may_dial ? connections_.dial(*endpoint, *this) : nullptr;
+    // Without UDP the connection carries frames, so it cannot run in them.
+    const bool may_tunnel = !s_.reach.lacks_udp && !reach_of(to).lacks_udp;
+    Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
     if (connection == nullptr) return SendResult::no_connection;
     found = links_.emplace(to.id(), Link{connection, true}).first;
   }

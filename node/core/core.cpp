@@ -183,7 +183,7 @@ std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from,
 
 std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const StreamEvent& event) {
   impl_->begin(now);
-  if (!impl_->network.tunnels.hides(stream, event)) impl_->connections.on_stream(stream, event);
+  if (!impl_->network.on_stream(stream, event)) impl_->connections.on_stream(stream, event);
   return impl_->end();
 }
 

@@ -33,6 +33,10 @@ struct Consequences {
     if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
   }
   void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }
+  void operator()(const BodyChanged& e) const {
+    const Member* const member = i.state.table.find(e.member);
+    if (member != nullptr && member->met) i.probe_cycle.prove(e.member);  // it may have a new address
+  }
   void operator()(const MemberForgotten& e) const {
     if (Member* const member = i.state.table.find(e.member)) i.forget(*member);
   }

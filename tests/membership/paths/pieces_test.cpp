@@ -36,9 +36,9 @@ TEST_CASE("path messages have fixed bytes") {
        "ff04"
        "0100000000000000"
        "04c00002013412"},
-      {path::Hold{}, "ff05" + std::string(44, '0')},
+      {path::Hold{}, "ff05" + std::string(50, '0')},
       {path::Held{true, std::nullopt}, "ff060100"},
-      {path::Offer{true, at}, "ff070104c00002013412"},
+      {path::Offer{true, at}, "ff070104c00002013412" + std::string(34, '0')},
       {path::Segment{1, path::Segment::Type::data, true, 2, 3, 4, data},
        "ff08"
        "0100000000000000"
