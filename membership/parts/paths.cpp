@@ -5,10 +5,13 @@
 namespace quorumor {
 namespace {
 
-// Appends the listed relays that this node can send to. Each sender starts at another one, which spreads the load.
+// Appends the listed relays that this node can send to. Each sender starts at another one, which spreads the load,
+// unless there is a temporary one.
 void add_relays(const PathNeeds& own, const Member& to, const std::vector<NodeId>& relays, bool needs_udp, Paths& out) {
+  const std::size_t first =
+      relays.empty() || relays.size() == Reach::kRelaysMax ? 0 : id_prefix(own.id()) % relays.size();
   for (std::size_t i = 0; i < relays.size(); ++i) {
-    const Member* const relay = own.table.find(relays[(id_prefix(own.id()) % relays.size() + i) % relays.size()]);
+    const Member* const relay = own.table.find(relays[(first + i) % relays.size()]);
     if (relay == nullptr || relay == &to || !relay->is_live() || !has_direct_path(own, *relay)) continue;
     if (!needs_udp || !reach_of(*relay).lacks_udp) out.push_back(by_relay(relay->id()));
   }

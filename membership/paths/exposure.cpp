@@ -31,6 +31,13 @@ void Exposure::on_accused() {
   on_doubt();
 }
 
+void Exposure::on_probed_indirectly() {
+  if (s_.now < indirect_at_) return;
+  indirect_at_ = s_.now + indirect_interval_;
+  indirect_interval_ = std::min<Duration>(2 * indirect_interval_, 2 * kRecheck);
+  on_doubt();
+}
+
 void Exposure::on_dialled(const Endpoint& from) {
   if (is_neighbor(from)) return;
   dialled_at_ = s_.now;

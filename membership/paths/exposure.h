@@ -5,7 +5,8 @@
 //   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in this node's
 //                own network abstain, because no router stands between them.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
-//                Tested only after an accusation. Without UDP: the node is accused, and nobody has dialled it lately.
+//                Tested after an accusation or an indirect probe. Without UDP: the node is accused, and nobody has
+//                dialled it lately.
 //   narrow       a witness responds to short challenges, but not to one of full size.
 //   no UDP       no witness responds by UDP, but one does in a stream.
 //
@@ -47,6 +48,8 @@ class Exposure {
   // A member has answered by TLS alone.
   void on_doubt();
   void on_accused();
+  // A member's direct ping has failed. Lossy links do that all the time, so the interval of such checks doubles.
+  void on_probed_indirectly();
   // A TCP connection has come from this address.
   void on_dialled(const Endpoint& from);
   void on_response(const Member& member, const Endpoint& from, const path::Response& response);
@@ -91,6 +94,8 @@ class Exposure {
   bool wants_knocks_ = false;
   std::optional<Instant> due_ = Instant{};
   std::optional<Instant> dialled_at_;
+  Instant indirect_at_;  // the earliest time for a check because of an indirect probe
+  Duration indirect_interval_ = kDoubtInterval;
   Instant doubt_at_;  // the earliest time for a check because of a doubt
 };
 

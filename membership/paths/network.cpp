@@ -78,7 +78,9 @@ Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
 }
 
 void Network::on_frame(Member&, const std::optional<Endpoint>& from, const Message& message) {
-  if (from && is_relayed(*from) && message.kind == MessageKind::ping) relays_.on_probed_through(member_of(*from));
+  if (message.kind != MessageKind::ping) return;
+  if (from && is_relayed(*from)) relays_.on_probed_through(member_of(*from));
+  if (!from && is_active() && reach_.relays.empty()) exposure_.on_probed_indirectly();
 }
 
 void Network::on_effect(const Effect& effect) {

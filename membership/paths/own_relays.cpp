@@ -6,12 +6,10 @@ namespace quorumor {
 
 boost::container::static_vector<NodeId, Reach::kRelaysMax> OwnRelays::granted() const {
   boost::container::static_vector<NodeId, Reach::kRelaysMax> out;
-  for (const bool has_failed : {false, true}) {
-    for (const Entry& entry : entries_) {
-      if (entry.is_granted && entry.has_failed == has_failed && out.size() < out.capacity()) out.push_back(entry.id);
-    }
+  for (const Entry& entry : entries_) {
+    if (!entry.is_granted || out.size() == out.capacity()) continue;
+    out.insert(entry.temporary_since ? out.begin() : out.end(), entry.id);
   }
-  std::sort(out.begin(), out.end());
   return out;
 }
 

@@ -17,7 +17,9 @@ void Routes::route(const Member& member) {
   leases_.erase(member.id());
   if (is_plainly_reached(s_, member)) return use(member, proven && claims(member, *proven) ? proven : std::nullopt);
   const Paths indirect = indirect_paths_to(s_, member);
-  if (!indirect.empty()) return use(member, std::ranges::count(indirect, proven) != 0 ? proven : indirect.front());
+  // A full list starts with a temporary relay: the others may have caused an accusation.
+  const bool stays = theirs.relays.size() < Reach::kRelaysMax && std::ranges::count(indirect, proven) != 0;
+  if (!indirect.empty()) return use(member, stays ? proven : indirect.front());
   // No relay is in reach yet. path_to takes one as soon as it is.
   const auto other = std::ranges::find_if(theirs.relays, [this](const NodeId& id) { return id != s_.id(); });
   use(member, other != theirs.relays.end() ? std::optional(by_relay(*other)) : std::nullopt);

@@ -111,7 +111,7 @@ TEST_CASE("a member is reached within five seconds of a new address") {
   CHECK(site.world.count(Event::Kind::member_dead) + site.world.count(Event::Kind::member_failed) == 0);
 }
 
-TEST_CASE("a firewall without translation is found after an accusation") {
+TEST_CASE("a firewall without translation is found") {
   Site site(24);
   const auto walled = site.add(site.world.add_router({NatKind::firewall, 5s, 900}));
   site.world.run_for(4min);
