@@ -232,6 +232,19 @@ void Intake::tell_restart(const Member& member) {
            is_where_it_was ? endpoint_of(s_, member) : std::nullopt);  // else its body comes, and an event for that
 }
 
+// False if the member's new body differs from its last one only in its reach, which changes by itself.
+bool Intake::is_news(const Member& member) {
+  const HeldBody& body = *member.body;
+  if (body.fields_size == 0) return true;
+  ByteArray<16> when;
+  store_le(when.data(), member.core->core.at.generation.value);
+  store_le(when.data() + 8, static_cast<std::uint64_t>(member.state_since.time_since_epoch().count()));
+  const Digest digest =
+      hash("quorumor body news", {when, Bytes(body.record).first(body.record.size() - body.fields_size)});
+  const auto summary = load_le<std::uint64_t>(digest.data());
+  return std::exchange(bodies_.own(member), summary) != summary;
+}
+
 IntakeResult Intake::body(const Rumor& rumor) {
   const auto id = peek_body_id(rumor.record);
   if (!id) return IntakeResult::refused;
@@ -248,21 +261,12 @@ IntakeResult Intake::body(const Rumor& rumor) {
   if (!decoded || member == s_.self) return IntakeResult::refused;
   // Members of protocol 1 would refuse fields. If this node only lacks the order, it asks for the body again later.
   if (!decoded.value().fields.empty() && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
-  const auto& endpoints = decoded.value().endpoints;
+  member->body = HeldBody(to_vector(rumor.record), std::move(decoded.value()));
+  const bool update = is_news(*member) && member->state_since != s_.now && member->is_live();
   const auto& proven = s_.contacts[*member].proven;
-  if (proven && claims(*member, *proven) && std::ranges::count(endpoints, *proven) == 0) {
-    s_.contacts.own(*member).proven.reset();
-  }
-  HeldBody held(to_vector(rumor.record), std::move(decoded.value()));
-  // Relays change by themselves, which is no news for handlers.
-  const bool is_only_reach = member->body && *member->body->reach != *held.reach &&
-                             member->body->endpoints == held.endpoints &&
-                             equal(member->body->metadata(), held.metadata());
-  const bool update = member->state_since != s_.now && member->is_live() && !is_only_reach;
-  const bool has_moved = member->body && member->body->endpoints != held.endpoints;
-  member->body = std::move(held);
-  s_.snapshot_dirty = true;
+  const bool has_moved = proven && !claims(*member, *proven);
   if ((has_moved || member->body->fields_size != 0) && !restoring_) s_.effects.post(BodyChanged{*id});
+  s_.snapshot_dirty = true;
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
   if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);

@@ -70,6 +70,7 @@ class Intake {
   bool is_below_floor(const Core& offered, const Member* member) const;
   bool admit_returned(const Core& offered);
   IntakeResult core(const Rumor& rumor, const NodeId* sender = nullptr);
+  bool is_news(const Member& member);
   IntakeResult body(const Rumor& rumor);
   IntakeResult accusation(const Rumor& rumor);
   void tell_restart(const Member& member);
@@ -90,6 +91,7 @@ class Intake {
   }
 
   Needs s_;
+  PerMember<std::uint64_t> bodies_{s_.table};  // a summary of each member's last body, for is_news
   SelfClaim& self_;
   OwnRenewal& renewal_;
   Transitions& transitions_;

@@ -7,7 +7,7 @@ namespace {
 
 // Appends the listed relays that this node can send to. Each sender starts at another one, which spreads the load,
 // unless there is a temporary one.
-void add_relays(const PathNeeds& own, const Member& to, const std::vector<NodeId>& relays, bool needs_udp, Paths& out) {
+void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> relays, bool needs_udp, Paths& out) {
   const std::size_t first =
       relays.empty() || relays.size() == Reach::kRelaysMax ? 0 : id_prefix(own.id()) % relays.size();
   for (std::size_t i = 0; i < relays.size(); ++i) {
@@ -30,6 +30,11 @@ bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noex
 
 Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept {
   Paths out;
+  // A new core has removed the body. Until the next one comes, the relay in use is the best guess.
+  if (const auto& proven = own.contacts[member].proven; !member.body && proven && is_relayed(*proven)) {
+    add_relays(own, member, std::span(&member_of(*proven), 1), false, out);
+    return out;
+  }
   if (is_plainly_reached(own, member) || &member == own.self) return out;
   const Reach& theirs = reach_of(member);
   // A node without UDP sends through its own relays, so that it needs no connection to each member.

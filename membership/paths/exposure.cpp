@@ -205,6 +205,9 @@ void Exposure::on_timer() {
   if (!due_ || s_.now < *due_) return;
   draw_witnesses();
   if (witnesses_.empty()) {
+    // All others are hidden or gone, so no relay could help. This node may have become the one that can.
+    found_.is_translated = found_.is_filtered = false;
+    found_.observed.reset();
     due_ = s_.now + s_.config.probe_interval;
     return;
   }

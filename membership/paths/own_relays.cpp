@@ -21,7 +21,7 @@ OwnRelays::Entry* OwnRelays::find(const NodeId& id) noexcept {
 // A node that can be dialled gains nothing from a relay without UDP.
 bool OwnRelays::may_serve(const Member& member) const noexcept {
   const Reach& reach = reach_of(member);
-  return &member != s_.self && member.is_live() && member.body && !reach.is_hidden && reach.relays.empty() &&
+  return &member != s_.self && member.is_live() && !reach.is_hidden && reach.relays.empty() &&
          (!reach.lacks_udp || found_.is_hidden());
 }
 

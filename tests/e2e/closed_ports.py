@@ -42,6 +42,16 @@ class ClosedPorts(internet.ClusterTest):
         self.cluster.crash("c5")
         self.check_nobody_failed(but=["c5"])
 
+    def test_no_udp_and_tcp_only_at_the_seed(self):
+        def restrict(name):
+            self.network.block_udp(name)
+            if name != "e1":
+                self.network.close_tcp(name)
+        names = ["e1", "e2", "e3", "e4"]
+        self.launch(names, restrict, names)
+        self.check_succeeds("e2", "reachability", "--any-path")
+        self.check_services()
+
     def test_large_datagrams_vanish(self):
         self.network.add("d2")
         self.network.limit_mtu("d2", 1000)

@@ -12,7 +12,7 @@ import time
 import unittest
 
 import agents
-from internet import ClusterTest
+from internet import Cluster, ClusterTest
 
 SOCKET_CALL = {"x86_64": 41, "aarch64": 198}.get(platform.machine())
 
@@ -51,6 +51,22 @@ class Roaming(ClusterTest):
         time.sleep(0.6)
         self.assertEqual(self.cluster.ask("a2", "status")["advertised"], [self.network.address("a2")])
         self.check_follows("a1", "a2")
+
+    def test_all_members_prove_a_new_address_before_their_probe_cycle_gets_there(self):
+        for protocol in (1, 2):
+            with self.subTest(protocol=protocol):
+                cluster = Cluster(self.program, self.network)
+                self.addCleanup(cluster.close)
+                *others, moved = [f"e{protocol}-{number}" for number in range(8)]
+                cluster.launch(others[0], "--protocol", str(protocol))
+                for name in (*others[1:], moved):
+                    cluster.launch(name)
+                cluster.settle()
+                self.network.move(moved)
+                agents.wait(lambda: all(cluster.states(name)[moved]["endpoints"] == [self.network.address(moved)]
+                                        for name in others), 15)
+                agents.wait(lambda: all(cluster.states(name)[moved]["path"] == "direct" for name in others), 1.5)
+                cluster.close()
 
     def test_an_interface_gets_new_sockets(self):
         self.launch("b1", "b2", "--bind", "eth0")

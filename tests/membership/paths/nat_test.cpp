@@ -21,7 +21,6 @@ TEST_CASE("members behind each kind of router are full members") {
     CHECK(site.relays_of(i).size() == (i >= 3 ? 3 : 0));
   }
   CHECK(site.stays_calm(70s));
-  CHECK(site.world.count(Event::Kind::member_updated) == 0);
   CHECK(site.path(5, 10) == PathKind::relayed);
   CHECK(site.world.peek(0).stats().network.relays_for == 8);
   CHECK(site.spreads_event(10, 500));
@@ -73,6 +72,7 @@ TEST_CASE("a crashed relay is replaced") {
   CHECK(relays.size() == 3);
   CHECK(std::ranges::count(relays, lost) == 0);
   CHECK(site.state(hidden).counters.refutations == 0);
+  CHECK(site.world.count(Event::Kind::member_updated) == 0);
 }
 
 TEST_CASE("steady traffic takes a direct path, and falls back without loss when it ends") {
@@ -130,4 +130,16 @@ TEST_CASE("hidden members and their only relay may restart") {
     CHECK(site.chat(a, b, 3) == 3);
     CHECK(site.chat(b, a, 3) == 3);
   }
+}
+
+TEST_CASE("a member that becomes public replaces the last relay") {
+  Site site(1);
+  const auto a = site.hide(), b = site.hide();
+  site.settle();
+  site.world.crash(0);
+  site.world.run_for(40s);
+  site.world.roam(a, std::nullopt, 77);
+  site.world.join(b, {site.world.endpoint(a)});
+  site.world.run_for(45s);
+  CHECK(site.relays_of(b) == std::vector{a});
 }

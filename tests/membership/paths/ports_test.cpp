@@ -68,3 +68,11 @@ TEST_CASE("a sync passes a tunnel that loses and repeats frames") {
   site.world.run_for(20s);
   for (const auto node : {a, b}) CHECK(CoreAccess::impl(site.world.core(node)).network.tunnels.size() == 0);
 }
+
+TEST_CASE("members without UDP that nobody can dial use the seed as their relay") {
+  Site site(1, 1, {.is_udp_blocked = true});
+  for (int i = 0; i < 4; ++i) site.add(std::nullopt, {.is_udp_blocked = true, .is_tcp_closed = true});
+  site.settle(60s);
+  CHECK(site.relays_of(2) == std::vector<Site::Index>{0});
+  CHECK(site.stays_calm(60s));
+}
