@@ -19,6 +19,11 @@ auto* entry_with(List& list, const NodeId& id) {
 }  // namespace
 
 void Exposure::on_moved() {
+  dialled_at_.reset();
+  end_check();
+}
+
+void Exposure::end_check() {
   witnesses_.clear();
   knocks_.clear();
   round_ = 0;
@@ -32,6 +37,7 @@ void Exposure::on_accused() {
 }
 
 void Exposure::on_probed_indirectly() {
+  if (found_.lacks_udp && !dialled_at_) found_.is_filtered = true;
   if (s_.now < indirect_at_) return;
   indirect_at_ = s_.now + indirect_interval_;
   indirect_interval_ = std::min<Duration>(2 * indirect_interval_, 2 * kRecheck);
@@ -85,7 +91,7 @@ void Exposure::draw_witnesses() {
 void Exposure::draw_knocks() {
   while (knocks_.size() < knocks_.capacity()) {
     const Member* stalest = nullptr;
-    Instant oldest = s_.now - kMappingLife;
+    Instant oldest = s_.now;
     for (const Member* const m : s_.table.all()) {
       const bool fits = m != s_.self && m->state == MemberState::alive && m->met && !reach_of(*m).lacks_udp &&
                         entry_with(witnesses_, m->id()) == nullptr && entry_with(knocks_, m->id()) == nullptr;
@@ -94,7 +100,7 @@ void Exposure::draw_knocks() {
       oldest = s_.contacts[*m].sent_at;
     }
     if (stalest == nullptr) return;
-    knocks_.push_back({stalest->id()});
+    knocks_.push_back({stalest->id(), oldest + kMappingLife < s_.now});
   }
 }
 
@@ -187,18 +193,16 @@ void Exposure::judge_transport(bool is_final) {
   }
 }
 
-// Two members must agree, because one may lie.
+// Two members must agree, because one may lie. An arrival from a member that was sent to lately proves nothing.
 void Exposure::judge_filter() {
-  if (count_where(knocks_, [](const Knock& k) { return k.has_arrived; }) > 0) {
-    found_.is_filtered = false;
-  } else if (count_where(knocks_, [](const Knock& k) { return k.carried >= kEnough; }) >= 2) {
-    found_.is_filtered = true;
-  }
+  if (count_where(knocks_, [](const Knock& k) { return k.has_arrived && k.is_stale; }) > 0) found_.is_filtered = false;
+  const auto was_filtered = [](const Knock& k) { return !k.has_arrived && k.carried >= kEnough; };
+  if (count_where(knocks_, was_filtered) >= 2) found_.is_filtered = true;
 }
 
 bool Exposure::is_complete() const noexcept {
-  const bool has_knocked = knocks_.empty() || count_where(knocks_, [](const Knock& k) { return k.has_arrived; }) > 0;
-  return has_knocked && count_where(witnesses_, [](const Witness& w) { return !w.has_passed_full_size; }) == 0;
+  return count_where(knocks_, [](const Knock& k) { return !k.has_arrived; }) < 2 &&
+         count_where(witnesses_, [](const Witness& w) { return !w.has_passed_full_size; }) == 0;
 }
 
 void Exposure::on_timer() {
@@ -226,7 +230,7 @@ void Exposure::on_timer() {
     return;
   }
   const bool was_answered = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
-  on_moved();
+  end_check();
   due_.reset();
   if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheck;
   if (!was_answered || wants_knocks_) due_ = s_.now + kDoubtInterval;

@@ -68,10 +68,12 @@ class Exposure {
   };
   struct Knock {
     NodeId id{};
-    unsigned carried = 0;  // responses
+    bool is_stale = false;  // this node has not sent to it for kMappingLife
+    unsigned carried = 0;   // responses
     bool has_arrived = false;
   };
   bool is_neighbor(const Endpoint& address) const noexcept;
+  void end_check();
   void draw_witnesses();
   void draw_knocks();
   void ask(const Witness& witness);
