@@ -128,6 +128,7 @@ void Network::claim() {
   if (reroutes) routes.route_all();
   claimed_at_ = s_.now;
   self_.advance();
+  relays_.refresh();  // this node's earlier claim may have ended their leases
 }
 
 void Network::on_timer() {

@@ -118,6 +118,8 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
     return;
   }
   if (held.observed) observed_ = held.observed;
+  // The others still have the old address. A lying relay causes one renewal for each of its own.
+  if (const auto before = std::exchange(entry->observed, held.observed); before && before != held.observed) refresh();
   entry->is_granted = true;
   if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
     rest(*entry, false);

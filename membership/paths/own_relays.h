@@ -59,6 +59,7 @@ class OwnRelays {
     Step step = Step::holding;
     unsigned tries = 0;
     bool is_granted = false, has_failed = false;
+    std::optional<Endpoint> observed{};
     Instant test_at{};  // the earliest time for the next test
   };
   bool is_needed() const noexcept { return found_.is_hidden() || found_.lacks_udp; }

@@ -13,7 +13,11 @@ void Routes::route(const Member& member) {
   const auto proven = s_.contacts[member].proven;
   const Reach& theirs = reach_of(member);
   const bool has_udp = !s_.reach.lacks_udp && !theirs.lacks_udp;
-  if (proven && lease_of(member) != nullptr && (has_udp || is_stream(*proven))) return;
+  // Nobody would tell a former relay of a new address.
+  const Lease* const lease = lease_of(member);
+  const bool keeps_lease =
+      lease != nullptr && (lease->is_client ? std::ranges::count(theirs.relays, s_.id()) != 0 : has_relays(member));
+  if (proven && keeps_lease && (has_udp || is_stream(*proven))) return;
   leases_.erase(member.id());
   if (is_plainly_reached(s_, member)) return use(member, proven && claims(member, *proven) ? proven : std::nullopt);
   const Paths indirect = indirect_paths_to(s_, member);
