@@ -25,7 +25,8 @@ constexpr std::size_t kBesideMost = 400;
 bool Probes::may_introduce(const Member& to) const noexcept {
   const Contact& contact = s_.contacts[to];
   if (!contact.introduced_at) return true;
-  return contact.proven ? !contact.answered_last_ping : s_.now - *contact.introduced_at >= 10s;
+  const auto path = path_to(s_, to);
+  return path && is_validated(s_, to, *path) ? !contact.answered_last_ping : s_.now - *contact.introduced_at >= 10s;
 }
 
 Duration Probes::stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept {

@@ -23,6 +23,14 @@ bool contains(const Paths& paths, const Endpoint& path) noexcept {
 
 }  // namespace
 
+bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept {
+  const std::ptrdiff_t prefix = address.family == Endpoint::Family::v4 ? 3 : 6;
+  return std::ranges::any_of(node.advertise, [&](const Endpoint& own) {
+    return own.family == address.family &&
+           std::equal(own.address.begin(), own.address.begin() + prefix, address.address.begin());
+  });
+}
+
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept {
   const auto& proven = own.contacts[member].proven;
   return proven && !is_relayed(*proven);

@@ -23,6 +23,8 @@ inline const Reach& reach_of(const Member& member) noexcept {
   return member.body ? *member.body->reach : *Shared<Reach>();
 }
 inline bool has_relays(const Member& member) noexcept { return !reach_of(member).relays.empty(); }
+// True if the member's release knows no path messages.
+inline bool is_old(const Member& member) noexcept { return member.body && !has_all(member.body->features, kProtocol2); }
 // True if this node and the member reach each other by UDP at a claimed address.
 inline bool is_plainly_reached(const Needs<ReadsAddresses>& own, const Member& member) noexcept {
   const Reach& theirs = reach_of(member);
@@ -32,6 +34,8 @@ inline bool is_plainly_reached(const Needs<ReadsAddresses>& own, const Member& m
 using PathNeeds = Needs<ReadsSelf, ReadsAddresses, ReadsTable, ReadsContacts>;
 using Paths = boost::container::static_vector<Endpoint, 1 + Reach::kRelaysMax + limits::kEndpoints>;
 
+// True if the address is in the /24 or /48 of one that this node claims.
+bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept;
 // True if the path in use reaches the member without a relay.
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
 // The streams and relays that lead to the member now, best first. Empty if it is plainly reached.

@@ -4,13 +4,13 @@
 
 namespace quorumor {
 
-Assembler::Slot& Assembler::slot_for(const NodeId& sender, const path::Part& part) {
+Assembler::Slot& Assembler::slot_for(const NodeId& sender, const Endpoint& from, const path::Part& part) {
   Slot *oldest = nullptr, *oldest_of_sender = nullptr;
   std::size_t of_sender = 0;
   for (Slot& slot : slots_) {
     if (oldest == nullptr || slot.begun < oldest->begun) oldest = &slot;
     if (slot.missing == 0 || slot.sender != sender) continue;
-    if (slot.number == part.number && slot.total == part.total) return slot;
+    if (slot.from == from && slot.number == part.number && slot.total == part.total) return slot;
     if (oldest_of_sender == nullptr || slot.begun < oldest_of_sender->begun) oldest_of_sender = &slot;
     ++of_sender;
   }
@@ -19,6 +19,7 @@ Assembler::Slot& Assembler::slot_for(const NodeId& sender, const path::Part& par
     slot = &slots_.emplace_back();
   }
   slot->sender = sender;
+  slot->from = from;
   slot->number = part.number;
   slot->total = part.total;
   slot->missing = (1U << ((part.total + path::kPartSize - 1) / path::kPartSize)) - 1;
@@ -26,8 +27,8 @@ Assembler::Slot& Assembler::slot_for(const NodeId& sender, const path::Part& par
   return *slot;
 }
 
-std::optional<Bytes> Assembler::add(const NodeId& sender, const path::Part& part) {
-  Slot& slot = slot_for(sender, part);
+std::optional<Bytes> Assembler::add(const NodeId& sender, const Endpoint& from, const path::Part& part) {
+  Slot& slot = slot_for(sender, from, part);
   std::ranges::copy(part.bytes, slot.bytes.begin() + part.index * path::kPartSize);
   slot.missing &= ~(1U << part.index);
   if (slot.missing != 0) return std::nullopt;

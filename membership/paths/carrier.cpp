@@ -78,9 +78,9 @@ void Carrier::on_carry(const Member& sender, const Endpoint& from, const path::C
   const std::size_t bytes = carry.datagram.size() + kCarryOverhead;
   const Member* const target = s_.table.find(carry.to);
   Source& source = sources_.own(sender);
-  const bool may_carry = s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender &&
-                         carry.hops < path::kHopsMax &&
-                         take_bandwidth(source, *target, static_cast<std::uint32_t>(bytes));
+  const bool may_carry =
+      s_.config.relay_bandwidth != 0 && target != nullptr && target != &sender && carry.hops < path::kHopsMax &&
+      take_bandwidth(carry.hops == 0 ? source : gateways_.own(sender), *target, static_cast<std::uint32_t>(bytes));
   if (may_carry && from.is_ip() && !is_validated(s_, sender, from)) {
     const bool is_same = source.address == from && s_.now < source.heard_at + kReturnLife;
     source.credit = (is_same ? source.credit : 0) + limits::kAmplification * bytes;

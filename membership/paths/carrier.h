@@ -59,7 +59,8 @@ class Carrier {
   Routes& routes_;
   ReturnPath tokens_{s_.links.secret("quorumor clients")};
   PerMember<Source> sources_{s_.table};
-  Rate half_, quarter_;  // of relay_bandwidth
+  PerMember<Source> gateways_{s_.table};  // what a member passes on for others must not use up its own reserve
+  Rate half_, quarter_;                   // of relay_bandwidth
   Gcra assured_, shared_;
 };
 

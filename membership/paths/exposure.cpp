@@ -19,7 +19,9 @@ auto* entry_with(List& list, const NodeId& id) {
 }  // namespace
 
 void Exposure::on_moved() {
-  dialled_at_.reset();
+  was_dialled_ = false;
+  reached_by_.clear();
+  found_.observed.reset();
   end_check();
 }
 
@@ -30,23 +32,32 @@ void Exposure::end_check() {
   due_ = s_.now;
 }
 
-// Accusers dial a member before they accuse it.
+// Without UDP, a member dials this node before it probes it indirectly or accuses it.
 void Exposure::on_accused() {
-  if (found_.lacks_udp && (!dialled_at_ || s_.now > *dialled_at_ + kMappingLife)) found_.is_filtered = true;
+  if (found_.lacks_udp && !was_dialled_) found_.is_filtered = true;
   on_doubt();
 }
 
 void Exposure::on_probed_indirectly() {
-  if (found_.lacks_udp && !dialled_at_) found_.is_filtered = true;
-  if (s_.now < indirect_at_) return;
+  if (s_.now < indirect_at_ && !found_.lacks_udp) return;
   indirect_at_ = s_.now + indirect_interval_;
   indirect_interval_ = std::min<Duration>(2 * indirect_interval_, 2 * kRecheck);
-  on_doubt();
+  on_accused();
 }
 
-void Exposure::on_dialled(const Endpoint& from) {
-  if (is_neighbor(from)) return;
-  dialled_at_ = s_.now;
+// A liar can reach a hidden node through a mapping that the node has opened towards it.
+void Exposure::on_asked_to_relay(const Member& member, const Endpoint& from) {
+  const bool may_use_mapping = found_.is_translated && s_.now < s_.contacts[member].sent_at + kMappingLife;
+  if (is_reached() || !from.is_ip() || is_neighbor(s_, from) || may_use_mapping) return;
+  if (std::count(reached_by_.begin(), reached_by_.end(), member.id()) == 0) reached_by_.push_back(member.id());
+  if (!is_reached()) return;
+  found_.is_translated = false;
+  found_.observed.reset();
+  for (Witness& witness : witnesses_) witness.sees_other.reset();
+}
+
+void Exposure::on_dialled() noexcept {
+  was_dialled_ = true;
   if (found_.lacks_udp) found_.is_filtered = false;
 }
 
@@ -55,15 +66,6 @@ void Exposure::on_doubt() {
   wants_knocks_ = true;
   const Instant at = std::max(s_.now, doubt_at_);
   if (round_ == 0 && (!due_ || at < *due_)) due_ = at;
-}
-
-// The same /24 or /48.
-bool Exposure::is_neighbor(const Endpoint& address) const noexcept {
-  const std::ptrdiff_t prefix = address.family == Endpoint::Family::v4 ? 3 : 6;
-  return std::ranges::any_of(s_.advertise, [&](const Endpoint& own) {
-    return own.family == address.family &&
-           std::equal(own.address.begin(), own.address.begin() + prefix, address.address.begin());
-  });
 }
 
 // Members in other networks come first. Members without UDP are asked only if there are no others: then UDP is of no
@@ -75,10 +77,10 @@ void Exposure::draw_witnesses() {
     const auto fits = [&](const Member& m) {
       const Reach& reach = reach_of(m);
       const auto address = endpoint_of(s_, m);
-      if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address) return false;
+      if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address || is_old(m)) return false;
       if (entry_with(witnesses_, m.id()) != nullptr) return false;
       if (reach.lacks_udp || found_.lacks_udp) return choice == (reach.lacks_udp ? Choice::any : Choice::with_udp);
-      return s_.contacts[m].proven == address && (choice != Choice::elsewhere || !is_neighbor(*address));
+      return s_.contacts[m].proven == address && (choice != Choice::elsewhere || !is_neighbor(s_, *address));
     };
     if (witnesses_.size() == wanted || (choice == Choice::any && !witnesses_.empty() && !found_.lacks_udp)) return;
     for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), wanted - witnesses_.size(), fits)) {
@@ -95,7 +97,8 @@ void Exposure::draw_knocks() {
     for (const Member* const m : s_.table.all()) {
       const bool fits = m != s_.self && m->state == MemberState::alive && m->met && !reach_of(*m).lacks_udp &&
                         entry_with(witnesses_, m->id()) == nullptr && entry_with(knocks_, m->id()) == nullptr;
-      if (!fits || s_.contacts[*m].sent_at >= oldest || is_neighbor(endpoint_of(s_, *m).value_or(Endpoint{}))) continue;
+      if (!fits || s_.contacts[*m].sent_at >= oldest || is_neighbor(s_, endpoint_of(s_, *m).value_or(Endpoint{})))
+        continue;
       stalest = m;
       oldest = s_.contacts[*m].sent_at;
     }
@@ -150,7 +153,7 @@ void Exposure::on_response(const Member& member, const Endpoint& from, const pat
 
 // A connection has a port of its own. Without an address, the witness has dialled this node.
 void Exposure::note_observed(Witness& witness, const Endpoint& from, const path::Response& response) {
-  if (is_neighbor(witness.address)) return;
+  if (is_neighbor(s_, witness.address) || is_reached()) return;
   const auto is_observed = [&](const Endpoint& own) {
     return own == *response.observed || (is_stream(from) && own.address == response.observed->address);
   };
@@ -187,7 +190,7 @@ void Exposure::judge_transport(bool is_final) {
   if (round_ > 1 && sees(true) > sees(false)) {
     found_.is_translated = true;
     found_.observed = std::find_if(witnesses_.begin(), witnesses_.end(), says_other)->observed;
-  } else if (is_final && sees(true) < 2 && sees(false) > 0) {
+  } else if (is_final && (found_.observed ? sees(true) == 0 && sees(false) > 1 : sees(true) < 2 && sees(false) > 0)) {
     found_.is_translated = false;
     found_.observed.reset();
   }
@@ -210,8 +213,8 @@ void Exposure::on_timer() {
   draw_witnesses();
   if (witnesses_.empty()) {
     // All others are hidden or gone, so no relay could help. This node may have become the one that can.
-    found_.is_translated = found_.is_filtered = false;
-    found_.observed.reset();
+    found_.is_filtered = false;
+    found_.is_translated = found_.observed.has_value();
     due_ = s_.now + s_.config.probe_interval;
     return;
   }

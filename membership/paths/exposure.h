@@ -5,13 +5,13 @@
 //   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in this node's
 //                own network abstain, because no router stands between them.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
-//                Tested after an accusation or an indirect probe. Without UDP: the node is accused, and nobody has
-//                dialled it lately.
+//                Tested after an accusation or an indirect probe. Without UDP: nobody has dialled this node by then.
 //   narrow       a witness responds to short challenges, but not to one of full size.
 //   no UDP       no witness responds by UDP, but one does in a stream.
 //
-// Lying witnesses can make a node use relays that it does not need, which costs only bytes. They can also hide a
-// translation. Then the node is accused, and the test for a filter finds it.
+// Lying witnesses could make all honest relays hide, and be the only ones left. So evidence outranks them: a node that
+// two members from other networks have asked to be their relay is not translated. Liars can also deny a translation.
+// Then the node is accused, and the test for a filter finds it.
 #pragma once
 
 #include "membership/detect/return_path.h"
@@ -50,8 +50,10 @@ class Exposure {
   void on_accused();
   // A member's direct ping has failed. Lossy links do that all the time, so the interval of such checks doubles.
   void on_probed_indirectly();
-  // A TCP connection has come from this address.
-  void on_dialled(const Endpoint& from);
+  // The member has sent a hold, which goes to a claimed address.
+  void on_asked_to_relay(const Member& member, const Endpoint& from);
+  // A TCP connection has come in.
+  void on_dialled() noexcept;
   void on_response(const Member& member, const Endpoint& from, const path::Response& response);
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return due_; }
@@ -72,7 +74,7 @@ class Exposure {
     unsigned carried = 0;   // responses
     bool has_arrived = false;
   };
-  bool is_neighbor(const Endpoint& address) const noexcept;
+  bool is_reached() const noexcept { return reached_by_.size() == reached_by_.capacity(); }
   void end_check();
   void draw_witnesses();
   void draw_knocks();
@@ -95,8 +97,9 @@ class Exposure {
   unsigned round_ = 0;  // 0: no check runs
   bool wants_knocks_ = false;
   std::optional<Instant> due_ = Instant{};
-  std::optional<Instant> dialled_at_;
-  Instant indirect_at_;  // the earliest time for a check because of an indirect probe
+  boost::container::static_vector<NodeId, 2> reached_by_;  // at the present address
+  bool was_dialled_ = false;                               // at the present address
+  Instant indirect_at_;                                    // the earliest time for a check because of an indirect probe
   Duration indirect_interval_ = kDoubtInterval;
   Instant doubt_at_;  // the earliest time for a check because of a doubt
 };

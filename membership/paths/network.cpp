@@ -22,8 +22,10 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
     if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
     carrier_.on_carry(sender, from, *carry);
   } else if (const auto* const part = std::get_if<path::Part>(&message)) {
-    if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), *part) : std::nullopt) return Inner{from, *whole};
-  } else if (const auto* const segment = std::get_if<path::Segment>(&message)) {
+    if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), from, *part) : std::nullopt)
+      return Inner{from, *whole};
+  } else if (const auto* const segment = std::get_if<path::Segment>(&message);
+             segment != nullptr && !Tunnels::opens(*segment)) {
     tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const response = std::get_if<path::Response>(&message)) {
     carrier_.on_response(sender, from, response->token);
@@ -43,9 +45,12 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
     ++s_.counters.dropped[static_cast<std::size_t>(DropReason::over_limit)];
   } else if (const auto* const challenge = std::get_if<path::Challenge>(&message)) {
     respond(sender, from, *challenge);
+  } else if (const auto* const segment = std::get_if<path::Segment>(&message)) {
+    tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const offer = std::get_if<path::Offer>(&message)) {
     puncher_.on_offer(sender, from, *offer);
   } else {
+    exposure_.on_asked_to_relay(sender, from);
     carrier_.on_hold(sender, from);
   }
 }
@@ -98,7 +103,7 @@ void Network::on_effect(const Effect& effect) {
 }
 
 bool Network::on_stream(StreamId id, const StreamEvent& event) {
-  if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled(event.peer);
+  if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled();
   return tunnels.hides(id, event);
 }
 

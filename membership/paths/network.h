@@ -20,7 +20,7 @@ class Network final : public Service, private PathKeeper {
  public:
   static constexpr ChannelId kFrameChannel = 250;
   static constexpr ServiceDeclaration kDeclaration{.name = "paths", .stream_channel = kFrameChannel};
-  // Challenges, holds and offers of one member. A check sends it four a second.
+  // Challenges, holds, offers and new tunnels of one member. A check sends it four a second.
   static constexpr Rate kRequests{10, 1s, 40};
   // Responses to an address that a member only claims.
   static constexpr Rate kKnocks{1, 5s, 2 * Exposure::kEnough};

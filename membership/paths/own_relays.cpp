@@ -21,7 +21,7 @@ OwnRelays::Entry* OwnRelays::find(const NodeId& id) noexcept {
 // A node that can be dialled gains nothing from a relay without UDP.
 bool OwnRelays::may_serve(const Member& member) const noexcept {
   const Reach& reach = reach_of(member);
-  return &member != s_.self && member.is_live() && !reach.is_hidden && reach.relays.empty() &&
+  return &member != s_.self && member.is_live() && !is_old(member) && !reach.is_hidden && reach.relays.empty() &&
          (!reach.lacks_udp || found_.is_hidden());
 }
 
@@ -41,6 +41,18 @@ void OwnRelays::draw(std::size_t count, bool is_temporary) {
   }
 }
 
+// One hold, which is not repeated. A neighbor would learn nothing from it.
+void OwnRelays::appeal() {
+  if (s_.now < appeal_at_ || found_.lacks_udp || s_.without.relay_tests) return;
+  appeal_at_ = s_.now + kAppealInterval;
+  const auto fits = [this](const Member& m) {
+    const auto address = endpoint_of(s_, m);
+    return &m != s_.self && m.is_live() && reach_of(m).is_hidden && address && !is_neighbor(s_, *address);
+  };
+  if (const Member* const m = s_.sampler.draw_one(s_.table.all(), fits))
+    sender_.send(*m, path::Hold{}, *endpoint_of(s_, *m));
+}
+
 void OwnRelays::review() {
   review_at_ = s_.now + s_.config.probe_interval;
   const auto is_over = [this](const Entry& entry) {
@@ -51,7 +63,10 @@ void OwnRelays::review() {
   entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_over), entries_.end());
   const auto is_sound = [](const Entry& entry) { return !entry.has_failed && !entry.temporary_since; };
   const auto sound = static_cast<std::size_t>(std::count_if(entries_.begin(), entries_.end(), is_sound));
-  if (is_needed() && sound < kWanted) draw(kWanted - sound, false);
+  if (!is_needed() || sound >= kWanted) return;
+  const std::size_t before = entries_.size();
+  draw(kWanted - sound, false);
+  if (entries_.size() == before) appeal();
 }
 
 void OwnRelays::refresh() {
@@ -80,6 +95,7 @@ void OwnRelays::on_accused() {
   const auto old = std::find_if(entries_.begin(), entries_.end(), is_temporary);
   if (old != entries_.end() && s_.now < *old->temporary_since + kTemporaryMin) return;
   const std::size_t before = entries_.size();
+  appeal();
   draw(1, true);
   if (old < entries_.begin() + static_cast<std::ptrdiff_t>(before) && entries_.size() > before) entries_.erase(old);
   for (Entry& entry : entries_) entry.test_at = s_.now;
@@ -118,8 +134,11 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
     return;
   }
   if (held.observed) observed_ = held.observed;
-  // The others still have the old address. A lying relay causes one renewal for each of its own.
-  if (const auto before = std::exchange(entry->observed, held.observed); before && before != held.observed) refresh();
+  const auto before = std::exchange(entry->observed, held.observed);
+  if (before && before != held.observed && s_.now >= moved_at_) {  // the others still have the old address
+    moved_at_ = s_.now + silence();
+    refresh();
+  }
   entry->is_granted = true;
   if (s_.without.relay_tests || (s_.now < entry->test_at && !entry->has_failed)) {
     rest(*entry, false);
@@ -132,7 +151,9 @@ void OwnRelays::on_held(const Member& relay, const path::Held& held) {
 }
 
 void OwnRelays::test(Entry& entry, const Member& relay) {
-  const auto fits = [&](const Member& m) { return is_peer(s_, m) && m.state == MemberState::alive && &m != &relay; };
+  const auto fits = [&](const Member& m) {
+    return is_peer(s_, m) && m.state == MemberState::alive && &m != &relay && !is_old(m);
+  };
   const Member* const helper = s_.sampler.draw_one(s_.table.all(), fits);
   const auto path = helper != nullptr ? path_to(s_, *helper) : std::nullopt;
   if (!path) return rest(entry, false);

@@ -6,6 +6,8 @@
 //    node that is cut off keeps its relays.
 //  * An accusation adds a temporary relay and removes none. Otherwise a lying observer could force new draws until
 //    liars hold all places. The temporary relay also defeats liars that pass tests and drop everything else.
+//  * A node that lacks relays, or is accused, also sends holds to members that call themselves hidden. Liars may have
+//    misled them (exposure.h).
 //  * A running node is probed about once a period. After 1.5 periods without a probe through a relay, it renews
 //    all mappings. That finds a new address of its router, which nothing else announces.
 //
@@ -25,6 +27,7 @@ class OwnRelays {
   static constexpr unsigned kTries = 4;
   static constexpr Duration kKeepalive = 20s;  // many routers forget a mapping after 30 s
   static constexpr Duration kShunned = 10s;    // a candidate that has refused or failed
+  static constexpr Duration kAppealInterval = 3s;
   static constexpr Duration kTemporary = 10min;
   static constexpr Duration kTemporaryMin = 3s;  // until another accusation replaces it
 
@@ -67,6 +70,7 @@ class OwnRelays {
   Entry* find(const NodeId& id) noexcept;
   bool may_serve(const Member& member) const noexcept;
   void draw(std::size_t count, bool is_temporary);
+  void appeal();
   void review();
   void proceed(Entry& entry, const Member& relay);
   void test(Entry& entry, const Member& relay);
@@ -80,7 +84,8 @@ class OwnRelays {
   boost::container::static_vector<Entry, kEntriesMax> entries_;
   PerMember<Instant> shunned_until_{s_.table};
   std::optional<Endpoint> observed_;
-  Instant review_at_;
+  Instant review_at_, appeal_at_;
+  Instant moved_at_;   // the earliest time at which a relay's word causes a renewal of all
   Instant silent_at_;  // when the mappings are renewed, unless a probe comes first
 };
 

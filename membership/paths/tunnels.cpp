@@ -71,9 +71,9 @@ bool Tunnels::make_room_for(const NodeId& peer) {
   std::size_t inbound = 0, of_peer = 0;
   auto oldest = tunnels_.end();
   for (auto it = tunnels_.lower_bound(kInboundStream); it != tunnels_.end(); ++it) {
+    of_peer += it->second.peer == peer ? 1 : 0;
     if (it->second.is_closed || it->second.is_broken) continue;
     ++inbound;
-    of_peer += it->second.peer == peer ? 1 : 0;
     if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
   }
   if (of_peer >= kOfPeerMax || tunnels_.size() >= s_.config.streams_max) return false;
@@ -89,8 +89,7 @@ void Tunnels::on_segment(const Member& peer, const Endpoint& from, const path::S
     return t.second.peer == peer.id() && t.second.number == segment.tunnel &&
            is_client(t.first) != segment.is_from_client;
   });
-  const bool opens = segment.is_from_client && segment.type == Type::data && segment.number == 0 && segment.next == 0;
-  if (found == tunnels_.end() && opens && make_room_for(peer.id())) {
+  if (found == tunnels_.end() && opens(segment) && make_room_for(peer.id())) {
     add(next_inbound_, peer.id(), segment.tunnel, s_.now);
     found = tunnels_.find(next_inbound_++);
   }

@@ -31,6 +31,10 @@ class Tunnels final : private Tunneller {
   bool hides(StreamId id, const StreamEvent& event);
   // Connections hears of it at the next timer. The segment may have come in a channel, which must not change meanwhile.
   void on_segment(const Member& peer, const Endpoint& from, const path::Segment& segment);
+  static bool opens(const path::Segment& segment) noexcept {
+    return segment.is_from_client && segment.type == path::Segment::Type::data && segment.number == 0 &&
+           segment.next == 0;
+  }
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept;
   std::size_t size() const noexcept { return tunnels_.size(); }  // at most 2 * streams_max

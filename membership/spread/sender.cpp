@@ -190,6 +190,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
 bool Sender::send(const Member& to, const path::Message& message, const Endpoint& path, std::size_t allowance) {
   const Keyring::Entry* const entry = entry_for(to);
   if (s_.silent || entry == nullptr || to.state == MemberState::evicted || !s_.out.room()) return false;
+  if (&to == s_.self || is_old(to)) return false;
   const Links::Handle link = link_to(s_, to);
   const Bytes plain = path::encode(message, plain_);
   if (link == Links::kNone || plain.empty()) return false;

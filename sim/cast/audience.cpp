@@ -9,6 +9,7 @@ Audience::Audience(const Stage& stage) : stage_(stage) {
   world.set_listener([this](const Recorded& r) { each([&](Watcher& w) { w.on_event(stage_, r); }); });
   world.set_tap(
       [this](World::Index from, const Transmit& t) { each([&](Watcher& w) { w.on_datagram(stage_, from, t); }); });
+  world.set_request_tap([this](World::Index from) { each([&](Watcher& w) { w.on_stream_request(stage_, from); }); });
   world.set_delivery([this](World::Index from, World::Index to, Bytes datagram) {
     each([&](Watcher& w) { w.on_delivery(stage_, from, to, datagram); });
   });
@@ -21,6 +22,7 @@ Audience::~Audience() {
   World& world = stage_.world;
   world.set_listener(nullptr);
   world.set_tap(nullptr);
+  world.set_request_tap(nullptr);
   world.set_delivery(nullptr);
   world.set_delivered(nullptr);
 }

@@ -31,6 +31,7 @@ class Watcher {
   virtual void on_phase(const Stage&, Phase) {}
   virtual void on_event(const Stage&, const Recorded&) {}                            // what a node tells its operator
   virtual void on_datagram(const Stage&, World::Index /*from*/, const Transmit&) {}  // sent, perhaps lost later
+  virtual void on_stream_request(const Stage&, World::Index /*from*/) {}
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

@@ -31,6 +31,7 @@ class SignedClaims final : public Checker {
   void on_datagram(const Stage& stage, World::Index from, const Transmit&) override {
     shared_->records.read(stage, from);
   }
+  void on_stream_request(const Stage& stage, World::Index from) override { shared_->records.read(stage, from); }
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     shared_->records.read(stage, to);
   }

@@ -43,6 +43,7 @@ class Unheard final : public Checker {
     Claim claim;
     Instant since;
     std::optional<Instant> probed;  // since nothing was heard of it: seen in a probe (not every ping is one of a probe)
+    bool was_idle = false;          // no probe ran at some time: a later one is about this claim
   };
 
   void check(const Stage& stage, World::Index reader) {
@@ -64,13 +65,15 @@ class Unheard final : public Checker {
       const Claim claim{m->core->core.at, state.counters.gaps, role.boots};
       const auto found = held_.find(pair);
       if (found == held_.end() || found->second.claim != claim) {
-        if (found != held_.end() || held_.size() < kPairsKept) held_[pair] = {claim, now, {}};
+        if (found != held_.end() || held_.size() < kPairsKept)
+          held_[pair] = {claim, now, {}, !is_probing(stage, reader, m->id())};
         continue;
       }
       Held& held = found->second;
       if (held.probed && *held.probed <= contact.last_heard) held.probed.reset();
+      held.was_idle = held.was_idle || !is_probing(stage, reader, m->id());
       if (!contact.unanswered_since) continue;
-      if (!held.probed && is_probing(stage, reader, m->id())) held.probed = now;
+      if (!held.probed && held.was_idle && is_probing(stage, reader, m->id())) held.probed = now;
       const Instant since = std::max(held.since, contact.last_heard);
       if (now - held.probed.value_or(since) <= limit(state, held.probed.has_value())) continue;
       violated(stage, name_of(stage, reader) + " holds " + name_of(stage, *subject) + " for alive and has not heard it",

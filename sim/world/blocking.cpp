@@ -25,6 +25,7 @@ void World::set_block(Index index, bool blocked) {
 void World::send(Index index, const Output& output) {
   Node& node = *nodes_[index];
   const auto* datagram = std::get_if<Transmit>(&output);
+  if (datagram == nullptr && request_tap_) request_tap_(index);
   if (!node.blocked) {
     return datagram != nullptr ? transmit(index, *datagram)
                                : streams_->carry_out(index, std::get<StreamRequest>(output));

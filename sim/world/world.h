@@ -179,6 +179,9 @@ class World {
   // Called for each event of a stream, before the core has it.
   void set_stream_tap(std::function<void(Index to, const StreamEvent&)> tap) { stream_tap_ = std::move(tap); }
 
+  // Called for each request that a core makes of a stream.
+  void set_request_tap(std::function<void(Index from)> tap) { request_tap_ = std::move(tap); }
+
   // --- time ---
   Instant now() const noexcept { return now_; }
   WallTime wall_of(Index node) const;
@@ -281,6 +284,7 @@ class World {
   PathId next_path_ = 1;
   std::function<void(Index, const Transmit&)> tap_;
   std::function<void(Index, const StreamEvent&)> stream_tap_;
+  std::function<void(Index)> request_tap_;
   Handed delivery_, delivered_;
   Endpoint handed_from_, sent_from_;
   bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false, reserved_kinds_ = false;

@@ -80,12 +80,14 @@ TEST_CASE("parts make a datagram in any order, whatever another sender leaves un
   rng.fill(datagram);
   const NodeId honest{std::byte{1}}, liar{std::byte{2}};
   Assembler assembler;
-  CHECK_FALSE(assembler.add(honest, part_of(datagram, 5, 2)));
-  for (std::uint8_t number = 0; number < 200; ++number) CHECK_FALSE(assembler.add(liar, part_of(datagram, number, 0)));
+  CHECK_FALSE(assembler.add(honest, {}, part_of(datagram, 5, 2)));
+  for (std::uint8_t number = 0; number < 200; ++number)
+    CHECK_FALSE(assembler.add(liar, {}, part_of(datagram, number, 0)));
   CHECK(assembler.size() == 1 + Assembler::kOfSender);
-  CHECK_FALSE(assembler.add(honest, part_of(datagram, 5, 0)));
-  CHECK(to_vector(assembler.add(honest, part_of(datagram, 5, 1)).value()) == datagram);
-  for (std::uint8_t id = 0; id < 200; ++id) assembler.add({std::byte{3}, std::byte{id}}, part_of(datagram, 0, 0));
+  CHECK_FALSE(assembler.add(honest, {}, part_of(datagram, 5, 0)));
+  CHECK_FALSE(assembler.add(honest, Endpoint::v4(192, 0, 2, 1, 1), part_of(datagram, 5, 1)));
+  CHECK(to_vector(assembler.add(honest, {}, part_of(datagram, 5, 1)).value()) == datagram);
+  for (std::uint8_t id = 0; id < 200; ++id) assembler.add({std::byte{3}, std::byte{id}}, {}, part_of(datagram, 0, 0));
   CHECK(assembler.size() == Assembler::kSlots);
 }
 
