@@ -99,6 +99,8 @@ void Network::on_effect(const Effect& effect) {
     relays_.on_accused();
   } else if (const auto* const probe = std::get_if<ProbeResult>(&effect); probe != nullptr && probe->by_stream) {
     if (probe->answered) exposure_.on_doubt();
+  } else if (const auto* const ended = std::get_if<StreamEnded>(&effect); ended != nullptr && !ended->succeeded) {
+    if (is_stream(ended->endpoint) && !ended->refusal) exposure_.on_doubt();  // the MTU may have shrunk
   }
 }
 

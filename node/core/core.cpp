@@ -511,7 +511,7 @@ Stats NodeCore::stats() const {
   out.may_judge = quorumor::may_judge(s);
   out.holds_all = quorumor::holds_all(s);
   out.view = s.sampler.view().members().size();
-  out.often_accused = impl_->self.is_often_accused();
+  out.often_accused = impl_->self.is_often_accused() && s.reach.relays.empty();
   out.joined = s.joined;
   out.generation = s.generation;
   out.incarnation = s.self->core->core.at.incarnation;
