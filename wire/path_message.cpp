@@ -128,7 +128,7 @@ Result<Message, Error> decode(Bytes plain) noexcept {
   return *message;
 }
 
-MutableBytes encode(const Message& message, MutableBytes out) noexcept {
+MutableBytes encode(const Message& message, MutableBytes out) {
   Writer writer(out.first(std::min(out.size(), limits::kPlain)));
   writer.u8(std::to_integer<std::uint8_t>(kMark));
   writer.u8(static_cast<std::uint8_t>(message.index() + 1));

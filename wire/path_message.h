@@ -97,6 +97,6 @@ enum class Error : std::uint8_t { malformed, unknown_kind };
 
 Result<Message, Error> decode(Bytes plain) noexcept;
 // Returns the part of `out` that was used; empty if the message does not fit.
-MutableBytes encode(const Message& message, MutableBytes out) noexcept;
+MutableBytes encode(const Message& message, MutableBytes out);
 
 }  // namespace quorumor::path

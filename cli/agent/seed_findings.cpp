@@ -141,7 +141,7 @@ std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::s
   }
   const char* const mapping =
       maps_each_destination(*report, reports) ? ". Each seed sees another address, so hole punching may fail" : "";
-  return CheckResult{"nat", true, "behind NAT: " + sees + "; members will reach it through relays" + mapping};
+  return CheckResult{"nat", true, "behind NAT: " + sees + "; it needs a reachable member that relays" + mapping};
 }
 
 }  // namespace quorumor

@@ -36,7 +36,7 @@ bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noex
   return proven && !is_relayed(*proven);
 }
 
-Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept {
+Paths indirect_paths_to(const PathNeeds& own, const Member& member) {
   Paths out;
   // A new core has removed the body. Until the next one comes, the relay in use is the best guess.
   if (const auto& proven = own.contacts[member].proven; !member.body && proven && is_relayed(*proven)) {
@@ -55,7 +55,7 @@ Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept {
   return out;
 }
 
-Paths paths_to(const PathNeeds& own, const Member& member) noexcept {
+Paths paths_to(const PathNeeds& own, const Member& member) {
   Paths out = indirect_paths_to(own, member);
   for (const Endpoint& claimed : endpoints_of(own, member)) {
     // Behind another router, a member may have this node's private address.
@@ -64,7 +64,7 @@ Paths paths_to(const PathNeeds& own, const Member& member) noexcept {
   return out;
 }
 
-std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) noexcept {
+std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) {
   const auto& proven = own.contacts[member].proven;
   if (has_direct_path(own, member)) return proven;
   const Paths indirect = indirect_paths_to(own, member);
@@ -72,12 +72,12 @@ std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) noex
   return proven && contains(indirect, *proven) ? *proven : indirect.front();
 }
 
-bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) noexcept {
+bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) {
   if (path.is_ip()) return own.contacts[member].proven == path;
   return path == by_stream(member.id()) || contains(indirect_paths_to(own, member), path);
 }
 
-PathKind kind_of_path(const PathNeeds& own, const Member& member) noexcept {
+PathKind kind_of_path(const PathNeeds& own, const Member& member) {
   const auto path = path_to(own, member);
   if (!path || !is_validated(own, member, *path)) return PathKind::none;
   if (path->is_ip()) return claims(member, *path) ? PathKind::direct : PathKind::punched;

@@ -39,14 +39,14 @@ bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noe
 // True if the path in use reaches the member without a relay.
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
 // The streams and relays that lead to the member now, best first. Empty if it is plainly reached.
-Paths indirect_paths_to(const PathNeeds& own, const Member& member) noexcept;
+Paths indirect_paths_to(const PathNeeds& own, const Member& member);
 // Where to look for a silent member: those paths, and its claimed addresses.
-Paths paths_to(const PathNeeds& own, const Member& member) noexcept;
+Paths paths_to(const PathNeeds& own, const Member& member);
 // The path in use if it still exists, otherwise the best indirect one, otherwise a claimed address.
-std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member) noexcept;
+std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member);
 // True if the path may get whole datagrams and gossip.
-bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path) noexcept;
-PathKind kind_of_path(const PathNeeds& own, const Member& member) noexcept;
+bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path);
+PathKind kind_of_path(const PathNeeds& own, const Member& member);
 // What to dial for a stream: a claimed address, or by_stream(member) for a tunnel to a member with relays.
 std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 

@@ -72,11 +72,11 @@ TEST_CASE("NAT is found by the address or port that a seed sees") {
   SeedReport report = healthy_report();
   CHECK(nat_line({report}) == "ok      nat         none: 'p1' sees this node at 192.0.2.9:7947\n");
   report.observed->port = 7948;
-  CHECK(nat_line({healthy_report(), report}).ends_with("at 192.0.2.9:7948; members will reach it through relays\n"));
+  CHECK(nat_line({healthy_report(), report}).ends_with("at 192.0.2.9:7948; it needs a reachable member that relays\n"));
 
   report.is_address_own = false;
   SeedReport other = report;
-  CHECK(nat_line({report, other}).ends_with("through relays\n"));
+  CHECK(nat_line({report, other}).ends_with("that relays\n"));
   other.observed->port = 7949;
   CHECK(nat_line({report, other}).ends_with("hole punching may fail\n"));
 
