@@ -74,6 +74,8 @@ class NoFalseDeath final : public Checker {
     if (found == doubted_.end() || !stage.world.is_running(from)) return;
     const Member* member = held_by(stage.world, from, stage.world.id(*to));
     if (member == nullptr) return;
+    // An answer to a hidden member goes to the source of its datagram, where no probe does.
+    if (!claims(*member, t.to) && look_into(stage.world, from).contacts[*member].proven != t.to) return;
     const Doubt* const doubt = CoreAccess::impl(stage.world.peek(from)).transitions.doubt(*member);
     if (doubt == nullptr || doubt->probe != LastProbe::running) return;
     Asked& asked = found->second;
