@@ -17,10 +17,10 @@ namespace {
 constexpr Duration kReachLook = 50ms;
 constexpr unsigned kLooksPerPing = 10;
 
-// Whether the reader would find the member at its present address.
+// Whether the reader would find the member at its present address. Nobody dials a member that has left.
 bool knows_address(const World& world, World::Index reader, World::Index subject) {
   const Member* const member = held_by(world, reader, world.id(subject));
-  if (member == nullptr || !member->body) return false;
+  if (member == nullptr || !member->body || member->state == MemberState::left) return false;
   const auto& claimed = member->body->endpoints;
   return std::find(claimed.begin(), claimed.end(), world.endpoint(subject)) != claimed.end();
 }
