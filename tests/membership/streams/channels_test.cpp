@@ -205,15 +205,16 @@ TEST_CASE("a connection closes when the peer's credential expires") {
 
 TEST_CASE("dialled and accepted connections have separate limits, and syncs still have room") {
   Config config;
-  config.streams_max = 8;  // one dialled connection, two accepted ones
-  ChannelCluster c(6, 1, config);
+  config.streams_max = 8;  // two dialled connections, two accepted ones
+  ChannelCluster c(7, 1, config);
   c.connect(1, 0);
   c.connect(2, 0);
   c.send(c.chat, 3, 0);
   CHECK(c.world.run_until([&] { return c.at(c.chat, 3, 0).closed == 1; }, 1s));
   c.connect(0, 4);
+  c.connect(0, 6);
   CHECK(c.send(c.chat, 0, 5) == SendResult::no_connection);
-  CHECK(c.links(0) == 3);
+  CHECK(c.links(0) == 4);
   sim::with_core(c.world, 0, [&](auto& impl) { impl.sessions.dial(c.world.endpoint(1), StreamPurpose::sync); });
   sim::with_core(c.world, 2, [&](auto& impl) { impl.sessions.dial(c.world.endpoint(0), StreamPurpose::sync); });
   CHECK(c.world.run_until([&] { return c.counters(0).syncs == 2; }, 1s));
