@@ -84,10 +84,12 @@ TEST_CASE("sybils: they relay as often as anybody else, from however many prefix
     const auto asked = [&](std::size_t i) {
       return world.peek(i).stats().counters.messages_in[static_cast<std::size_t>(MessageKind::relay)];
     };
+    std::uint64_t before[8] = {};  // while they moved, only the others could relay
+    for (std::size_t i = 0; i < 8; ++i) before[i] = asked(i);
     world.crash(3);
     world.run_for(60s);
     for (std::size_t i = 0; i < 8; ++i) {
-      if (i != 3) (i < 4 ? honest : theirs)[of] += asked(i);
+      if (i != 3) (i < 4 ? honest : theirs)[of] += asked(i) - before[i];
     }
   }
   const auto share = [&](std::size_t of) {
