@@ -8,7 +8,7 @@
 namespace quorumor {
 namespace {
 
-// Who has declared each number and name.
+// Records the service that declares each number and name.
 class DeclaredBy {
  public:
   void begin(std::string owner) { owner_ = std::move(owner); }
