@@ -166,9 +166,7 @@ Problem read_duration(const TomlValue& value, Duration& out) {
            (whole ? "; write \"" + value.text + "ms\" or \"" + value.text + "s\"" : "; write \"500ms\" or \"1s\"");
   }
   const auto parsed = parse_duration(value.text);
-  if (!parsed)
-    return quoted(value.text) +
-           " is not a duration; write a whole number and a unit (ms, s, m or h), such as \"500ms\"";
+  if (!parsed) return quoted(value.text) + " " + duration_problem(value.text);
   out = *parsed;
   return std::nullopt;
 }

@@ -4,6 +4,7 @@
 #include "cli/common/cli11.h"
 #include "cli/common/commands.h"
 #include "cli/common/mistakes.h"
+#include "cli/common/value_options.h"
 #include "cli/manual/manual_commands.h"
 #include "crypto/primitives/secret.h"
 #include "node/io/store/core_dumps.h"
@@ -129,6 +130,7 @@ std::optional<int> parse(int argc, char** argv, quorumor::Chosen& chosen) {
   add_words(app, chosen);
   quorumor::add_manual_commands(app, chosen);
   group_commands(app);
+  quorumor::read_values_as_typed(app);
   app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = quorumor::find_mistake(app, argc, argv)) return quorumor::report(*mistake);
   try {

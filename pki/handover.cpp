@@ -63,4 +63,9 @@ Fallible<Finish> stage_file(const fs::path& place, Bytes content) {
   return Finish([file] { return file->put_in_place(); });
 }
 
+Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record) {
+  if (!out.is_standard()) return stage_file(out.place, out.text ? as_bytes(to_text_block(kind, record)) : record);
+  return Finish([text = to_text_block(kind, record)] { return write_standard_output(as_bytes(text)); });
+}
+
 }  // namespace quorumor

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/failure.h"
+#include "pki/files/carried.h"
 
 #include <filesystem>
 #include <functional>
@@ -25,5 +26,7 @@ Fallible<void> check_names_file(const std::filesystem::path& place);
 // If Finish is dropped without being called, the temporary file is removed. A killed process leaves a hidden file,
 // which the next call for the same place removes.
 Fallible<Finish> stage_file(const std::filesystem::path& place, Bytes content);
+// The same for a record that people carry, in the form that `out` asks for. For "-", Finish writes to standard output.
+Fallible<Finish> stage_carried(const CarriedOut& out, std::string_view kind, Bytes record);
 
 }  // namespace quorumor

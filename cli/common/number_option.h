@@ -25,7 +25,8 @@ inline CLI::Validator duration_between(Duration least, Duration most) {
       [least, most](const std::string& text) -> std::string {
         const auto read = parse_duration(text);
         if (read && *read >= least && *read <= most) return "";
-        return "'" + text + "' is not a time from " + to_text(least) + " to " + to_text(most) + ", such as 90s or 5m";
+        return "'" + text + "' is not a time from " + to_text(least) + " to " + to_text(most) + ", such as 90s or 5m" +
+               (read ? "" : "; it " + duration_problem(text));
       },
       "", "duration");
 }

@@ -24,7 +24,7 @@ struct DecodeOptions {
 
 constexpr std::size_t kDecodedMax = kMemberLogBytesMax;  // the longest of all formats
 
-Fallible<ByteVector> read_input(const std::string& file) {
+Fallible<ByteVector> read_to_decode(const std::string& file) {
   if (file != "-") {
     BOOST_OUTCOME_TRY(auto bytes, read_file(file, kDecodedMax, Privacy::open));
     if (!bytes) return fail(file + " does not exist");
@@ -77,7 +77,7 @@ Fallible<std::optional<OpenedKeys>> open_keys(const DecodeOptions& o) {
 }
 
 Fallible<int> decode(const DecodeOptions& o) {
-  BOOST_OUTCOME_TRY(auto read, read_input(o.file));
+  BOOST_OUTCOME_TRY(auto read, read_to_decode(o.file));
   const ByteVector bytes = without_hex(std::move(read));
   BOOST_OUTCOME_TRY(const auto opened, open_keys(o));
   const std::string name = o.file == "-" ? "standard input" : o.file;

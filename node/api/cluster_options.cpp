@@ -83,7 +83,7 @@ const char* suite_text(Suite suite) noexcept {
 
 Fallible<std::uint32_t> parse_epoch_interval(const std::string& text, const std::string& what) {
   const auto interval = parse_duration(text);
-  if (!interval) return misuse(what + ": '" + text + "' is no duration; write 1s to 24h, such as \"30s\"");
+  if (!interval) return misuse(what + ": '" + text + "' " + duration_problem(text) + "; allowed: 1s to 24h");
   if (*interval < kEpochIntervalLeast || *interval > kEpochIntervalMost || *interval % 1s != Duration::zero()) {
     return misuse(what + ": " + to_text(*interval) + " is not a duration from 1s to 24h, in whole seconds");
   }

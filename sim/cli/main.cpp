@@ -1,5 +1,6 @@
 // quorumor-sim's entry: parses, names mistakes, runs the one command that was chosen.
 #include "cli/common/mistakes.h"
+#include "cli/common/value_options.h"
 #include "cli/manual/manual_commands.h"
 #include "crypto/primitives/secret.h"
 #include "quorumor/version.h"
@@ -38,6 +39,7 @@ int main(int argc, char** argv) {
   quorumor::sim::add_sampling_command(app, chosen);
   quorumor::sim::add_list_commands(app, chosen);
   quorumor::add_manual_commands(app, chosen);
+  quorumor::read_values_as_typed(app);
   app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = quorumor::find_mistake(app, argc, argv)) return quorumor::sim::sim_report(*mistake);
   try {

@@ -80,11 +80,8 @@ TEST_CASE("durations need a unit") {
       {"probe_interval = 1.5",
        "f:1:18: probe_interval: '1.5' has no unit; write \"500ms\" or \"1s\"; allowed: 20ms to 1m"},
       {"probe_interval = '1'",
-       "f:1:18: probe_interval: '1' is not a duration; write a whole number and a unit (ms, s, m or h), such as "
-       "\"500ms\"; allowed: 20ms to 1m"},
-      {"probe_interval = '1 s'",
-       "f:1:18: probe_interval: '1 s' is not a duration; write a whole number and a unit (ms, s, m or h), such as "
-       "\"500ms\"; allowed: 20ms to 1m"},
+       "f:1:18: probe_interval: '1' has a number without a unit; add ms, s, m, h or d; allowed: 20ms to 1m"},
+      {"probe_interval = '1us'", "f:1:18: probe_interval: '1us' is not a multiple of 1ms; allowed: 20ms to 1m"},
       {"probe_interval = true", "f:1:18: probe_interval: takes a duration from 20ms to 1m, not true or false"},
       {"probe_interval = 07:32:00", "f:1:18: probe_interval: takes a duration from 20ms to 1m, not a date or time"},
       {"probe_interval = '19ms'", "f:1:18: probe_interval: 19ms is outside 20ms to 1m"},

@@ -8,8 +8,32 @@ TEST_CASE("durations as people write them") {
   struct {
     const char* text;
     Duration value;
-  } const cases[] = {
-      {"500ms", 500ms}, {"1s", 1s}, {"2m", 2min}, {"1h", 1h}, {"0s", 0s}, {"007s", 7s}, {"999999999ms", 999999999ms}};
+  } const cases[] = {{"500ms", 500ms},
+                     {"1s", 1s},
+                     {"2m", 2min},
+                     {"1h", 1h},
+                     {"0s", 0s},
+                     {"007s", 7s},
+                     {"999999999ms", 999999999ms},
+                     {"1m30s", 90s},
+                     {"1.5s", 1500ms},
+                     {"24h0m0s", 24h},
+                     {"7d", 168h},
+                     {"5 s", 5s},
+                     {"1H", 1h},
+                     {"1H30M", 90min},
+                     {" 1s\r\n", 1s},
+                     {"+1s", 1s},
+                     {".5s", 500ms},
+                     {"1h 30min", 90min},
+                     {"2 Weeks", 336h},
+                     {"1y", 8760h},
+                     {"0", 0s},
+                     {"2000us", 2ms},
+                     {"1.25000000000000s", 1250ms},
+                     {"5\xc2\xa0s", 5s},
+                     {"010s", 10s},
+                     {"0.001s", 1ms}};
   for (const auto& c : cases) {
     CAPTURE(c.text);
     REQUIRE(parse_duration(c.text).has_value());
@@ -17,12 +41,38 @@ TEST_CASE("durations as people write them") {
   }
 }
 
-TEST_CASE("what is not one") {
-  for (const char* text : {"", "s", "5", "1.5s", "-1s", "+1s", "1 s", " 1s", "1s ", "1S", "1sec", "1m30s", "1us", "1d",
-                           "1000000000ms", "999999999h", "99999999999999999999s", "\xc2\xb5s"}) {
-    CAPTURE(text);
-    CHECK_FALSE(parse_duration(text).has_value());
+TEST_CASE("a text that is no duration is refused with its cause") {
+  struct {
+    const char* text;
+    const char* cause;
+  } const cases[] = {{"", "not a duration"},
+                     {"s", "not a duration"},
+                     {".s", "not a duration"},
+                     {"-1s", "not a duration"},
+                     {"\xc2\xb5s", "not a duration"},
+                     {"1.2.3s", "not a duration"},
+                     {"1 s sec", "not a duration"},
+                     {"1e3s", "not a duration"},
+                     {"1 000ms", "not a duration"},
+                     {"5", "without a unit"},
+                     {"1m30", "without a unit"},
+                     {"1,5s", "comma"},
+                     {"6M", "months"},
+                     {"1y6M", "months"},
+                     {"3 months", "months"},
+                     {"1s1m", "out of order"},
+                     {"1s1s", "out of order"},
+                     {"1us", "multiple of 1ms"},
+                     {"0.0000000001s", "multiple of 1ms"},
+                     {"999999999h", "too long"},
+                     {"99999999999999999999s", "too long"},
+                     {"291y100w", "too long"}};
+  for (const auto& c : cases) {
+    CAPTURE(std::string(c.text));
+    CHECK_FALSE(parse_duration(c.text).has_value());
+    CHECK(duration_problem(c.text).find(c.cause) != std::string::npos);
   }
+  CHECK(parse_duration("1.5ms", 1us) == 1500us);
 }
 
 TEST_CASE("the largest unit that says it exactly, and back") {

@@ -1,6 +1,7 @@
 // suggest, mistakes, times and passphrase_file: small helpers of the command line.
 #include "base/suggest.h"
 #include "cli/common/mistakes.h"
+#include "cli/common/value_options.h"
 #include "pki/files/passphrase_source.h"
 #include "pki/times.h"
 
@@ -157,20 +158,21 @@ TEST_CASE("times") {
     CHECK(!parse_rfc3339(std::to_string(c.seconds)).has_value());
   }
   for (const char* bad : {"",
-                          "2026-12-31",
-                          "2026-12-31T23:59:59",
-                          "2026-12-31 23:59:59Z",
                           "2026-12-31T23:59:60Z",
                           "2026-12-31T24:00:00Z",
                           "2026-13-01T00:00:00Z",
                           "2025-02-29T00:00:00Z",
                           "1969-12-31T23:59:59Z",
-                          "2026-12-31T23:59:59z",
                           "2026-12-31T23:59:59+",
                           "-1",
+                          "01/02/2026",
+                          "20261331",
+                          "2026-12/31",
+                          "2026-12-311:00",
+                          "2026-12-31 11:00 PM",
+                          "2026-12-31 11:00 CET",
+                          "9999-12-31T23:59:59-01:00",
                           "+1",
-                          " 1",
-                          "1 ",
                           "0x1",
                           "1.5",
                           "253402300800",
@@ -180,6 +182,58 @@ TEST_CASE("times") {
     CAPTURE(bad);
     CHECK(!parse_time(bad).has_value());
   }
+}
+
+TEST_CASE("times as people write them; stored files have one form") {
+  for (const char* text :
+       {"2026-12-31", "2026/12/31", "2026.12.31", "20261231", " 2026-12-31\r\n", "2026-12-31 23:59:59",
+        "2026-12-31t23:59:59z", "2026-12-31T23:59:59.999Z", "2026-12-31 23:59:59 UTC", "2027-1-1 0:59:59+01:00",
+        "2026-12-31 18:29:59 -0530", "2027-01-01T01:59:59+02"}) {
+    CAPTURE(std::string(text));
+    CHECK(parse_time(text) == wall_from_seconds(1'798'761'599));
+    CHECK(!parse_rfc3339(text).has_value());
+  }
+  CHECK(parse_time("2026-12-31 23:59") == wall_from_seconds(1'798'761'540));
+  CHECK(time_problem("01/02/2026").find("day and month") != std::string::npos);
+}
+
+TEST_CASE("every integer option is decimal") {
+  const auto read = [](const char* line) {
+    CLI::App app;
+    int days = 0;
+    std::uint64_t count = 0;
+    CLI::App* const command = app.add_subcommand("c");
+    command->add_option("--days", days)->check(CLI::Range(1, 100));
+    command->add_option("--count", count);
+    read_values_as_typed(app);
+    try {
+      app.parse(line);
+    } catch (const CLI::ParseError&) {
+      return std::string("refused");
+    }
+    return std::to_string(static_cast<std::uint64_t>(days) + count);
+  };
+  CHECK(read("c --days 030") == "30");
+  CHECK(read("c --days 09") == "9");
+  CHECK(read("c --days ' +030 '") == "30");
+  CHECK(read("c --days 0101") == "refused");
+  CHECK(read("c --count 1_000") == "1000");
+  CHECK(read("c --count=-1") == "refused");
+  CHECK(read("c --count 18446744073709551616") == "refused");
+}
+
+TEST_CASE("options for durations and times") {
+  CLI::App app;
+  Duration expires = 1h;
+  std::optional<WallTime> until;
+  add_duration(&app, "--expires", expires, "", 1s, 240h);
+  add_time(&app, "--until", until, "");
+  app.parse("--expires 7d --until 2026-12-31");
+  CHECK(expires == 168h);
+  CHECK(until == wall_from_seconds(1'798'761'599));
+  CHECK_THROWS_AS(app.parse("--expires 11d"), CLI::ValidationError);
+  CHECK_THROWS_AS(app.parse("--expires 7"), CLI::ValidationError);
+  CHECK_THROWS_AS(app.parse("--until 01/02/2026"), CLI::ValidationError);
 }
 
 TEST_CASE("passphrase files") {
