@@ -20,7 +20,7 @@ constexpr const char* kOpening =
     "also on SIGHUP.";
 constexpr const char* kCore =
     "Failure detection and gossip. Nodes of one cluster should agree on these settings; a preset sets them all. A "
-    "duration is a whole number and a unit (ms, s, m or h) in quotes.";
+    "duration is in quotes and has units (ms, s, m, h, d): \"500ms\", \"1m30s\", \"1.5h\".";
 constexpr const char* kBootstrapOpening =
     "What the whole cluster agrees on. Only `quorumor agent --bootstrap` uses this table, when it starts a new "
     "cluster; other nodes learn the values when they join.";

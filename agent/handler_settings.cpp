@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "base/suggest.h"
 
+#include <unistd.h>
 #include <algorithm>
 
 namespace quorumor {
@@ -32,6 +33,14 @@ std::optional<std::string> read_timeout(const TomlValue& value, Duration& out) {
   return std::nullopt;
 }
 
+// No shell splits a command, so a line with arguments would fail only at the first event.
+std::optional<std::string> program_problem(const std::string& program) {
+  if (program.find_first_of(" \t\r\n") == std::string::npos || ::access(program.c_str(), F_OK) == 0)
+    return std::nullopt;
+  return "there is no program " + toml_quote(program) +
+         "; write a program and its arguments as an array, or a whole line as shell = " + toml_quote(program);
+}
+
 }  // namespace
 
 std::optional<std::string> HandlerReader::set_on(Handler& handler, const TomlValue& value) {
@@ -39,9 +48,13 @@ std::optional<std::string> HandlerReader::set_on(Handler& handler, const TomlVal
     return "takes an event or an array of events, such as [\"member-failed\", \"user:deploy\"]";
   handler.on.clear();
   for (const std::string& text : texts_of(value)) {
-    const auto trigger = parse_trigger(text);
-    if (!trigger) return "'" + text + "': " + trigger.error().message;
-    handler.on.push_back(trigger.value());
+    for (std::size_t from = 0, end = 0; from <= text.size(); from = end + 1) {  // Serf lists events with commas
+      end = std::min(text.find(',', from), text.size());
+      const std::string word = text.substr(from, end - from);
+      const auto trigger = parse_trigger(word);
+      if (!trigger) return "'" + word + "': " + trigger.error().message;
+      handler.on.push_back(trigger.value());
+    }
   }
   return handler.on.empty() ? std::optional<std::string>("is empty; name an event") : std::nullopt;
 }
@@ -59,7 +72,7 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
     handler.command = texts_of(entry.value);
     if (handler.command.empty() || handler.command.front().empty()) return "is empty; name a program";
     if (is_shell) handler.command = {kShell, "-c", entry.value.text};
-    return std::nullopt;
+    return program_problem(handler.command.front());
   }
   const auto near = suggest(entry.key, {"on", "command", "shell", "timeout"});
   return "unknown key" +

@@ -3,6 +3,7 @@
 #include "base/address_range.h"
 #include "base/duration_text.h"
 #include "base/suggest.h"
+#include "base/typed_text.h"
 #include "defense/sampling/groups.h"
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
@@ -251,7 +252,8 @@ Problem Setting::set_address(AgentSettings& out, const TomlValue& value, const s
   }
   std::vector<std::string> completed;
   for (const std::string& text : given) {
-    auto address = complete_address(text, what, key_ == "join" ? PortZero::refused : PortZero::allowed);
+    auto address =
+        complete_address(std::string(trim(text)), what, key_ == "join" ? PortZero::refused : PortZero::allowed);
     if (!address) return address.error().message;
     completed.push_back(std::move(address).value());
   }
@@ -286,12 +288,16 @@ Problem Setting::set_patterns(AgentSettings& out, const TomlValue& value) const 
 }
 
 Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
+  std::string text = value.text;
   if (const auto words = words_of(key_); !words.empty()) {
-    if (auto problem = not_a_word(value.text, words)) return problem;
+    text = word_from(text);
+    if (key_ == "log_level" && text == "warn") text = "warning";  // as Serf spells them
+    if (key_ == "log_level" && text == "err") text = "error";
+    if (not_a_word(text, words)) return not_a_word(value.text, words);
   } else if (value.text.empty() && !may_be_empty(table_, key_)) {
     return "is empty";
   }
-  out.*std::get<std::string AgentSettings::*>(member_) = value.text;
+  out.*std::get<std::string AgentSettings::*>(member_) = std::move(text);
   return std::nullopt;
 }
 
@@ -322,7 +328,7 @@ Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, con
     out.epsilon_exponent = exponent.value();
   }
   if (member == Cluster::suite) {
-    const auto suite = parse_suite(value.text, what);
+    const auto suite = parse_suite(word_from(value.text), what);
     if (!suite) return suite.error().message;
     out.suite = suite.value();
   }

@@ -17,4 +17,5 @@ if(MaxMindDB_FOUND)
   target_link_libraries(quorumor_build_info PRIVATE MaxMindDB::MaxMindDB)
 endif()
 
-quorumor_program(quorumor SOURCES main.cpp LINKS quorumor_cli quorumor_build_info)
+quorumor_room(cli COLD NAME command_line FOLDERS SOURCES command_line.cpp LINKS quorumor_cli)
+quorumor_program(quorumor SOURCES main.cpp LINKS quorumor_command_line quorumor_build_info)

@@ -14,6 +14,7 @@ set(fuzz_targets
   "pending|quorumor_agent_handlers"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"
+  "arguments|quorumor_command_line"
   "decode|quorumor_cli_offline"
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "paths|quorumor_sim_check|quorumor_sim_memo"

@@ -2,6 +2,7 @@
 
 #include "base/suggest.h"
 #include "crypto/identity/request.h"
+#include "pki/pasted_request.h"
 #include "pki/times.h"
 
 #include <algorithm>
@@ -19,7 +20,9 @@ constexpr std::uint64_t kDrawsBefore = 24;
 constexpr const char* kNameRule = "1 to 64 characters of a-z, 0-9, '.', '_', '-'";
 
 std::optional<Failure> check_words(const Admission& a) {
-  if (!is_valid_name(a.name)) return misuse("--name '" + a.name + "' is not a valid name; use " + kNameRule);
+  if (!is_valid_name(a.name)) {
+    return misuse("--name '" + a.name + "' is not a valid name; use 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+  }
   if (a.zone && !a.zone->empty() && !is_valid_name(*a.zone)) {
     return misuse("--zone '" + *a.zone + "' is not a valid zone; use " + kNameRule);
   }
@@ -74,7 +77,7 @@ Credential credential_of(const LedgerEntry& entry) {
 }
 
 Fallible<void> take_request(const std::string& token, Admission& admission) {
-  const auto request = parse_request_token(token);
+  const auto request = find_request_token(as_bytes(token));
   if (request) {
     admission.key = request.value().key;
     admission.draw_tip = request.value().tip;

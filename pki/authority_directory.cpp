@@ -322,10 +322,10 @@ AuthorityRecord AuthorityDirectory::sign(const SigningKey& key, const OrderConte
   return sign_record(key, own_.authorities, own_.label, what);
 }
 
-Fallible<void> AuthorityDirectory::write_order(const fs::path& file, const SigningKey& key,
-                                               const OrderContent& what) const {
+Fallible<void> AuthorityDirectory::write_order(const fs::path& file, const SigningKey& key, const OrderContent& what,
+                                               bool as_text) const {
   if (!std::visit([](const auto& order) { return is_valid(order); }, what)) return fail(kBadClock);
-  return write_file_atomically(file, encode_record(sign(key, what)), Privacy::open);
+  return write_carried({file.string(), as_text}, "ORDER", encode_record(sign(key, what)));
 }
 
 Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const {

@@ -102,7 +102,8 @@ class AuthorityDirectory {
   // authority's.
   AuthorityRecord sign(const SigningKey& key, const OrderContent& what) const;
   // Signs an order that the ledger does not record (a forced leave or a feature order), and writes it to `file`.
-  Fallible<void> write_order(const std::filesystem::path& file, const SigningKey& key, const OrderContent& what) const;
+  Fallible<void> write_order(const std::filesystem::path& file, const SigningKey& key, const OrderContent& what,
+                             bool as_text = false) const;
   // The first three files in one, consistent with each other; as secret as the key that it contains.
   Fallible<WipedBytes> backup() const;
 

@@ -2,6 +2,7 @@
 
 #include "crypto/identity/endorsement_list.h"
 #include "crypto/identity/record.h"
+#include "pki/files/carried.h"
 #include "pki/files/file.h"
 #include "pki/handover.h"
 
@@ -107,15 +108,16 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
 }
 
 Fallible<AuthorityRecord> read_record(const std::string& file) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_existing_file(file, kAuthorityRecordMax, Privacy::open));
-  return decode_record(bytes.view(), file);
+  BOOST_OUTCOME_TRY(const auto bytes, read_carried(file, kAuthorityRecordMax));
+  return decode_record(bytes, input_name(file));
 }
 
 Fallible<void> check_order_place(const std::string& path) {
+  if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   if (!may_exist(path)) return success();
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kAuthorityRecordMax, Privacy::open));
-  if (!bytes || decode_record(*bytes, path)) return success();
+  const auto bytes = read_carried(path, kAuthorityRecordMax);
+  if (bytes && decode_record(bytes.value(), path)) return success();
   return fail(path + " exists and is not an authority's order; give another name");
 }
 

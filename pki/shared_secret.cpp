@@ -1,15 +1,24 @@
 #include "pki/shared_secret.h"
 
 #include "pki/admission.h"
+#include "pki/files/carried.h"
+#include "pki/files/hidden_characters.h"
 #include "pki/times.h"
 
 namespace quorumor {
 
-Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label) {
+Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label,
+                                         const SecretReading& reading) {
   BOOST_OUTCOME_TRYV(check_label(label));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({secret_file, {}}));
   const Bytes secret = passphrase ? passphrase->view() : Bytes{};
   auto key = authority_from_shared_secret(as_text(secret), label);
+  const char* const hidden = reading.is_exact ? nullptr : hidden_characters(secret);
+  if (key && hidden != nullptr && reading.known != make_cluster_id(key.value().public_key(), label)) {
+    return fail("the secret in " + input_name(secret_file) + " " + hidden +
+                ", which would give another cluster; save it as plain UTF-8 without that, or add --exact-secret if the "
+                "other nodes use these very bytes");
+  }
   if (key) return std::move(key).value();
   if (key.error() == SharedSecretError::out_of_memory) return fail("not enough memory: this takes 64 MB for a moment");
   return fail("the secret in " + secret_file +

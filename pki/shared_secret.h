@@ -26,8 +26,16 @@ struct SelfAdmission {
   std::optional<Revocation> revocation{};  // this node's revocation with the greatest serial, if it knows one
 };
 
+// A secret with hidden characters gives another cluster than the secret that its owner sees. It is refused, unless one
+// of these says that the characters are meant.
+struct SecretReading {
+  bool is_exact = false;
+  std::optional<ClusterId> known{};  // the cluster that the node belongs to already
+};
+
 // The authority's key of the cluster. Costs a third of a second and 64 MB, on purpose.
-Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label);
+Fallible<SigningKey> authority_from_file(const std::string& secret_file, const std::string& label,
+                                         const SecretReading& reading = {});
 
 // Admits the node to the cluster. With `before`, the node's present bundle, renews that one: same id, higher serial.
 Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& identity, const SelfAdmission& admission,

@@ -1,6 +1,7 @@
 #include "wire/records.h"
 
 #include "base/assert.h"
+#include "wire/event_names.h"
 #include "wire/fields.h"
 
 #include <algorithm>
@@ -184,7 +185,7 @@ Result<FeatureOrder, RecordError> decode_feature_order(Bytes content) {
 
 bool is_valid(const EventHeader& e) noexcept {
   if (e.policy < EventPolicy::origin_signed || e.policy > EventPolicy::question) return false;
-  return is_valid_time(e.at) && e.ttl >= kEventTtlMin && e.ttl <= kEventTtlMax && is_valid_name(e.name) &&
+  return is_valid_time(e.at) && e.ttl >= kEventTtlMin && e.ttl <= kEventTtlMax && is_event_name(e.name) &&
          e.payload_size <= limits::kEventPayload;
 }
 

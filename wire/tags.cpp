@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/utf8.h"
+#include "wire/event_names.h"
 
 #include <algorithm>
 
@@ -16,7 +17,7 @@ constexpr std::size_t kKeyMax = 64;
 bool is_tag_key(std::string_view text) noexcept {
   const auto is_allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-' ||
-           c == '.';
+           c == '.' || c == ':';
   };
   return !text.empty() && text.size() <= kKeyMax && std::all_of(text.begin(), text.end(), is_allowed);
 }
@@ -50,6 +51,13 @@ Tags decode_tags(Bytes metadata) {
     out.emplace_hint(out.end(), std::move(key), std::move(value));
   }
   return r.finish() ? out : Tags{};
+}
+
+ByteVector protocol_1_metadata(Bytes metadata) {
+  Tags tags = decode_tags(metadata);
+  if (std::erase_if(tags, [](const auto& tag) { return tag_needs_protocol_2(tag.first); }) == 0)
+    return to_vector(metadata);
+  return encode_tags(tags).value_or(ByteVector{});
 }
 
 }  // namespace quorumor

@@ -1,8 +1,9 @@
 #include "agent/handlers/handler.h"
 
-#include "base/names.h"
 #include "base/suggest.h"
+#include "base/typed_text.h"
 #include "node/io/runtime/event_name.h"
+#include "wire/event_names.h"
 
 #include <algorithm>
 
@@ -55,14 +56,13 @@ bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
 
 Fallible<Trigger> parse_trigger(std::string_view text) {
   const std::size_t colon = text.find(':');
-  Trigger out{std::string(text.substr(0, colon)), {}};
+  Trigger out{word_from(text.substr(0, colon)), {}};
   if (colon != std::string_view::npos) {
-    out.topic = text.substr(colon + 1);
+    out.topic = trim(text.substr(colon + 1));
     if (out.word != kUser && out.word != kQuorum && out.word != kQuery) {
       return misuse("only user events and queries have names: \"user:NAME\", \"quorum:NAME\" or \"query:NAME\"");
     }
-    if (!is_valid_name(out.topic))
-      return misuse("a user event's name has 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+    if (!is_event_name(out.topic)) return misuse(std::string("a user event's name has ") + kEventNameRule);
   }
   if (out.word == kAll) return out;
   const std::vector<std::string> words = all_words();

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/names.h"
 #include "crypto/primitives/hash.h"
+#include "wire/event_names.h"
 #include "wire/records.h"
 
 namespace quorumor {
@@ -53,7 +54,8 @@ bool read_event(Reader& r, Event& out) {
   out.sent_at = wall_from_millis(r.i64());
   if (out.sent_at < WallTime{} || out.sent_at > kRecordTimeMax) return false;
   out.ttl = std::chrono::milliseconds{r.u32()};
-  if (!read_name(r, out.topic)) return false;
+  out.topic = as_text(r.bytes8());
+  if (!is_event_name(out.topic)) return false;
   out.payload = to_vector(r.bytes16());
   out.needs_quorum = r.u8() != 0;
   for (std::size_t signers = r.u16(); signers > 0; --signers) {

@@ -1,5 +1,7 @@
 #include "agent/toml/toml_document.h"
 
+#include "base/typed_text.h"
+
 #define TOML_EXCEPTIONS 0
 #define TOML_ENABLE_FORMATTERS 0
 // Two places of toml++ 3.3 are undefined for texts that people do write, so their macros are replaced:
@@ -159,6 +161,12 @@ TomlProblem problem_of(std::string_view text, const toml::parse_error& error) {
   constexpr std::string_view kPreamble = "Error while parsing ";
   if (message.compare(0, kPreamble.size(), kPreamble) == 0) message.erase(0, kPreamble.size());
   const bool redefined = message.find("cannot redefine") != std::string::npos;
+  const std::string_view line = line_of(text, error.source().begin.line);
+  const auto has = [line](std::string_view piece) { return line.find(piece) != std::string_view::npos; };
+  if (has("\xe2\x80\x9c") || has("\xe2\x80\x9d") || has("\xe2\x80\x98"))
+    message += "; replace the curly quotes with \"";
+  if (has("\xc2\xa0")) message += "; replace the no-break spaces with plain ones";
+  if (message.find("utf-8") != std::string::npos) message += "; save the file as UTF-8";
   message += redefined ? first_place(text, error) : unquoted(line_of(text, error.source().begin.line));
   return {error.source().begin.line, error.source().begin.column, std::move(message)};
 }
@@ -179,6 +187,9 @@ std::optional<TomlProblem> find_too_many_dots(std::string_view text) {
 }  // namespace
 
 Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text) {
+  const auto decoded = saved_text(text);
+  if (!decoded) return TomlProblem{1, 1, "the file is damaged UTF-16; save it as UTF-8"};
+  text = *decoded;
   if (const auto problem = find_too_many_dots(text)) return *problem;
   const toml::parse_result parsed = toml::parse(text);
   if (!parsed) return problem_of(text, parsed.error());

@@ -3,6 +3,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
+#include "cli/common/value_options.h"
 #include "cli/node/own_request.h"
 #include "membership/parts/census.h"
 #include "node/io/store/first_release.h"
@@ -22,7 +23,9 @@ constexpr int kDaysDefault = 365;
 constexpr int kDaysMax = 36'500;
 
 struct AdmitOptions {
-  std::string authority, out, passphrase_file, dir, name, renew, replace, zone, request, not_after;
+  CarriedOut out;
+  std::string authority, passphrase_file, dir, name, renew, replace, zone, request;
+  std::optional<WallTime> not_after;
   std::vector<std::string> roles, introducers;
   std::uint32_t members = 0;
   int days = kDaysDefault;
@@ -41,12 +44,8 @@ struct Issue {
 };
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
-  if (!o.not_after.empty()) {
-    if (o.has_days) return misuse("--days and --not-after exclude each other; give one of them");
-    const auto time = parse_time(o.not_after);
-    if (time) return *time;
-    return misuse("--not-after '" + o.not_after + "' is not a time; write 2026-12-31T23:59:59Z or seconds since 1970");
-  }
+  if (o.not_after && o.has_days) return misuse("--days and --not-after exclude each other; give one of them");
+  if (o.not_after) return *o.not_after;
   if (o.days < 1 || o.days > kDaysMax) return misuse("--days takes 1 to " + std::to_string(kDaysMax));
   return wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
 }
@@ -64,6 +63,7 @@ Fallible<void> check_introducers(const std::vector<std::string>& addresses) {
 // A mistyped --out must not destroy an identity or somebody's thesis: only an older bundle is replaced, and never a
 // node's own, which is private and is checked when it is installed.
 Fallible<void> check_bundle_place(const std::string& path) {
+  if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   const auto folder = folder_of(path);
   if (may_exist(folder / "identity")) {
@@ -71,15 +71,15 @@ Fallible<void> check_bundle_place(const std::string& path) {
                 " to install the credential there");
   }
   if (!may_exist(path)) return success();
-  BOOST_OUTCOME_TRY(const auto bytes, read_file(path, kBundleMax, Privacy::open));
-  if (!bytes || decode_bundle(*bytes)) return success();
+  const auto bytes = read_carried(path, kBundleMax);
+  if (bytes && decode_bundle(bytes.value())) return success();
   return fail(path + " exists and is not a bundle; give --out another name");
 }
 
 Fallible<void> check_renew_usage(const AdmitOptions& o) {
   if (!o.replace.empty()) return misuse("--replace goes with --name NAME and the new machine's --request or --dir");
   if (!o.request.empty()) return misuse("--renew takes the node's key from the ledger; leave --request out");
-  if (o.dir.empty() == o.out.empty()) {
+  if (o.dir.empty() == o.out.place.empty()) {
     return misuse("--renew needs either --out FILE for the bundle or --dir NODEDIR (a node on this machine)");
   }
   return success();
@@ -93,9 +93,10 @@ Fallible<void> check_admit_usage(const AdmitOptions& o) {
   if (o.dir.empty() == o.request.empty()) {
     return misuse("give either --dir NODEDIR (a node on this machine) or --request TOKEN --out FILE");
   }
-  if (!o.request.empty() && o.out.empty()) return misuse("--request needs --out FILE for the bundle");
-  if (o.request.empty() && !o.out.empty()) return misuse("--out goes with --request; --dir installs the bundle itself");
-  if (!o.replace.empty() && o.replace == o.out)
+  if (!o.request.empty() && o.out.place.empty()) return misuse("--request needs --out FILE for the bundle");
+  if (o.request.empty() && !o.out.place.empty())
+    return misuse("--out goes with --request; --dir installs the bundle itself");
+  if (!o.replace.empty() && o.replace == o.out.place)
     return misuse("--replace and --out name the same file; give two different files");
   return success();
 }
@@ -113,14 +114,14 @@ Fallible<void> check_meant(const AdmitOptions& o, const Admission& admission, Wa
 
 Fallible<Finish> hand_over_bundle(const AdmitOptions& o, const std::optional<StateDirectory>& node,
                                   const Bundle& bundle) {
-  if (!node) return stage_file(o.out, encode_bundle(bundle));
+  if (!node) return stage_carried(o.out, "BUNDLE", encode_bundle(bundle));
   return Finish([&node, &bundle] { return node->install_bundle(bundle); });
 }
 
 // The order's place is prepared, so it is last: a directory can still refuse the bundle, and then no order may be left.
 Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<StateDirectory>& node,
                                 const Reissued& both) {
-  BOOST_OUTCOME_TRY(const auto order, stage_file(o.replace, encode_record(both.order)));
+  BOOST_OUTCOME_TRY(const auto order, stage_carried({o.replace, o.out.text}, "ORDER", encode_record(both.order)));
   BOOST_OUTCOME_TRY(const auto bundle, hand_over_bundle(o, node, both.bundle));
   return Finish([order, bundle]() -> Fallible<void> {
     BOOST_OUTCOME_TRYV(bundle());
@@ -140,6 +141,13 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
   BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over));
   return Issue{std::move(both.bundle), std::move(both.order)};
+}
+
+Fallible<std::string> request_text(const std::string& given) {
+  constexpr std::size_t kPastedMax = 64 * 1024;
+  if (given != kStandardStream) return given;
+  BOOST_OUTCOME_TRY(const auto text, read_input(given, kPastedMax, Privacy::open));
+  return std::string(as_text(text.view()));
 }
 
 Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
@@ -163,13 +171,14 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
     if (request) admission.draw_tip = request->request.tip;
     node = std::move(opened);
   } else {
-    BOOST_OUTCOME_TRYV(check_bundle_place(o.out));
+    BOOST_OUTCOME_TRYV(check_bundle_place(o.out.place));
   }
   if (!o.replace.empty()) {
     BOOST_OUTCOME_TRYV(check_order_place(o.replace));
   }
   if (!o.request.empty()) {
-    BOOST_OUTCOME_TRYV(take_request(o.request, admission));
+    BOOST_OUTCOME_TRY(const std::string token, request_text(o.request));
+    BOOST_OUTCOME_TRYV(take_request(token, admission));
   }
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   if (!o.renew.empty()) {
@@ -181,8 +190,9 @@ Fallible<Issue> admit_node(const AdmitOptions& o, WallTime now) {
 std::string next_steps(const AdmitOptions& o, const Issue& issued) {
   const std::string command = o.renew.empty() ? "install" : "renew";
   std::string out = !o.dir.empty() ? "Installed in " + o.dir + "; a running agent takes it at its next start.\n"
-                                   : "Wrote " + o.out + "; bring it to the node and run:\n  quorumor node " + command +
-                                         " --dir NODEDIR " + shell_word(o.out) + "\n";
+                                   : "Wrote " + (o.out.is_standard() ? "the bundle" : o.out.place) +
+                                         "; bring it to the node and run:\n  quorumor node " + command +
+                                         " --dir NODEDIR " + shell_word(o.out.place) + "\n";
   if (issued.order) {
     out += "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
            " (no secret); pass it to any running node of the cluster, then rotate:\n"
@@ -199,6 +209,11 @@ Fallible<int> admit(const AdmitOptions& o) {
   const Credential& c = bundle.credential.credential;
   auto warnings = admission_warnings(c, now);
   if (c.has_role(kKeymasterRole) && !c.draws) warnings.push_back(keymaster_without_draws(c.name));
+  if (c.name.size() > kNameMax) {
+    warnings.push_back(
+        "a name of more than 64 characters can join only a cluster with protocol-2; `quorumor status` shows whether it "
+        "is on");
+  }
   for (const std::string& warning : warnings) warn(warning);
 
   json::object out;
@@ -212,7 +227,7 @@ Fallible<int> admit(const AdmitOptions& o) {
   out["not_before"] = to_text(c.not_before);
   out["not_after"] = to_text(c.not_after);
   const bool installed = !o.dir.empty();
-  out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out;
+  out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out.place;
   if (admitted.order) out["replaced"] = {{"id", to_hex(admitted.order->id())}, {"order", o.replace}};
   out["warnings"] = to_array(warnings);
 
@@ -224,7 +239,8 @@ Fallible<int> admit(const AdmitOptions& o) {
   if (o.members != 0 && o.introducers.empty() && !o.renew.empty()) {
     text += "  no introducers any more, if it had some: --introduce names them again\n";
   }
-  return print_answer(o.json, text + next_steps(o, admitted), out);
+  return print_answer_beside(o.replace == kStandardStream ? CarriedOut{o.replace} : o.out, o.json,
+                             text + next_steps(o, admitted), out);
 }
 
 }  // namespace
@@ -233,8 +249,9 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("admit", "Admit a node, renew its credential, or give its name to a new machine");
   const auto o = std::make_shared<AdmitOptions>();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
-  c->add_option("--name", o->name, "The node's name, unique in the cluster");
-  c->add_option("--renew", o->renew, "Renew this name's (or id's) credential: same id and key, a higher serial");
+  c->add_option("--name", o->name, "The node's name, unique in the cluster")->transform(typed_member);
+  c->add_option("--renew", o->renew, "Renew this name's (or id's) credential: same id and key, a higher serial")
+      ->transform(typed_member);
   c->add_flag("--pardon", o->pardon, "With --renew: renew the credential although the node was revoked");
   add_path(c, "--replace", o->replace,
            "With --name: move the name to a new machine, and write the old machine's revocation to this file");
@@ -252,11 +269,12 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       ->check(CLI::Range(1U, Census::kMost).description(""));
   c->add_flag("--no-roles", o->no_roles, "Remove all roles");
   c->add_option("--days", o->days, "Valid for this many days from now (365)")->each(sets(o->has_days));
-  c->add_option("--not-after", o->not_after, "Valid until: 2026-12-31T23:59:59Z, or seconds since 1970");
+  add_time(c, "--not-after", o->not_after,
+           "Valid until: 2026-12-31 (the end of that day, UTC), 2026-12-31T23:59:59Z, or seconds since 1970");
   c->add_flag("--force", o->force, "Issue the credential even if it has expired or a role looks mistyped");
   add_path(c, "--dir", o->dir, "The node's directory on this machine, to install the credential in");
-  c->add_option("--request", o->request, "The token that `quorumor node init` printed elsewhere");
-  add_path(c, "--out", o->out, "With --request or --renew: where to write the bundle for the node");
+  c->add_option("--request", o->request, "The token that `quorumor node init` printed elsewhere ('-': standard input)");
+  add_carried_out(c, o->out, "With --request or --renew: where to write the bundle for the node");
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed key ('-': standard input)");
   c->footer(

@@ -1,8 +1,10 @@
 #include "base/text.h"
+#include "base/typed_text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
+#include "cli/common/value_options.h"
 #include "pki/times.h"
 
 #include <boost/json/value.hpp>
@@ -13,7 +15,8 @@ namespace {
 namespace json = boost::json;
 
 struct VerdictOptions {
-  std::string authority, member, reason, out, passphrase_file;
+  CarriedOut out;
+  std::string authority, member, reason, passphrase_file;
   std::vector<std::string> features;
   std::uint64_t generation = 0;
   bool json = false, anew = false;
@@ -23,11 +26,13 @@ Fallible<int> revoke(const VerdictOptions& o) {
   if (!is_valid_reason(o.reason))
     return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
                   " printable ASCII characters: every node keeps and shows it");
-  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
-  const auto hand_over = [&o](const AuthorityRecord& order) { return stage_file(o.out, encode_record(order)); };
+  const auto hand_over = [&o](const AuthorityRecord& order) {
+    return stage_carried(o.out, "ORDER", encode_record(order));
+  };
   BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew));
   const Revocation& revocation = std::get<Revocation>(record.what);
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
@@ -41,42 +46,44 @@ Fallible<int> revoke(const VerdictOptions& o) {
   out["serial"] = std::to_string(revocation.serial.value);
   out["at"] = to_text(revocation.at);
   out["reason"] = revocation.reason;
-  out["order"] = o.out;
-  return print_answer(o.json,
-                      "Revoked " + o.member + " (" + to_hex(id) + "), serials up to " +
-                          std::to_string(revocation.serial.value) + ".\nWrote " + o.out +
-                          " (no secret); pass it to any running node of the cluster:\n"
-                          "  quorumor revoke " +
-                          shell_word(o.out) +
-                          " --dir NODEDIR\n"
-                          "Then rotate, so that the keys that it holds become useless:\n"
-                          "  quorumor keys rotate --dir NODEDIR\n",
-                      out);
+  out["order"] = o.out.place;
+  return print_answer_beside(o.out, o.json,
+                             "Revoked " + o.member + " (" + to_hex(id) + "), serials up to " +
+                                 std::to_string(revocation.serial.value) + ".\nWrote " +
+                                 (o.out.is_standard() ? "the order" : o.out.place) +
+                                 " (no secret); pass it to any running node of the cluster:\n"
+                                 "  quorumor revoke " +
+                                 shell_word(o.out.place) +
+                                 " --dir NODEDIR\n"
+                                 "Then rotate, so that the keys that it holds become useless:\n"
+                                 "  quorumor keys rotate --dir NODEDIR\n",
+                             out);
 }
 
 Fallible<int> force_leave(const VerdictOptions& o) {
-  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const ForceLeave order{id, Generation{o.generation}, wall_from_seconds(unix_seconds(wall_now()))};
-  BOOST_OUTCOME_TRYV(authority.write_order(o.out, key, order));
+  BOOST_OUTCOME_TRYV(authority.write_order(o.out.place, key, order, o.out.text));
   json::object out;
   out["id"] = to_hex(id);
   out["generation"] = std::to_string(o.generation);
-  out["order"] = o.out;
-  return print_answer(o.json,
-                      "Wrote " + o.out + ": generation " + std::to_string(o.generation) + " of " + o.member +
-                          " counts as left. Pass it to any running node:\n"
-                          "  quorumor force-leave " +
-                          shell_word(o.out) + " --dir NODEDIR\n",
-                      out);
+  out["order"] = o.out.place;
+  return print_answer_beside(o.out, o.json,
+                             "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) + ": generation " +
+                                 std::to_string(o.generation) + " of " + o.member +
+                                 " counts as left. Pass it to any running node:\n"
+                                 "  quorumor force-leave " +
+                                 shell_word(o.out.place) + " --dir NODEDIR\n",
+                             out);
 }
 
 Fallible<Features> parse_features(const std::vector<std::string>& names) {
   Features out = 0;
   for (const std::string& name : names) {
-    const auto feature = parse_feature(name);
+    const auto feature = parse_feature(word_from(name));
     if (!feature)
       return misuse("there is no feature '" + name +
                     "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
@@ -87,29 +94,30 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
 
 Fallible<int> enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
-  BOOST_OUTCOME_TRYV(check_order_place(o.out));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const FeatureOrder order{features, wall_from_seconds(unix_seconds(wall_now()))};
-  BOOST_OUTCOME_TRYV(authority.write_order(o.out, key, order));
+  BOOST_OUTCOME_TRYV(authority.write_order(o.out.place, key, order, o.out.text));
   json::object out;
   out["features"] = to_array(feature_names(features));
-  out["order"] = o.out;
-  return print_answer(o.json,
-                      "Wrote " + o.out +
-                          " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
-                          "undone:\n  quorumor enable " +
-                          shell_word(o.out) + " --dir NODEDIR\n",
-                      out);
+  out["order"] = o.out.place;
+  return print_answer_beside(
+      o.out, o.json,
+      "Wrote " + (o.out.is_standard() ? "the order" : o.out.place) +
+          " (no secret). When every member is upgraded, pass it to any running node. This cannot be "
+          "undone:\n  quorumor enable " +
+          shell_word(o.out.place) + " --dir NODEDIR\n",
+      out);
 }
 
 void add_member(CLI::App* c, VerdictOptions& o) {
-  c->add_option("NAME", o.member, "The member's name, or its id")->required();
+  c->add_option("NAME", o.member, "The member's name, or its id")->transform(typed_member)->required();
 }
 
 void add_places(CLI::App* c, VerdictOptions& o) {
   add_path(c, "--authority", o.authority, "The authority's directory")->required();
-  add_path(c, "--out", o.out, "Where to write the signed order")->required();
+  add_carried_out(c, o.out, "Where to write the signed order")->required();
   add_path(c, "--passphrase-file", o.passphrase_file, "File with the passphrase of a sealed key ('-': standard input)");
 }
 

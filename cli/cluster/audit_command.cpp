@@ -6,6 +6,7 @@
 #include "pki/files/file.h"
 
 #include "base/names.h"
+#include "cli/common/value_options.h"
 
 #include <memory>
 
@@ -67,7 +68,7 @@ void add_audit_command(CLI::App& app, Chosen& chosen) {
   auto* const command =
       app.add_subcommand("audit", "Show a member's history and the evidence for its death or eviction");
   const auto o = std::make_shared<AuditOptions>();
-  command->add_option("NAME", o->name, "A member's name, or its id")->required();
+  command->add_option("NAME", o->name, "A member's name, or its id")->transform(typed_member)->required();
   add_node_directory(command, o->dir, "The running node's directory")->required();
   add_path(command, "--out", o->out, "Also write the evidence to this file, for `quorumor verify`");
   run_with(command, o, chosen, audit);

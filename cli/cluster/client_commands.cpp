@@ -10,7 +10,9 @@
 #include "services/events/event_rules.h"
 
 #include "base/names.h"
+#include "cli/common/value_options.h"
 #include "membership/parts/output.h"
+#include "wire/event_names.h"
 #include "wire/limits.h"
 
 #include <charconv>
@@ -108,16 +110,17 @@ Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
   const char* const end = text.data() + text.size();
   const auto [last, error] = std::from_chars(text.data(), end, seconds);
   const bool is_number = error == std::errc{} && last == end;
-  if (with_unit) seconds = std::chrono::duration<double>(*with_unit).count();
-  if ((with_unit || is_number) && seconds >= 0.001 && seconds <= 3600.0) {  // nan is neither
+  if (with_unit && *with_unit >= 1ms && *with_unit <= 1h)
+    return std::chrono::floor<std::chrono::milliseconds>(*with_unit);
+  if (is_number && seconds >= 0.001 && seconds <= 3600.0) {  // nan is neither
     return std::chrono::milliseconds{static_cast<std::int64_t>(seconds * 1000)};
   }
   return misuse("--ttl '" + text + "' is not a time from 1ms to 1h (3600 seconds), such as 30s");
 }
 
 Fallible<int> event(const ClientOptions& o) {
-  if (!is_valid_name(o.name)) {
-    return misuse("'" + o.name + "' is not an event name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
+  if (!is_event_name(o.name)) {
+    return misuse("'" + o.name + "' is not an event name; use " + kEventNameRule);
   }
   BOOST_OUTCOME_TRYV(check_application_name(o.name));
   BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
@@ -182,12 +185,15 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
   add_question<ClientOptions>(app, chosen, "status", "Show this node's state, traffic and problems", status);
 
   auto o = add_question<ClientOptions>(app, chosen, "why", "Explain why a member has its state on this node", why);
-  app.get_subcommand("why")->add_option("NAME", o->name, "A member's name, or its id")->required();
+  app.get_subcommand("why")
+      ->add_option("NAME", o->name, "A member's name, or its id")
+      ->transform(typed_member)
+      ->required();
 
   o = add_question<ClientOptions>(app, chosen, "peers", "Show each member's use of this node's rate limits", peers);
   auto* c = app.get_subcommand("peers");
   c->add_option_function<std::string>(
-      "NAME", [o](const std::string& name) { o->name = name, o->is_named = true; },
+      "NAME", [o](const std::string& name) { o->name = typed_member(name), o->is_named = true; },
       "Only this member, by channel; a name, or an id");
   c->add_flag("--watch", o->watch, "Refresh every two seconds until Ctrl-C");
   c->footer(
@@ -207,7 +213,7 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
 
   o = add_question<ClientOptions>(app, chosen, "event", "Send an event to all members", event);
   c = app.get_subcommand("event");
-  c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
+  c->add_option("NAME", o->name, kEventNameRule)->required();
   c->add_option("PAYLOAD", o->payload, "At most 512 bytes; '-' reads standard input; none if left out");
   c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
   c->add_flag("--quorum", o->needs_quorum,

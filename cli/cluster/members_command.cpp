@@ -4,6 +4,7 @@
 #include "cli/cluster/members_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
+#include "cli/common/value_options.h"
 #include "node/api/json/requests.h"
 
 #include <unistd.h>
@@ -128,7 +129,7 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
       add_question<ForgetOptions>(app, chosen, "forget",
                                   "Remove a dead, unreachable, evicted or left member from this node's list", forget);
   c = app.get_subcommand("forget");
-  c->add_option("NAME", f->name, "The member's name, or its id")->required();
+  c->add_option("NAME", f->name, "The member's name, or its id")->transform(typed_member)->required();
   c->footer("This affects only this node's list. Every node does it automatically after `reap_after`.");
 
   const auto t = add_question<TagsOptions>(app, chosen, "tags", "Show or change this node's tags", tags);

@@ -5,7 +5,9 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
+#include "cli/common/value_options.h"
 #include "node/api/json/requests.h"
+#include "wire/event_names.h"
 
 #include <algorithm>
 
@@ -62,8 +64,8 @@ std::string answer_line(const api::QueryAnswer& answer) {
   while (!said.empty() && said.back() == '\n') said.pop_back();
   std::string out = text(answer.member) + ": " + (answer.status == "failed" ? "its handler has failed: " : "");
   std::size_t from = 0;
-  for (std::size_t end = 0; (end = said.find('\n', from)) != std::string::npos; from = end + 1) {
-    out += printable(said.substr(from, end - from)) + "\n  ";
+  for (std::size_t end = 0; (end = said.find_first_of("\n\t", from)) != std::string::npos; from = end + 1) {
+    out += printable(said.substr(from, end - from)) + (said[end] == '\t' ? "\t" : "\n  ");
   }
   out += printable(said.substr(from)) + "\n";
   if (answer.truncated) {
@@ -102,9 +104,11 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
   const auto o =
       add_question<QueryFlags>(app, chosen, "query", "Send a query to members and print their answers", query);
   auto* c = app.get_subcommand("query");
-  c->add_option("NAME", o->name, "1 to 64 characters of a-z, 0-9, '.', '_' and '-'")->required();
+  c->add_option("NAME", o->name, kEventNameRule)->required();
   c->add_option("PAYLOAD", o->payload, "Passed to handlers on standard input; optional");
-  c->add_option("--node", o->nodes, "Ask only this member, by its name; may repeat")->allow_extra_args(false);
+  c->add_option("--node", o->nodes, "Ask only this member, by its name; may repeat")
+      ->transform(typed_member)
+      ->allow_extra_args(false);
   c->add_option("--tag", o->tags, "KEY=REGEX: ask only members whose tag matches as a whole; may repeat")
       ->allow_extra_args(false);
   c->add_option("--timeout", o->timeout, "How long to wait for answers")

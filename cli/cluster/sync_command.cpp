@@ -4,6 +4,7 @@
 #include "cli/client/asking.h"
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
+#include "cli/common/value_options.h"
 
 #include <thread>
 
@@ -72,7 +73,7 @@ void add_sync_command(CLI::App& app, Chosen& chosen) {
       add_question<SyncOptions>(app, chosen, "sync",
                                 "Show this node's last syncs, or compare member lists with a member now", sync);
   auto* c = app.get_subcommand("sync");
-  c->add_option("NAME", o->name, "Sync with this member now and report the result");
+  c->add_option("NAME", o->name, "Sync with this member now and report the result")->transform(typed_member);
   c->footer(
       "Nodes sync automatically when their lists differ, and send only the differences.\n"
       "LEARNED counts the new records received, TOLD the members sent to the other side.");

@@ -7,6 +7,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
+#include "cli/common/value_options.h"
 #include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
 #include "pki/files/file.h"
@@ -205,8 +206,9 @@ void add_watch_commands(CLI::App& app, Chosen& chosen) {
       ->add_flag("--any-path", reach->any_path, "Also accept members that answer by a relay or TCP");
   const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round-trip time to a member", rtt);
   c = app.get_subcommand("rtt");
-  c->add_option("NAME", r->name, "A member's name")->required();
-  c->add_option("OTHER", r->other, "Ask NAME for its round-trip time to this member; the answer cannot be verified");
+  c->add_option("NAME", r->name, "A member's name")->transform(typed_member)->required();
+  c->add_option("OTHER", r->other, "Ask NAME for its round-trip time to this member; the answer cannot be verified")
+      ->transform(typed_member);
   const auto m = add_question<MonitorOptions>(app, chosen, "monitor", "Follow the agent's log until Ctrl-C", monitor);
   app.get_subcommand("monitor")
       ->add_option("--level", m->level, "Lowest level to show, regardless of log_level")

@@ -1,20 +1,67 @@
 #include "cli/common/table.h"
 
 #include "base/assert.h"
+#include "base/typed_text.h"
+#include "base/utf8.h"
 
 #include <algorithm>
+#include <clocale>
 #include <cstdio>
+#include <cstdlib>
+#include <cwchar>
 
 namespace quorumor {
 namespace {
 
 constexpr std::size_t kGap = 2;
 
+bool is_utf8_locale() {
+  for (const char* const name : {"LC_ALL", "LC_CTYPE", "LANG"}) {
+    const char* const value = std::getenv(name);
+    if (value == nullptr || *value == '\0') continue;
+    const std::string locale = lower_case(value);
+    return locale.find("utf-8") != std::string::npos || locale.find("utf8") != std::string::npos;
+  }
+  return false;
+}
+
+struct Character {
+  char32_t code = 0;
+  std::size_t bytes = 0;  // 0: it must not be shown
+};
+
+// Line separators and the controls of writing direction are hidden too: they could make a row read as another.
+Character first_character(std::string_view text) noexcept {
+  const auto lead = static_cast<unsigned char>(text.front());
+  const std::size_t bytes = lead < 0x80 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
+  if (lead < 0x20 || !is_printable_utf8(text.substr(0, bytes))) return {};
+  char32_t c = bytes == 1 ? lead : lead & (0x7fU >> bytes);
+  for (const char next : text.substr(1, bytes - 1)) c = (c << 6U) | (static_cast<unsigned char>(next) & 0x3fU);
+  const bool reorders =
+      c == 0x61c || c == 0x200e || c == 0x200f || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+  return reorders ? Character{} : Character{c, bytes};
+}
+
+// A terminal's columns for a result of printable(). Without the C.UTF-8 locale, each character counts as one.
+std::size_t columns_of(std::string_view text) {
+  static const locale_t utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const locale_t before = ::uselocale(utf8);
+  std::size_t out = 0;
+  while (!text.empty()) {
+    const Character c = first_character(text);
+    const int width = ::wcwidth(static_cast<wchar_t>(c.code));
+    out += width < 0 ? 1 : static_cast<std::size_t>(width);
+    text.remove_prefix(std::max<std::size_t>(c.bytes, 1));
+  }
+  ::uselocale(before);
+  return out;
+}
+
 void append_row(std::string& out, const Row& row, const std::vector<std::size_t>& widths) {
   for (std::size_t i = 0; i < row.size(); ++i) {
     const std::string cell = printable(row[i]);
     out += cell;
-    if (i + 1 < row.size()) out.append(widths[i] - cell.size() + kGap, ' ');
+    if (i + 1 < row.size()) out.append(widths[i] - columns_of(cell) + kGap, ' ');
   }
   out.erase(out.find_last_not_of(' ') + 1);  // of empty cells at the end
   out += '\n';
@@ -23,18 +70,24 @@ void append_row(std::string& out, const Row& row, const std::vector<std::size_t>
 }  // namespace
 
 std::string printable(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || static_cast<unsigned char>(c) >= 0x7f) c = '?';
+  const bool shows_utf8 = is_utf8_locale();
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t bytes = first_character(std::string_view(text).substr(at)).bytes;
+    if (bytes == 1 || (bytes > 1 && shows_utf8)) {
+      at += bytes;
+    } else {
+      text[at++] = '?';
+    }
   }
   return text;
 }
 
 std::string render_table(const Row& header, const std::vector<Row>& rows) {
   std::vector<std::size_t> widths;
-  for (const std::string& cell : header) widths.push_back(cell.size());
+  for (const std::string& cell : header) widths.push_back(columns_of(printable(cell)));
   for (const Row& row : rows) {
     QUORUMOR_ASSERT(row.size() == header.size());
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], columns_of(printable(row[i])));
   }
   std::string out;
   append_row(out, header, widths);

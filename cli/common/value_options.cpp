@@ -1,5 +1,7 @@
 #include "cli/common/value_options.h"
 
+#include "base/names.h"
+#include "base/typed_name.h"
 #include "base/typed_text.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -8,6 +10,7 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <algorithm>
 #include <cstdio>
 
 namespace quorumor {
@@ -36,6 +39,7 @@ CLI::Validator listed_word(std::string type) {
       type.begin(), type.end(), [](char c) { return c == '{' || c == '}'; }, ',');
   return CLI::Validator(
       [type](std::string& text) {
+        if (word_from(text) == "warn" && type.find(",warning,") != std::string::npos) text = "warning";
         if (type.find("," + word_from(text) + ",") != std::string::npos) text = word_from(text);
         return std::string();
       },
@@ -58,6 +62,8 @@ CLI::Option* add_time(CLI::App* command, const std::string& name, std::optional<
   };
   return command->add_option_function<std::string>(name, take, help)->check(problem);
 }
+
+std::string typed_member(const std::string& text) { return name_as_typed(text); }
 
 CLI::Option* add_carried_out(CLI::App* command, CarriedOut& into, const std::string& help) {
   CLI::Option* const out = add_path(command, "--out", into.place, help + " ('-': standard output, as text)");

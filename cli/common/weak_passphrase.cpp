@@ -2,6 +2,7 @@
 
 #include "cli/common/answer.h"
 #include "crypto/identity/authority.h"
+#include "pki/files/hidden_characters.h"
 
 namespace quorumor {
 namespace {
@@ -12,6 +13,9 @@ constexpr unsigned kStrengthEnough = 50;
 }  // namespace
 
 void warn_if_weak(const Passphrase& passphrase) {
+  if (const char* const hidden = passphrase ? hidden_characters(passphrase->view()) : nullptr) {
+    warn(std::string("the passphrase ") + hidden + "; that counts as part of it, so keep the file as it is");
+  }
   if (!passphrase) return;
   const unsigned bits = estimate_strength_bits(as_text(passphrase->view()));
   if (bits >= kStrengthEnough) return;

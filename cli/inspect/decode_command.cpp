@@ -4,6 +4,7 @@
 #include "cli/inspect/decoded.h"
 #include "cli/node/node_commands.h"
 #include "node/io/store/state_directory.h"
+#include "pki/files/carried.h"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -23,22 +24,6 @@ struct DecodeOptions {
 };
 
 constexpr std::size_t kDecodedMax = kMemberLogBytesMax;  // the longest of all formats
-
-Fallible<ByteVector> read_to_decode(const std::string& file) {
-  if (file != "-") {
-    BOOST_OUTCOME_TRY(auto bytes, read_file(file, kDecodedMax, Privacy::open));
-    if (!bytes) return fail(file + " does not exist");
-    return std::move(*bytes);
-  }
-  ByteVector out;
-  std::array<std::byte, 64 * 1024> piece;
-  while (const std::size_t n = std::fread(piece.data(), 1, piece.size(), stdin)) {
-    out.insert(out.end(), piece.begin(), piece.begin() + static_cast<std::ptrdiff_t>(n));
-    if (out.size() > kDecodedMax) return fail("standard input is longer than anything that this command can read");
-  }
-  if (std::ferror(stdin) != 0) return fail("cannot read standard input");
-  return out;
-}
 
 // Captures and the admin API give bytes as hex.
 ByteVector without_hex(ByteVector bytes) {
@@ -77,10 +62,10 @@ Fallible<std::optional<OpenedKeys>> open_keys(const DecodeOptions& o) {
 }
 
 Fallible<int> decode(const DecodeOptions& o) {
-  BOOST_OUTCOME_TRY(auto read, read_to_decode(o.file));
+  BOOST_OUTCOME_TRY(auto read, read_carried(o.file, kDecodedMax));
   const ByteVector bytes = without_hex(std::move(read));
   BOOST_OUTCOME_TRY(const auto opened, open_keys(o));
-  const std::string name = o.file == "-" ? "standard input" : o.file;
+  const std::string name = input_name(o.file);
   if (is_secret_file(bytes)) {
     return fail(name +
                 " holds a secret key, and is not shown; `quorumor node show` and `quorumor authority show` describe "

@@ -13,6 +13,7 @@
 #include "node/io/store/generation_file.h"
 #include "pki/authority_record.h"
 #include "pki/files/sealed_file.h"
+#include "pki/pasted_request.h"
 #include "services/revocation/verdict_file.h"
 
 #include <boost/json/array.hpp>
@@ -57,9 +58,7 @@ std::optional<json::object> decoded_bundle(Bytes bytes) {
 }
 
 std::optional<json::object> decoded_token(Bytes bytes) {
-  std::string_view text = as_text(bytes);
-  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.remove_suffix(1);
-  const auto request = parse_request_token(text);
+  const auto request = find_request_token(bytes);
   if (!request) return std::nullopt;
   json::object out;
   out["format"] = "request token";

@@ -2,6 +2,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/number_option.h"
+#include "cli/common/value_options.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
 #include "node/api/json/requests.h"
@@ -261,7 +262,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c = app.add_subcommand("evict",
                          "Revoke a member and rotate the key (needs the authority and a keymaster on one machine)");
   const auto o = add(c, chosen, evict);
-  c->add_option("NAME", o->member, "The member's name, or its id")->required();
+  c->add_option("NAME", o->member, "The member's name, or its id")->transform(typed_member)->required();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,

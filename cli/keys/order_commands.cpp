@@ -7,6 +7,7 @@
 #include "node/api/json/requests.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
+#include "pki/files/carried.h"
 
 #include <algorithm>
 
@@ -35,7 +36,7 @@ OrderWords words_of(RumorKind kind) noexcept {
 // The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
 Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   std::error_code ignored;
-  if (!std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
+  if (!is_stream_place(o.file) && !std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
     return fail("there is no file " + o.file + "; give the order that `quorumor authority " + words_of(wanted).command +
                 " " + words_of(wanted).arguments + " --out FILE` wrote");
   }
@@ -184,7 +185,7 @@ Fallible<int> renew(const OrderOptions& o) {
 OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
   auto o = std::make_shared<OrderOptions>();
   add_node_directory(c, o->dir, "The running node's directory")->required();
-  add_path(c, "FILE", o->file, file)->required();
+  add_path(c, "FILE", o->file, std::string(file) + " ('-': standard input)")->required();
   run_with(c, o, chosen, run);
   return *o;  // the command's callback owns it
 }

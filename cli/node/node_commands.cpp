@@ -10,6 +10,7 @@
 #include "pki/shared_secret.h"
 #include "pki/times.h"
 
+#include "cli/common/value_options.h"
 #include "node/io/store/state_directory.h"
 
 #include <boost/json/array.hpp>
@@ -28,7 +29,7 @@ struct NodeDirOptions {
   PassphraseSource passphrase;
   std::string secret_file, label = "cluster", name, zone;  // to admit itself (shared_secret.h)
   int days = 3650;
-  bool pardon = false;
+  bool pardon = false, exact_secret = false;
   bool pem = false, hex = false;
   bool json = false;
 };
@@ -112,7 +113,8 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRY(Present before, look_into(o.dir, passphrase));
   if (o.name.empty() && !before.bundle) return misuse("--shared-secret-file needs --name NAME, unique in the cluster");
   const std::string name = o.name.empty() ? before.bundle->credential.credential.name : o.name;
-  BOOST_OUTCOME_TRY(const auto authority, authority_from_file(o.secret_file, o.label));
+  const auto known = before.bundle ? std::optional(before.bundle->cluster()) : std::nullopt;
+  BOOST_OUTCOME_TRY(const auto authority, authority_from_file(o.secret_file, o.label, {o.exact_secret, known}));
   SystemRng rng;
   const SigningKey identity = before.identity ? std::move(*before.identity) : SigningKey::generate(rng);
   const SelfAdmission wanted{o.label, name, o.zone, o.days, o.pardon, before.revocation};
@@ -155,6 +157,7 @@ Fallible<int> init_node(const NodeDirOptions& o) {
     return fail(o.dir + " holds an authority, which belongs offline; give the node a directory of its own");
   }
   if (!o.secret_file.empty()) return init_by_secret(o);
+  if (o.exact_secret) return misuse("--exact-secret goes with --shared-secret-file");
   if (o.pardon) return misuse("--pardon needs --shared-secret-file; otherwise use `quorumor authority admit --pardon`");
   if (!o.name.empty()) return misuse("--name goes with --shared-secret-file; otherwise the authority names the node");
   SystemRng rng;
@@ -311,9 +314,10 @@ Fallible<int> public_key(const NodeDirOptions& o) {
 
 }  // namespace
 
-Fallible<Bundle> read_bundle(const std::string& file) {
-  BOOST_OUTCOME_TRY(const auto bytes, read_existing_file(file, kBundleMax, Privacy::open));
-  auto bundle = decode_bundle(bytes.view());
+Fallible<Bundle> read_bundle(const std::string& place) {
+  BOOST_OUTCOME_TRY(const auto bytes, read_carried(place, kBundleMax));
+  const std::string file = input_name(place);
+  auto bundle = decode_bundle(bytes);
   if (bundle) return std::move(bundle).value();
   if (bundle.error() == CredentialError::bad_signature) {
     return fail(file +
@@ -340,10 +344,13 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
   add_passphrase(c, o->passphrase, "Seal the node's secrets");
   add_path(c, "--shared-secret-file", o->secret_file,
            "Admit the node with the shared secret in this file (mode 0600), without an authority");
-  c->add_option("--name", o->name, "With --shared-secret-file: the node's name, unique in the cluster");
+  c->add_option("--name", o->name, "With --shared-secret-file: the node's name, unique in the cluster")
+      ->transform(typed_member);
   c->add_option("--label", o->label, "With --shared-secret-file: the cluster's name, the same on all nodes (cluster)");
   c->add_option("--zone", o->zone, "With --shared-secret-file: the failure zone");
   c->add_option("--days", o->days, "With --shared-secret-file: valid for this many days (3650)");
+  c->add_flag("--exact-secret", o->exact_secret,
+              "With --shared-secret-file: count a byte order mark and outer blanks as part of the secret");
   c->add_flag("--pardon", o->pardon, "With --shared-secret-file: renew a node that was evicted");
   c->footer(
       "Examples:\n"
@@ -357,7 +364,7 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
     add_node_directory(c, o->dir, "The node's directory")->required();
   };
   begin("install", "Check the authority's bundle and install it");
-  add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out`")->required();
+  add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out` ('-': standard input)")->required();
   run_with(c, o, chosen, install);
 
   begin("show", "Show the contents of a node's directory, without secrets");

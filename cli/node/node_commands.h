@@ -11,7 +11,7 @@
 namespace quorumor {
 
 // The verified bundle that the authority issued for a node.
-Fallible<Bundle> read_bundle(const std::string& file);
+Fallible<Bundle> read_bundle(const std::string& place);
 
 // Adds both options for a passphrase; `what` is the start of their help text.
 inline void add_passphrase(CLI::App* command, PassphraseSource& into, const std::string& what) {

@@ -41,5 +41,6 @@ int main() {
   quorumor::fuzz::make_insider_seeds();
   quorumor::fuzz::make_stream_seeds();
   quorumor::fuzz::make_path_seeds();
+  quorumor::fuzz::make_argument_seeds();
   return 0;
 }

@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/local_health.h"
+#include "wire/event_names.h"
 #include "wire/fields.h"
 
 #include <algorithm>
@@ -32,6 +33,8 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   if (has_all(cluster_features(s_), kProtocol2)) {
     body.fields = encode_body_fields(kSupportedFeatures, s_.software.release, s_.reach);
     if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
+  } else {
+    body.metadata = protocol_1_metadata(s_.metadata);
   }
   const ByteVector body_record = encode_body(body);
 

@@ -1,6 +1,7 @@
 #include "node/api/admin_api.h"
 
 #include "base/names.h"
+#include "base/typed_name.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
@@ -8,6 +9,7 @@
 #include "node/api/runtime_admin.h"
 #include "node/core/services.h"
 #include "node/io/store/first_release.h"
+#include "wire/event_names.h"
 
 #include <charconv>
 #include <vector>
@@ -43,9 +45,9 @@ Fallible<Since> parse_since(const Input& in) {
 // A valid name needs no escapes in a URL.
 Fallible<std::string> parse_member(const Input& in) {
   constexpr std::string_view kName = "name=";
-  const std::string_view name = in.query.starts_with(kName) ? in.query.substr(kName.size()) : "";
+  std::string name = name_as_typed(in.query.starts_with(kName) ? in.query.substr(kName.size()) : "");
   if (!is_valid_name(name)) return misuse("the query must be ?name=NAME, NAME a member's name or id");
-  return std::string(name);
+  return name;
 }
 
 Fallible<std::string> parse_member_without_body(const Input& in) {
@@ -201,6 +203,11 @@ Reply renew(const Context& c) {
 }
 
 Reply change_tags(const Context& c, const TagChanges& changes) {
+  for (const auto& [key, value] : changes) {
+    if (!value || !is_tag_key(key) || !tag_needs_protocol_2(key) || has_all(c.core.stats().features, kProtocol2))
+      continue;
+    return fail("tag " + key + ": a key with ':' needs protocol-2; rename it, or " + kEnableProtocol2);
+  }
   return when_done(c, [&](Runtime::Completion done) { c.runtime.change_tags(changes, std::move(done)); });
 }
 

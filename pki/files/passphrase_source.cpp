@@ -1,5 +1,8 @@
 #include "pki/files/passphrase_source.h"
 
+#include "base/typed_text.h"
+#include "pki/files/carried.h"
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,27 +14,16 @@ namespace {
 
 constexpr std::size_t kPassphraseMax = 1024;
 
-Fallible<WipedBytes> read_standard_input() {
-  WipedBytes buffer{ByteVector(kPassphraseMax + 3)};  // one more than is allowed, with a line break of two
-  std::size_t used = 0;
-  while (used < buffer.view().size()) {
-    const ssize_t got = ::read(STDIN_FILENO, buffer.view().data() + used, buffer.view().size() - used);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return fail("cannot read the passphrase from standard input");
-    if (got == 0) break;
-    used += static_cast<std::size_t>(got);
-  }
-  return WipedBytes(to_vector(buffer.view().first(used)));
-}
+constexpr std::size_t kBlankLinesMax = 1024;  // bytes after the passphrase
 
 Bytes without_line_break(Bytes text) noexcept {
-  if (!text.empty() && text.back() == std::byte{'\n'}) text = text.first(text.size() - 1);
   if (!text.empty() && text.back() == std::byte{'\r'}) text = text.first(text.size() - 1);
   return text;
 }
 
 Fallible<WipedBytes> read_from_file(const std::string& path, Privacy privacy) {
-  BOOST_OUTCOME_TRY(auto bytes, read_file(path, kPassphraseMax + 2, privacy));
+  if (is_stream_place(path)) return read_input(path, kPassphraseMax + kBlankLinesMax, privacy);
+  BOOST_OUTCOME_TRY(auto bytes, read_file(path, kPassphraseMax + kBlankLinesMax, privacy));
   if (!bytes) return fail("the passphrase file " + path + " does not exist");
   return WipedBytes(std::move(*bytes));
 }
@@ -60,22 +52,23 @@ Fallible<Passphrase> read_passphrase(const PassphraseSource& source) {
   if (!source.file.empty() && !source.credential.empty()) {
     return misuse("a passphrase file and a systemd credential are both given; give only one of them");
   }
-  std::string where = source.file == "-" ? "standard input" : source.file;
+  std::string where = input_name(source.file);
   WipedBytes content{ByteVector()};
-  if (source.file == "-") {
-    BOOST_OUTCOME_TRY(content, read_standard_input());
-  } else if (!source.file.empty()) {
+  if (!source.file.empty()) {
     BOOST_OUTCOME_TRY(content, read_from_file(source.file, Privacy::secret));
   } else {
     BOOST_OUTCOME_TRY(where, credential_path(source.credential));
     BOOST_OUTCOME_TRY(content, read_from_file(where, Privacy::open));
   }
-  const Bytes line = without_line_break(content.view());
+  const std::string_view text = as_text(content.view());
+  const std::size_t end = std::min(text.find('\n'), text.size());
+  if (!trim(text.substr(end)).empty()) {
+    return fail("the passphrase in " + where +
+                (is_utf16(text) ? " is saved as UTF-16; save it as UTF-8" : " must be a single line, the first"));
+  }
+  const Bytes line = without_line_break(as_bytes(text.substr(0, end)));
   if (line.empty()) return fail("the passphrase in " + where + " is empty");
   if (line.size() > kPassphraseMax) return fail("the passphrase in " + where + " is longer than 1024 bytes");
-  if (std::find(line.begin(), line.end(), std::byte{'\n'}) != line.end()) {
-    return fail("the passphrase in " + where + " must be a single line");
-  }
   return Passphrase(WipedBytes(to_vector(line)));
 }
 

@@ -1,16 +1,20 @@
 #include "services/events/event_rules.h"
 
-#include "base/names.h"
+#include "base/typed_text.h"
+#include "wire/event_names.h"
 
 #include <algorithm>
 
 namespace quorumor {
 namespace {
 
-bool matches(std::string_view pattern, std::string_view name) noexcept {
-  if (pattern.empty() || pattern.back() != '*') return pattern == name;
-  pattern.remove_suffix(1);
-  return name.substr(0, pattern.size()) == pattern;
+// Case is ignored: otherwise one member could send `Deploy` past a rule for `deploy`.
+bool matches(std::string_view pattern, std::string_view name) {
+  if (pattern.ends_with('*')) {
+    pattern.remove_suffix(1);
+    name = name.substr(0, pattern.size());
+  }
+  return pattern.size() == name.size() && lower_case(pattern) == lower_case(name);
 }
 
 bool any_matches(const std::vector<std::string>& patterns, std::string_view name) noexcept {
@@ -41,9 +45,9 @@ Fallible<void> check_event_pattern(std::string_view pattern) {
   if (pattern == "*") return success();
   std::string_view name = pattern;
   if (!name.empty() && name.back() == '*') name.remove_suffix(1);
-  if (is_valid_name(name)) return check_application_name(name);
-  return misuse("'" + std::string(pattern) +
-                "' is neither an event name (1 to 64 characters of [a-z0-9._-]) nor the beginning of names and '*'");
+  if (is_event_name(name)) return check_application_name(name);
+  return misuse("'" + std::string(pattern) + "' is neither an event name (" + kEventNameRule +
+                ") nor the beginning of names and '*'");
 }
 
 Fallible<void> check_event_rules(const EventRules& rules) {

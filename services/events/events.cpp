@@ -1,9 +1,11 @@
 #include "services/events/events.h"
 
 #include "base/duration_text.h"
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
 #include "services/events/budgets.h"
+#include "wire/event_names.h"
 
 #include <algorithm>
 
@@ -13,7 +15,7 @@ static_assert(budgets::event_backlog({}).burst() == EventStore::kOfOrigin && kEv
 
 const char* to_string(BroadcastError error) noexcept {
   switch (error) {
-    case BroadcastError::bad_name: return "an event's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'";
+    case BroadcastError::bad_name: return "an event's name is 1 to 64 letters, digits, '.', '_', '-' and ':'";
     case BroadcastError::too_large: return "an event's payload is at most 512 bytes";
     case BroadcastError::bad_ttl: return "an event's TTL is 1 ms to 1 hour";
     case BroadcastError::no_ring: return "this node has no epoch key yet; let it join a cluster first";
@@ -37,12 +39,13 @@ Rate Events::own_rate() const { return budgets::own_events({1s, s_.live}); }
 std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                             EventPolicy policy) const {
   static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
-  if (!is_valid_name(name)) return BroadcastError::bad_name;
+  if (!is_event_name(name)) return BroadcastError::bad_name;
   if (payload > limits::kEventPayload) return BroadcastError::too_large;
   if (ttl < kEventTtlMin || ttl > kEventTtlMax) return BroadcastError::bad_ttl;
   if (s_.ring.newest_with_key() == nullptr) return BroadcastError::no_ring;
   if (!s_.joined) return BroadcastError::not_joined;
   if (s_.leaving || s_.silent) return BroadcastError::ending;
+  if (event_needs_protocol_2(name) && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_name;
   if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
   if (store.is_share_full(policy)) return BroadcastError::store_full;
   if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
@@ -162,6 +165,8 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
   const EventHeader& event = decoded.value();
   if (rumor.payload.size() != event.payload_size) return IntakeResult::refused;
 
+  // Members of protocol 1 would refuse it, and blame this node for forwarding it. A sync brings it after the switch.
+  if (event_needs_protocol_2(event.name) && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   // The forwarder may not know of the eviction yet.
   if (s_.verdicts.is_evicted(event.origin, event.serial)) return IntakeResult::known;
   Member* const origin = s_.table.find(event.origin);

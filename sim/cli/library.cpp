@@ -1,6 +1,8 @@
 #include "sim/cli/library.h"
 
+#include "agent/toml/toml_document.h"
 #include "base/suggest.h"
+#include "base/typed_text.h"
 #include "pki/files/file.h"
 #include "sim/run/runner.h"
 
@@ -15,8 +17,12 @@ Fallible<Loaded> load_scenario(const std::string& what) {
     auto bytes = read_file(what, kScenarioFileMax, Privacy::open);
     if (!bytes) return bytes.error();
     if (bytes.value()) {
-      const ByteVector& content = *bytes.value();
-      return Loaded{what, std::string(reinterpret_cast<const char*>(content.data()), content.size())};
+      const std::string_view content = as_text(*bytes.value());
+      if (const auto entries = parse_toml(content); entries && entries.value().empty()) {
+        return misuse(what +
+                      " is empty, or has only comments; `quorumor-sim show crash` prints a scenario to start from");
+      }
+      return Loaded{what, saved_text(content).value_or(std::string(content))};
     }
   }
   std::vector<std::string> names;

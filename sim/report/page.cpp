@@ -9,10 +9,11 @@
 namespace quorumor::sim {
 namespace {
 
-// Inside <script>, "</" would end it, whatever JSON says of it.
-std::string inside_script(std::string json) {
-  for (std::size_t at = 0; (at = json.find("</", at)) != std::string::npos; at += 3) json.insert(at + 1, "\\");
-  return json;
+// Inside <script>, "</" ends the element and "<!--" can hide its end, whatever JSON says of them.
+std::string inside_script(const std::string& json) {
+  std::string out;
+  for (const char c : json) out += c == '<' ? std::string_view("\\u003c") : std::string_view(&c, 1);
+  return out;
 }
 
 void replace(std::string& text, std::string_view mark, const std::string& by) {

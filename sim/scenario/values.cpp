@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "base/suggest.h"
+#include "base/typed_text.h"
 
 #include <charconv>
 #include <cmath>
@@ -83,7 +84,8 @@ bool parse_counted(const std::string& text, Picks& out) {
 }
 
 bool parse_rate(const std::string& text, double& percent) {
-  return text.size() >= 2 && text.back() == '%' && parse_decimal(text.substr(0, text.size() - 1), percent);
+  const std::string_view rate = trim(text);
+  return rate.ends_with('%') && parse_decimal(std::string(trim(rate.substr(0, rate.size() - 1))), percent);
 }
 
 }  // namespace
@@ -120,14 +122,8 @@ Complaint read_text(const TomlValue& value, std::size_t longest, std::string& ou
 Complaint read_duration(const TomlValue& value, Duration least, Duration most, Duration& out) {
   const std::string allowed = duration_text(least) + " to " + duration_text(most);
   if (value.kind != Kind::text) return "must be a duration in quotes, like \"500ms\", from " + allowed;
-  std::optional<Duration> read = parse_duration(value.text);
-  std::uint64_t micros = 0;
-  const std::string_view text = value.text;
-  if (!read && text.size() > 2 && text.size() < 12 && text.substr(text.size() - 2) == "us" &&
-      parse_whole(text.substr(0, text.size() - 2), micros)) {
-    read = std::chrono::microseconds(micros);
-  }
-  if (!read) return "must be a whole number and a unit (us, ms, s, m, h), like \"500ms\", not \"" + value.text + "\"";
+  const std::optional<Duration> read = parse_duration(value.text, 1us);
+  if (!read) return "\"" + value.text + "\" " + duration_problem(value.text, 1us);
   if (*read < least || *read > most) return "must be from " + allowed + ", not " + value.text;
   out = *read;
   return {};
@@ -148,7 +144,7 @@ Complaint read_word(const TomlValue& value, std::span<const std::string_view> wo
   std::string all;
   std::vector<std::string> list;
   for (std::size_t i = 0; i < words.size(); ++i) {
-    if (value.kind == Kind::text && value.text == words[i]) {
+    if (value.kind == Kind::text && word_from(value.text) == lower_case(words[i])) {
       out = i;
       return {};
     }

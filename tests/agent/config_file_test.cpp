@@ -289,7 +289,7 @@ TEST_CASE("tags: any keys, values of text, not too long together") {
   CHECK(resolved("[tags]").settings.tags.empty());
   static constexpr Bad kCases[] = {
       {"[tags]\nweight = 3", "f:2:10: tags.weight: takes text; put the value in quotes"},
-      {"[tags]\n'a b' = 'x'", "f:2:9: 'a b' cannot be a tag's key; use 1 to 64 letters, digits, '_', '-' and '.'"},
+      {"[tags]\n'a b' = 'x'", "f:2:9: 'a b' cannot be a tag's key; use 1 to 64 letters, digits, '_', '-', '.' and ':'"},
       {"[tags]\na = 'x\ty'", "f:2:5: tag a: the value must be one line of text without tabs"},
   };
   check_all(kCases);

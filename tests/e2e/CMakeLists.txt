@@ -15,6 +15,7 @@ endif()
 # The others need the program as users run it: optimised and without sanitizers.
 if(NOT QUORUMOR_SANITIZE)
   quorumor_e2e(keys_offline $<TARGET_FILE:quorumor>)
+  quorumor_e2e(typed_input $<TARGET_FILE:quorumor> $<TARGET_FILE:quorumor-sim>)
   quorumor_e2e(mistakes $<TARGET_FILE:quorumor>)
   quorumor_e2e(keys $<TARGET_FILE:quorumor>)
   quorumor_e2e(rotation $<TARGET_FILE:quorumor> 6 --rotations 4 --kills 2)

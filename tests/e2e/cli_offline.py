@@ -366,7 +366,7 @@ class Admit(Offline):
         self.refused(2, "--out goes with", "--name", "n1", "--dir", "n1", "--out", "b")
         self.refused(2, "exclude each other", "--name", "n1", "--dir", "n1", "--days", 1, "--not-after", 5)
         self.refused(2, "exclude each other", "--name", "n1", "--dir", "n1", "--role", "a", "--no-roles")
-        self.refused(2, "'N1'", "--name", "N1", "--dir", "n1")
+        self.refused(2, "'n 1'", "--name", "n 1", "--dir", "n1")
         self.refused(2, "'a b'", "--name", "n1", "--dir", "n1", "--zone", "a b")
         self.refused(2, "'tomorrow'", "--name", "n1", "--dir", "n1", "--not-after", "tomorrow")
         self.refused(2, "--days", "--name", "n1", "--dir", "n1", "--days", 0)

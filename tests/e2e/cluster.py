@@ -283,7 +283,7 @@ class BadInput(WithPlace):
         p = self.place
         event = [PROGRAM, "event", "--dir", p.path("n1")]
         self.fails([*event, "deploy", "x" * 600], 2, "600", "512")
-        self.fails([*event, "Deploy"], 2, "Deploy")
+        self.fails([*event, "De ploy"], 2, "De ploy")
         self.fails([*event, "deploy", "--ttl", "4000"], 2, "--ttl", "3600")
         self.fails([*event, "deploy", "--tl", "3"], 2, "--tl", "--ttl")
         self.fails([*event, "deploy"], 1, p.path("n1"), "no agent runs")
@@ -295,7 +295,7 @@ class BadInput(WithPlace):
         p = self.place
         self.fails([PROGRAM, "why", "n1"], 2, "--dir")
         self.fails([PROGRAM, "why", "--dir", p.path("n1")], 2, "NAME")
-        self.fails([PROGRAM, "why", "N 1", "--dir", p.path("n1")], 2, "N 1")
+        self.fails([PROGRAM, "why", "N 1", "--dir", p.path("n1")], 2, "n 1")
         self.fails([PROGRAM, "why", "n1", "--dir", p.path("n1")], 1, p.path("n1"), "no agent runs")
         p.start("n1", bootstrap=True)
         wait(lambda: p.ask("n1", "status"), 10)

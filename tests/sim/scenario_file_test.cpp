@@ -171,7 +171,7 @@ TEST_CASE("each mistake is one line that names the place and what is allowed") {
       {"[network]\nloss = 0.2", "s.toml:2:8: network.loss must be a percentage in quotes, from \"0%\" to \"100%\""},
       {"[cluster]\nbeta = \"34%\"", "s.toml:2:8: cluster.beta must be from \"0%\" to \"33%\", not 34%"},
       {"duration = \"1,5s\"",
-       "s.toml:1:12: duration must be a whole number and a unit (us, ms, s, m, h), like \"500ms\", not \"1,5s\""},
+       "s.toml:1:12: duration \"1,5s\" has a comma; write a decimal point, as in 1.5s, and no thousands separator"},
       {"[cluster]\nprotocol = \"swin\"",
        "s.toml:2:12: cluster.protocol is not an allowed word; did you mean \"swim\"?"},
       {"[expect]\nfalse_death = \"= 0\"",

@@ -1,11 +1,14 @@
 #include "node/api/json/requests.h"
 
 #include "base/base64.h"
+#include "base/typed_name.h"
+#include "base/typed_text.h"
 #include "base/utf8.h"
 #include "crypto/identity/authorities.h"
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/objects.h"
+#include "wire/event_names.h"
 
 #include <boost/json/parse.hpp>
 
@@ -58,7 +61,7 @@ Fallible<Body> parse_body(std::string_view body, const std::string& unknown_key,
 template <class Body, class Out>
 Fallible<void> read_message(const Body& body, Out& out) {
   out.name = body.name.value_or("");
-  if (out.name.empty()) return misuse("\"name\" is missing: the event's name, 1 to 64 characters of [a-z0-9._-]");
+  if (out.name.empty()) return misuse(std::string("\"name\" is missing: the event's name, ") + kEventNameRule);
   const std::string payload = body.payload.value_or(""), encoding = body.payload_encoding.value_or("text");
   if (encoding != "text" && encoding != "base64") return misuse("\"payload_encoding\" must be \"text\" or \"base64\"");
   auto bytes = encoding == "text" ? to_vector(as_bytes(payload)) : decode_base64(payload);
@@ -125,6 +128,7 @@ Fallible<Question> parse_question(std::string_view body) {
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::QueryBody>(body, unknown));
   Question out;
   out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
+  for (std::string& name : out.of.names) name = name_as_typed(name);
   if (given.timeout_ms) out.timeout = std::chrono::milliseconds(*given.timeout_ms);
   if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
   BOOST_OUTCOME_TRYV(read_message(given, out));
@@ -211,7 +215,7 @@ Fallible<RotateOptions> parse_rotate(std::string_view body) {
 Fallible<Epoch> parse_retire(std::string_view body) {
   const char* const form = R"(the body must be {"through": "N"}, N the greatest epoch to retire)";
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::RetireBody>(body, form, form));
-  const std::uint64_t epoch = parse_unsigned<std::uint64_t>(given.through.value_or("")).value_or(0);
+  const std::uint64_t epoch = parse_whole_number(given.through.value_or("")).value_or(0);
   if (epoch == 0) return misuse(form);
   return Epoch{epoch};
 }

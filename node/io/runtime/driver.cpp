@@ -1,11 +1,17 @@
 #include "node/io/runtime/driver.h"
 
+#include "wire/event_names.h"
+
 #include <string>
 
 namespace quorumor {
 namespace {
 
-Failure to_failure(BroadcastError error, std::size_t payload) {
+Failure to_failure(BroadcastError error, std::string_view name, std::size_t payload) {
+  if (error == BroadcastError::bad_name && is_event_name(name)) {
+    return fail("'" + std::string(name) + "': a name with capitals or ':' needs protocol-2; rename it, or " +
+                kEnableProtocol2);
+  }
   std::string text = to_string(error);
   if (error == BroadcastError::too_large) text += "; this one has " + std::to_string(payload);
   const bool usage =
@@ -32,7 +38,7 @@ Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chro
   } else if (!error) {
     error = attempt([&](NodeCore& core, Instant now) { return core.broadcast(now, name, payload, ttl, policy); });
   }
-  if (error) return to_failure(*error, payload.size());
+  if (error) return to_failure(*error, name, payload.size());
   return success();
 }
 
@@ -49,7 +55,7 @@ Fallible<void> Driver::ask(Question question, QuerySink sink) {
   const auto error = attempt([&](NodeCore& core, Instant now) { return core.ask(now, question); });
   if (!error) return success();
   queries_.erase(question.ticket);
-  if (*error != BroadcastError::too_large) return to_failure(*error, question.payload.size());
+  if (*error != BroadcastError::too_large) return to_failure(*error, question.name, question.payload.size());
   return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
                 " bytes together at most");
 }

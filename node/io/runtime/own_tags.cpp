@@ -18,7 +18,8 @@ Fallible<void> check_size(const Tags& tags) {
 
 Fallible<void> check_tag(std::string_view key, std::string_view value) {
   if (!is_tag_key(key)) {
-    return misuse("'" + std::string(key) + "' cannot be a tag's key; use 1 to 64 letters, digits, '_', '-' and '.'");
+    return misuse("'" + std::string(key) +
+                  "' cannot be a tag's key; use 1 to 64 letters, digits, '_', '-', '.' and ':'");
   }
   if (!is_tag_value(value))
     return misuse("tag " + std::string(key) + ": the value must be one line of text without tabs");

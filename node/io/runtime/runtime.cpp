@@ -7,6 +7,7 @@
 #include "node/io/udp/binding.h"
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
+#include "wire/event_names.h"
 
 #include <boost/asio/post.hpp>
 
@@ -122,6 +123,10 @@ Fallible<void> Runtime::begin(const RuntimeOptions& options, Boot& booted) {
   for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
   if (const std::string problem = tags_.problem(); !problem.empty()) tell_error(problem);
+  for (const auto& tag : tags_.in_force()) {
+    if (!tag_needs_protocol_2(tag.first) || has_all(core_->stats().features, kProtocol2)) continue;
+    note("tag " + tag.first + " is announced only in a cluster with protocol-2, because its key has a ':'");
+  }
   features_told_ = core_->verdicts().features();
   started_ = true;
   return success();

@@ -37,7 +37,7 @@ TEST_CASE("a pattern that matches no name is a mistake") {
     CAPTURE(good);
     CHECK(check_event_pattern(good).has_value());
   }
-  for (const char* bad : {"", "Deploy", "a*b", "**", "ops.**", "quorumor.cloned", "quorumor.*", "a b"}) {
+  for (const char* bad : {"", "ops/x", "a*b", "**", "ops.**", "quorumor.cloned", "quorumor.*", "a b"}) {
     CAPTURE(bad);
     const auto checked = check_event_pattern(bad);
     REQUIRE(!checked.has_value());

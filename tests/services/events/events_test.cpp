@@ -185,7 +185,7 @@ TEST_CASE("what cannot be sent is an error that says why, and nothing happens") 
   sim::World world(25);
   form_cluster(world, 2);
   const auto before = world.events().size();
-  CHECK(world.broadcast(0, "Big", "x") == BroadcastError::bad_name);
+  CHECK(world.broadcast(0, "a b", "x") == BroadcastError::bad_name);
   CHECK(world.broadcast(0, "", "x") == BroadcastError::bad_name);
   CHECK(world.broadcast(0, "big", std::string(600, 'x')) == BroadcastError::too_large);
   CHECK(world.broadcast(0, "big", std::string(513, 'x')) == BroadcastError::too_large);

@@ -22,7 +22,7 @@ quorumor_test(services_example LINKS example_services quorumor_test_labs)
 # The `quorumor` program with these services and no other change.
 add_executable(quorumor_with_examples ${PROJECT_SOURCE_DIR}/cli/main.cpp)
 quorumor_unoptimised(quorumor_with_examples)
-target_link_libraries(quorumor_with_examples PRIVATE example_services quorumor_cli quorumor_build_info)
+target_link_libraries(quorumor_with_examples PRIVATE example_services quorumor_command_line quorumor_build_info)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME services_example_command COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/command_test.py
                                                $<TARGET_FILE:quorumor_with_examples>)

@@ -165,7 +165,7 @@ const BadRecord kBadRecords[] = {
     {RumorKind::event, "policy 0", set(kPolicyAt, 0)},
     {RumorKind::event, "policy 4", set(kPolicyAt, 4)},
     {RumorKind::event, "no name", no_name},
-    {RumorKind::event, "upper case", set(kNameAt + 1, 'D')},
+    {RumorKind::event, "a space", set(kNameAt + 1, ' ')},
     {RumorKind::event, "payload of 513", [](ByteVector& b) { store_le<std::uint16_t>(&b[kPayloadSizeAt], 513); }},
     {RumorKind::proof, "kind 0", set(0, 0)},
     {RumorKind::proof, "kind body", set(0, 3)},

@@ -1,0 +1,135 @@
+#include "cli/command_line.h"
+
+#include "cli/common/cli11.h"
+#include "cli/common/commands.h"
+#include "cli/common/mistakes.h"
+#include "cli/common/value_options.h"
+#include "cli/manual/manual_commands.h"
+#include "quorumor/version.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+namespace {
+
+constexpr const char* kExamples =
+    "A cluster in four steps:\n"
+    "  quorumor authority init --label demo --out authority\n"
+    "  quorumor node init --dir n1\n"
+    "  quorumor authority admit --authority authority --name n1 --role keymaster --dir n1\n"
+    "  quorumor agent --dir n1 --bind 127.0.0.1:7947 --bootstrap\n"
+    "Exit codes: 0 done, 1 failed, 2 wrong command or option.";
+
+void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
+  app.name("quorumor");
+  app.set_version_flag("--version", std::string("quorumor ") + kVersionText);
+  app.set_help_all_flag("--help-all", "Help for every subcommand");
+  app.require_subcommand(0, 1);
+  add_agent_command(app, chosen, std::string(kVersionText) + "+" + program.commit);
+  add_config_command(app, chosen);
+  add_member_commands(app, chosen);
+  add_client_commands(app, chosen);
+  add_query_command(app, chosen);
+  add_join_command(app, chosen);
+  add_sync_command(app, chosen);
+  add_watch_commands(app, chosen);
+  add_service_commands(app, chosen);
+  add_key_commands(app, chosen);
+  add_authority_commands(app, chosen);
+  add_node_commands(app, chosen);
+  add_order_commands(app, chosen);
+  add_audit_command(app, chosen);
+  add_verify_command(app, chosen);
+  add_decode_command(app, chosen);
+  add_doctor_command(app, chosen);
+  add_debug_command(app, chosen);
+  add_dev_command(app, chosen);
+}
+
+// `version` and `help [COMMAND...]`, as words beside the flags.
+void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
+  auto as_json = std::make_shared<bool>(false);
+  auto* version = app.add_subcommand("version", "Print the version, commit, protocol range and library versions");
+  version->add_flag("--json", *as_json, "Print JSON");
+  version->callback(
+      [&chosen, as_json, print = program.print_version] { chosen = [as_json, print] { return print(*as_json); }; });
+  auto words = std::make_shared<std::vector<std::string>>();
+  auto* help = app.add_subcommand("help", "Show the help for a command");
+  help->add_option("COMMAND", *words, "Such as: keys rotate");
+  help->callback([&app, &chosen, words] {
+    const CLI::App* about = &app;
+    std::string path = app.get_name();
+    for (const std::string& word : *words) {
+      const auto subs = about->get_subcommands(nullptr);
+      const auto found = std::find_if(subs.begin(), subs.end(), [&](auto* sub) { return sub->get_name() == word; });
+      if (found == subs.end()) {
+        chosen = [word] { return report(misuse("no command '" + word + "'; `quorumor help` lists all")); };
+        return;
+      }
+      about = *found;
+      path += " " + word;
+    }
+    // Not App::help, which would explain `help` itself: the command that was chosen.
+    chosen = [text = about->get_formatter()->make_help(about, path, CLI::AppFormatMode::Normal)] {
+      return std::printf("%s", text.c_str()) > 0 ? 0 : 1;
+    };
+  });
+}
+
+// Groups the commands in --help by task. CLI11 prints a group where its first command was added.
+void group_commands(CLI::App& app) {
+  const std::pair<const char*, std::vector<const char*>> groups[] = {
+      {"Run a node", {"agent", "config", "join", "wait", "leave", "dev"}},
+      {"Work with members", {"members", "tags", "forget"}},
+      {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
+      {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
+      {"Send events and queries", {"event", "query"}},
+      {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave", "enable"}},
+      {"Get help", {"version", "help", "completion", "man-pages"}}};
+  for (const auto& [task, commands] : groups) {
+    for (const char* const command : commands) app.get_subcommand(command)->group(task);
+  }
+}
+
+Chosen refusal(const Failure& failure) {
+  return [failure] { return report(failure); };
+}
+
+Chosen printing(const std::string& text, std::FILE* stream, int code) {
+  return [text, stream, code] {
+    std::fputs(text.c_str(), stream);
+    return code;
+  };
+}
+
+}  // namespace
+
+Chosen parse_command_line(int argc, const char* const* argv, const Program& program) {
+  Chosen chosen;
+  CLI::App app{"quorumor: secure, Byzantine-hardened gossip membership"};
+  add_commands(app, chosen, program);
+  add_words(app, chosen, program);
+  add_manual_commands(app, chosen);
+  group_commands(app);
+  read_values_as_typed(app);
+  app.footer(kExamples);  // last, so that the commands do not inherit it
+  if (const auto mistake = find_mistake(app, argc, argv)) return refusal(*mistake);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::Success& success) {
+    std::ostringstream out;
+    const int code = app.exit(success, out, out);
+    return printing(out.str(), stdout, code);
+  } catch (const CLI::ParseError& error) {
+    return refusal(usage_failure(app, error));
+  }
+  return chosen ? chosen : printing(app.help(), stderr, 2);  // of the deepest command that was named
+}
+
+}  // namespace quorumor

@@ -1,0 +1,19 @@
+// Editors add bytes that their users do not see. In a secret they count, because earlier releases derived keys from
+// them, so commands name them instead of dropping them.
+#pragma once
+
+#include "base/bytes.h"
+#include "base/typed_text.h"
+
+namespace quorumor {
+
+// The cause, to follow the secret's name in a message; nullptr if there is none.
+inline const char* hidden_characters(Bytes line) noexcept {
+  const std::string_view text = as_text(line);
+  if (is_utf16(text)) return "is saved as UTF-16";
+  if (text.starts_with(kByteOrderMark)) return "begins with a byte order mark (BOM)";
+  if (trim_front(text).size() != text.size()) return "begins with white space";
+  return trim(text).size() != text.size() ? "ends with white space" : nullptr;
+}
+
+}  // namespace quorumor
