@@ -2,14 +2,17 @@
 
 #include "agent/handlers/handlers.h"
 #include "agent/harden.h"
+#include "agent/init_duties.h"
 #include "agent/log.h"
 #include "agent/reload.h"
 #include "agent/runtime_settings.h"
 #include "agent/service_notify.h"
 #include "agent/system_database.h"
+#include "agent/variables.h"
 #include "base/duration_text.h"
 #include "node/api/admin_socket.h"
 #include "node/api/expiry_watch.h"
+#include "node/api/http_port.h"
 #include "node/api/runtime_admin.h"
 #include "node/io/clock.h"
 #include "quorumor/version.h"
@@ -37,9 +40,10 @@ constexpr std::size_t kDescriptorsBeside = 64 + 3 * Handler::kMost;
 constexpr Duration kLeaveSlack = 2s;       // beyond the core's own deadline: then the process ends anyway
 constexpr Duration kHandlerPatience = 5s;  // for the programs of the last events
 constexpr std::chrono::milliseconds kHandlerLook{20};
-constexpr Duration kStatusEvery = 10s;  // for the service manager
-constexpr Duration kStarted = 5s;       // by then it has joined, or waits for a seed
-constexpr Duration kTrimEvery = 2s;     // if many streams have come meanwhile: each joining member brings several
+constexpr Duration kStatusEvery = 10s;    // for the service manager
+constexpr Duration kStatusRetry = 100ms;  // while its queue is full
+constexpr Duration kStarted = 5s;         // by then it has joined, or waits for a seed
+constexpr Duration kTrimEvery = 2s;       // if many streams have come meanwhile: each joining member brings several
 constexpr std::uint64_t kManyStreams = 32;
 constexpr auto kExpiryCheck = std::chrono::hours{1};
 
@@ -55,6 +59,7 @@ class Agent {
         directory_(settings_.dir),
         log_(stderr, parse_log_format(settings_.log), log_level_of(settings_)),
         signals_(loop_),
+        orphans_(loop_),
         limit_timer_(loop_),
         leave_timer_(loop_),
         expiry_timer_(loop_),
@@ -66,6 +71,7 @@ class Agent {
 
  private:
   void on_event(const Event& event, WallTime at);
+  Fallible<void> open_http();
   void on_renewed();
   void on_signal(int signal);
   void reload();
@@ -92,6 +98,7 @@ class Agent {
                   numbers_from(Clock::wall_now())};  // for `quorumor monitor`: what the log leaves out too
   asio::io_context loop_{1};
   asio::signal_set signals_;
+  OrphanReaper orphans_;
   asio::steady_timer limit_timer_;  // tells how many lines the log left out
   asio::steady_timer leave_timer_;
   asio::steady_timer expiry_timer_;
@@ -105,6 +112,7 @@ class Agent {
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<Handlers> handlers_;
   std::unique_ptr<RuntimeAdmin> admin_;
+  std::unique_ptr<HttpPort> http_;
   bool leaving_ = false;
   bool has_patience_ = true;  // with handlers, at the end; until a second signal
   bool is_finishing_ = false;
@@ -133,18 +141,29 @@ void Agent::arm_limit_timer() {
   });
 }
 
+// No request is read before the loop runs, so the admin API exists by then.
+Fallible<void> Agent::open_http() {
+  if (settings_.http.empty()) return success();
+  const auto answer = [this](const AdminRequest& request) { return admin_->answer(request); };
+  BOOST_OUTCOME_TRY(http_, HttpPort::open(loop_, settings_.http, answer));
+  return success();
+}
+
 Fallible<void> Agent::start() {
   ignore_stray_signals();
   Error error;
   signals_.add(SIGHUP, error);  // before all else: one that comes during the start is carried out after it
-  const std::size_t descriptors = settings_.config.streams_max + kDescriptorsBeside;
-  BOOST_OUTCOME_TRY(harden_process(descriptors));
+  const std::size_t for_http = settings_.http.empty() ? 0 : kHttpConnectionsMax + 2;
+  BOOST_OUTCOME_TRY(harden_process(settings_.config.streams_max + kDescriptorsBeside + for_http));
+  BOOST_OUTCOME_TRYV(orphans_.start());
+  for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   RuntimeOptions options = runtime_options(settings_, options_.bootstrap);
   options.release = options_.release;
   if (!settings_.asn_database.empty()) {
     BOOST_OUTCOME_TRY(options.system_of, open_system_database(settings_.asn_database));
   }
   BOOST_OUTCOME_TRYV(admin_socket_path(options.directory));  // before a cluster is started
+  BOOST_OUTCOME_TRYV(open_http());
   const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
   const auto on_error = [this](const std::string& line) {
@@ -158,7 +177,7 @@ Fallible<void> Agent::start() {
   handlers_ = std::make_unique<Handlers>(loop_, *runtime_, directory_, settings_.handlers,
                                          [this](const HandlerReport& report) { on_handler(report); });
   RuntimeAdmin::Program program{[this] { begin_leave("asked to leave by the admin API"); }, [this] { on_renewed(); },
-                                [this] { return handlers_->counters(); }, &recent_};
+                                [this] { return handlers_->counters(); }, &recent_, [this] { return leaving_; }};
   BOOST_OUTCOME_TRY(admin_, RuntimeAdmin::start(loop_, *runtime_, directory_, settings_.join, std::move(program)));
 
   for (const int signal : {SIGINT, SIGTERM, SIGQUIT}) {
@@ -172,6 +191,7 @@ Fallible<void> Agent::start() {
   note(LogLevel::info, "start",
        "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
            runtime_->label() + " listens on " + where);
+  if (http_) note(LogLevel::info, "start", "serves /metrics, /healthz and /readyz at http://" + http_->address());
   if (options_.bootstrap && has_all(runtime_->core().stats().features, kProtocol2)) {
     note(LogLevel::info, "note",
          "this cluster has the feature protocol-2 on, so nodes of release f2065456 cannot join");
@@ -189,6 +209,7 @@ Fallible<void> Agent::start() {
 
 int Agent::run() {
   loop_.run();
+  http_.reset();
   admin_.reset();
   close_runtime();
   handlers_->flush();
@@ -211,7 +232,8 @@ void Agent::tell_service() {
                   runtime_->label() + "; " + std::to_string(count(MemberState::alive)) + " alive, " +
                   std::to_string(doubted) + " in doubt, " + std::to_string(count(MemberState::dead)) + " dead");
   service_.alive();
-  service_timer_.expires_after(std::min(service_.watchdog().value_or(kStatusEvery), kStatusEvery));
+  const Duration most = service_.is_behind() ? kStatusRetry : kStatusEvery;
+  service_timer_.expires_after(std::min(service_.watchdog().value_or(most), most));
   service_timer_.async_wait([this](Error error) {
     if (!error) tell_service();
   });
@@ -282,6 +304,7 @@ void Agent::begin_leave(const char* why) {
   leaving_ = true;
   note(LogLevel::info, "leaving", why);
   service_.stopping();
+  if (service_.is_behind()) tell_service();
   leave_timer_.expires_after(settings_.config.leave_linger + kLeaveSlack);
   leave_timer_.async_wait([this](Error error) {
     if (error) return;
@@ -305,6 +328,7 @@ void Agent::end(int code) {
 
 // In this order: whoever follows the events and sees their end may start the next agent at once.
 void Agent::finish() {
+  http_.reset();
   admin_->stop_accepting();
   close_runtime();
   admin_->finish([this] { loop_.stop(); });

@@ -1,6 +1,7 @@
 #include "agent/config_file.h"
 
 #include "agent/handler_settings.h"
+#include "agent/variables.h"
 #include "base/suggest.h"
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
@@ -50,12 +51,13 @@ std::string shortened(std::string text) {
 // What the message calls the setting, with its place.
 std::string what_of(const GivenSetting& given) {
   const TomlEntry& e = given.entry;
+  if (!given.variable.empty()) return given.variable;
   if (given.file.empty()) return flag_name(e.key);
   return place(given.file, e.line, e.value_column) + ": " + full_name(e.table, e.key);
 }
 
 std::string origin_of(const GivenSetting& given) {
-  return given.file.empty() ? flag_name(given.entry.key) : given.file + ":" + std::to_string(given.entry.line);
+  return given.file.empty() ? what_of(given) : given.file + ":" + std::to_string(given.entry.line);
 }
 
 bool is_known_table(std::string_view table) {
@@ -96,7 +98,7 @@ std::string unknown(const TomlEntry& e) {
 // [tags] has whatever keys the operator likes.
 void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   const TomlEntry& e = given.entry;
-  const std::string where = place(given.file, e.line, e.value_column) + ": ";
+  const std::string where = (given.file.empty() ? what_of(given) : place(given.file, e.line, e.value_column)) + ": ";
   if (e.value.kind != Kind::text) {
     problems.push_back(where + "tags." + e.key + ": takes text; put the value in quotes");
   } else if (const auto checked = check_tag(e.key, e.value.text); !checked) {
@@ -163,15 +165,15 @@ void check_together(const std::string& file, const EffectiveSettings& effective,
   const auto is_unset = [&unset](const std::string& key) {
     return std::find(unset.begin(), unset.end(), key) != unset.end();
   };
-  const auto from_file = [&file](const std::string& origin) {
-    return !file.empty() && origin.compare(0, file.size() + 1, file + ":") == 0;
+  const auto is_given = [&file](const std::string& origin) {
+    return origin.starts_with(kVariablePrefix) || (!file.empty() && origin.starts_with(file + ":"));
   };
   for (const ConfigError& error : ValidatedConfig::find_problems(effective.settings.config)) {
     if (is_unset(error.key) || is_unset(error.beside)) continue;
     const std::string& own = effective.origins.find(error.key)->second;
     const auto found = effective.origins.find(error.beside);
     const std::string beside = found == effective.origins.end() ? own : found->second;
-    const bool is_own = from_file(own) || !from_file(beside);
+    const bool is_own = is_given(own) || !is_given(beside);
     std::string line = (is_own ? own : beside) + ": " + error.key + ": " + error.message;
     if (own != beside) {
       line += is_own ? "; " + error.beside + " comes from " + beside : "; " + error.key + " comes from " + own;

@@ -16,10 +16,11 @@ inline constexpr std::size_t kProblemsMax = 20;           // lines; one more lin
 
 using Problems = std::vector<std::string>;  // never empty, one line each
 
-// A setting given by a file or a flag.
+// A setting given by a file, a flag or an environment variable.
 struct GivenSetting {
-  std::string file;  // empty: a flag
+  std::string file;  // empty: a flag or a variable
   TomlEntry entry;
+  std::string variable{};  // its name (variables.h)
 };
 
 struct EffectiveSettings {
@@ -35,6 +36,7 @@ Result<std::vector<GivenSetting>, Problems> read_config_file(const std::filesyst
 Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, const std::string& name);
 // The setting given by the flag for `key`: `--log-level` for log_level, without the table's name.
 GivenSetting given_by_flag(std::string_view table, std::string_view key, TomlValue value);
+// `flags` holds the variables, then the flags: a later entry overrides an earlier one.
 // Both may be empty. On error: all problems, in the order of the file.
 Result<EffectiveSettings, Problems> resolve_settings(const std::vector<GivenSetting>& file,
                                                      const std::vector<GivenSetting>& flags);

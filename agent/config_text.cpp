@@ -15,8 +15,9 @@ constexpr std::size_t kOriginColumn = 34;
 constexpr const char* kOpening =
     "An example configuration file for `quorumor agent --config FILE`. Every key is here with its default, so your own "
     "file needs only the keys that differ. `quorumor config check FILE` reports the mistakes in a file, and `quorumor "
-    "config show --config FILE` prints the settings in effect. Flags win over the file, and the file wins over the "
-    "preset. Changes take effect when the agent restarts; log_level, tags, handlers and additional addresses of join "
+    "config show --config FILE` prints the settings in effect. Flags win over variables such as QUORUMOR_JOIN, "
+    "those over the file, and the file over the preset. Changes take effect when the agent restarts; log_level, tags, "
+    "handlers and additional addresses of join "
     "also on SIGHUP.";
 constexpr const char* kCore =
     "Failure detection and gossip. Nodes of one cluster should agree on these settings; a preset sets them all. A "

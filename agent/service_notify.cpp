@@ -4,6 +4,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <charconv>
 #include <cstddef>
 #include <cstdlib>
@@ -50,9 +51,17 @@ void ServiceNotify::status(const std::string& line) {
   send("STATUS=" + line);
 }
 
-void ServiceNotify::send(const std::string& text) const {
-  // A manager that takes nothing now is no reason to wait: the next one says the same.
-  if (is_wanted()) static_cast<void>(::send(socket_.get(), text.data(), text.size(), MSG_NOSIGNAL));
+void ServiceNotify::send(const std::string& text) {
+  if (!is_wanted()) return;
+  const std::string variable = text.substr(0, text.find('=') + 1);
+  std::erase_if(waiting_, [&variable](const std::string& older) { return older.starts_with(variable); });
+  waiting_.push_back(text);
+  while (!waiting_.empty()) {
+    const std::string& next = waiting_.front();
+    const bool has_failed = ::send(socket_.get(), next.data(), next.size(), MSG_NOSIGNAL) < 0;
+    if (has_failed && (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM || errno == EINTR)) return;
+    waiting_.erase(waiting_.begin());  // sent, or the manager is gone
+  }
 }
 
 }  // namespace quorumor

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quorumor {
 
@@ -21,18 +22,21 @@ class ServiceNotify {
   // watch.
   std::optional<Duration> watchdog() const noexcept { return watchdog_; }
 
-  void ready() const { send("READY=1"); }
-  void alive() const { send("WATCHDOG=1"); }
-  void stopping() const { send("STOPPING=1"); }
+  void ready() { send("READY=1"); }
+  void alive() { send("WATCHDOG=1"); }
+  void stopping() { send("STOPPING=1"); }
+  // True if the manager's queue was full. The messages wait, in order, and go out with the next one.
+  bool is_behind() const noexcept { return !waiting_.empty(); }
   // One line for `systemctl status`; sent only if it has changed.
   void status(const std::string& line);
 
  private:
-  void send(const std::string& text) const;
+  void send(const std::string& text);
 
   Descriptor socket_;  // connected; never blocks
   std::optional<Duration> watchdog_;
   std::string told_;
+  std::vector<std::string> waiting_;  // at most one for each variable
 };
 
 }  // namespace quorumor

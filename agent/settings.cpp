@@ -7,6 +7,7 @@
 #include "defense/sampling/groups.h"
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
+#include "node/api/http_port.h"
 #include "node/core/services.h"
 #include "services/events/event_rules.h"
 
@@ -22,6 +23,7 @@ using Problem = std::optional<std::string>;
 constexpr std::string_view kKeys = "keys";
 constexpr std::string_view kEvents = "events";
 constexpr std::string_view kBootstrap = "bootstrap";
+constexpr std::string_view kHttp = "http";
 constexpr std::string_view kNetworks = "networks";
 constexpr std::string_view kAsnDatabase = "asn_database";
 constexpr std::size_t kQuotedMax = 64;  // of a wrong value, in a message
@@ -53,6 +55,10 @@ constexpr Setting kAgentSettings[] = {
      "Members of one system then form a group, like those of one range in networks. Useful where members have public "
      "addresses of several providers. Replace the file by renaming a new one over it, as geoipupdate does; the agent "
      "reads it when it starts. \"\" for none."},
+    {"", kHttp, &AgentSettings::http,
+     "HOST[:PORT] at which to serve /metrics, /healthz and /readyz, or :PORT for all addresses. The port is 9947 "
+     "unless "
+     "given. It is read-only, and has no TLS and no authentication. \"\" for none."},
     {"", "log", &AgentSettings::log,
      "The format of log lines on stderr: text for people, json for log collectors, journal for systemd, "
      "which adds the time and can filter by level: journalctl -p warning."},
@@ -119,7 +125,9 @@ std::vector<Setting> make_all() {
 }
 
 // An empty text is a value: none.
-bool may_be_empty(std::string_view table, std::string_view key) { return table == kKeys || key == kAsnDatabase; }
+bool may_be_empty(std::string_view table, std::string_view key) {
+  return table == kKeys || key == kAsnDatabase || key == kHttp;
+}
 
 // The words that a setting of text is limited to; none: any text.
 std::vector<std::string> words_of(std::string_view key) {
@@ -201,6 +209,18 @@ std::string cluster_text(Setting::Cluster member, const ClusterParameters& p) {
 
 Problem Setting::mistyped(const TomlValue& value) const { return "takes " + takes() + ", not " + name_of(value); }
 
+Kind Setting::kind() const noexcept {
+  if (const auto* core = std::get_if<const ConfigKey*>(&member_)) {
+    if ((*core)->is_flag()) return Kind::flag;
+    return (*core)->is_duration() ? Kind::text : Kind::number;
+  }
+  const auto* cluster = std::get_if<Cluster>(&member_);
+  if (cluster == nullptr)
+    return std::holds_alternative<std::string AgentSettings::*>(member_) ? Kind::text : Kind::texts;
+  if (*cluster == Cluster::defense || *cluster == Cluster::path_attacker) return Kind::flag;
+  return *cluster == Cluster::suite || *cluster == Cluster::epoch_interval_min ? Kind::text : Kind::number;
+}
+
 std::string Setting::takes() const {
   if (const auto* core = std::get_if<const ConfigKey*>(&member_)) {
     if ((*core)->is_flag()) return "true or false";
@@ -215,7 +235,7 @@ std::string Setting::takes() const {
   if (!words.empty()) return listed(words);
   const auto* cluster = std::get_if<Cluster>(&member_);
   if (cluster == nullptr && key_ == "passphrase_credential") return "a name";
-  if (cluster == nullptr) return key_ == "advertise" ? "an address" : "a path";
+  if (cluster == nullptr) return key_ == "advertise" || key_ == kHttp ? "an address" : "a path";
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
   if (*cluster == Cluster::protocol) return "1 or 2";
   if (*cluster == Cluster::epsilon) return "a power of ten from 1e-2 to 1e-18";
@@ -351,6 +371,12 @@ Problem Setting::set(AgentSettings& out, const TomlValue& value, const std::stri
   if (table_ == kEvents) return placed(set_patterns(out, value));
   if (key_ == kNetworks) return placed(set_networks(out, value));
   if (is_list || key_ == "advertise") return set_address(out, value, what);
+  if (key_ == kHttp && !value.text.empty()) {
+    auto address = complete_http_address(value.text, what);
+    if (!address) return address.error().message;
+    out.http = std::move(address).value();
+    return std::nullopt;
+  }
   return placed(set_word(out, value));
 }
 

@@ -23,6 +23,7 @@ struct AgentSettings {
   std::vector<std::string> bind{"0.0.0.0:7947", "[::]:7947"}, join;  // HOST:PORT, completed
   std::vector<std::string> networks;                                 // ADDRESS/LENGTH
   std::string asn_database;                                          // a file; empty: none
+  std::string http;                                                  // [HOST]:PORT, completed; empty: no port
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
@@ -47,6 +48,8 @@ class Setting {
   std::string_view key() const noexcept { return key_; }
   std::string_view doc() const noexcept { return doc_; }
   bool is_core() const noexcept { return std::holds_alternative<const ConfigKey*>(member_); }
+  // The kind of value that `set` expects; text for a duration.
+  TomlValue::Kind kind() const noexcept;
   // "a duration from 20ms to 1m".
   std::string takes() const;
   // Sets the value in `out`, or returns what is wrong and what is allowed; `what` names the source ("agent.toml:3:8:

@@ -4,6 +4,7 @@
 // means the same.
 #include "agent/config_text.h"
 #include "agent/handler_settings.h"
+#include "agent/variables.h"
 #include "crypto/identity/authority.h"
 #include "input.h"
 #include "node/io/dns/srv_reply.h"
@@ -45,11 +46,19 @@ void read_configuration(std::string_view text) {
   const auto given = configurations.note(parse_config(text, "FILE"));
   if (!given) return check_problems(given.error());
   std::vector<GivenSetting> flags;
-  for (const auto& [file, entry] : given.value()) {
+  for (const auto& [file, entry, variable] : given.value()) {
     if (find_setting(entry.table, entry.key) != nullptr)
       flags.push_back(given_by_flag(entry.table, entry.key, entry.value));
   }
   if (const auto by_flags = resolve_settings({}, flags); !by_flags) check_problems(by_flags.error());
+  std::vector<std::string> environment;
+  for (const GivenSetting& flag : flags) {
+    environment.push_back(variable_name(flag.entry.table, flag.entry.key) + "=" + flag.entry.value.text);
+    environment.push_back("QUORUMOR_TAGS=" + flag.entry.value.text);
+  }
+  const auto variables = read_variables(environment);
+  const auto by_variables = variables ? resolve_settings({}, variables.value()) : variables.error();
+  if (!by_variables) QUORUMOR_ASSERT(!by_variables.error().empty());
   const auto settings = resolve_settings(given.value(), {});
   if (!settings) return check_problems(settings.error());
   const auto printed = parse_config(effective_text(settings.value()), "PRINTED");

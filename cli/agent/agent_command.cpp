@@ -1,10 +1,10 @@
 #include "agent/agent.h"
+#include "agent/init_duties.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/settings_report.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 
-#include <cstdlib>
 #include <memory>
 
 namespace quorumor {
@@ -15,8 +15,9 @@ TomlValue text_value(const std::string& text) { return {TomlValue::Kind::text, t
 // What the command line says, in the terms of the table of settings. A flag that was not given is empty.
 std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   std::vector<GivenSetting> out;
-  const std::pair<const char*, const std::string&> texts[] = {
-      {"preset", o.preset}, {"dir", o.dir}, {"advertise", o.advertise}, {"log", o.log}, {"log_level", o.log_level}};
+  const std::pair<const char*, const std::string&> texts[] = {{"preset", o.preset},       {"dir", o.dir},
+                                                              {"advertise", o.advertise}, {"log", o.log},
+                                                              {"log_level", o.log_level}, {"http", o.http}};
   for (const auto& [key, text] : texts) {
     if (!text.empty()) out.push_back(given_by_flag("", key, text_value(text)));
   }
@@ -45,6 +46,7 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
 }
 
 int run(const AgentFlags& o, const std::string& release) {
+  obey_signals_as_init();
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
   if (loaded.value().settings.dir.empty()) {
@@ -77,13 +79,7 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
     return Problems{
         "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
-  BOOST_OUTCOME_TRY(auto effective, load_settings(o.config, given_flags(o)));
-  const char* const directory = std::getenv(kDirectoryVariable);
-  if (effective.settings.dir.empty() && directory != nullptr) {
-    effective.settings.dir = directory;
-    effective.origins["dir"] = kDirectoryVariable;
-  }
-  return effective;
+  return load_settings(o.config, given_flags(o));
 }
 
 void add_agent_flags(CLI::App* c, AgentFlags& o) {
@@ -100,6 +96,9 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
       ->check(not_empty);
   c->add_option("--join", o.join, "HOST[:PORT] of a member to join through; may repeat");
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
+  c->add_option("--http", o.http,
+                "HOST[:PORT] or :PORT at which to serve /metrics, /healthz and /readyz (off; port 9947)")
+      ->check(not_empty);
   c->add_option("--preset", o.preset, "Timing: lan, wan or local (lan)")->check(not_empty);
   c->add_option("--log", o.log, "Format of log lines: text, json or journal (text)")->check(not_empty);
   c->add_option("--log-level", o.log_level, "debug, info, warning or error (info)")->check(not_empty);
@@ -135,6 +134,7 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
       "  quorumor agent --dir /var/lib/quorumor --bind 192.0.2.7 --bootstrap\n"
       "  quorumor agent --dir /var/lib/quorumor --join 192.0.2.7\n"
       "  quorumor agent --config /etc/quorumor/agent.toml\n"
+      "Each setting can also be a variable, such as QUORUMOR_JOIN. Flags override variables, and those the file.\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
       "used elsewhere.\n"
       "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers and new join "

@@ -1,4 +1,5 @@
 #include "agent/config_text.h"
+#include "agent/variables.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/settings_report.h"
 #include "cli/common/answer.h"
@@ -38,7 +39,9 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
   if (!file.empty()) {
     BOOST_OUTCOME_TRY(given, read_config_file(file));
   }
-  return resolve_settings(given, flags);
+  BOOST_OUTCOME_TRY(auto overrides, read_variables(process_environment()));
+  overrides.insert(overrides.end(), flags.begin(), flags.end());
+  return resolve_settings(given, overrides);
 }
 
 int report_all(const Problems& problems) {

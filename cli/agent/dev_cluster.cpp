@@ -1,5 +1,6 @@
 #include "cli/agent/dev_cluster.h"
 
+#include "agent/variables.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
@@ -100,6 +101,7 @@ DevCluster::~DevCluster() {
 }
 
 Fallible<void> DevCluster::start(std::size_t index, const std::optional<std::string>& seed, const std::string& preset) {
+  unset_setting_variables();  // they describe this machine's real agent: its seeds, ports and passphrase
   Node& node = nodes_[index];
   std::vector<std::string> words = {"quorumor", "agent",       "--dir",    node.directory.string(),
                                     "--bind",   "127.0.0.1:0", "--preset", preset};

@@ -3,6 +3,26 @@
 groups:
   - name: quorumor
     rules:
+      # Any target that was an agent within the last day, whatever its job is called.
+      - alert: QuorumorAgentDown
+        expr: up == 0 and on (job, instance) last_over_time(quorumor_joined[1d])
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The agent at {{ $labels.instance }} does not answer Prometheus"
+      # The node exporter serves a text file for ever, although its agent is gone.
+      - alert: QuorumorMetricsStale
+        expr: changes(quorumor_uptime_seconds[10m]) == 0 and quorumor_uptime_seconds offset 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The metrics of {{ $labels.instance }} have not changed for ten minutes; its agent may be gone"
+      # Service discovery removes a target instead of marking it as down.
+      - alert: QuorumorNoAgents
+        expr: absent(quorumor_joined)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus gets metrics from no agent"
       - alert: QuorumorNotJoined
         expr: quorumor_joined == 0
         for: 5m

@@ -31,3 +31,26 @@ tests:
         eval_time: 36m
         exp_samples:
           - {labels: '{}', value: 10}  # all, without the two about what has grown: it grows no more
+  - interval: 1m
+    input_series:
+      # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.
+      - {series: 'up{job="q",instance="n1"}', values: '1x20 0x20'}
+      - {series: 'quorumor_joined{job="q",instance="n1"}', values: '1x20 stale'}
+      - {series: 'quorumor_uptime_seconds{job="q",instance="n1"}', values: '0+60x20 stale'}
+      - {series: 'quorumor_uptime_seconds{job="node",instance="n2"}', values: '0+60x20 1200x20'}
+      - {series: 'quorumor_uptime_seconds{job="q",instance="n3"}', values: '0+60x40'}
+      - {series: 'quorumor_joined{job="q",instance="n3"}', values: '1x36 stale'}
+      - {series: 'up{job="sql",instance="db"}', values: '0x40'}
+    promql_expr_test:
+      - expr: count(ALERTS)
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - {labels: '{alertname="QuorumorAgentDown",instance="n1"}', value: 1}
+          - {labels: '{alertname="QuorumorMetricsStale",instance="n2"}', value: 1}
+      - expr: count(ALERTS{alertstate="firing",alertname="QuorumorNoAgents"})
+        eval_time: 43m
+        exp_samples:
+          - {labels: '{}', value: 1}

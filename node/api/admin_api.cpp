@@ -1,6 +1,7 @@
 #include "node/api/admin_api.h"
 
 #include "base/names.h"
+#include "base/text.h"
 #include "base/typed_name.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
@@ -120,7 +121,6 @@ Reply peers(const Context& c) {
 }
 
 Reply status(const Context& c) { return ok(status_json(c.admin.view())); }
-Reply metrics(const Context& c) { return AdminAnswer{200, metrics_text(c.admin.view()), kMetricsContentType}; }
 Reply syncs(const Context& c) { return ok(syncs_json(c.core.syncs(), c.runtime.now())); }
 Reply keys(const Context& c) { return ok(keys_json(keys_report(c.core, c.runtime.wall_now()))); }
 
@@ -285,6 +285,23 @@ Reply adopt(const Context& c, std::uint64_t chain) {
 
 Reply list_commands(const Context& c);
 
+// --- probes: they get the node as const, and no parameter (docs/adr/0124) ---
+
+using Probe = AdminAnswer (*)(const RuntimeAdmin&);
+
+AdminAnswer metrics(const RuntimeAdmin& admin) { return {200, metrics_text(admin.view()), kMetricsContentType}; }
+Reply v1_metrics(const Context& c) { return metrics(c.admin); }
+
+// The answer comes from the protocol's own thread, so it proves that the event loop runs.
+AdminAnswer liveness(const RuntimeAdmin& /*admin*/) { return ok(R"({"ok":true})"); }
+
+AdminAnswer readiness(const RuntimeAdmin& admin) {
+  const auto& is_leaving = admin.program().is_leaving;
+  if (is_leaving && is_leaving()) return admin_error(503, "this node is leaving the cluster");
+  if (!admin.view().stats.joined) return admin_error(503, "this node has not joined; `quorumor status` says why");
+  return ok(R"({"ok":true})");
+}
+
 // --- the table ---
 
 struct AdminCommand {
@@ -304,6 +321,14 @@ struct AdminCommand {
           }
         }) {}
 
+  // The only way to put a route on the port of --http.
+  AdminCommand(std::string its_path, Probe probe, const std::string& its_text)
+      : AdminCommand(
+            "GET", std::move(its_path), ignore_body, [probe](const Context& c) -> Reply { return probe(c.admin); },
+            its_text + " Also served on the port of `--http`.") {
+    is_probe = true;
+  }
+
   template <class T, class Handle>
   static Fallible<Action> bind(Fallible<T> parsed, Handle handler) {
     if (!parsed) return parsed.error();
@@ -318,6 +343,7 @@ struct AdminCommand {
   std::string path;
   std::string text;  // Markdown, for the reference
   bool takes_query;
+  bool is_probe = false;
   std::function<Fallible<Action>(const Input&)> parse;
 };
 
@@ -351,7 +377,7 @@ const std::vector<AdminCommand>& commands() {
       {"POST", "/v1/sync", parse_member_without_body, start_sync,
        "Starts a sync with the member `?name=NAME`. No body. The answer has the `stream` number of its entry in "
        "`/v1/syncs`."},
-      {"GET", "/v1/metrics", ignore_body, metrics, "Returns the metrics in Prometheus's text format."},
+      {"GET", "/v1/metrics", ignore_body, v1_metrics, "Returns the metrics in Prometheus's text format."},
       {"GET", "/v1/events", parse_since, follow_events,
        "Streams membership changes and events, one JSON object per line. `?since=N` starts after sequence number N, "
        "and `?since=0` with the oldest entry kept. A reader that falls behind gets a last line with `error`."},
@@ -401,6 +427,9 @@ const std::vector<AdminCommand>& commands() {
        "Loads the renewed credential from the node's directory and describes it. No body."},
       {"GET", "/v1/commands", ignore_body, list_commands,
        "Returns an array with the `method`, `path` and `description` of each route."},
+      {"/metrics", metrics, "The same as `/v1/metrics`."},
+      {"/healthz", liveness, "Answers 200 while the event loop runs, even if the node is cut off."},
+      {"/readyz", readiness, "Answers 200 once the node has joined, and 503 before that and while it leaves."},
   });
   return table;
 }
@@ -422,8 +451,11 @@ AdminAnswer admin_error(unsigned status, std::string_view message) { return {sta
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {
   const std::size_t mark = request.target.find('?');
   const bool has_query = mark != std::string_view::npos;
+  const auto exists = [&](const AdminCommand& row) {
+    return row.is_probe || request.entrance == Entrance::admin_socket;
+  };
   for (const AdminCommand& command : commands()) {
-    if (command.path != request.target.substr(0, mark)) continue;
+    if (!exists(command) || command.path != request.target.substr(0, mark)) continue;
     if (command.method != request.method) {
       AdminAnswer out = admin_error(405, "this path takes " + std::string(command.method) + " only");
       out.allow = command.method;
@@ -436,11 +468,13 @@ Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request
       return to_answer(action({admin, admin.runtime(), admin.runtime().core(), later}));
     });
   }
-  std::string paths;
+  std::vector<std::string> paths;
   for (const AdminCommand& command : commands()) {
-    paths += (paths.empty() ? "" : &command == &commands().back() ? " and " : ", ") + command.path;
+    if (exists(command)) paths.push_back(command.path);
   }
-  return admin_error(404, "no such path; there are " + paths);
+  const std::string last = paths.back();
+  paths.pop_back();
+  return admin_error(404, "no such path; there are " + comma_list(paths) + " and " + last);
 }
 
 }  // namespace quorumor

@@ -32,11 +32,15 @@ struct AdminAnswer {
 };
 AdminAnswer admin_error(unsigned status, std::string_view message);
 
+// How a request arrived. Anybody may connect to the port of --http, so only the table's probes exist there.
+enum class Entrance { admin_socket, http_port };
+
 struct AdminRequest {
   std::string_view method;
   std::string_view target;  // path and query
   std::string_view body;
   std::function<void(const AdminAnswer&)> later = {};  // gets the answer that follows one with `is_deferred`
+  Entrance entrance = Entrance::admin_socket;
 };
 
 // A command with its parsed parameters. The error is the answer to a bad request: 400, 404 or 405.

@@ -1,6 +1,8 @@
 #include "node/api/admin_session.h"
 #include "node/io/close_on_exec.h"
 
+#include <boost/asio/local/stream_protocol.hpp>
+
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -25,6 +25,7 @@ struct AdminLimits {
   std::chrono::milliseconds idle{10'000};  // to receive a request, to send an answer, to wait for the next
   std::chrono::milliseconds disk{60'000};  // for a request that waits for the disk; then it gets a 503
   std::size_t batch = 16 * 1024;           // bytes of events handed to the socket at once
+  bool keeps_alive = true;                 // false: one request for each connection
 };
 
 using AdminHandler = std::function<AdminAnswer(const AdminRequest& request)>;

@@ -118,7 +118,7 @@ void AdminSession::on_request(Error error) {
       shared_->handler({view(request.method_string()), view(request.target()), request.body(), later});
   if (closed_) return;
   if (answer.is_deferred) return defer();
-  if (!answer.follow) return respond(answer, request.keep_alive() && !finishing_);
+  if (!answer.follow) return respond(answer, request.keep_alive() && shared_->limits.keeps_alive && !finishing_);
   if (request.version() < 11) return respond(admin_error(400, "events are streamed in HTTP/1.1 only"), false);
   kept_ = answer.kept;
   follow(*answer.lines, *answer.follow);

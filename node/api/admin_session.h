@@ -1,9 +1,9 @@
-// One connection to the admin socket. Separate from admin_server.h so that only two translation units compile Beast.
+// One connection to the admin socket or to the port of --http. A header of its own, so that few sources compile Beast.
 #pragma once
 
 #include "node/api/admin_server.h"
 
-#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -31,13 +31,14 @@ struct AdminShared {
 
 class AdminSession : public std::enable_shared_from_this<AdminSession> {
  public:
-  using Socket = boost::asio::local::stream_protocol::socket;
+  using Socket = boost::asio::generic::stream_protocol::socket;
 
   AdminSession(Socket socket, std::shared_ptr<AdminShared> shared, bool refused);
   void begin();
   void on_ring_grown();  // sends a follower the new events
   void finish();         // closes after the answer in progress
   void close();          // closes now
+  bool is_closed() const noexcept { return closed_; }
 
  private:
   using Request = boost::beast::http::request_parser<boost::beast::http::string_body>;

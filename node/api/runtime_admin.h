@@ -22,6 +22,7 @@ class RuntimeAdmin {
     std::function<void()> renewed;                // a newer credential is in force
     std::function<HandlerCounters()> handlers{};  // empty: the program has none
     const LogRing* log = nullptr;                 // outlives this object; nullptr: the program has none
+    std::function<bool()> is_leaving{};           // empty: the program does not tell
   };
 
   // Requires: the runtime outlives this object and has reported no event yet (the loop does not run). `directory`

@@ -66,11 +66,11 @@ int write_all(int fd, Bytes content) {
 
 // Everything up to the rename. Returns 0 or the error.
 int write_temporary(const fs::path& temporary, Bytes content, Privacy privacy) {
-  const mode_t mode = privacy == Privacy::secret ? 0600 : 0666;
+  const mode_t mode = privacy == Privacy::open ? 0666 : 0600;
   Descriptor file(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
   if (!file.is_open()) return errno;
   // A umask of 0777 would make a file that we cannot read ourselves after a restart.
-  if (privacy == Privacy::secret && ::fchmod(file.get(), 0600) != 0) return errno;
+  if (privacy != Privacy::open && ::fchmod(file.get(), 0600) != 0) return errno;
   if (const int error = write_all(file.get(), content); error != 0) return error;
   if (::fsync(file.get()) != 0) return errno;
   return file.close() ? 0 : errno;
@@ -115,9 +115,36 @@ int read_all(int fd, std::size_t expected, std::size_t limit, ByteVector& out) {
 std::optional<Failure> check_readable(const fs::path& path, const struct stat& status, Privacy privacy) {
   if (!S_ISREG(status.st_mode)) return fail(path.string() + " is not a regular file");
   if (privacy == Privacy::open) return std::nullopt;
-  if (status.st_uid != geteuid()) return not_ours(path, status.st_uid);
-  if ((status.st_mode & kOthers) != 0) return too_open(path, status.st_mode, "600");
-  return std::nullopt;
+  const bool is_provided = privacy == Privacy::provided;
+  const bool is_ours = status.st_uid == geteuid();
+  if (!is_ours && !(is_provided && status.st_uid == 0)) return not_ours(path, status.st_uid);
+  const mode_t refused = is_provided ? kOthers & ~mode_t{S_IRGRP} : kOthers;
+  if ((status.st_mode & refused) == 0) return std::nullopt;
+  if (is_ours) return too_open(path, status.st_mode, "600");
+  return fail(too_open(path, status.st_mode, "440").message + " (in Kubernetes: defaultMode: 0440, and fsGroup)");
+}
+
+bool is_own_file(const fs::path& path, struct stat& status) {
+  return ::lstat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_uid == geteuid();
+}
+
+// Without the folder that a new ext4 file system has.
+std::vector<fs::path> entries_of(const fs::path& folder, std::error_code& error) {
+  std::vector<fs::path> out;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().filename() != "lost+found") out.push_back(at->path());
+  }
+  return out;
+}
+
+// A file that others may use was not opened by fsGroup: it stays as it is, and reading refuses it.
+void close_to_group(const fs::path& path) {
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  struct stat status {};
+  if (!file.is_open() || ::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) return;
+  if (status.st_uid == geteuid() && (status.st_mode & kOthers) == (S_IRGRP | S_IWGRP)) {
+    ::fchmod(file.get(), status.st_mode & S_IRWXU);
+  }
 }
 
 Descriptor open_to_overwrite(const fs::path& path) noexcept {
@@ -184,7 +211,8 @@ Fallible<std::optional<ByteVector>> read_file(const fs::path& path, std::size_t 
   Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | links));
   if (!file.is_open()) {
     if (errno == ENOENT && !path.empty()) return std::optional<ByteVector>{};
-    if (errno == ELOOP) return fail(path.string() + " is a symbolic link; replace it with the file itself");
+    if (errno == ELOOP && links != 0)
+      return fail(path.string() + " is a symbolic link; replace it with the file itself");
     return os_failure("read", path, errno);
   }
   struct stat status {};
@@ -243,9 +271,28 @@ Fallible<void> check_private_directory(const fs::path& path) {
     return os_failure("examine", path, errno);
   }
   if (!S_ISDIR(status.st_mode)) return fail(path.string() + " is not a directory");
-  if (status.st_uid != geteuid()) return not_ours(path, status.st_uid);
+  if (status.st_uid != geteuid()) {
+    const Failure foreign = not_ours(path, status.st_uid);
+    if (status.st_uid != 0 || ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) != 0) return foreign;
+    return fail(foreign.message + "; if it is a volume, use a new directory inside it");
+  }
   if ((status.st_mode & kOthers) != 0) return too_open(path, status.st_mode, "700");
   return success();
+}
+
+bool reclaim_volume(const fs::path& path, const char* marker) {
+  constexpr mode_t kMark = S_ISGID | S_IRWXG;
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode)) return false;
+  const bool is_our_group = status.st_gid == getegid() || ::group_member(status.st_gid) != 0;
+  const bool is_ours = status.st_uid == geteuid();
+  if ((status.st_mode & (kMark | S_IWOTH)) != kMark || !is_our_group || (!is_ours && status.st_uid != 0)) return false;
+  std::error_code error;
+  const std::vector<fs::path> entries = entries_of(path, error);
+  if (error || !(entries.empty() || is_own_file(path / marker, status))) return false;
+  if (is_ours) ::chmod(path.c_str(), 0700);  // a failure shows in the caller's check
+  for (const fs::path& entry : entries) close_to_group(entry);
+  return !is_ours;
 }
 
 void set_aside(const fs::path& path) {

@@ -17,7 +17,10 @@ namespace quorumor {
 
 // secret: 0600 whatever the umask; reading refuses looser modes, another owner and symbolic links.
 // open: mode as the umask sets it; any owner and any path (another user may have copied a bundle here).
-enum class Privacy { secret, open };
+// provided: for reading a secret that the operator or an orchestrator supplies. Kubernetes mounts it as a link to a
+// file of root, which the pod's group may read. Refuses other owners, write access of the group, and any access of
+// others.
+enum class Privacy { secret, open, provided };
 
 // The content of a file that may be secret: zeroed on destruction.
 class WipedBytes {
@@ -61,6 +64,11 @@ bool may_exist(const std::filesystem::path& path);
 // group or others.
 Fallible<void> make_private_directory(const std::filesystem::path& path);
 Fallible<void> check_private_directory(const std::filesystem::path& path);
+// Undoes Kubernetes's fsGroup, which opens a whole volume to one of this process's groups at each mount, and marks its
+// directories as setgid. Changes only a directory with that mark which is empty or holds this user's file `marker`, so
+// that a mistyped path cannot close a shared folder. Returns true if `path` is the root of such a volume: it belongs to
+// root and stays open to the group, and the caller accepts it without check_private_directory (docs/adr/0125).
+bool reclaim_volume(const std::filesystem::path& path, const char* marker);
 // Renames `path` to `path`.damaged (replacing an older one), so that nothing is lost.
 void set_aside(const std::filesystem::path& path);
 // Deletes temporary files in `folder` left by a process that was killed while writing. Overwrites them first, because

@@ -55,7 +55,7 @@ Fallible<Passphrase> read_passphrase(const PassphraseSource& source) {
   std::string where = input_name(source.file);
   WipedBytes content{ByteVector()};
   if (!source.file.empty()) {
-    BOOST_OUTCOME_TRY(content, read_from_file(source.file, Privacy::secret));
+    BOOST_OUTCOME_TRY(content, read_from_file(source.file, Privacy::provided));
   } else {
     BOOST_OUTCOME_TRY(where, credential_path(source.credential));
     BOOST_OUTCOME_TRY(content, read_from_file(where, Privacy::open));

@@ -17,7 +17,7 @@ struct PassphraseSource {
 };
 using Passphrase = std::optional<WipedBytes>;
 
-// The first and only line, without its line break. Empty if no source is given. A file must be private (0600); a
+// The first and only line, without its line break. Empty if no source is given. A file is Privacy::provided; a
 // credential's mode is not checked, because systemd protects its directory. Fails for an empty passphrase, a second
 // line or more than 1024 bytes.
 Fallible<Passphrase> read_passphrase(const PassphraseSource& source);

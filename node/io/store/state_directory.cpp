@@ -38,7 +38,9 @@ bool contradicts(const Bundle& a, const Bundle& b) noexcept {
 
 Fallible<StateDirectory> StateDirectory::create(const fs::path& path, const SigningKey& identity,
                                                 const Passphrase& passphrase, Rng& secret_rng) {
-  BOOST_OUTCOME_TRYV(make_private_directory(path));
+  if (!reclaim_volume(path, kIdentity)) {
+    BOOST_OUTCOME_TRYV(make_private_directory(path));
+  }
   StateDirectory out(path);
   if (may_exist(path / kIdentity)) {
     return fail(path.string() + " already has an identity; `quorumor node show --dir " + shell_word(path) +
@@ -63,7 +65,9 @@ Fallible<StateDirectory> StateDirectory::open(const fs::path& path) {
   if (!may_exist(path)) {
     return fail(path.string() + " does not exist; `quorumor node init --dir " + shell_word(path) + "` makes it");
   }
-  BOOST_OUTCOME_TRYV(check_private_directory(path));
+  if (!reclaim_volume(path, kIdentity)) {
+    BOOST_OUTCOME_TRYV(check_private_directory(path));
+  }
   return StateDirectory(path);
 }
 

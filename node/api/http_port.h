@@ -1,0 +1,40 @@
+// The port of --http: /metrics, /healthz and /readyz over TCP, for Prometheus and an orchestrator's probes. Clients are
+// not authenticated, and the port shares the protocol's thread. So:
+//  * Every request is marked as Entrance::http_port, and the table of commands (admin_api.cpp) offers it only probes.
+//  * A connection carries one request, limited in size and time. The admin socket has its own connections.
+//  * If all places are taken, a new connection replaces the oldest one of the address that holds the most. So slow
+//    clients cannot lock out a probe, which a refusal of new connections would allow.
+//  * An answer is reused for a moment, because counting a large member table costs much more than asking for it.
+#pragma once
+
+#include "node/api/admin_server.h"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+namespace quorumor {
+
+inline constexpr std::uint16_t kHttpPortDefault = 9947;
+inline constexpr std::size_t kHttpConnectionsMax = 32;
+
+// Accepts HOST[:PORT], and :PORT for all addresses. Ensures: a text that HttpPort::open accepts.
+Fallible<std::string> complete_http_address(const std::string& text, const std::string& what);
+
+class HttpPort {
+ public:
+  // Blocks while a host name is resolved. Calls `handler` only on the loop, and never after its own destruction.
+  static Fallible<std::unique_ptr<HttpPort>> open(boost::asio::io_context& loop, const std::string& address,
+                                                  AdminHandler handler);
+  ~HttpPort();
+
+  std::string address() const;  // HOST:PORT, as bound
+
+ private:
+  struct Impl;
+  explicit HttpPort(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace quorumor

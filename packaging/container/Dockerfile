@@ -1,0 +1,31 @@
+# The agent's image. From the root of the checkout:
+#
+#   docker build -f packaging/container/Dockerfile -t quorumor .
+#
+# scripts/container-test runs the last stage's instructions without a container engine.
+ARG BASE=debian:12-slim
+
+FROM ${BASE} AS build
+WORKDIR /src
+COPY scripts/prepare scripts/prepare
+RUN scripts/prepare
+COPY . .
+RUN cmake --preset release -DQUORUMOR_TESTS=OFF -DQUORUMOR_BENCH=OFF && \
+    cmake --build --preset release --target quorumor && strip build/release/bin/quorumor
+
+# Debian instead of an empty base, because handlers need a shell.
+FROM ${BASE}
+# Docker gives a new volume the owner of the directory that it covers. compose.yaml uses the last two.
+RUN groupadd --gid 7947 quorumor && \
+    useradd --uid 7947 --gid 7947 --home-dir /var/lib/quorumor --shell /usr/sbin/nologin quorumor && \
+    install -d -o quorumor -g quorumor -m 700 /var/lib/quorumor /var/lib/quorumor-authority /var/lib/quorumor-invitation
+COPY --from=build /src/build/release/bin/quorumor /usr/local/bin/quorumor
+# Numeric, so that Kubernetes can verify runAsNonRoot.
+USER 7947:7947
+# Inside the volume, whose root may belong to root and be open to all.
+ENV QUORUMOR_DIR=/var/lib/quorumor/node
+VOLUME /var/lib/quorumor
+EXPOSE 7947/udp 7947/tcp 9947/tcp
+HEALTHCHECK --interval=10s --start-period=30s CMD ["quorumor", "status"]
+ENTRYPOINT ["quorumor"]
+CMD ["agent"]

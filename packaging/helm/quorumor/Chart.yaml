@@ -1,0 +1,6 @@
+apiVersion: v2
+name: quorumor
+description: Gossip membership that keeps working when some members lie
+type: application
+version: 0.1.0
+kubeVersion: ">=1.28.0-0"

@@ -1,0 +1,7 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "quorumor.name" . }}
+  labels: {{- include "quorumor.labels" . | nindent 4 }}
+data:
+  agent.toml: {{ .Values.config | quote }}

@@ -1,0 +1,37 @@
+# There is no public image: build packaging/container/Dockerfile, and push it to your registry.
+image: quorumor:latest
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Settings of all agents, as variables: {preset: wan} becomes QUORUMOR_PRESET=wan.
+settings:
+  log: json
+  reap_after: 1h
+# A configuration file for all agents, for handlers.
+config: ""
+
+# Keymasters are the seeds, and countersign invitations. The authority admits each one.
+keymasters:
+  replicas: 1
+  # The first keymaster starts a new cluster if its volume holds no keys. Set this to false once the cluster runs.
+  bootstrap: true
+  storage: 1Gi
+  storageClassName: ""
+
+# Members join with an invitation.
+members:
+  replicas: 3
+  # A Secret with the key `invitation`. The members' pods wait until it exists.
+  invitationSecret: quorumor-invitation
+  # "" for no volume. Each new pod then takes one use of the invitation, which must not have expired.
+  storage: 1Gi
+  storageClassName: ""
+
+resources:
+  requests: {cpu: 20m, memory: 32Mi}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+podAnnotations:
+  prometheus.io/scrape: "true"
+  prometheus.io/port: "9947"
