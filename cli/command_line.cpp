@@ -31,6 +31,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   app.set_version_flag("--version", std::string("quorumor ") + kVersionText);
   app.set_help_all_flag("--help-all", "Help for every subcommand");
   app.require_subcommand(0, 1);
+  add_init_command(app, chosen);
   add_agent_command(app, chosen, std::string(kVersionText) + "+" + program.commit);
   add_config_command(app, chosen);
   add_member_commands(app, chosen);
@@ -85,12 +86,12 @@ void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
 // Groups the commands in --help by task. CLI11 prints a group where its first command was added.
 void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
-      {"Run a node", {"agent", "config", "join", "wait", "leave", "dev"}},
+      {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
       {"Work with members", {"members", "tags", "forget"}},
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send events and queries", {"event", "query"}},
-      {"Manage keys and admission", {"keys", "evict", "authority", "node", "revoke", "force-leave", "enable"}},
+      {"Manage keys and admission", {"keys", "evict", "authority", "node", "renew", "revoke", "force-leave", "enable"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);

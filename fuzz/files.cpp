@@ -27,6 +27,7 @@
 #include "sealed_box.h"
 #include "services/revocation/verdict_file.h"
 #include "target.h"
+#include "wire/renewals.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -335,6 +336,12 @@ void read_log(Bytes bytes) {
                                  [](const auto& a, const auto& b) { return text_at(a, "at") < text_at(b, "at"); }));
 }
 
+void read_renewals(Bytes bytes) {
+  if (const auto list = decode_renewals(bytes)) QUORUMOR_ASSERT(equal(encode_renewals(*list), bytes));
+  if (const auto message = decode_renewal_message(bytes))
+    QUORUMOR_ASSERT(equal(encode_renewal_message(*message), bytes));
+}
+
 struct FileReader {
   void (*read)(Bytes);
   std::string_view checksum;  // its domain; empty: the file has none, or one that anybody can compute
@@ -357,6 +364,7 @@ constexpr FileReader kReaders[] = {
     {read_description, ""},                    // '>'
     {read_backup, ""},                         // '?'
     {read_log, ""},                            // '@'
+    {read_renewals, "quorumor renewals"},      // 'A'
 };
 
 }  // namespace

@@ -7,8 +7,10 @@
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
+#include "wire/renewals.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 namespace quorumor {
@@ -314,6 +316,55 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   then.put(revocation);
   then.put(entry);
   const Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
+  return out;
+}
+
+Fallible<RenewalResult> AuthorityDirectory::renew(const RenewalRequest& request, const SigningKey& key, WallTime now,
+                                                  Rng& rng, const Handover<RenewalResult>& hand_over) const {
+  static_assert(kLedgerEntriesMax <= kRenewalsMax);
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  std::set<NodeId> named;
+  for (const std::string& word : request.members) {
+    const LedgerEntry* entry = known.find_name(word);
+    if (entry == nullptr) {
+      BOOST_OUTCOME_TRY(const NodeId id, find_member(word));
+      entry = known.find_id(id);
+    }
+    if (entry == nullptr) return fail("the ledger has no key of " + word + "; add --from NODEDIR to learn it first");
+    named.insert(entry->id);
+  }
+  Ledger then = known;
+  RenewalResult out;
+  std::vector<ByteVector> records;
+  for (const LedgerEntry& entry : known.entries()) {
+    if (!named.empty() && !named.contains(entry.id)) continue;
+    if (named.empty() && known.is_revoked(entry)) {
+      out.revoked.push_back(entry.name);
+      continue;
+    }
+    if (entry.not_after < now) {
+      out.expired.push_back(entry.name);
+      if (request.skips_expired) continue;
+    }
+    // A renewal depends only on the member's own lines, and a search of the whole ledger for each would be quadratic.
+    Ledger own(cluster());
+    own.put(entry);
+    if (const Revocation* revocation = known.find_revocation(entry.id)) own.put(*revocation);
+    Admission admission;
+    admission.key = entry.identity;
+    admission.name = entry.name;
+    admission.not_after = request.not_after;
+    BOOST_OUTCOME_TRY(LedgerEntry renewed, plan(own, admission, now, rng));
+    const SignedCredential issued = issue_credential(key, cluster(), credential_of(renewed));
+    records.push_back(join_record(issued.content, issued.signature));
+    out.renewed.push_back(entry.name);
+    then.put(std::move(renewed));
+  }
+  if (records.empty()) return fail("there is no member to renew; `quorumor authority list` shows the ledger");
+  const auto& chain = authorities().endorsements();
+  out.file = encode_renewals({cluster(), {chain.begin(), chain.end()}, {records.begin(), records.end()}});
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
   return out;
 }

@@ -30,6 +30,18 @@ struct Reissued {
   AuthorityRecord order;
 };
 
+struct RenewalRequest {
+  std::vector<std::string> members;  // names or ids; empty: all that are not revoked
+  WallTime not_after;                // whole seconds
+  bool skips_expired = false;        // of all
+};
+struct RenewalResult {
+  ByteVector file;  // wire/renewals.h
+  std::vector<std::string> renewed;
+  std::vector<std::string> revoked;  // skipped
+  std::vector<std::string> expired;  // renewed, or skipped on request
+};
+
 class AuthorityDirectory {
  public:
   using Passphrase = quorumor::Passphrase;
@@ -76,6 +88,9 @@ class AuthorityDirectory {
   // completes the operation.
   Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
                              const Handover<Reissued>& hand_over = {}) const;
+  // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone and roles.
+  Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
+                                const Handover<RenewalResult>& hand_over = {}) const;
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;

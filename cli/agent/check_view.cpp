@@ -57,6 +57,15 @@ CheckResult credential_of(const api::Status& status, std::int64_t least) {
               text(status.credential.not_after)};
 }
 
+// Another member's expiry is not this node's fault, so it is only a warning.
+CheckResult renewal_of(const api::MemberExpiry& first, std::int64_t least) {
+  const std::int64_t days = first.credential.days_left;
+  const std::string when = days < 0 ? " has expired" : " expires first, in " + counted(days, "day", "days");
+  const std::string said = "the credential of " + text(first.member) + when;
+  if (days >= least) return {"renewal", true, said};
+  return CheckResult::warning("renewal", said + "; run `quorumor authority renew --all`");
+}
+
 CheckResult epoch_of(const api::Keys& keys, const std::optional<Duration>& most) {
   std::int64_t age = -1;
   for (const api::KeyEpoch& epoch : keys.epochs) {
@@ -115,17 +124,19 @@ CheckResult kernel_of(const api::Status& status, double most_percent) {
 std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits) {
   const std::int64_t health = status.health;
-  return {quorum_of(status),
-          suspects_of(status, limits.suspects),
-          census_of(status),
-          {"health", health <= limits.health, std::to_string(health) + " (0 best, 7 worst)"},
-          reachable_of(status),
-          epoch_of(keys, limits.epoch_age),
-          keymasters_of(status),
-          credential_of(status, limits.credential_days),
-          disk_of(status, disk_free, limits.disk_free_mb),
-          clock_of(status),
-          kernel_of(status, limits.lost_percent)};
+  std::vector<CheckResult> out{quorum_of(status),
+                               suspects_of(status, limits.suspects),
+                               census_of(status),
+                               {"health", health <= limits.health, std::to_string(health) + " (0 best, 7 worst)"},
+                               reachable_of(status),
+                               epoch_of(keys, limits.epoch_age),
+                               keymasters_of(status),
+                               credential_of(status, limits.credential_days),
+                               disk_of(status, disk_free, limits.disk_free_mb),
+                               clock_of(status),
+                               kernel_of(status, limits.lost_percent)};
+  if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
+  return out;
 }
 
 CheckResult find_closed_paths(const api::Members& others) {

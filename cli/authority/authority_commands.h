@@ -19,7 +19,10 @@ void add_authority_views(CLI::App* group, Chosen& chosen);      // show | list
 void add_authority_orders(CLI::App* group, Chosen& chosen);     // revoke | force-leave | enable
 void add_authority_standby(CLI::App* group, Chosen& chosen);    // endorse
 void add_authority_learn(CLI::App* group, Chosen& chosen);      // learn
+void add_authority_renewal(CLI::App* group, Chosen& chosen);    // renew
 
+// What `authority learn --from` does, with its warnings.
+Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from);
 // Opens the key with the passphrase in this file, if one is named.
 Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::string& passphrase_file);
 // Label, cluster id and public key.

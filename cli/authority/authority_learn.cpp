@@ -72,15 +72,8 @@ Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& fr
 
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRY(const auto evidence, read_evidence(authority.cluster(), o.from));
-  BOOST_OUTCOME_TRY(const auto learned, authority.learn(evidence, wall_now()));
+  BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from));
   const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
-  for (const std::string& name : learned.conflicts) {
-    warn("a credential of '" + name +
-         "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
-         "ids: "
-         "revoke the wrong one by its id, not by the name");
-  }
   boost::json::object out;
   out["credentials"] = credentials;
   out["revocations"] = revocations;
@@ -94,6 +87,18 @@ Fallible<int> learn(const LearnOptions& o) {
 }
 
 }  // namespace
+
+Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from) {
+  BOOST_OUTCOME_TRY(const auto evidence, read_evidence(authority.cluster(), from));
+  BOOST_OUTCOME_TRY(auto learned, authority.learn(evidence, wall_now()));
+  for (const std::string& name : learned.conflicts) {
+    warn("a credential of '" + name +
+         "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
+         "ids: "
+         "revoke the wrong one by its id, not by the name");
+  }
+  return learned;
+}
 
 void add_authority_learn(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("learn", "Import a node's admissions and revocations into the ledger");

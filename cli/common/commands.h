@@ -18,6 +18,7 @@ using Chosen = std::function<int()>;
 
 void add_authority_commands(CLI::App& app, Chosen& chosen);  // authority init | admit | show | list | revoke | ...
 void add_node_commands(CLI::App& app, Chosen& chosen);       // node init | install | show | seal | unseal | public-key
+void add_init_command(CLI::App& app, Chosen& chosen);        // init
 void add_decode_command(CLI::App& app, Chosen& chosen);      // decode
 void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release);  // agent
 void add_config_command(CLI::App& app, Chosen& chosen);                             // config check | show | example
@@ -31,7 +32,7 @@ void add_watch_commands(CLI::App& app, Chosen& chosen);   // wait | check | reac
 void add_debug_command(CLI::App& app, Chosen& chosen);    // debug bundle
 void add_doctor_command(CLI::App& app, Chosen& chosen);   // doctor
 void add_key_commands(CLI::App& app, Chosen& chosen);     // keys rotate | list | status | retire, and evict
-void add_order_commands(CLI::App& app, Chosen& chosen);   // revoke | force-leave | node renew
+void add_order_commands(CLI::App& app, Chosen& chosen);   // revoke | force-leave | enable | renew
 void add_audit_command(CLI::App& app, Chosen& chosen);    // audit
 void add_verify_command(CLI::App& app, Chosen& chosen);   // verify
 void add_dev_command(CLI::App& app, Chosen& chosen);      // dev

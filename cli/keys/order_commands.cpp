@@ -2,6 +2,7 @@
 #include "cli/client/embedded_node.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
+#include "cli/keys/renewal_command.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
 #include "node/api/json/requests.h"
@@ -158,10 +159,20 @@ Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>&
   return write_file_atomically(std::filesystem::path(o.dir) / "credential", *before, Privacy::secret);
 }
 
+// A file is read again for read_bundle's messages, but a pipe is empty by now.
+Fallible<Bundle> renewed_bundle(Bytes content, const std::string& place) {
+  if (auto bundle = decode_bundle(content)) return std::move(bundle).value();
+  if (!is_stream_place(place)) return read_bundle(place);
+  return fail(input_name(place) + " is damaged, or has neither renewals nor a bundle; ask the authority for it again");
+}
+
 // Installs first: what a running agent takes is what its next start would take.
 Fallible<int> renew(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
-  BOOST_OUTCOME_TRY(const auto bundle, read_bundle(o.file));
+  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kRenewalsBytesMax));
+  if (as_text(content).starts_with(kRenewalsMagic))
+    return renew_members(directory, content, input_name(o.file), o.json);
+  BOOST_OUTCOME_TRY(const auto bundle, renewed_bundle(content, o.file));
   BOOST_OUTCOME_TRY(const auto before,
                     read_file(std::filesystem::path(o.dir) / "credential", kBundleMax, Privacy::secret));
   BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
@@ -201,7 +212,9 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
   OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
   c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
   add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
-            chosen, "The bundle from `quorumor authority admit --renew NAME --out`", renew);
+            chosen, "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
+  add_order(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),
+            chosen, "The file from `quorumor authority renew --out`", renew);
 }
 
 }  // namespace quorumor

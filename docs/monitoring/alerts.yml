@@ -63,6 +63,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The credential of {{ $labels.instance }} expires within a week; have the authority renew it"
+      - alert: QuorumorMemberCredentialExpires
+        expr: min by (job) (quorumor_earliest_expiry_seconds) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A member's credential expires within two weeks; run `quorumor authority renew --all`"
       - alert: QuorumorDiskFailing
         expr: quorumor_disk_failing == 1
         for: 1m

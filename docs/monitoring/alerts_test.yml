@@ -11,6 +11,7 @@ tests:
       - {series: 'quorumor_members{instance="n1",state="suspect"}', values: '0x20 1x20'}
       - {series: 'quorumor_health{instance="n1"}', values: '0x20 7x20'}
       - {series: 'quorumor_credential_expiry_seconds{instance="n1"}', values: '9999999x20 600000x20'}
+      - {series: 'quorumor_earliest_expiry_seconds{instance="n1"}', values: '9999999x20 1200000x20'}
       - {series: 'quorumor_disk_failing{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_foreign_chains{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_address_conflicts{instance="n1"}', values: '0x20 1x20'}
@@ -25,12 +26,13 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorumorMembersDead"}', value: 1}
           - {labels: '{alertname="QuorumorCredentialExpires"}', value: 1}
+          - {labels: '{alertname="QuorumorMemberCredentialExpires"}', value: 1}
           - {labels: '{alertname="QuorumorHandlerEventsDropped"}', value: 1}
           - {labels: '{alertname="QuorumorDiskFailing"}', value: 1}
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 10}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 11}  # all, without the two about what has grown: it grows no more
   - interval: 1m
     input_series:
       # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.

@@ -5,12 +5,14 @@
 #include "pki/authority_formats.h"
 #include "pki/authority_log.h"
 #include "sealed_box.h"
+#include "wire/renewals.h"
 #include "wrong.h"
 
 namespace quorumor::fuzz {
 namespace {
 
-constexpr std::size_t kBox = 13, kDescription = 14, kBackup = 15, kLog = 16;  // the readers in files.cpp
+constexpr std::size_t kBox = 13, kDescription = 14, kBackup = 15, kLog = 16,
+                      kRenewals = 17;  // the readers in files.cpp
 constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
 
 void make_boxes() {
@@ -75,9 +77,19 @@ void make_logs() {
   wrong.in_place_of("\"3\"", "serial_of_a_number", "3");
 }
 
+// The decoders check only the size of a record.
+void make_renewal_seeds() {
+  const ByteVector credential(170, std::byte{1}), endorsement(kEndorsementRecord, std::byte{2});
+  save_chosen("files/renewals", kRenewals, encode_renewals({ClusterId{}, {endorsement}, {credential, credential}}));
+  save_chosen("files/renewals_ask", kRenewals, encode_renewal_message({RenewalMessage::Type::ask}));
+  save_chosen("files/renewals_batch", kRenewals,
+              encode_renewal_message({RenewalMessage::Type::batch, {}, {credential}}));
+}
+
 }  // namespace
 
 void make_authority_seeds() {
+  make_renewal_seeds();
   auto rng = test::test_rng("seeds of an authority");
   const PublicKey key = authority().public_key();
   const AuthorityDescription root{"prod", key, Authorities(key, make_cluster_id(key, "prod"))};

@@ -89,6 +89,12 @@ void Connections::on_first_frame(Connection& connection, Bytes frame) {
     return refuse(connection, Refusal::malformed);
   }
   if (message.kind == StreamKind::hello) return on_hello(connection, message.hello);
+  if (is_shown_renewal(message, s_.id())) {
+    connection.stage = Connection::Stage::dismissed;
+    for (const Rumor& rumor : message.rumors) intake_.take(rumor);
+    if (connection.is_inbound()) close(connection);
+    return;
+  }
   // A server shows a revoked client that record instead of a hello. The record is signed, so it needs no sender.
   if (connection.is_inbound() || !is_shown_revocation(message)) return refuse(connection, Refusal::malformed);
   connection.stage = Connection::Stage::dismissed;
@@ -104,6 +110,7 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
       const auto shown = show_revocation(s_, hello, connection.exporter);
       if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
     }
+    if (checked.error() == Refusal::expired && !hello.visit) on_expired(connection, hello);
     connection.refused = refused_server(s_, hello, checked.error());
     return refuse(connection, checked.error());
   }
@@ -123,6 +130,16 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   intake_.take({RumorKind::credential, hello.credential, {}});
   if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
   connection.user->on_open(connection, hello);
+}
+
+void Connections::on_expired(Connection& connection, const Hello& hello) {
+  const auto peer = expired_peer(s_, hello, !connection.is_inbound(), connection.exporter);
+  if (!peer) return;
+  if (!connection.is_inbound()) return desk_->on_expired_server(*peer, connection.endpoint);
+  const Bytes renewal = desk_->renewal_of(*peer);
+  if (renewal.empty()) return;
+  append_first_frame(show_renewal(s_, renewal), s_.cluster, true, connection.exporter, connection.out);
+  desk_->on_fetched();
 }
 
 void Connections::make_room_for(const NodeId& client) {

@@ -24,7 +24,7 @@ struct Connection {
   enum class Stage : std::uint8_t {
     dialling,   // the driver has not connected yet
     greeting,   // waiting for the peer's hello
-    dismissed,  // the server has shown this client its revocation; waiting for the refusal
+    dismissed,  // the server has shown this client its revocation or renewal; waiting for the refusal
     open,       // the peer has authenticated
     closed
   };
@@ -88,6 +88,19 @@ class Tunneller {
   ~Tunneller() = default;
 };
 
+// Holds renewed credentials for members that have expired (services/renewal/courier.h).
+class RenewalDesk {
+ public:
+  // A valid credential for the same id and key, with a higher serial; empty if there is none.
+  virtual Bytes renewal_of(const Credential& expired) const = 0;
+  virtual void on_fetched() = 0;  // a client was sent its renewal
+  // This node has refused a server that proved this credential. The hook must not dial.
+  virtual void on_expired_server(const Credential& expired, const Endpoint& at) = 0;
+
+ protected:
+  ~RenewalDesk() = default;
+};
+
 class Connections {
  public:
   static constexpr std::size_t kOfPeerMost = 2;  // inbound
@@ -102,6 +115,7 @@ class Connections {
 
   // Must be called before the first connection.
   void set_tunneller(Tunneller& tunneller) noexcept { tunneller_ = &tunneller; }
+  void set_renewal_desk(RenewalDesk& desk) noexcept { desk_ = &desk; }
 
   // Returns nullptr at the limit, or if this node is silent. `to`: see dial_address_of.
   Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
@@ -133,6 +147,7 @@ class Connections {
   void on_data(Connection& connection, Bytes data);
   void on_first_frame(Connection& connection, Bytes frame);
   void on_hello(Connection& connection, const Hello& hello);
+  void on_expired(Connection& connection, const Hello& hello);
   void report_refusal(const Connection& connection, Refusal reason);
   void remove(Connection& connection);
   void request(const StreamRequest& request);
@@ -142,6 +157,7 @@ class Connections {
   Needs s_;
   Intake& intake_;
   Tunneller* tunneller_ = nullptr;
+  RenewalDesk* desk_ = nullptr;
   std::vector<ConnectionUser*> users_;
   std::map<StreamId, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> removed_;  // kept until a later call: outputs point into their buffers

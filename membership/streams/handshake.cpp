@@ -27,6 +27,17 @@ Features required_features(const Needs<ReadsRing, ReadsVerdicts>& state, bool li
   return listens ? state.verdicts.features() : cluster_features(state);
 }
 
+// The endorsements, and then the record whose signature may need them.
+StreamMessage show_record(const Authorities& authorities, const Rumor& record) {
+  StreamMessage out;
+  out.kind = StreamKind::rumors;
+  for (const ByteVector& endorsement : authorities.endorsements()) {
+    out.rumors.push_back({RumorKind::endorsement, endorsement, {}});
+  }
+  out.rumors.push_back(record);
+  return out;
+}
+
 }  // namespace
 
 StreamMessage make_hello(
@@ -86,13 +97,31 @@ std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, Reads
               hello.proof)) {
     return std::nullopt;
   }
-  StreamMessage out;
-  out.kind = StreamKind::rumors;
-  for (const ByteVector& endorsement : state.authorities.endorsements()) {
-    out.rumors.push_back({RumorKind::endorsement, endorsement, {}});
+  return show_record(state.authorities, record);
+}
+
+std::optional<Credential> expired_peer(const Needs<ReadsCluster>& state, const Hello& hello, bool from_server,
+                                       const ByteArray<32>& exporter) {
+  if (!has_all(supported_features(hello.version_max, hello.features), kProtocol2)) return std::nullopt;
+  Credential credential = decode_credential(content_of(hello.credential)).value();
+  const auto proven = session_proof_content(from_server, exporter);
+  if (!verify(credential.identity, SignDomain::session, state.cluster, proven, hello.proof)) return std::nullopt;
+  return credential;
+}
+
+StreamMessage show_renewal(const Needs<ReadsAuthorities>& state, Bytes renewal) {
+  return show_record(state.authorities, {RumorKind::credential, renewal, {}});
+}
+
+bool is_shown_renewal(const StreamMessage& message, const NodeId& id) {
+  const auto& rumors = message.rumors;
+  if (message.kind != StreamKind::rumors || rumors.empty() || rumors.size() > 1 + kEndorsedMax) return false;
+  const auto is_endorsement = [](const Rumor& r) { return r.kind == RumorKind::endorsement; };
+  if (rumors.back().kind != RumorKind::credential || !std::all_of(rumors.begin(), rumors.end() - 1, is_endorsement)) {
+    return false;
   }
-  out.rumors.push_back(record);
-  return out;
+  const auto credential = decode_credential(rumors.back().content());
+  return credential && credential.value().id == id;
 }
 
 RefusedServer refused_server(const Needs<ReadsClock, ReadsAuthorities>& state, const Hello& hello, Refusal reason) {

@@ -32,6 +32,16 @@ std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, Reads
                                              const Hello& hello, const ByteArray<32>& exporter);
 bool is_shown_revocation(const StreamMessage& message) noexcept;
 
+// The credential of a peer that check_hello has refused as expired. Empty unless the peer proves its key in this
+// session, and speaks protocol 2: an older release would refuse the message below.
+std::optional<Credential> expired_peer(const Needs<ReadsCluster>& state, const Hello& hello, bool from_server,
+                                       const ByteArray<32>& exporter);
+// The first frame, from either side, that gives an expired member its renewed credential instead of a hello. It has
+// nothing else but the endorsements that the signature may need. The views point into the state and into `renewal`.
+StreamMessage show_renewal(const Needs<ReadsAuthorities>& state, Bytes renewal);
+// True if the message has that form, and its credential names `id`. Checks no signature.
+bool is_shown_renewal(const StreamMessage& message, const NodeId& id);
+
 // What the authority has signed about a server that this node refused, for messages; else empty.
 struct RefusedServer {
   std::string name;

@@ -202,6 +202,8 @@ Reply renew(const Context& c) {
   return ok(credential_text(c.runtime.credential(), c.runtime.wall_now()));
 }
 
+Reply take_renewals(const Context& c) { return accept_if(c.runtime.take_renewals()); }
+
 Reply change_tags(const Context& c, const TagChanges& changes) {
   for (const auto& [key, value] : changes) {
     if (!value || !is_tag_key(key) || !tag_needs_protocol_2(key) || has_all(c.core.stats().features, kProtocol2))
@@ -423,8 +425,8 @@ const std::vector<AdminCommand>& commands() {
        "unless `?force=true` is given."},
       {"POST", "/v1/forget", parse_member_without_body, forget,
        "Removes the member `?name=NAME` from this node's list, unless it is alive. No body."},
-      {"POST", "/v1/renew", parse_empty, renew,
-       "Loads the renewed credential from the node's directory and describes it. No body."},
+      {"POST", "/v1/renew", parse_empty, renew, "Loads and describes the node directory's new credential. No body."},
+      {"POST", "/v1/renewals", parse_empty, take_renewals, "Spreads the renewals in the node's directory. No body."},
       {"GET", "/v1/commands", ignore_body, list_commands,
        "Returns an array with the `method`, `path` and `description` of each route."},
       {"/metrics", metrics, "The same as `/v1/metrics`."},

@@ -115,6 +115,9 @@ std::string metrics_text(const StatusView& view) {
   const std::int64_t expiry = unix_seconds(view.not_after);
   out.single("credential_expiry_seconds", "When this node's credential expires, Unix time.",
              static_cast<std::uint64_t>(expiry < 0 ? 0 : expiry));
+  const std::int64_t earliest = view.earliest_expiry ? unix_seconds(view.earliest_expiry->not_after) : expiry;
+  out.single("earliest_expiry_seconds", "When the first credential of any member expires, Unix time.",
+             static_cast<std::uint64_t>(earliest < 0 ? 0 : earliest));
   out.single("credential_warning", "0; 1 in its last 30 days, 2 in the last 7, 3 on the last, 4 once expired.",
              static_cast<std::uint64_t>(expiry_stage(view.not_after, view.now)));
   return std::move(out).finish();

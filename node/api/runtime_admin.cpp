@@ -76,6 +76,7 @@ StatusView RuntimeAdmin::view() const {
   out.uptime = runtime_.now().time_since_epoch();
   out.now = runtime_.wall_now();
   out.not_after = credential.not_after;
+  out.earliest_expiry = runtime_.core().earliest_expiry();
   out.standbys = core.authorities().endorsed();
   out.retirement_pending = core.ring().retirement().has_value();
   if (const Keyring::Entry* newest = core.ring().newest_with_key()) {

@@ -404,6 +404,12 @@ Result<std::span<const Output>, RenewError> NodeCore::renew(Instant now, const S
   return i.end();
 }
 
+std::span<const Output> NodeCore::take_renewals(Instant now, std::span<const Bytes> credentials) {
+  impl_->begin(now);
+  impl_->state.services.get<Renewals>().take_verified(credentials);
+  return impl_->end();
+}
+
 Result<std::span<const Output>, NotForgotten> NodeCore::forget(Instant now, std::string_view name) {
   Impl& i = *impl_;
   i.begin(now);
@@ -527,6 +533,19 @@ Stats NodeCore::stats() const {
   out.address_conflicts = impl_->probes.conflicts().list();
   for (const ForeignChains::Chain& c : s.foreign.all()) out.foreign_chains += c.told ? 1 : 0;
   return out;
+}
+
+EarliestExpiry NodeCore::earliest_expiry() const {
+  const Member* first = impl_->state.self;
+  WallTime earliest = impl_->courier.expiry_of(*first);
+  for (const Member* const m : impl_->state.table.all()) {
+    if (m->state == MemberState::left || m->state == MemberState::evicted || is_revoked(*m)) continue;
+    if (const WallTime at = impl_->courier.expiry_of(*m); at < earliest) {
+      first = m;
+      earliest = at;
+    }
+  }
+  return {std::string(first->credential->credential.name), earliest};
 }
 
 const EventRules& NodeCore::event_rules() const noexcept { return impl_->events.gate.rules; }

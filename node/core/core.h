@@ -47,6 +47,12 @@ struct NotForgotten {
 };
 std::string to_string(const NotForgotten& why);  // a sentence for a person
 
+// The member whose credential expires first, this node included. Members that have left or are evicted do not count.
+struct EarliestExpiry {
+  std::string name;
+  WallTime not_after;
+};
+
 inline constexpr std::size_t kOutputsMax = 256;
 
 struct CoreOptions {
@@ -157,6 +163,9 @@ class NodeCore {
   // Replaces this node's credential by a newer one without a restart: the same id and key, a higher serial. Requires:
   // the caller has written it to disk.
   Result<std::span<const Output>, RenewError> renew(Instant now, const SignedCredential& credential);
+  // Stores renewed credentials of any members, and spreads them (services/renewal/renewals.h). Skips those that are
+  // stale, revoked or not valid now. Requires: the caller has verified their signatures.
+  std::span<const Output> take_renewals(Instant now, std::span<const Bytes> credentials);
   // The authority's word on how many members live, from a newer bundle: as CoreOptions::members_told.
   std::span<const Output> tell_members(Instant now, std::uint32_t members, WallTime told_at);
   // Runs a command that a service has declared (services.h), and sets `answer` to its text for the operator.
@@ -173,6 +182,7 @@ class NodeCore {
   const EventRules& event_rules() const noexcept;
   std::uint64_t events_refused() const noexcept;  // by those rules
   Stats stats() const;
+  EarliestExpiry earliest_expiry() const;
   void for_each_member(const std::function<void(const MemberView&)>& visit) const;  // self first
   // The seeds that answered the last time, and the name of the member that did.
   void for_each_reached_seed(const std::function<void(const Endpoint&, std::string_view)>& visit) const;

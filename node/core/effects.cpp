@@ -25,12 +25,17 @@ struct Consequences {
   void operator()(const SyncWished& e) const {
     e.by_its_word ? i.joiner.bring_ring(e.peer) : i.joiner.sync_with(e.peer);
   }
-  void operator()(const ProbeResult& e) const { i.watch.on_result(e); }
+  void operator()(const ProbeResult& e) const {
+    i.watch.on_result(e);
+    if (e.answered) i.courier.on_news_of(e.target);
+  }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }
   void operator()(const RecordHeld& e) const {
     i.frames.on_held(e);
     if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
+    if (e.kind == RumorKind::credential && e.id == i.state.id()) i.joiner.on_renewed();
+    i.courier.on_news_of(e.id);
   }
   void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }
   void operator()(const BodyChanged& e) const {

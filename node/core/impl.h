@@ -17,6 +17,7 @@
 #include "services/joining/second_look.h"
 #include "services/keys/key_service.h"
 #include "services/keys/keymaster/keymaster.h"
+#include "services/renewal/courier.h"
 #include "services/revocation/revocations.h"
 
 namespace quorumor {
@@ -58,6 +59,7 @@ struct NodeCore::Impl {
   Anchors anchors{state};
   Joiner joiner{state, sessions, probe_cycle, frames, anchors};
   RollCall roll_call{state, sessions};
+  RenewalCourier courier{state, intake, connections, sessions};
   SecondLook second_look{state, frames, probes};
   OwnEvents own_events{state, self, probes};
 
@@ -68,8 +70,8 @@ struct NodeCore::Impl {
     const auto visit = [&act](auto&... machine) { (act(machine), ...); };
     visit(i.self, i.renewal, i.transitions, i.reaper, i.sender, i.services, i.epochs, i.late, i.intake, i.keys,
           i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll, i.own, i.keymaster, i.probe_cycle,
-          i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner, i.roll_call, i.second_look,
-          i.own_events);
+          i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner, i.roll_call, i.courier,
+          i.second_look, i.own_events);
   }
 
   Revocations& revocations = state.services.get<Revocations>();

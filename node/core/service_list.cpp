@@ -1,6 +1,7 @@
 // The services of this program. Each may use the ones before it.
 #include "node/core/services.h"
 #include "services/events/queries.h"
+#include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
 
 namespace quorumor {
@@ -10,6 +11,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Revocations::kDeclaration,
       &Events::kDeclaration,
       &Queries::kDeclaration,
+      &Renewals::kDeclaration,
   };
   return kServices;
 }

@@ -136,8 +136,20 @@ Duration Joiner::spread(Duration wait) {
   return wait - Duration{static_cast<std::int64_t>(s_.secret_rng.below(half + 1))};
 }
 
+void Joiner::dial_as_renewed() {
+  renewed_at_.reset();
+  if (s_.joined && !expired_at_) return;
+  if (expired_at_) sessions_.begin(*expired_at_, SyncCause::seed);
+  expired_at_.reset();
+  for (Seed& seed : seeds_) {
+    seed.backoff = kFirstBackoff;
+    seed.next_try = std::min(seed.next_try, s_.now + spread(kFirstBackoff));
+  }
+}
+
 void Joiner::on_timer() {
   if (s_.leaving || s_.silent) return;
+  if (renewed_at_ && s_.now >= *renewed_at_) dial_as_renewed();
   if (!s_.joined && redraw_at_ != Instant{} && s_.now >= redraw_at_) {
     std::erase_if(seeds_, [](const Seed& s) { return s.source == Source::remembered && s.backoff > kFirstBackoff; });
     redraw_at_ = s_.now + kRedraw;
@@ -282,6 +294,7 @@ void Joiner::sync_with_somebody() {
 std::optional<Instant> Joiner::next_deadline() const {
   std::optional<Instant> next;
   if (s_.leaving || s_.silent) return next;
+  next = renewed_at_;
   for (const Seed& seed : seeds_) {
     if (!next || seed.next_try < *next) next = seed.next_try;
   }
@@ -302,6 +315,7 @@ void Joiner::for_each_reached_seed(const std::function<void(const Endpoint&, con
 }
 
 void Joiner::on_ended(const StreamEnded& ended) {
+  if (ended.refusal == Refusal::expired && !ended.by_us) expired_at_ = ended.endpoint;
   if (const auto seed = find_seed(ended.endpoint); seed != seeds_.end() && !ended.inbound) {
     seed->reached = ended.succeeded ? std::optional(ended.peer) : std::nullopt;
   }

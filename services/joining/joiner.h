@@ -38,6 +38,7 @@ class Joiner {
   static constexpr unsigned kRedrawsUntold = 3;  // then it says that nobody answers
   static constexpr unsigned kRedrawsAlone = 12;  // then it goes on alone, if it was given no seed
   static constexpr Duration kFirstBackoff = 500ms;
+  static constexpr Duration kRefusalLag = 100ms;  // a fetched renewal arrives just before its refusal
   static constexpr std::size_t kLostDialled = 3;  // in one rejoin_interval, at most
   static constexpr int kFloodPatience = 8;
   // Addresses from an operator. `remembered` ones (from a snapshot) are tried only until this node has joined,
@@ -55,6 +56,8 @@ class Joiner {
   std::optional<Instant> next_deadline() const;
   // A session for a join or a sync has ended.
   void on_ended(const StreamEnded& ended);
+  // This node has a newer credential. If it was refused as expired, or has not joined, it dials again without backoff.
+  void on_renewed() noexcept { renewed_at_ = s_.now + kRefusalLag; }
   void set_joined(const std::string& reason);
   // Syncs with this member: it has records that gossip does not bring.
   void sync_with(const NodeId& peer);
@@ -94,6 +97,7 @@ class Joiner {
   void sync_with_somebody();
   bool needs_syncs() const noexcept;
   void watch_census();
+  void dial_as_renewed();
   Instant tells_few_at() const;  // requires: few_since_
   void seek_foreign();
   void seek_witness();
@@ -109,6 +113,8 @@ class Joiner {
   std::vector<Seed> seeds_;
   Instant redraw_at_;  // Instant{}: no member was drawn
   unsigned redraws_ = 0;
+  std::optional<Instant> renewed_at_;
+  std::optional<Endpoint> expired_at_;  // the last server that refused this node as expired
   std::optional<Instant> last_sync_;
   std::optional<Instant> few_since_;  // since when this node has known too few members
   bool few_told_ = false;             // since then

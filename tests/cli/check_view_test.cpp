@@ -56,6 +56,16 @@ TEST_CASE("check: a node that is well") {
         "ok      kernel      dropped 0 of 1000 datagrams\n");
 }
 
+TEST_CASE("check: another member's expiry is a warning, and no fault") {
+  Told told;
+  told.status["earliest_expiry"] = {{"member", "n7"}, {"credential", {{"days_left", 14}}}};
+  CHECK_FALSE(told.findings().back().is_warning);
+  told.status["earliest_expiry"] = {{"member", "n7"}, {"credential", {{"days_left", 13}}}};
+  CHECK(told.findings().back().is_warning);
+  CHECK(told.findings().back().text.starts_with("the credential of n7 expires first, in 13 days; run"));
+  CHECK(told.faults().empty());
+}
+
 TEST_CASE("check: each fault has its line, and each limit its option") {
   struct Case {
     const char* faults;

@@ -1,3 +1,3 @@
-foreach(folder events example joining keys revocation sync)
+foreach(folder events example joining keys renewal revocation sync)
   add_subdirectory(${folder})
 endforeach()

@@ -62,6 +62,7 @@ struct StatusView {
   Duration uptime{};
   WallTime now;
   WallTime not_after;
+  std::optional<EarliestExpiry> earliest_expiry;
   std::uint32_t beta_ppm = 0;  // of the newest epoch
   bool retirement_pending = false;
   std::vector<PublicKey> standbys;  // endorsed authority keys

@@ -58,6 +58,7 @@ QUORUMOR_JSON_OBJECT(AddressConflict, (Text, silent), (Text, other), (Text, addr
 QUORUMOR_JSON_OBJECT(Seed, (Text, address), (optional<Text>, member), (bool, self), (Count, pending),
                      (optional<Text>, failure), (optional<Text>, failed_at));
 QUORUMOR_JSON_OBJECT(Expiry, (Text, not_after), (Text, warning), (Integer, days_left));
+QUORUMOR_JSON_OBJECT(MemberExpiry, (Text, member), (Expiry, credential));
 QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
 // `observed` is this node's address as members see it, unless the node advertises that address.
 QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
@@ -73,7 +74,8 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (vector<AddressConflict>, address_conflicts), (vector<Received<Seed>>, seeds), (Texts, listening),
                      (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
-                     (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network));
+                     (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
+                     (Omittable<MemberExpiry>, earliest_expiry));
 
 // --- POST /v1/renew ---
 

@@ -145,6 +145,9 @@ std::string status_json(const StatusView& view) {
       .key_memory = {view.secret_memory.bytes, view.secret_memory.unlocked},
       .network = network_json(stats.network)};
   if (const auto& last = view.disk.last) out.disk.last_failure = api::DiskFailure{to_text_ms(last->at), last->message};
+  if (const auto& first = view.earliest_expiry) {
+    out.earliest_expiry = api::MemberExpiry{first->name, expiry_of(first->not_after, view.now)};
+  }
   if (const auto& clock = view.clock) {
     out.clock_warning = api::ClockWarning{to_text_ms(clock->at), api::to_ms(view.now - clock->at), clock->message};
   }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/store/given_renewals.h"
 #include "node/io/tls/streams.h"
 #include "node/io/udp/address_watch.h"
 #include "node/io/udp/binding.h"
@@ -120,6 +121,7 @@ Fallible<void> Runtime::begin(const RuntimeOptions& options, Boot& booted) {
   }
   // The only key there is of a cluster that nobody is in yet: without it on disk there is no cluster.
   if (booted.bootstrap && write_failure_) return fail("no cluster was started: " + write_failure_->message);
+  if (const auto taken = take_renewals(); !taken) note(taken.error().message);
   for (const HostPort& name : booted.named_seeds) resolver_->add(name);
   for (const std::string& line : booted.notes) note(line);
   if (const std::string problem = tags_.problem(); !problem.empty()) tell_error(problem);
@@ -316,7 +318,23 @@ void Runtime::join(std::vector<std::string> endpoints) {
   for (const HostPort& name : named) resolver_->add(name);
 }
 
+Fallible<void> Runtime::take_renewals() {
+  BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory_.path()));
+  if (file.empty()) return success();
+  const auto list = decode_renewals(file);
+  if (!list || list->cluster != cluster_) {
+    return fail((directory_.path() / kGivenRenewalsFile).string() +
+                " is damaged or of another cluster; run `quorumor renew FILE` again, or remove it");
+  }
+  std::vector<ByteVector> endorsements;
+  for (const Bytes record : list->endorsements) endorsements.push_back(to_vector(record));
+  BOOST_OUTCOME_TRYV(command(kInForce, [&](NodeCore& core, Instant now) { return core.endorse(now, endorsements); }));
+  call([&](NodeCore& core, Instant now) { return core.take_renewals(now, list->credentials); });
+  return success();
+}
+
 Fallible<void> Runtime::renew() {
+  if (const auto taken = take_renewals(); !taken) note(taken.error().message);
   BOOST_OUTCOME_TRY(const auto bundle, directory_.bundle());
   if (!bundle || bundle->cluster() != cluster_) {
     return fail("the credential in " + directory_.path().string() +

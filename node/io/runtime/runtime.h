@@ -91,6 +91,8 @@ class Runtime final : public Driver {
   void join(std::vector<std::string> endpoints) override;
   Fallible<void> configure_tags(const Tags& configured) override { return tag_writer_->configure(configured); }
   Fallible<void> renew() override;
+  // Hands the core the renewals that an operator has put in the directory (node/io/store/given_renewals.h).
+  Fallible<void> take_renewals();
   void post(std::function<void()> then) override;
 
   // `done` is called once, on the loop's thread, perhaps before the function returns.

@@ -14,7 +14,7 @@ struct Recorder final : Service {
   static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, kBudgets[0].channel}};
   static constexpr RumorKind kRumors[] = {RumorKind{kLastServiceKind}};
   static constexpr ServiceCommand kCommands[] = {{"record", "Spread and store a text."}};
-  static constexpr StoredFile kFile{Persist::What{5}, "recorded", 200, [](const ClusterId&, Bytes content) {
+  static constexpr StoredFile kFile{Persist::What{8}, "recorded", 200, [](const ClusterId&, Bytes content) {
                                       return content.size() > limits::kSignature;
                                     }};
   static constexpr ServiceDeclaration kDeclaration{.name = "recorder",

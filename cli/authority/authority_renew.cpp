@@ -1,0 +1,98 @@
+// `quorumor authority renew`: newer credentials for many members, in one file that any node takes.
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/common/path_option.h"
+#include "cli/common/value_options.h"
+#include "pki/files/system_rng.h"
+#include "pki/times.h"
+#include "wire/renewals.h"
+
+#include <boost/json/value.hpp>
+
+namespace quorumor {
+namespace {
+
+struct RenewOptions {
+  std::string authority, from, passphrase_file;
+  CarriedOut out;
+  std::vector<std::string> members;
+  int days = 365;
+  bool all = false, skip_expired = false, json = false;
+};
+
+// A mistyped --out must not destroy another file.
+Fallible<void> check_renewals_place(const std::string& path) {
+  if (path == kStandardStream) return success();
+  BOOST_OUTCOME_TRYV(check_names_file(path));
+  if (may_exist(folder_of(path) / "identity")) {
+    return fail("--out " + path + " is in a node's directory; write it elsewhere, and pass it to `quorumor renew`");
+  }
+  if (!may_exist(path)) return success();
+  const auto bytes = read_carried(path, kRenewalsBytesMax);
+  if (bytes && (bytes.value().empty() || decode_renewals(bytes.value()))) return success();
+  return fail(path + " exists and is not a file of renewals; give --out another name");
+}
+
+std::string some_names(const std::vector<std::string>& names) {
+  constexpr std::size_t kShown = 5;
+  std::string out;
+  for (std::size_t i = 0; i < names.size() && i < kShown; ++i) out += (i == 0 ? "" : ", ") + names[i];
+  return names.size() > kShown ? out + " and " + std::to_string(names.size() - kShown) + " more" : out;
+}
+
+Fallible<int> renew_credentials(const RenewOptions& o) {
+  if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
+  if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
+  if (o.days < 1 || o.days > 36'500) return misuse("--days takes 1 to 36500");
+  BOOST_OUTCOME_TRYV(check_renewals_place(o.out.place));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+  }
+  const WallTime now = wall_now();
+  const WallTime not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
+  SystemRng rng;
+  const auto hand_over = [&o](const RenewalResult& result) { return stage_carried(o.out, "RENEWALS", result.file); };
+  BOOST_OUTCOME_TRY(const auto done, authority.renew({o.members, not_after, o.skip_expired}, key, now, rng, hand_over));
+
+  boost::json::object out;
+  describe(out, authority);
+  out["file"] = o.out.place;
+  out["not_after"] = to_text(not_after);
+  out["renewed"] = to_array(done.renewed);
+  out["revoked"] = to_array(done.revoked);
+  out["expired"] = to_array(done.expired);
+  std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n";
+  if (!done.revoked.empty()) text += "Skipped as revoked: " + some_names(done.revoked) + "\n";
+  if (!done.expired.empty()) {
+    text += (o.skip_expired ? "Skipped as expired: " : "Had expired, and may now return: ") + some_names(done.expired) +
+            "\n";
+  }
+  text += "The renewals are no secret. Bring them to any one node and run:\n  quorumor renew --dir NODEDIR " +
+          shell_word(o.out.place) + "\n";
+  return print_answer_beside(o.out, o.json, text, out);
+}
+
+}  // namespace
+
+void add_authority_renewal(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("renew", "Renew the credentials of all or some members into one file");
+  const auto o = std::make_shared<RenewOptions>();
+  c->add_option("NAME", o->members, "Renew only these members (names or ids)");
+  c->add_flag("--all", o->all, "Renew every member in the ledger that is not revoked");
+  c->add_flag("--skip-expired", o->skip_expired, "With --all: leave out members whose credential has expired");
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_path(c, "--from", o->from, "First learn the members from a node's directory, or a copy of its file `members`");
+  c->add_option("--days", o->days, "Valid for this many days from now (365)");
+  add_carried_out(c, o->out, "Where to write the renewals")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key ('-': standard input)");
+  c->footer(
+      "Example:\n"
+      "  quorumor authority renew --authority ~/authority --all --from /var/lib/quorumor --out renewals\n"
+      "  quorumor renew --dir /var/lib/quorumor renewals");
+  run_with(c, o, chosen, renew_credentials);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,160 @@
+// `quorumor init`: the authority and the first node of a new cluster. Each step keeps what an earlier run has made, so
+// a second run loses nothing, and completes a run that was cut off.
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/common/path_option.h"
+#include "cli/common/weak_passphrase.h"
+#include "cli/node/own_request.h"
+#include "node/io/store/host_port.h"
+#include "node/io/store/state_directory.h"
+#include "pki/files/system_rng.h"
+#include "pki/times.h"
+
+#include <boost/json/value.hpp>
+
+#include <unistd.h>
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+namespace quorumor {
+namespace {
+
+struct InitOptions {
+  std::string dir, authority, label, name, address, passphrase_file;
+  bool json = false;
+};
+
+std::string name_of_host() {
+  std::array<char, 256> buffer{};
+  ::gethostname(buffer.data(), buffer.size() - 1);
+  std::string name = buffer.data();
+  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return name;
+}
+
+bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
+  std::error_code ignored;
+  const auto whole = [&](const auto& p) { return weakly_canonical(absolute(p, ignored) / ".", ignored); };
+  const std::filesystem::path relative = whole(inner).lexically_relative(whole(outer));
+  return !relative.empty() && *relative.begin() != "..";
+}
+
+// The node's credential, if an earlier run has installed one. It must be the one that this run would make.
+Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
+  if (!may_exist(std::filesystem::path(o.dir) / "identity")) return std::optional<Bundle>();
+  BOOST_OUTCOME_TRY(const auto node, StateDirectory::open(o.dir));
+  BOOST_OUTCOME_TRY(auto bundle, node.bundle());
+  if (!bundle) return bundle;
+  const auto authority = AuthorityDirectory::open(o.authority);
+  if (!authority || authority.value().cluster() != bundle->cluster()) {
+    return fail(o.dir + " is a member of the cluster '" + bundle->label + "', and " + o.authority +
+                " is not its authority; give that cluster's --authority, or another --dir for a new cluster");
+  }
+  const Credential& c = bundle->credential.credential;
+  if (!o.name.empty() && o.name != c.name) return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
+  if (!c.has_role(kKeymasterRole)) return fail(o.dir + " is not a keymaster; give the --dir of the first node");
+  return bundle;
+}
+
+Fallible<AuthorityDirectory> open_or_make_authority(const InitOptions& o, const Passphrase& passphrase, Rng& rng) {
+  if (!may_exist(std::filesystem::path(o.authority) / "authority")) {
+    warn_if_weak(passphrase);
+    return AuthorityDirectory::create(o.authority, o.label.empty() ? "cluster" : o.label, passphrase, rng);
+  }
+  BOOST_OUTCOME_TRY(auto authority, AuthorityDirectory::open(o.authority));
+  if (o.label.empty() || o.label == authority.label()) return authority;
+  return fail(o.authority + " is the authority of '" + authority.label() + "'; leave --label out, or give another one");
+}
+
+// A second node with --bootstrap would split the cluster.
+Fallible<Bundle> admit_first_node(const InitOptions& o, const std::string& name, const AuthorityDirectory& authority,
+                                  const Passphrase& passphrase, Rng& rng) {
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const bool has_identity = may_exist(std::filesystem::path(o.dir) / "identity");
+  const Failure has_members =
+      fail(o.authority + " has members already; add this node with `quorumor authority admit`, " +
+           "or give another --authority for a new cluster");
+  if (!has_identity && !ledger.entries().empty()) return has_members;
+  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  BOOST_OUTCOME_TRY(const auto node, has_identity ? StateDirectory::open(o.dir) : StateDirectory::create(o.dir, rng));
+  Admission admission;
+  BOOST_OUTCOME_TRY(admission.key, node.public_key());
+  if (!ledger.entries().empty() && ledger.entries().front().identity != admission.key) return has_members;
+  BOOST_OUTCOME_TRY(const bool is_sealed, node.is_sealed());
+  BOOST_OUTCOME_TRY(const auto request, own_request(node, is_sealed));
+  if (request) admission.draw_tip = request->request.tip;
+  const WallTime now = wall_now();
+  admission.name = name;
+  admission.roles = std::vector{std::string(kKeymasterRole)};
+  admission.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24 * 365};
+  const auto install = [&node](const Bundle& bundle) -> Fallible<Finish> {
+    return Finish([&node, &bundle] { return node.install_bundle(bundle); });
+  };
+  return authority.admit(admission, key, now, rng, install);
+}
+
+// The address may be a router's or a name, so the agent binds all interfaces unless it is a loopback address.
+Fallible<std::string> address_flags(const InitOptions& o) {
+  if (o.address.empty()) return std::string();
+  BOOST_OUTCOME_TRY(const HostPort address, parse_seed(o.address, "--address"));
+  const std::string text = address.to_string();
+  if (text.starts_with("127.") || text.starts_with("[::1]")) return " --bind " + shell_word(text);
+  const std::string any = text.starts_with("[") ? "[::]" : "0.0.0.0";
+  return " --bind " + shell_word(any + text.substr(text.rfind(':'))) + " --advertise " + shell_word(text);
+}
+
+Fallible<int> init_cluster(const InitOptions& o) {
+  if (is_within(o.authority, o.dir) || is_within(o.dir, o.authority)) {
+    return misuse("--dir and --authority overlap; the authority belongs offline, so give it a directory of its own");
+  }
+  BOOST_OUTCOME_TRY(const std::string flags, address_flags(o));
+  BOOST_OUTCOME_TRY(auto bundle, earlier_bundle(o));
+  const bool is_new = !bundle;
+  const std::string name = bundle ? bundle->credential.credential.name : o.name.empty() ? name_of_host() : o.name;
+  if (is_new && !is_valid_name(name)) {
+    return misuse("'" + name + "' is not a valid name; give --name with 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+  }
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  SystemRng rng;
+  BOOST_OUTCOME_TRY(const auto authority, open_or_make_authority(o, passphrase, rng));
+  if (is_new) {
+    BOOST_OUTCOME_TRY(bundle, admit_first_node(o, name, authority, passphrase, rng));
+  }
+
+  const std::string agent = "quorumor agent --dir " + shell_word(o.dir) + flags + " --bootstrap";
+  boost::json::object out;
+  describe(out, authority);
+  out["authority_dir"] = o.authority;
+  out["dir"] = o.dir;
+  out["name"] = name;
+  out["id"] = to_hex(bundle->credential.credential.id);
+  out["created"] = is_new;
+  out["agent"] = agent;
+  std::string text = std::string(is_new ? "Made" : "Kept") + " the cluster '" + authority.label() +
+                     "' with its first node, " + name + ", in " + o.dir + ".\nIts authority is in " + o.authority +
+                     ". Keep that offline and backed up: anyone who has it controls the cluster.\n"
+                     "Start the node:\n  " +
+                     agent + "\n";
+  text += "Then add nodes with `quorumor node init` and `quorumor authority admit`.\n";
+  return print_answer(o.json, text, out);
+}
+
+}  // namespace
+
+void add_init_command(CLI::App& app, Chosen& chosen) {
+  auto* c = app.add_subcommand("init", "Make a new cluster's authority and its first node");
+  const auto o = std::make_shared<InitOptions>();
+  add_path(c, "--dir", o->dir, "The first node's directory, to make")->required();
+  add_path(c, "--authority", o->authority, "The authority's directory, to make")->required();
+  c->add_option("--name", o->name, "The first node's name (default: the host name)");
+  c->add_option("--label", o->label, "The cluster's name, such as prod/dc1 (cluster)");
+  c->add_option("--address", o->address, "HOST:PORT at which other nodes reach this one");
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "Seal the authority's key with the passphrase in this file ('-': standard input)");
+  c->footer("Example:\n  quorumor init --dir /var/lib/quorumor --authority ~/authority --address 10.0.0.1:7947");
+  run_with(c, o, chosen, init_cluster);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,158 @@
+#include "services/renewal/courier.h"
+
+#include "crypto/identity/record.h"
+#include "membership/parts/paths.h"
+#include "membership/parts/sampler.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool is_heard(const Member& member) noexcept { return member.is_live() && member.met && !member.is_failed(); }
+
+}  // namespace
+
+RenewalCourier::RenewalCourier(const Needs& needs, Intake& intake, Connections& connections, Sessions& sessions)
+    : s_(needs), intake_(intake), connections_(connections), sessions_(sessions) {
+  connections.set_renewal_desk(*this);
+}
+
+// A renewal may also have come by gossip, or be the credential in force of a member that was restored from a backup.
+Bytes RenewalCourier::renewal_of(const Credential& expired) const {
+  Bytes best;
+  Serial highest = expired.serial;
+  const auto consider = [&](Bytes record) {
+    if (record.empty()) return;
+    const Credential c = decode_credential(content_of(record)).value();
+    if (c.serial <= highest || c.identity != expired.identity || check_validity(c, s_.wall_now()) != Validity::valid ||
+        s_.verdicts.is_evicted(c.id, c.identity, c.serial)) {
+      return;
+    }
+    best = record;
+    highest = c.serial;
+  };
+  if (const auto* const stored = renewals_.store().find(expired.id)) consider(stored->record);
+  if (const Member* const member = s_.table.find(expired.id)) {
+    consider(member->credential->record);
+    if (member->renewal() != nullptr) consider(member->renewal()->record);
+  }
+  consider(s_.floors.credential_of(expired.id));
+  return best;
+}
+
+bool RenewalCourier::has_expired(const Member& member) const {
+  return s_.wall_now() > member.credential->credential.not_after + kClockTolerance;
+}
+
+WallTime RenewalCourier::expiry_of(const Member& member) const {
+  const WallTime in_force = member.credential->credential.not_after;
+  const auto* const stored = renewals_.store().find(member.id());
+  if (&member == s_.self || is_heard(member) || stored == nullptr) return in_force;
+  return stored->serial > member.credential->credential.serial ? stored->not_after : in_force;
+}
+
+void RenewalCourier::on_timer() {
+  if (s_.leaving) return;
+  if (version_seen_ != renewals_.version() && s_.now >= news_at_) {
+    version_seen_ = renewals_.version();
+    news_at_ = s_.now + kFeedPause;
+    feed_at_ = s_.now;
+    plan_round();
+  }
+  if (feed_at_ && s_.now >= *feed_at_) feed();
+  deliver();
+}
+
+std::optional<Instant> RenewalCourier::next_deadline() const {
+  if (s_.leaving) return std::nullopt;
+  std::optional<Instant> next = feed_at_;
+  if (version_seen_ != renewals_.version()) keep_earlier(next, news_at_);
+  if (!planned_.empty() && under_way_.size() < kAtOnce) keep_earlier(next, s_.now);
+  return next;
+}
+
+// --- gossip ---
+
+bool RenewalCourier::needs_feed(const Member& member, const RenewalStore::Entry& entry) const {
+  return member.newest_serial() < entry.serial && (member.is_live() || is_old(member));
+}
+
+void RenewalCourier::on_news_of(const NodeId& id) {
+  const auto* const stored = renewals_.store().find(id);
+  const Member* const member = stored != nullptr ? s_.table.find(id) : nullptr;
+  if (member != nullptr && member->newest_serial() < stored->serial) keep_earlier(feed_at_, s_.now + kFeedPause);
+}
+
+// An expired node does not wait for its turn. This node's own credential may fail to be written, so it is tried again.
+void RenewalCourier::feed() {
+  feed_at_.reset();
+  const auto take = [this](const RenewalStore::Entry& entry) {
+    return intake_.take({RumorKind::credential, entry.record, {}}) == IntakeResult::accepted;
+  };
+  const auto* const own = renewals_.store().find(s_.id());
+  if (own != nullptr && needs_feed(*s_.self, *own)) {
+    feed_at_ = s_.now + kPause;
+    if (has_expired(*s_.self)) take(*own);
+  }
+  for (const auto& [id, entry] : renewals_.store().all()) {
+    const Member* const member = s_.table.find(id);
+    if (member == nullptr || !needs_feed(*member, entry)) continue;
+    if (!fed_.allows(s_.now, kFeed)) return keep_earlier(feed_at_, s_.now + kFeedPause);
+    if (take(entry)) fed_.take(s_.now, kFeed);
+  }
+}
+
+// --- delivery ---
+
+void RenewalCourier::plan_round() {
+  planned_.clear();
+  for (const bool was_gone : {false, true}) {
+    const auto fits = [&](const Member& m) {
+      const bool is_gone = m.state == MemberState::dead || m.state == MemberState::left;
+      if (is_gone != was_gone || &m == s_.self || !has_expired(m) || is_heard(m) || is_old(m)) return false;
+      const auto address = dial_address_of(s_, m);
+      return address && address->is_ip() && !is_revoked(m) && renewals_.store().find(m.id()) != nullptr;
+    };
+    for (const Member* const m : s_.sampler.draw(s_.table.all(), kRound - planned_.size(), fits)) {
+      planned_.push_back({m->credential->whole(), *dial_address_of(s_, *m)});
+    }
+    if (planned_.size() == kRound) return;
+  }
+}
+
+void RenewalCourier::on_expired_server(const Credential& expired, const Endpoint& at) {
+  if (!at.is_ip() || planned_.size() >= 2 * kRound || renewal_of(expired).empty()) return;
+  if (unplanned_.take(s_.now, kUnplanned)) planned_.push_front({expired, at});
+}
+
+void RenewalCourier::deliver() {
+  std::erase_if(sent_at_, [this](const auto& sent) { return s_.now >= sent.second + kPause; });
+  for (; !planned_.empty() && under_way_.size() < kAtOnce; planned_.pop_front()) {
+    const Delivery& next = planned_.front();
+    const auto is_same = [&next](const auto& other) { return other.second.to.id == next.to.id; };
+    const Member* const member = s_.table.find(next.to.id);
+    const bool is_renewed = member != nullptr && is_heard(*member) && !has_expired(*member);
+    if (is_renewed || sent_at_.contains(next.to.id) || std::ranges::any_of(under_way_, is_same)) continue;
+    if (const Connection* const dialled = connections_.dial(next.at, *this, false)) under_way_[dialled->id] = next;
+  }
+}
+
+// The server closes the connection when it has written the credential.
+void RenewalCourier::on_connected(Connection& connection) {
+  Delivery& delivery = under_way_.at(connection.id);
+  const Bytes renewal = renewal_of(delivery.to);
+  if (renewal.empty()) return connections_.close(connection);
+  append_first_frame(show_renewal(s_, renewal), s_.cluster, false, connection.exporter, connection.out);
+  connections_.send(connection);
+  delivery.is_sent = true;
+  sent_at_[delivery.to.id] = s_.now;
+  renewals_.count(Renewals::delivered);
+}
+
+void RenewalCourier::on_closed(Connection& connection) {
+  const auto ended = under_way_.extract(connection.id);
+  if (ended.mapped().is_sent && !s_.leaving) sessions_.begin(connection.endpoint, SyncCause::lost);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,52 @@
+// The newest renewed credential of each id, whether or not this node lists that member. Two stores merge by keeping the
+// higher serial, so renewal files may arrive in any order and more than once.
+//
+// The first six bits of an id choose its bucket. A bucket's digest is a hash over its ids and serials, and not a sum:
+// a liar chooses which signed credentials it passes on, and could make two sums collide.
+//
+// Bound: kRenewalsMax entries. A full store takes no new id. Callers verify first. Pure; not thread-safe.
+#pragma once
+
+#include "base/function_ref.h"
+#include "wire/renewals.h"
+
+#include <bitset>
+#include <map>
+
+namespace quorumor {
+
+class RenewalStore {
+ public:
+  struct Entry {
+    Serial serial;
+    WallTime not_after;
+    ByteVector record;
+  };
+  using Entries = std::map<NodeId, Entry>;
+
+  static std::size_t bucket_of(const NodeId& id) noexcept { return std::to_integer<std::size_t>(id[0]) / 4; }
+  static_assert(kRenewalBuckets == 256 / 4);
+
+  // True if `put` would change the store.
+  bool is_news(const Credential& credential) const;
+  // Requires: is_news; `record` is the credential's content || signature.
+  void put(const Credential& credential, Bytes record);
+  // Returns true if an entry was erased.
+  bool erase_if(FunctionRef<bool(const NodeId&, const Entry&)> goes);
+
+  const Entry* find(const NodeId& id) const;  // nullptr if there is none
+  const Entries& all() const noexcept { return entries_; }
+  // An empty bucket's digest is all zeros.
+  const RenewalDigests& digests();
+  RenewalDigest digest();
+
+ private:
+  void refresh();
+
+  Entries entries_;
+  RenewalDigests digests_{};
+  RenewalDigest digest_{};
+  std::bitset<kRenewalBuckets> changed_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,187 @@
+#include "services/renewal/renewals.h"
+
+#include "crypto/identity/record.h"
+#include "membership/parts/paths.h"
+#include "membership/parts/sampler.h"
+#include "membership/spread/sender.h"
+#include "membership/streams/channels.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+Renewals::Renewals(const ServiceHost& host) : s_(host), sender_(host.sender), counters_(host.own_counters) {
+  const auto stored = decode_renewals(host.own_file);
+  if (!stored || stored->cluster != s_.cluster) return;
+  for (const Bytes record : stored->credentials) {
+    const auto credential = decode_credential(content_of(record));
+    if (credential && store_.is_news(credential.value())) store_.put(credential.value(), record);
+  }
+  version_ = store_.all().size();
+}
+
+// --- the store ---
+
+std::optional<Credential> Renewals::news_in(Bytes record) const {
+  auto decoded = decode_credential(content_of(record));
+  if (!decoded) return std::nullopt;
+  Credential& c = decoded.value();
+  if (!store_.is_news(c) || check_validity(c, s_.wall_now()) != Validity::valid ||
+      s_.verdicts.is_evicted(c.id, c.identity, c.serial)) {
+    return std::nullopt;
+  }
+  return std::move(c);
+}
+
+void Renewals::put(const Credential& credential, Bytes record) {
+  store_.put(credential, record);
+  count(taken);
+  ++version_;
+  eager_rounds_ = kEagerRounds;
+  round_at_ = std::min(round_at_, s_.now + kEagerPause / 4);
+  if (!write_at_) write_at_ = s_.now + kWritePause;
+}
+
+void Renewals::take_verified(std::span<const Bytes> credentials) {
+  for (const Bytes record : credentials) {
+    if (const auto credential = news_in(record)) put(*credential, record);
+  }
+}
+
+void Renewals::prune() {
+  const bool has_changed = store_.erase_if([this](const NodeId& id, const RenewalStore::Entry& entry) {
+    return s_.wall_now() > entry.not_after + kClockTolerance || s_.verdicts.is_evicted(id, entry.serial);
+  });
+  if (has_changed && !write_at_) write_at_ = s_.now + kWritePause;
+}
+
+void Renewals::on_timer() {
+  if (write_at_ && s_.now >= *write_at_) {
+    write_at_.reset();
+    RenewalList list{s_.cluster};
+    for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
+    s_.out.push(Persist{kFile.slot, false, encode_renewals(list)});
+  }
+  if (store_.all().empty() || s_.now < round_at_) return;
+  prune();
+  const auto fits = [this](const Member& m) { return is_peer(s_, m) && takes_part(m); };
+  const auto drawn = s_.sampler.draw(s_.table.all(), eager_rounds_ > 0 ? kFanout : 1, fits);
+  for (Member* const member : drawn) send_summary(*member);
+  if (eager_rounds_ > 0) --eager_rounds_;
+  round_at_ = s_.now + (eager_rounds_ > 0 ? kEagerPause : kQuietPause);
+}
+
+std::optional<Instant> Renewals::next_deadline() const {
+  std::optional<Instant> next = write_at_;
+  if (!store_.all().empty()) keep_earlier(next, round_at_);
+  return next;
+}
+
+// --- summaries ---
+
+bool Renewals::takes_part(const Member& member) const {
+  return !is_old(member) && s_.wall_now() <= member.credential->credential.not_after + kClockTolerance;
+}
+
+void Renewals::send_summary(Member& to) {
+  if (store_.all().empty() || !takes_part(to)) return;
+  const RenewalDigest digest = store_.digest();
+  Message& message = sender_.blank(kMessages[0].kind);
+  message.payload = digest;
+  sender_.send(to, message, Sender::bare());
+}
+
+void Renewals::on_effect(const Effect& effect) {
+  const auto* const ended = std::get_if<StreamEnded>(&effect);
+  if (ended == nullptr || !ended->succeeded || ended->purpose == StreamPurpose::probe) return;
+  if (Member* const peer = s_.table.find(ended->peer)) send_summary(*peer);
+}
+
+// While batches bring news, a second download would mostly repeat the first.
+MessageResult Renewals::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
+  if (message.payload.size() < sizeof(RenewalDigest)) return MessageResult::unexpected;
+  const bool is_downloading = batch_at_ && s_.now < *batch_at_ + kEagerPause;
+  if (!is_downloading && takes_part(sender) && !equal(message.payload.first(sizeof(RenewalDigest)), store_.digest())) {
+    ask(sender, RenewalMessage::Type::ask);
+  }
+  return MessageResult::taken;
+}
+
+// --- the exchange ---
+
+void Renewals::ask(const Member& peer, RenewalMessage::Type type) {
+  if (!peers_[peer].asks.allows(s_.now, kAsks) || !s_.quotas.allows(s_.now, peer, Channel::forgeries)) return;
+  const ByteVector message = encode_renewal_message({type, store_.digests()});
+  if (s_.services.channels().send(peer, kChannel, message) != SendResult::queued) return;
+  peers_.own(peer).asks.take(s_.now, kAsks);
+  asked_[peer.id()] = kRenewalsMax;
+}
+
+Reading Renewals::on_channel_message(const Member& peer, Bytes bytes) {
+  if (const auto message = decode_renewal_message(bytes)) {
+    message->type == RenewalMessage::Type::batch ? on_batch(peer, *message) : on_ask(peer, *message);
+  }
+  return Reading::taken;
+}
+
+void Renewals::on_channel_closed(const NodeId& peer) {
+  answers_.erase(peer);
+  asked_.erase(peer);
+}
+
+void Renewals::on_ask(const Member& peer, const RenewalMessage& message) {
+  if (!peers_.own(peer).answers.take(s_.now, kAnswers)) return;
+  Answer planned;
+  const RenewalDigests& own = store_.digests();
+  for (std::size_t i = 0; i < kRenewalBuckets; ++i) {
+    planned.buckets[i] = own[i] != message.digests[i];
+    if (planned.buckets[i] && message.digests[i] != RenewalDigest{}) planned.asks_back = true;
+  }
+  if (message.type == RenewalMessage::Type::ask_back) planned.asks_back = false;
+  answers_[peer.id()] = planned;
+  answer(peer);
+}
+
+// This node asks back after its last batch, so that the peer sends only what still differs.
+void Renewals::answer(const Member& peer) {
+  const auto found = answers_.find(peer.id());
+  if (found == answers_.end()) return;
+  Answer& planned = found->second;
+  const auto end = store_.all().end();
+  for (auto it = store_.all().lower_bound(planned.next); it != end;) {
+    planned.next = it->first;
+    RenewalMessage batch;
+    for (std::size_t size = 1; it != end && size + 2 + it->second.record.size() <= kChannelMessageMax; ++it) {
+      if (!planned.buckets[RenewalStore::bucket_of(it->first)]) continue;
+      batch.credentials.emplace_back(it->second.record);
+      size += 2 + it->second.record.size();
+    }
+    if (batch.credentials.empty()) break;
+    const SendResult result = s_.services.channels().send(peer, kChannel, encode_renewal_message(batch));
+    if (result == SendResult::full) return;
+    if (result != SendResult::queued) break;
+  }
+  const bool asks_back = planned.asks_back;
+  answers_.erase(found);
+  if (asks_back) ask(peer, RenewalMessage::Type::ask_back);
+}
+
+void Renewals::on_batch(const Member& peer, const RenewalMessage& message) {
+  const auto allowed = asked_.find(peer.id());
+  if (allowed == asked_.end() || allowed->second < message.credentials.size()) return;
+  allowed->second -= message.credentials.size();
+  for (const Bytes record : message.credentials) {
+    const auto credential = news_in(record);
+    if (!credential) continue;
+    if (!s_.authorities.verify(SignDomain::credential, content_of(record), signature_of(record))) {
+      count(forged);
+      s_.quotas.take(s_.now, peer, Channel::forgeries);
+      asked_.erase(allowed);
+      return;
+    }
+    put(*credential, record);
+    batch_at_ = s_.now;
+  }
+}
+
+}  // namespace quorumor

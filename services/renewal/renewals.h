@@ -1,0 +1,104 @@
+// Copies the authority's renewed credentials to every member, and keeps them on disk. Why: a member that is off during
+// a renewal may return through any member, and long after all have forgotten it (docs/protocol/renewal.md).
+//
+//  * A node that holds renewals sends their digest to a random member every kQuietPause, and to a member that it has
+//    synced with. After news it sends kFanout digests in each of kEagerRounds. A node without renewals sends nothing.
+//  * A member with another digest asks on a channel, with the digests of its buckets. It gets the buckets that differ.
+//  * A credential is taken if it is newer than the stored one, valid now, not revoked and signed by the authority. The
+//    signature is checked last. Entries are dropped when they expire or are revoked.
+//  * Only a member that was asked may send batches. A bad signature ends its answer, and counts as a forgery.
+//
+// An attacker can still: download the store at the rate kAnswers for each identity; make this node ask at the rate
+// kAsks; and pass on genuine credentials one at a time, each of which causes a round of exchanges.
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/service.h"
+#include "services/renewal/renewal_store.h"
+
+#include <map>
+
+namespace quorumor {
+
+class Renewals final : public Service {
+ public:
+  static constexpr Duration kQuietPause = 30s;
+  static constexpr Duration kEagerPause = 1s;
+  static constexpr unsigned kEagerRounds = 10;
+  static constexpr std::size_t kFanout = 3;
+  static constexpr Duration kWritePause = 1s;  // between two writes of the file
+  static constexpr Rate kAsks{1, 15s, 3};      // to one member
+  static constexpr Rate kAnswers{1, 15s, 4};   // likewise
+  static constexpr std::uint8_t kChannel = 80;
+
+  static constexpr MessageRule kMessages[] = {{MessageKind{80}}};
+  enum Counter : std::uint8_t { taken, forged, delivered };
+  static constexpr ServiceCounter kCounters[] = {{"renewals_taken", "Renewed credentials that were new to this node."},
+                                                 {"renewals_forged",
+                                                  "Renewed credentials from members that had a bad signature."},
+                                                 {"renewals_delivered",
+                                                  "Renewed credentials sent to members whose credential had expired."}};
+  // Members send the content again, so a damaged file counts as empty and does not stop the node.
+  static constexpr StoredFile kFile{Persist::What{5}, "renewals", kRenewalsBytesMax,
+                                    [](const ClusterId&, Bytes) { return true; }};
+  static constexpr ServiceDeclaration kDeclaration{.name = "renewal",
+                                                   .make = make_service<Renewals>,
+                                                   .messages = kMessages,
+                                                   .stream_channel = kChannel,
+                                                   .counters = kCounters,
+                                                   .file = kFile};
+
+  explicit Renewals(const ServiceHost& host);
+
+  // Takes the operator's credentials. Requires: their signatures are verified.
+  void take_verified(std::span<const Bytes> credentials);
+  const RenewalStore& store() const noexcept { return store_; }
+  // Rises with each credential that is taken.
+  std::uint64_t version() const noexcept { return version_; }
+  void count(Counter counter) noexcept { ++counters_[counter]; }
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  Reading on_channel_message(const Member& peer, Bytes bytes) override;
+  void on_channel_room(const Member& peer) override { answer(peer); }
+  void on_channel_closed(const NodeId& peer) override;
+  void on_effect(const Effect& effect) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesTable, ReadsContacts,
+                                ReadsVerdicts, UsesQuotas, UsesSampler, UsesOutputs, UsesServices>;
+  struct Peer {
+    Gcra asks, answers;
+  };
+  struct Answer {
+    std::bitset<kRenewalBuckets> buckets;
+    NodeId next{};  // the first id that is not sent yet
+    bool asks_back = false;
+  };
+
+  std::optional<Credential> news_in(Bytes record) const;
+  void put(const Credential& credential, Bytes record);
+  void prune();
+  bool takes_part(const Member& member) const;
+  void send_summary(Member& to);
+  void ask(const Member& peer, RenewalMessage::Type type);
+  void on_ask(const Member& peer, const RenewalMessage& message);
+  void answer(const Member& peer);
+  void on_batch(const Member& peer, const RenewalMessage& message);
+
+  Needs s_;
+  Sender& sender_;
+  std::span<std::uint64_t> counters_;
+  RenewalStore store_;
+  PerMember<Peer> peers_{s_.table};
+  // Both have at most one entry for each channel connection.
+  std::map<NodeId, Answer> answers_;
+  std::map<NodeId, std::size_t> asked_;  // how many more credentials the member may send
+  std::uint64_t version_ = 0;
+  unsigned eager_rounds_ = 0;
+  Instant round_at_;
+  std::optional<Instant> write_at_, batch_at_;  // batch_at_: the last batch with news
+};
+
+}  // namespace quorumor

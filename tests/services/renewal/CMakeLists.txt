@@ -1,0 +1,1 @@
+quorumor_test(services_renewal MEMO LINKS quorumor_test_labs)
