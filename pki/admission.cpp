@@ -20,8 +20,8 @@ constexpr std::uint64_t kDrawsBefore = 24;
 constexpr const char* kNameRule = "1 to 64 characters of a-z, 0-9, '.', '_', '-'";
 
 std::optional<Failure> check_words(const Admission& a) {
-  if (!is_valid_name(a.name)) {
-    return misuse("--name '" + a.name + "' is not a valid name; use 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+  if (!is_valid_member_name(a.name)) {
+    return misuse("--name '" + a.name + "' is not a valid name; use 1 to 253 characters of a-z, 0-9, '.', '_', '-'");
   }
   if (a.zone && !a.zone->empty() && !is_valid_name(*a.zone)) {
     return misuse("--zone '" + *a.zone + "' is not a valid zone; use " + kNameRule);

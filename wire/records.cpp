@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "wire/event_names.h"
+#include "crypto/identity/invitation.h"
 #include "wire/fields.h"
 
 #include <algorithm>
@@ -231,10 +232,10 @@ Result<EventHeader, RecordError> decode_event(Bytes content) {
 // --- proof -----------------------------------------------------------------------------------------------------
 
 bool has_proof_sizes(RumorKind kind, std::size_t first, std::size_t second, std::size_t credential) noexcept {
-  if (kind != RumorKind::core && kind != RumorKind::event && kind != RumorKind::announcement) return false;
   const auto is_story = [&](std::size_t size) {
-    return kind == RumorKind::announcement ? size == kStatementContent + limits::kSignature
-                                           : is_record_size(kind, size);
+    if (kind == RumorKind::announcement) return size == kStatementContent + limits::kSignature;
+    if (kind == RumorKind::credential) return size == kAdmissionStatement + limits::kSignature;
+    return (kind == RumorKind::core || kind == RumorKind::event) && is_record_size(kind, size);
   };
   const bool is_single = kind == RumorKind::announcement && second == 0;
   return is_story(first) && (is_single || is_story(second)) && is_record_size(RumorKind::credential, credential) &&

@@ -14,7 +14,8 @@
 // Proof        kind u8 (core, event or announcement) | two of: {bytes16 content || signature}, the lesser content first
 //              | credential bytes16 content || signature   (unsigned: it proves itself, to all who know the authority)
 //              An announcement is there by its statement (crypto/keys/announcement.h). It may convict by itself: then
-//              the second is empty.
+//              the second is empty. With the kind `credential`, both are statements of admissions
+//              (crypto/identity/invitation.h).
 //
 // Times lie between 1970 and kRecordTimeMax, so that no sum with a ttl, and no conversion to nanoseconds, can overflow,
 // whatever a member signs. Here a proof is two different byte strings of the right sizes; whether they contradict each

@@ -18,7 +18,7 @@ namespace quorumor {
 
 using Tags = std::map<std::string, std::string>;
 
-// 1 to 64 letters, digits, '_', '-' or '.'.
+// 1 to 64 letters, digits, '_', '-', '.' or ':'.
 bool is_tag_key(std::string_view text) noexcept;
 // Printable UTF-8 of one line without tabs; may be empty.
 bool is_tag_value(std::string_view text) noexcept;

@@ -42,7 +42,7 @@ void write_event(Writer& w, const Event& event) {
 // Names become environment variables of a program, so they are checked as they are on the wire.
 bool read_name(Reader& r, std::string& out) {
   out = as_text(r.bytes8());
-  return is_valid_name(out);
+  return is_valid_member_name(out);
 }
 
 bool read_event(Reader& r, Event& out) {
@@ -127,7 +127,7 @@ ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
 
 ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event) {
   ByteVector out;
-  const std::size_t names = (2 + event.signers.size()) * (1 + kNameMax);
+  const std::size_t names = (2 + event.signers.size()) * (1 + kMemberNameMax);
   append_record(out, Record::run, names + event.payload.size(), [&](Writer& w) {
     w.u64(number);
     w.u64(handler);

@@ -32,8 +32,8 @@ Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& 
 }
 
 Fallible<void> check_member_name(const std::string& name) {
-  if (is_valid_name(name)) return success();
-  return misuse("'" + name + "' is not a member's name; use 1 to 64 characters of a-z, 0-9, '.', '_' and '-'");
+  if (is_valid_member_name(name)) return success();
+  return misuse("'" + name + "' is not a member's name; use 1 to 253 characters of a-z, 0-9, '.', '_' and '-'");
 }
 
 Fallible<api::Received<api::Status>> ask_status(const std::string& dir) {

@@ -38,7 +38,7 @@ std::string evidence_text(const AuditOptions& o, const std::string& authority, c
 }
 
 Fallible<int> audit(const AuditOptions& o) {
-  if (!is_valid_name(o.name)) return misuse("'" + o.name + "' is not a member's name or id");
+  if (!is_valid_member_name(o.name)) return misuse("'" + o.name + "' is not a member's name or id");
   BOOST_OUTCOME_TRY(auto told, ask_for<api::Audit>(o.dir, "/v1/audit?name=" + o.name));
   const api::Why& why = told.why;
   const std::string authority = text(told.authority);

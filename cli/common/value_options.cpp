@@ -1,7 +1,6 @@
 #include "cli/common/value_options.h"
 
 #include "base/names.h"
-#include "base/typed_name.h"
 #include "base/typed_text.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -63,7 +62,7 @@ CLI::Option* add_time(CLI::App* command, const std::string& name, std::optional<
   return command->add_option_function<std::string>(name, take, help)->check(problem);
 }
 
-std::string typed_member(const std::string& text) { return name_as_typed(text); }
+std::string typed_member(const std::string& text) { return member_name_from(text); }
 
 CLI::Option* add_carried_out(CLI::App* command, CarriedOut& into, const std::string& help) {
   CLI::Option* const out = add_path(command, "--out", into.place, help + " ('-': standard output, as text)");

@@ -23,7 +23,7 @@ CLI::Option* add_duration(CLI::App* command, const std::string& name, Duration& 
 // A date or a time (parse_time).
 CLI::Option* add_time(CLI::App* command, const std::string& name, std::optional<WallTime>& into,
                       const std::string& help);
-// For CLI::Option::transform: a member's name or id as typed (name_as_typed).
+// For CLI::Option::transform: a member's name or id as typed (member_name_from).
 std::string typed_member(const std::string& text);
 // Adds --out and --text; returns --out.
 CLI::Option* add_carried_out(CLI::App* command, CarriedOut& into, const std::string& help);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/codec.h"
 #include "crypto/identity/endorsement_list.h"
+#include "crypto/identity/invitation.h"
 #include "crypto/identity/passphrase.h"
 
 namespace quorumor {
@@ -58,7 +59,8 @@ unsigned count_distinct(std::string_view text) noexcept {
 Introducers Bundle::told() const {
   Authorities authorities(authority, cluster());
   authorities.endorse_all(endorsements);
-  return verify_introducers(authorities, credential.credential.id, introducers);
+  const Credential& own = credential.credential;
+  return verify_introducers(authorities, own.admitted ? invitation_id(own.admitted->invitation) : own.id, introducers);
 }
 
 ByteVector encode_bundle(const Bundle& bundle) {

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/codec.h"
+#include "crypto/identity/invitation.h"
 
 namespace quorumor {
 namespace {
@@ -17,7 +18,7 @@ constexpr std::int64_t kLatest = 253'402'300'799;
 std::string to_string(Bytes bytes) { return std::string(as_text(bytes)); }
 
 bool has_valid_names(const Credential& c) noexcept {
-  return is_valid_name(c.name) && (c.zone.empty() || is_valid_name(c.zone)) &&
+  return is_valid_member_name(c.name) && (c.zone.empty() || is_valid_name(c.zone)) &&
          std::all_of(c.roles.begin(), c.roles.end(), [](const std::string& r) { return is_valid_name(r); });
 }
 
@@ -27,8 +28,14 @@ bool Credential::has_role(std::string_view role) const noexcept {
   return std::find(roles.begin(), roles.end(), role) != roles.end();
 }
 
+bool fits_credential(const Credential& c) noexcept {
+  std::size_t size = 1 + 16 + 32 + 3 * 8 + 1 + c.name.size() + 1 + c.zone.size() + 1 + (c.draws ? 8 + 32 : 0);
+  for (const std::string& role : c.roles) size += 1 + role.size();
+  return size <= kCredentialContentMax;
+}
+
 ByteVector encode_credential(const Credential& c) {
-  QUORUMOR_ASSERT(has_valid_names(c) && c.roles.size() <= kRolesMax);
+  QUORUMOR_ASSERT(has_valid_names(c) && c.roles.size() <= kRolesMax && !c.admitted);
   QUORUMOR_ASSERT(!c.draws || c.has_role(kKeymasterRole));
   const std::int64_t not_before = unix_seconds(c.not_before);
   const std::int64_t not_after = unix_seconds(c.not_after);
@@ -56,8 +63,10 @@ ByteVector encode_credential(const Credential& c) {
 }
 
 Result<Credential, CredentialError> decode_credential(Bytes content) {
+  if (content.size() > kCredentialContentMax) return CredentialError::malformed;
   Reader r(content);
   const std::uint8_t version = r.u8();
+  if (version == kVersionInvited) return decode_admission(content);
   Credential out;
   out.id = r.array<16>();
   out.identity = r.array<32>();
@@ -101,13 +110,17 @@ Result<SignedCredential, CredentialError> verify_credential(const Authorities& a
                                                             const Signature& signature) {
   BOOST_OUTCOME_TRY(auto decoded, decode_credential(content));
   BOOST_OUTCOME_TRY(auto verified, verify_credential(authorities, std::move(decoded), content, signature));
-  if (!is_valid_public_key(verified.credential.identity)) return CredentialError::bad_key;
+  const Credential& c = verified.credential;
+  if (!c.admitted && !is_valid_public_key(c.identity)) return CredentialError::bad_key;
   return verified;
 }
 
 Result<SignedCredential, CredentialError> verify_credential(const Authorities& authorities, Credential decoded,
                                                             Bytes content, const Signature& signature) {
-  if (!authorities.verify(SignDomain::credential, content, signature)) return CredentialError::bad_signature;
+  const bool is_signed = decoded.admitted ? verify_admission(authorities, content, signature)
+                                          : authorities.verify(SignDomain::credential, content, signature);
+  if (!is_signed) return CredentialError::bad_signature;
+  if (decoded.admitted && !is_valid_public_key(decoded.identity)) return CredentialError::bad_key;
   return SignedCredential{to_vector(content), signature, std::move(decoded)};
 }
 

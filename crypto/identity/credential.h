@@ -7,7 +7,7 @@
 //   version u8 | id 16 | identity key 32 | serial u64 | not_before i64 s | not_after i64 s
 //   | name str8 | zone str8 | role count u8 | role str8 ... | first draw u64, tip 32 in version 2
 // Version 1 states no draws. Version 2 requires the role keymaster, and is never longer than version 1 may be: that
-// role's name is short.
+// role's name is short. Version 3 is an invited member's, and a keymaster signs it (invitation.h).
 #pragma once
 
 #include "base/names.h"
@@ -17,6 +17,7 @@
 #include "crypto/identity/authorities.h"
 #include "crypto/keys/draw_chain.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,17 @@ static_assert(kKeymasterRole.size() + 8 + 32 <= kNameMax, "a credential with dra
 // state of a member.
 inline constexpr std::chrono::seconds kClockTolerance{3600};
 
+using AdmissionDigest = ByteArray<16>;
+
+// How an invited member got its credential (invitation.h).
+struct Admitted {
+  PublicKey invitation{};
+  PublicKey keymaster{};
+  std::uint16_t number = 0;
+  AdmissionDigest digest{};  // of the credential's content
+  friend bool operator==(const Admitted&, const Admitted&) = default;
+};
+
 struct Credential {
   NodeId id{};
   PublicKey identity{};
@@ -42,6 +54,7 @@ struct Credential {
   std::string zone;  // may be empty
   std::vector<std::string> roles;
   std::optional<DrawOrigin> draws;  // only of a keymaster, which cannot begin epochs without it
+  std::optional<Admitted> admitted{};  // empty if the authority has signed the credential
 
   bool has_role(std::string_view role) const noexcept;
   friend bool operator==(const Credential&, const Credential&) = default;
@@ -57,7 +70,15 @@ struct SignedCredential {
   Credential credential;
 };
 
-// Requires: valid names, not_before < not_after, at most kRolesMax roles, draws only with the role keymaster.
+// True if the name, zone, roles and draws together fit kCredentialContentMax. Only a long name can exceed it.
+bool fits_credential(const Credential& credential) noexcept;
+// True if release f2065456 refuses this credential.
+inline bool needs_protocol_2(const Credential& credential) noexcept {
+  return credential.admitted || credential.name.size() > kNameMax;
+}
+
+// Requires: valid names that fit, not_before < not_after, at most kRolesMax roles, draws only with the role keymaster,
+// and not `admitted`.
 ByteVector encode_credential(const Credential& credential);
 // Checks layout, names and validity range, and accepts only an exact encoding. Does not check the signature, nor
 // whether the key is valid: that costs as much as a signature check, and anybody can send an invalid key.
@@ -72,7 +93,8 @@ Result<SignedCredential, CredentialError> verify_credential(const PublicKey& aut
 Result<SignedCredential, CredentialError> verify_credential(const Authorities& authorities, Bytes content,
                                                             const Signature& signature);
 // Checks the signature alone, of a content that is already decoded: for the credentials of all members, whose keys the
-// authority has checked (docs/adr/0069-the-authority-checks-a-key-once.md).
+// authority has checked (docs/adr/0069-the-authority-checks-a-key-once.md). Of an invited member it checks the
+// key too.
 Result<SignedCredential, CredentialError> verify_credential(const Authorities& authorities, Credential decoded,
                                                             Bytes content, const Signature& signature);
 Validity check_validity(const Credential& credential, WallTime now) noexcept;

@@ -29,7 +29,12 @@ enum class SignDomain : std::uint8_t {
   endorsement,
   certificate,
   introducers,
-  features
+  features,
+  grant,
+  application,
+  admission,
+  denial,
+  closure
 };
 
 // Longest content that is ever signed or verified (bytes); a longer one is refused, not hashed.

@@ -1,5 +1,6 @@
 #include "defense/proof/equivocation.h"
 
+#include "crypto/identity/invitation.h"
 #include "crypto/identity/record.h"
 
 #include <algorithm>
@@ -40,6 +41,10 @@ std::optional<NodeId> liar_by(const Proof& proof, const Credential& signer) {
   if (is_of_draw(proof)) return liar_by_draw(content_of(proof.first), signer);
   const Bytes one = content_of(proof.first), other = content_of(proof.second);
   if (proof.kind == RumorKind::announcement) return liar_by_announcements(one, other);
+  if (proof.kind == RumorKind::credential) {
+    const bool share_id = equal(one.first(sizeof(NodeId)), other.first(sizeof(NodeId)));
+    return share_id && !equal(one, other) ? std::optional(signer.id) : std::nullopt;
+  }
   return proof.kind == RumorKind::core ? liar_by_cores(one, other) : liar_by_events(one, other);
 }
 
@@ -47,6 +52,7 @@ std::optional<NodeId> liar_by(const Proof& proof, const Credential& signer) {
 
 std::optional<Proof> prove(RumorKind kind, Bytes one, Bytes other, Bytes credential) {
   const auto story_of = [&](Bytes record) {
+    if (kind == RumorKind::credential) return admission_statement_record(record);
     return kind == RumorKind::announcement && !record.empty() ? statement_record(record) : to_vector(record);
   };
   Proof proof{kind, story_of(one), story_of(other), to_vector(credential)};
@@ -68,11 +74,13 @@ std::optional<Copied> copy_of(const Proof& proof) {
 const char* misdeed(const Proof& proof) noexcept {
   if (is_of_draw(proof)) return "an epoch whose observers it has chosen";
   if (proof.kind == RumorKind::announcement) return "two announcements under one number";
+  if (proof.kind == RumorKind::credential) return "two admissions under one number";
   return proof.kind == RumorKind::event ? "two events under one number" : "two claims at one coordinate";
 }
 
 SignDomain domain_of(const Proof& proof) noexcept {
   if (proof.kind == RumorKind::announcement) return SignDomain::announcement;
+  if (proof.kind == RumorKind::credential) return SignDomain::admission;
   return proof.kind == RumorKind::core ? SignDomain::core : SignDomain::event;
 }
 

@@ -7,7 +7,8 @@
 // Two contents contradict each other if they are
 //  * two different cores of one member at one coordinate (serial, generation, incarnation), with one session key;
 //  * two different events of one origin with one generation and sequence;
-//  * two different announcements of one signer with one generation, kind and epoch number.
+//  * two different announcements of one signer with one generation, kind and epoch number;
+//  * two different admissions of one keymaster with one id. Its next number is on disk before it answers.
 // An honest process signs no such pair: every claim raises its incarnation, every event its sequence, and a keymaster
 // that could sign a number again takes a later generation first (services/keys/own_announcements.h). A generation is
 // on disk before its first use. Two session keys are two processes: a copy that runs by accident is alarming, not a
@@ -27,7 +28,7 @@
 namespace quorumor {
 
 // The proof that records (content || signature) make beside the signer's credential, of a lie or of a copy; nullopt if
-// they contradict each other in nothing. `kind`: core, event or announcement. `other` may be empty beside an
+// they contradict each other in nothing. `kind`: core, event, announcement, or credential for admissions. `other` may be empty beside an
 // announcement. Requires: the records decode.
 std::optional<Proof> prove(RumorKind kind, Bytes one, Bytes other, Bytes credential);
 // Whom the proof shows to have been copied, once its three signatures hold; nullopt if it does not.

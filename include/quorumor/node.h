@@ -47,7 +47,7 @@ struct NodeOptions {
   // it gets only if a quorum has signed them (see `propose`), those of `refused_events` never.
   std::vector<std::string> quorum_events, refused_events;
   // What this node says about itself to the others: at most 512 bytes in all. Keys are 1 to 64 letters, digits, '_',
-  // '-' or '.'; values are one line of text. Changes by `quorumor tags` are kept in the directory and win.
+  // '-', '.' or ':'; values are one line of text. Changes by `quorumor tags` are kept in the directory and win.
   std::map<std::string, std::string> tags{};
   // Opens `directory`/agent.sock (mode 0600), as an agent does: then `quorumor members --dir DIRECTORY` and the other
   // commands work on this node. `quorumor leave` also ends the node, which reports `leave_done`, then `stopped`.
@@ -192,7 +192,7 @@ class Node {
   // Tells the other members that this node leaves, and waits for `timeout` at most. Returns true once enough of them
   // know. Must not be called from a callback.
   virtual bool leave(std::chrono::milliseconds timeout = std::chrono::seconds{6}) = 0;
-  // Sends an event to every member: a name of 1 to 64 characters of [a-z0-9._-] that does not begin with "quorumor.", a
+  // Sends an event to every member: a name as in docs/INPUT.md that does not begin with "quorumor.", a
   // payload of at most 512 bytes, and for how long members may pass the event on (1 ms to 1 h). Throws Error if this
   // node cannot send the event. Called from a callback, it sends the event after the callback has returned.
   virtual void broadcast(const std::string& name, const std::string& payload,

@@ -4,6 +4,7 @@
 #include "membership/spread/purpose.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
+#include "membership/table/keymasters.h"
 #include "membership/table/precedence.h"
 #include "membership/table/renewal.h"
 
@@ -101,7 +102,9 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   Credential& offered = decoded.value();
   const NodeId id = offered.id;
   Member* held = s_.table.find(id);
+  if (offered.admitted && held != nullptr) return restoring_ ? IntakeResult::known : meet_twin(rumor);
   if (held == s_.self) return restoring_ ? IntakeResult::known : renewal_.adopt(offered, rumor);
+  if (!restoring_ && (is_too_new(s_, offered) || s_.verdicts.is_void(offered))) return IntakeResult::known;
   CredentialFit fit = CredentialFit::in_force;
   if (held != nullptr) {
     const bool pardons = is_revoked(*held) && !s_.verdicts.is_evicted(id, offered.identity, offered.serial);
@@ -132,6 +135,21 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   if (!restoring_) s_.effects.post(RecordHeld{RumorKind::credential, member.id()});
   if (!restoring_ && !is_revoked(member) && is_passed_on(id)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
   return IntakeResult::accepted;
+}
+
+IntakeResult Intake::meet_twin(const Rumor& rumor) {
+  const auto key = is_signed_record(rumor.record) ? key_of_claim(rumor) : std::nullopt;
+  const Member* const held = key ? s_.table.find(key->about) : nullptr;
+  if (held == nullptr || !held->credential->credential.is_invited) return IntakeResult::known;
+  const auto offered = decode_credential(rumor.content());
+  const Admitted first = held->credential->whole().admitted.value_or(Admitted{});
+  if (!offered || !offered.value().admitted || offered.value().admitted == first) return IntakeResult::known;
+  const Member* const keymaster = find_keymaster(s_.table, first.keymaster);
+  if (keymaster == nullptr || keymaster->state == MemberState::evicted) return IntakeResult::known;
+  const bool is_signed = verify_admission(s_.authorities, rumor.content(), rumor.signature());
+  if (const auto check = note_check(s_.counters, is_signed); check != IntakeResult::accepted) return check;
+  s_.effects.post(TwoStories{RumorKind::credential, keymaster->id(), held->credential->record, to_vector(rumor.record)});
+  return IntakeResult::known;
 }
 
 IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {

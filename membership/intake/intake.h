@@ -31,6 +31,9 @@ class Intake {
   const WantItem& missing() const noexcept { return missing_; }
   std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again
 
+  // If this is a second admission under the id of an invited member, has the keymaster convicted. Takes nothing.
+  IntakeResult meet_twin(const Rumor& credential);
+
   // Takes this node's own signed accusation, and treats it like any other.
   void accuse(const Accusation& accusation, const ByteVector& record);
   // Handles a belief about this node that an authenticated frame or stream of `peer` states (way_back.h).

@@ -23,6 +23,16 @@ inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member&
   return member.body && !has_all(member.body->features, cluster_features(own));
 }
 
+// True while the cluster may have members of protocol 1. A node without a key does not know yet, and assumes not.
+inline bool admits_protocol_1(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
+  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol2);
+}
+
+// True if some members may refuse this credential. Then no member accepts it, so that all lists agree.
+inline bool is_too_new(const Needs<ReadsRing, ReadsVerdicts>& own, const Credential& credential) noexcept {
+  return needs_protocol_2(credential) && admits_protocol_1(own);
+}
+
 // True if the simulator has asked for reserved kinds, and a peer with these features skips them.
 inline bool may_send_reserved(const Needs<ReadsSoftware>& own, Features of_peer) noexcept {
   return own.software.sends_reserved && has_all(of_peer, kProtocol2);

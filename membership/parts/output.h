@@ -134,7 +134,7 @@ inline constexpr const char* kRestarted = "restarted";
 
 // Why an event was not sent. Nothing has changed then.
 enum class BroadcastError : std::uint8_t {
-  bad_name,   // not 1 to 64 characters of [a-z0-9._-]
+  bad_name,   // not an event name, or one that needs protocol 2 while that is off (wire/event_names.h)
   too_large,  // more than limits::kEventPayload
   bad_ttl,    // not within kEventTtlMin and kEventTtlMax
   no_ring,    // this node has no key to send with

@@ -1,6 +1,7 @@
 #include "membership/spread/rumor_queue.h"
 
 #include "base/assert.h"
+#include "wire/closure.h"
 
 #include <algorithm>
 #include <limits>
@@ -18,7 +19,7 @@ constexpr std::size_t kWaitingPassedMax = 16;
 
 constexpr bool is_said_by_subject(RumorKind kind) noexcept {
   return kind != RumorKind::accusation && kind != RumorKind::revocation && kind != RumorKind::force_leave &&
-         kind != RumorKind::endorsement && kind != RumorKind::features;
+         kind != RumorKind::endorsement && kind != RumorKind::features && kind != kClosureRumor;
 }
 
 static_assert(2 * limits::kPlain <= RumorQueue::kCreditMax, "a rumor must be affordable beside the greatest reserve");
@@ -39,7 +40,7 @@ RumorQueue::Class RumorQueue::class_of(RumorKind kind, Purpose purpose) noexcept
     case RumorKind::body: return Class::claims;
     case RumorKind::event: return Class::events;
   }
-  return Class::events;
+  return kind == kClosureRumor ? Class::orders : Class::events;
 }
 
 // What only one party can say, and says once, gives way last. Next what decides states, the defense before the charge;
@@ -59,7 +60,7 @@ std::size_t RumorQueue::urgency(RumorKind kind, Purpose purpose) noexcept {
     case RumorKind::features:
     case RumorKind::proof: return 8;
   }
-  return 0;
+  return kind == kClosureRumor ? 8 : 0;
 }
 
 // Any order will do that keeps the rumors about one subject together. By words: byte by byte shows in profiles.

@@ -52,6 +52,8 @@ class Channels final : private ConnectionUser {
   // Delivers again after the service has returned Reading::paused. Until then the member can send one window at most.
   void resume(const NodeId& from, ChannelId channel);
 
+  // For a service that also serves petitions.
+  Connections& connections() const noexcept { return connections_; }
   // nullptr if there is none, open or being dialled.
   const Connection* connection_to(const NodeId& peer) const;
 

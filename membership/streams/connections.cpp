@@ -95,10 +95,36 @@ void Connections::on_first_frame(Connection& connection, Bytes frame) {
     if (connection.is_inbound()) close(connection);
     return;
   }
+  if (connection.is_inbound() && message.kind == StreamKind::rumors) return on_petition(connection, message.rumors);
   // A server shows a revoked client that record instead of a hello. The record is signed, so it needs no sender.
   if (connection.is_inbound() || !is_shown_revocation(message)) return refuse(connection, Refusal::malformed);
   connection.stage = Connection::Stage::dismissed;
   for (const Rumor& rumor : message.rumors) intake_.take(rumor);
+}
+
+// As in a hello, endorsements come first and are taken in any case.
+void Connections::on_petition(Connection& connection, std::span<const Rumor> records) {
+  for (std::size_t taken = 0; taken < kEndorsedMax && !records.empty(); ++taken) {
+    if (records.front().kind != RumorKind::endorsement) break;
+    intake_.take(records.front());
+    records = records.subspan(1);
+  }
+  connection.stage = Connection::Stage::petitioned;
+  for (ConnectionUser* const user : users_) {
+    connection.user = user;
+    if (user->on_petition(connection, records)) return;
+  }
+  connection.user = nullptr;
+  refuse(connection, Refusal::malformed);
+}
+
+void Connections::answer(Connection& connection, std::span<const Rumor> records) {
+  StreamMessage message;
+  message.kind = StreamKind::rumors;
+  message.rumors.assign(records.begin(), records.end());
+  append_first_frame(message, s_.cluster, true, connection.exporter, connection.out);
+  send(connection);
+  close(connection);
 }
 
 void Connections::on_hello(Connection& connection, const Hello& hello) {
@@ -111,6 +137,7 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
       if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
     }
     if (checked.error() == Refusal::expired && !hello.visit) on_expired(connection, hello);
+    if (checked.error() == Refusal::bad_proof) intake_.meet_twin({RumorKind::credential, hello.credential, {}});
     connection.refused = refused_server(s_, hello, checked.error());
     return refuse(connection, checked.error());
   }

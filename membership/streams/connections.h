@@ -25,6 +25,7 @@ struct Connection {
     dialling,   // the driver has not connected yet
     greeting,   // waiting for the peer's hello
     dismissed,  // the server has shown this client its revocation or renewal; waiting for the refusal
+    petitioned,  // the client has no valid credential, and a user is preparing the answer to its petition
     open,       // the peer has authenticated
     closed
   };
@@ -60,6 +61,9 @@ class ConnectionUser {
   virtual bool serves(const Hello& hello) const = 0;
   // True if there is room for this authenticated client. Otherwise it is refused as busy.
   virtual bool admits(const Credential& peer, const Hello& hello) = 0;
+  // A client without a valid credential has sent records in place of a hello. Nothing about it is verified. True if
+  // this user serves it: the user then ends the connection with Connections::answer, at once or later.
+  virtual bool on_petition(Connection& /*connection*/, std::span<const Rumor> /*records*/) { return false; }
   // A dial has connected: the user must send the client's hello.
   virtual void on_connected(Connection& connection) = 0;
   // The peer has authenticated. On an inbound connection, the user's first batch starts with the server's hello.
@@ -126,6 +130,8 @@ class Connections {
   // Hands `out` to the driver. Requires: the connection is not draining.
   void send(Connection& connection);
   void close(Connection& connection);
+  // Sends these records as the server's first frame, and closes the connection. Requires: they fit in that frame.
+  void answer(Connection& connection, std::span<const Rumor> records);
   // Closes the connection. A server also tells its client and its operator why.
   void refuse(Connection& connection, Refusal reason);
   // True if the peer has every feature that the cluster has switched on, which may change after the hello.
@@ -148,6 +154,7 @@ class Connections {
   void on_first_frame(Connection& connection, Bytes frame);
   void on_hello(Connection& connection, const Hello& hello);
   void on_expired(Connection& connection, const Hello& hello);
+  void on_petition(Connection& connection, std::span<const Rumor> records);
   void report_refusal(const Connection& connection, Refusal reason);
   void remove(Connection& connection);
   void request(const StreamRequest& request);

@@ -58,7 +58,12 @@ StreamMessage make_hello(
 std::optional<Refusal> credential_refusal(const Needs<ReadsClock, ReadsTable, ReadsFloors, ReadsVerdicts>& state,
                                           const Credential& c) {
   // A credential of a higher serial than what was revoked is a pardon.
-  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial)) return Refusal::revoked;
+  if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial) || state.verdicts.is_void(c)) {
+    return Refusal::revoked;
+  }
+  // Only a keymaster that lies signs a second key for an invited member's id.
+  const Member* const held = c.admitted ? state.table.find(c.id) : nullptr;
+  if (held != nullptr && held->credential->credential.identity != c.identity) return Refusal::bad_proof;
   const Validity validity = check_validity(c, state.wall_now());
   if (validity == Validity::valid) return std::nullopt;
   return validity == Validity::expired ? Refusal::expired : Refusal::not_yet_valid;
@@ -78,6 +83,7 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
     return credential.error() == CredentialError::bad_signature ? Refusal::unknown_authority : Refusal::malformed;
   }
   const Credential& c = credential.value().credential;
+  if (is_too_new(state, c)) return Refusal::unknown_version;
   if (const auto refusal = credential_refusal(state, c)) return *refusal;
   // Our own id: a seed list that names this very node, or a clone. Neither is the other side's fault for good.
   if (c.id == state.id()) return Refusal::busy;
@@ -91,7 +97,8 @@ Result<SignedCredential, Refusal> check_hello(const Needs<ReadsClock, ReadsAutho
 std::optional<StreamMessage> show_revocation(const Needs<ReadsAuthorities, ReadsCluster, ReadsVerdicts>& state,
                                              const Hello& hello, const ByteArray<32>& exporter) {
   const auto credential = decode_credential(content_of(hello.credential));
-  const Rumor record = state.verdicts.eviction_of(credential.value().id);
+  const Rumor closure = state.verdicts.closure_of(credential.value());
+  const Rumor record = closure.record.empty() ? state.verdicts.eviction_of(credential.value().id) : closure;
   if (record.record.empty()) return std::nullopt;
   if (!verify(credential.value().identity, SignDomain::session, state.cluster, session_proof_content(false, exporter),
               hello.proof)) {
@@ -138,7 +145,8 @@ RefusedServer refused_server(const Needs<ReadsClock, ReadsAuthorities>& state, c
 bool is_shown_revocation(const StreamMessage& message) noexcept {
   const auto& rumors = message.rumors;
   if (message.kind != StreamKind::rumors || rumors.empty() || rumors.size() > 1 + kEndorsedMax) return false;
-  return (rumors.back().kind == RumorKind::revocation || rumors.back().kind == RumorKind::proof) &&
+  const RumorKind kind = rumors.back().kind;
+  return (kind == RumorKind::revocation || kind == RumorKind::proof || kind == kClosureRumor) &&
          std::all_of(rumors.begin(), rumors.end() - 1, [](const Rumor& r) { return r.kind == RumorKind::endorsement; });
 }
 

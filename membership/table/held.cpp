@@ -33,7 +33,8 @@ HeldCredential::HeldCredential(const Credential& parsed, ByteVector bytes) : rec
                 inside(record, parsed.name),
                 inside(record, parsed.zone),
                 parsed.has_role(kKeymasterRole),
-                parsed.has_role(kSharedSecretRole)};
+                parsed.has_role(kSharedSecretRole),
+                parsed.admitted.has_value()};
 }
 
 Credential HeldCredential::whole() const {

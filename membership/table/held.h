@@ -26,6 +26,7 @@ struct HeldCredential {
     std::string_view name, zone;   // into the record
     bool is_keymaster = false;     // it has that role
     bool admitted_itself = false;  // it has the role shared-secret: identities are free in its cluster
+    bool is_invited = false;       // a keymaster has signed it
   } credential;
   ByteVector record;
 

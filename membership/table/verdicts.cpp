@@ -65,6 +65,44 @@ Verdicts::Fit Verdicts::judge(const Copied& c) const noexcept {
   return copies_.size() >= kCopiesMax && !copied_.contains(c.id) ? Fit::full : Fit::news;
 }
 
+template <class Predicate>
+std::optional<std::size_t> Verdicts::find_closure(const PublicKey& invitation,
+                                                  const Predicate& predicate) const noexcept {
+  for (auto [at, end] = closed_.equal_range(invitation); at != end; ++at) {
+    if (predicate(closures_[at->second].of)) return at->second;
+  }
+  return std::nullopt;
+}
+
+Verdicts::Fit Verdicts::judge(const Closure& closure) const noexcept {
+  if (find_closure(closure.invitation, [&](const Closure& held) { return held == closure; })) return Fit::known;
+  return closures_.size() >= kClosuresMax ? Fit::full : Fit::news;
+}
+
+void Verdicts::add(Closure closure, ByteVector record) {
+  QUORUMOR_ASSERT(judge(closure) == Fit::news);
+  sum_.add(leaf(kClosureRumor, hash("quorumor closure", {content_of(record)})));
+  closed_.emplace(closure.invitation, closures_.size());
+  closures_.push_back({std::move(closure), std::move(record)});
+}
+
+void Verdicts::note_admission(const NodeId& id, const Admitted& admitted) {
+  const auto found = find_closure(admitted.invitation, [&](const Closure& held) { return held.voids(admitted); });
+  if (found && voided_.size() < kRevocationsMax) voided_.emplace(id, *found);
+}
+
+Rumor Verdicts::closure_of(const Credential& credential) const noexcept {
+  const auto& admitted = credential.admitted;
+  if (!admitted) return {kClosureRumor, {}, {}};
+  const auto found = find_closure(admitted->invitation, [&](const Closure& held) { return held.voids(*admitted); });
+  return {kClosureRumor, found ? Bytes(closures_[*found].record) : Bytes(), {}};
+}
+
+Rumor Verdicts::closure_over(const PublicKey& invitation, std::uint16_t number) const noexcept {
+  const auto found = find_closure(invitation, [&](const Closure& held) { return held.covers(invitation, number); });
+  return {kClosureRumor, found ? Bytes(closures_[*found].record) : Bytes(), {}};
+}
+
 void Verdicts::add(const Revocation& revocation, const Digest& digest, ByteVector record) {
   QUORUMOR_ASSERT(judge(revocation, digest) == Fit::news);
   const std::size_t number = revocations_.size();
@@ -160,7 +198,7 @@ Serial Verdicts::revoked_through(const NodeId& id) const noexcept {
 
 Serial Verdicts::evicted_through(const NodeId& id) const noexcept {
   const auto held = convicted_.find(id);
-  const Serial revoked = revoked_through(id);
+  const Serial revoked = std::max(revoked_through(id), voided_.contains(id) ? kInvitedSerial : Serial{});
   return held == convicted_.end() ? revoked : std::max(revoked, convictions_[held->second].through);
 }
 
@@ -187,7 +225,9 @@ Rumor Verdicts::at(std::size_t number) const noexcept {
   if (number < convictions_.size()) return {RumorKind::proof, convictions_[number].proof, {}};
   number -= convictions_.size();
   if (number < copies_.size()) return {RumorKind::proof, copies_[number].proof, {}};
-  return {RumorKind::features, feature_orders_[number - copies_.size()], {}};
+  number -= copies_.size();
+  if (number < feature_orders_.size()) return {RumorKind::features, feature_orders_[number], {}};
+  return {kClosureRumor, closures_[number - feature_orders_.size()].record, {}};
 }
 
 Rumor Verdicts::revocation_of(const NodeId& id) const noexcept {
@@ -207,7 +247,10 @@ Rumor Verdicts::proof_of(const NodeId& id) const noexcept {
 }
 
 Rumor Verdicts::eviction_of(const NodeId& id) const noexcept {
-  return revoked_through(id) < evicted_through(id) ? proof_of(id) : revocation_of(id);
+  if (revoked_through(id) == evicted_through(id)) return revocation_of(id);
+  const auto voided = voided_.find(id);
+  if (voided == voided_.end() || convicted_.contains(id)) return proof_of(id);
+  return {kClosureRumor, closures_[voided->second].record, {}};
 }
 
 Rumor Verdicts::revocation_by_digest(const NodeId& first_half) const noexcept {

@@ -14,6 +14,9 @@
 //   so that two members that differ in them sync. All full sets count alike: neither member could take what the other
 //   holds.
 // * A feature order is kept if it adds a feature. The sum covers the features, not the orders, which may differ.
+// * Every distinct closure of an invitation is kept (wire/closure.h). It voids credentials, not ids: a keymaster that
+//   lies can sign a second credential for an honest member's id. An id is evicted only once this node has noted that the
+//   credential which it holds for the id is void.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of
 //   the revocation first will never know their core, and must agree with nodes that do.
@@ -28,10 +31,12 @@
 
 #include "membership/table/digest_sum.h"
 #include "membership/table/id_hash.h"
+#include "wire/closure.h"
 #include "wire/links.h"
 #include "wire/message.h"
 
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -58,6 +63,7 @@ class Verdicts {
   static constexpr std::size_t kForceLeavesMax = kLinksMax;
   static constexpr std::size_t kCopiesMax = kLinksMax;
   static constexpr std::size_t kFeatureOrdersMax = 8 * sizeof(Features);  // each adds a bit
+  static constexpr std::size_t kClosuresMax = kLinksMax;
   enum class Fit : std::uint8_t { news, known, full };
 
   // What adding the record would do. A revocation of serial 0, or a force-leave of generation 0, has no effect: known.
@@ -65,6 +71,7 @@ class Verdicts {
   Fit judge(const ForceLeave& force_leave) const noexcept;
   Fit judge(const Conviction& conviction) const noexcept;
   Fit judge(const Copied& copied) const noexcept;
+  Fit judge(const Closure& closure) const noexcept;
   Fit judge(const FeatureOrder& order) const noexcept {
     return has_all(features_, order.features) ? Fit::known : Fit::news;
   }
@@ -74,6 +81,9 @@ class Verdicts {
   void add(const Conviction& conviction, ByteVector proof);
   void add(const Copied& copied, ByteVector proof);
   void add(const FeatureOrder& order, ByteVector record);
+  void add(Closure closure, ByteVector record);
+  // Call for each invited member of the table: if its admission is void, its id is evicted under that serial.
+  void note_admission(const NodeId& id, const Admitted& admitted);
   // Call for each verified credential: if its key is convicted, its serial is out as well.
   void note_credential(const NodeId& id, const PublicKey& key, Serial serial) noexcept;
 
@@ -87,14 +97,19 @@ class Verdicts {
   }
   // The same for a credential that may not have been noted yet.
   bool is_evicted(const NodeId& id, const PublicKey& key, Serial serial) const noexcept;
+  // The closure that voids this credential. An empty record: none.
+  Rumor closure_of(const Credential& credential) const noexcept;
+  bool is_void(const Credential& credential) const noexcept { return !closure_of(credential).record.empty(); }
+  // A closure that covers this number, whatever it lists.
+  Rumor closure_over(const PublicKey& invitation, std::uint16_t number) const noexcept;
   Generation force_left_through(const NodeId& id) const noexcept;
   Generation copied_through(const NodeId& id) const noexcept;  // 0: never
   bool knows(const Digest& revocation) const noexcept;
 
-  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders. A force-leave may change places
+  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders, closures. A force-leave may change places
   // when another is added.
   std::size_t size() const noexcept {
-    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size();
+    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size() + closures_.size();
   }
   std::size_t force_leaves() const noexcept { return force_leaves_.size(); }
   Features features() const noexcept { return features_; }  // that orders have switched on
@@ -107,7 +122,7 @@ class Verdicts {
   Rumor revocation_of(const NodeId& id) const noexcept;
   Rumor force_leave_of(const NodeId& id) const noexcept;
   Rumor proof_of(const NodeId& id) const noexcept;
-  // What evicts the id: its revocation or its proof, whichever reaches further. An empty record: nothing does.
+  // What evicts the id: its revocation or its proof, whichever reaches further, or else a closure. An empty record: nothing does.
   Rumor eviction_of(const NodeId& id) const noexcept;
   Rumor revocation_by_digest(const NodeId& first_half) const noexcept;
 
@@ -141,6 +156,12 @@ class Verdicts {
     Copied of;
     ByteVector proof;
   };
+  struct HeldClosure {
+    Closure of;
+    ByteVector record;
+  };
+  template <class Predicate>
+  std::optional<std::size_t> find_closure(const PublicKey& invitation, const Predicate& predicate) const noexcept;
   // By (at, id): the one that is dropped first.
   std::size_t oldest_force_leave() const noexcept;
 
@@ -150,6 +171,8 @@ class Verdicts {
   std::vector<HeldCopy> copies_;
   std::vector<ByteVector> feature_orders_;
   Features features_ = 0;
+  std::vector<HeldClosure> closures_;  // only grows
+  std::multimap<PublicKey, std::size_t> closed_;  // by invitation, in closures_
   // The authority chooses the ids and signs what the digests are made of: nobody else can make either collide. Never
   // iterated.
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> by_digest_;  // its first 16 bytes: in revocations_
@@ -157,6 +180,7 @@ class Verdicts {
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> left_;       // in force_leaves_
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> convicted_;  // in convictions_
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> copied_;     // in copies_
+  boost::unordered_flat_map<NodeId, std::size_t, IdHash> voided_;  // in closures_; at most kRevocationsMax
   std::optional<Digest> endorsed_;  // what the endorsements add to the sum; nullopt: there is none
   DigestSum sum_;
 };

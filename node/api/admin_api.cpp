@@ -2,7 +2,6 @@
 
 #include "base/names.h"
 #include "base/text.h"
-#include "base/typed_name.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
@@ -46,8 +45,8 @@ Fallible<Since> parse_since(const Input& in) {
 // A valid name needs no escapes in a URL.
 Fallible<std::string> parse_member(const Input& in) {
   constexpr std::string_view kName = "name=";
-  std::string name = name_as_typed(in.query.starts_with(kName) ? in.query.substr(kName.size()) : "");
-  if (!is_valid_name(name)) return misuse("the query must be ?name=NAME, NAME a member's name or id");
+  std::string name = member_name_from(in.query.starts_with(kName) ? in.query.substr(kName.size()) : "");
+  if (!is_valid_member_name(name)) return misuse("the query must be ?name=NAME, NAME a member's name or id");
   return name;
 }
 

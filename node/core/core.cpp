@@ -380,7 +380,8 @@ Result<std::span<const Output>, VerdictError> NodeCore::Impl::settle_order() {
 }
 
 Result<std::span<const Output>, VerdictError> NodeCore::revoke(Instant now, Bytes record) {
-  return impl_->bring(now, RumorKind::revocation, record);
+  const bool is_closure = is_signed_record(record) && decode_closure(content_of(record));
+  return impl_->bring(now, is_closure ? kClosureRumor : RumorKind::revocation, record);
 }
 
 Result<std::span<const Output>, VerdictError> NodeCore::force_leave(Instant now, Bytes record) {

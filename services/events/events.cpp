@@ -206,6 +206,7 @@ IntakeResult Events::admit_forgotten(const EventHeader& event, RumorOffer& offer
   if (!offered || offered.value().id != event.origin || offered.value().serial < least) {
     return orphan(RumorKind::credential, event, offer);
   }
+  if (s_.verdicts.is_void(offered.value())) return IntakeResult::refused;
   if (s_.has_met_old_key || !store.has_room(event.origin)) return IntakeResult::known;
   const auto verified =
       verify_credential(s_.authorities, std::move(offered.value()), record.content(), record.signature());

@@ -1,6 +1,7 @@
 #include "services/revocation/revocations.h"
 
 #include "defense/proof/equivocation.h"
+#include "membership/parts/cluster_features.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/renewal.h"
@@ -14,13 +15,20 @@ namespace {
 constexpr Duration kVerdictInterval = 1s;
 
 constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
-                                        RumorKind::endorsement, RumorKind::features};
+                                        RumorKind::endorsement, RumorKind::features, kClosureRumor};
+
+RumorKey closure_key(const Rumor& closure) noexcept {
+  RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));
+  key.kind = kClosureRumor;
+  return key;
+}
 
 std::string reason_of(const Rumor& record) {
   if (record.kind == RumorKind::proof) {
     const auto proof = decode_proof(record.content());
     return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});
   }
+  if (record.kind == kClosureRumor) return kVoided;
   const auto decoded = decode_revocation(record.content());
   const std::string given = decoded ? decoded.value().reason : std::string();
   return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
@@ -66,6 +74,8 @@ void Revocations::restore(const std::vector<VerdictRecord>& records, const std::
       s_.verdicts.add(decoded.value(), digest, r.record);
     } else if (r.kind == RumorKind::proof) {
       restore_proof(r.record);
+    } else if (r.kind == kClosureRumor) {
+      if (const auto decoded = decode_closure(rumor.content())) hold_closure(decoded.value(), rumor);
     } else if (r.kind == RumorKind::features) {
       if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
     } else {
@@ -112,7 +122,7 @@ IntakeResult Revocations::take(const Rumor& rumor) {
     case RumorKind::endorsement: return endorsement(rumor);
     case RumorKind::features: return feature_order(rumor);
     case RumorKind::proof: return proof(rumor);
-    default: return IntakeResult::refused;
+    default: return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
   }
 }
 
@@ -181,11 +191,43 @@ IntakeResult Revocations::feature_order(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
+IntakeResult Revocations::hold_closure(const Closure& closure, const Rumor& rumor) {
+  const Verdicts::Fit fit = s_.verdicts.judge(closure);
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  const IntakeResult checked = check(SignDomain::closure, rumor);
+  if (checked == IntakeResult::accepted) s_.verdicts.add(closure, to_vector(rumor.record));
+  return checked;
+}
+
+IntakeResult Revocations::closure(const Rumor& rumor) {
+  const auto decoded = decode_closure(rumor.content());
+  if (!decoded || admits_protocol_1(s_)) return IntakeResult::refused;
+  if (const auto held = hold_closure(decoded.value(), rumor); held != IntakeResult::accepted) return held;
+  unwritten_ = true;
+  s_.queue.push(closure_key(rumor), rumor);
+  for (Member* const member : s_.table.all()) {
+    if (!member->credential->credential.is_invited) continue;
+    bind(*member);
+    apply(*member);
+  }
+  return IntakeResult::accepted;
+}
+
+// A keymaster that lies can sign a second key for an invited member's id. What that key signs proves nothing against
+// the member.
+bool Revocations::is_against_twin(const Proof& proof) const {
+  const auto accused = decode_credential(content_of(proof.credential));
+  if (!accused || !accused.value().admitted) return false;
+  const Member* const held = s_.table.find(accused.value().id);
+  return held != nullptr && held->credential->credential.identity != accused.value().identity;
+}
+
 // Cheapest first: contents that do not contradict each other cost no signature check. But an announcement's link is
 // hashed last.
 IntakeResult Revocations::proof(const Rumor& rumor) {
   const auto decoded = decode_proof(rumor.record);
-  if (!decoded) return IntakeResult::refused;
+  if (!decoded || is_against_twin(decoded.value())) return IntakeResult::refused;
   const bool is_hashed = is_of_draw(decoded.value());
   const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
   if (!conviction) return copy(decoded.value(), rumor);
@@ -305,6 +347,10 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
     about = decoded.value().id;
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
+  } else if (kind == kClosureRumor) {
+    if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
+    key = closure_key(rumor);
+    domain = SignDomain::closure;
   } else if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(rumor.content());
     if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
@@ -350,6 +396,9 @@ void Revocations::bind(Member& member) {
     if (held == nullptr) continue;
     s_.verdicts.note_credential(member.id(), held->credential.identity, held->credential.serial);
   }
+  if (member.credential->credential.is_invited) {
+    if (const auto admitted = member.credential->whole().admitted) s_.verdicts.note_admission(member.id(), *admitted);
+  }
   const Serial through = s_.verdicts.evicted_through(member.id());
   const Generation left = s_.verdicts.force_left_through(member.id());
   if (through != Serial{}) member.own_evidence().learn_eviction(through);
@@ -392,6 +441,8 @@ const char* to_string(VerdictError error) noexcept {
     case VerdictError::wrong_signature: return "not signed by this cluster's authority";
     case VerdictError::own: return "it is about this very node; give it to another member's agent";
     case VerdictError::full: return "this node holds as many as it ever will; a new cluster label begins afresh";
+    case VerdictError::needs_protocol_2:
+      return "closing an invitation needs the feature protocol-2; switch it on, then publish this order again";
     case VerdictError::ending: return "this node is silenced; give it to another member's agent";
   }
   return "?";

@@ -32,6 +32,9 @@
 // * Feature order (wire/features.h): held, persisted and spread like a verdict. From then on this node refuses the
 //   members that lack one of its features, and so never sends them the order.
 //
+// * Closure of an invitation (wire/closure.h): held, persisted and spread like a verdict. The invited members that it
+//   does not list are evicted as by a revocation.
+//
 // An attacker can still: withhold the record from a revoked thief, which then keeps sending, but no member answers it.
 // Each forged record costs one signature check, and one more for each endorsed key; nothing else changes.
 #pragma once
@@ -49,6 +52,8 @@ namespace quorumor {
 
 // What the reason of an eviction by a proof begins with.
 inline constexpr const char* kProven = "proven to have signed";
+// The reason of an eviction by a closure.
+inline constexpr const char* kVoided = "revoked by the authority: its invitation was closed without it";
 
 class Revocations final : public Service {
  public:
@@ -70,7 +75,7 @@ class Revocations final : public Service {
   void on_start() override;
 
   // --- rumors ---
-  // Requires: a revocation, a force-leave, a proof, an endorsement or a feature order.
+  // Requires: a revocation, a force-leave, a proof, an endorsement, a feature order or a closure.
   IntakeResult take(const Rumor& rumor);
   IntakeResult on_rumor(RumorOffer& offer) override { return take(offer.rumor); }
   // Two verified records of a member contradict each other: makes the proof, and treats it like one that others send.
@@ -110,6 +115,9 @@ class Revocations final : public Service {
   IntakeResult endorsement(const Rumor& rumor);
   IntakeResult feature_order(const Rumor& rumor);
   IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
+  IntakeResult closure(const Rumor& rumor);
+  IntakeResult hold_closure(const Closure& closure, const Rumor& rumor);
+  bool is_against_twin(const Proof& proof) const;
   IntakeResult proof(const Rumor& rumor);
   IntakeResult check(SignDomain domain, const Rumor& rumor);
   IntakeResult copy(const Proof& proof, const Rumor& rumor);

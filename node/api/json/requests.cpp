@@ -1,7 +1,6 @@
 #include "node/api/json/requests.h"
 
 #include "base/base64.h"
-#include "base/typed_name.h"
 #include "base/typed_text.h"
 #include "base/utf8.h"
 #include "crypto/identity/authorities.h"
@@ -128,7 +127,7 @@ Fallible<Question> parse_question(std::string_view body) {
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::QueryBody>(body, unknown));
   Question out;
   out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
-  for (std::string& name : out.of.names) name = name_as_typed(name);
+  for (std::string& name : out.of.names) name = member_name_from(name);
   if (given.timeout_ms) out.timeout = std::chrono::milliseconds(*given.timeout_ms);
   if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
   BOOST_OUTCOME_TRYV(read_message(given, out));
