@@ -3,8 +3,8 @@
 //
 //   version u8 = 2 | invitation key 32 | first u16 | end u16 | time i64 ms | count u8 | admission digest 16 ...
 //
-// The digests are ascending and distinct. They bind the whole admission, so a keymaster cannot use a listed number again.
-// The version tells a closure from a revocation, which operators publish in the same way.
+// The digests are ascending and distinct. They bind the whole admission, so a keymaster cannot use a listed number
+// again. The version tells a closure from a revocation, which operators publish in the same way.
 #pragma once
 
 #include "crypto/identity/invitation.h"

@@ -1,8 +1,8 @@
 #include "wire/records.h"
 
 #include "base/assert.h"
-#include "wire/event_names.h"
 #include "crypto/identity/invitation.h"
+#include "wire/event_names.h"
 #include "wire/fields.h"
 
 #include <algorithm>

@@ -53,7 +53,7 @@ struct Credential {
   std::string name;
   std::string zone;  // may be empty
   std::vector<std::string> roles;
-  std::optional<DrawOrigin> draws;  // only of a keymaster, which cannot begin epochs without it
+  std::optional<DrawOrigin> draws;     // only of a keymaster, which cannot begin epochs without it
   std::optional<Admitted> admitted{};  // empty if the authority has signed the credential
 
   bool has_role(std::string_view role) const noexcept;

@@ -15,7 +15,8 @@ constexpr std::array<std::string_view, 18> kDomains = {"quorumor cred",    "quor
                                                        "quorumor epoch",   "quorumor revoke",  "quorumor leave",
                                                        "quorumor event",   "quorumor session", "quorumor request",
                                                        "quorumor endorse", "quorumor certify", "quorumor intro",
-                                                       "quorumor feature", "quorumor grant", "quorumor apply", "quorumor admit", "quorumor deny", "quorumor close"};
+                                                       "quorumor feature", "quorumor grant",   "quorumor apply",
+                                                       "quorumor admit",   "quorumor deny",    "quorumor close"};
 
 constexpr bool domains_are_sound() noexcept {
   for (std::size_t i = 0; i < kDomains.size(); ++i) {

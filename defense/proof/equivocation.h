@@ -28,8 +28,8 @@
 namespace quorumor {
 
 // The proof that records (content || signature) make beside the signer's credential, of a lie or of a copy; nullopt if
-// they contradict each other in nothing. `kind`: core, event, announcement, or credential for admissions. `other` may be empty beside an
-// announcement. Requires: the records decode.
+// they contradict each other in nothing. `kind`: core, event, announcement, or credential for admissions. `other` may
+// be empty beside an announcement. Requires: the records decode.
 std::optional<Proof> prove(RumorKind kind, Bytes one, Bytes other, Bytes credential);
 // Whom the proof shows to have been copied, once its three signatures hold; nullopt if it does not.
 std::optional<Copied> copy_of(const Proof& proof);

@@ -148,7 +148,8 @@ IntakeResult Intake::meet_twin(const Rumor& rumor) {
   if (keymaster == nullptr || keymaster->state == MemberState::evicted) return IntakeResult::known;
   const bool is_signed = verify_admission(s_.authorities, rumor.content(), rumor.signature());
   if (const auto check = note_check(s_.counters, is_signed); check != IntakeResult::accepted) return check;
-  s_.effects.post(TwoStories{RumorKind::credential, keymaster->id(), held->credential->record, to_vector(rumor.record)});
+  s_.effects.post(
+      TwoStories{RumorKind::credential, keymaster->id(), held->credential->record, to_vector(rumor.record)});
   return IntakeResult::known;
 }
 

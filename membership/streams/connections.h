@@ -22,11 +22,11 @@ class ConnectionUser;
 
 struct Connection {
   enum class Stage : std::uint8_t {
-    dialling,   // the driver has not connected yet
-    greeting,   // waiting for the peer's hello
-    dismissed,  // the server has shown this client its revocation or renewal; waiting for the refusal
+    dialling,    // the driver has not connected yet
+    greeting,    // waiting for the peer's hello
+    dismissed,   // the server has shown this client its revocation or renewal; waiting for the refusal
     petitioned,  // the client has no valid credential, and a user is preparing the answer to its petition
-    open,       // the peer has authenticated
+    open,        // the peer has authenticated
     closed
   };
   ~Connection() { wipe(out); }  // it may hold epoch keys

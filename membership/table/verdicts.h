@@ -15,8 +15,8 @@
 //   holds.
 // * A feature order is kept if it adds a feature. The sum covers the features, not the orders, which may differ.
 // * Every distinct closure of an invitation is kept (wire/closure.h). It voids credentials, not ids: a keymaster that
-//   lies can sign a second credential for an honest member's id. An id is evicted only once this node has noted that the
-//   credential which it holds for the id is void.
+//   lies can sign a second credential for an honest member's id. An id is evicted only once this node has noted that
+//   the credential which it holds for the id is void.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of
 //   the revocation first will never know their core, and must agree with nodes that do.
@@ -106,10 +106,11 @@ class Verdicts {
   Generation copied_through(const NodeId& id) const noexcept;  // 0: never
   bool knows(const Digest& revocation) const noexcept;
 
-  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders, closures. A force-leave may change places
-  // when another is added.
+  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders, closures. A force-leave may
+  // change places when another is added.
   std::size_t size() const noexcept {
-    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size() + closures_.size();
+    return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size() +
+           closures_.size();
   }
   std::size_t force_leaves() const noexcept { return force_leaves_.size(); }
   Features features() const noexcept { return features_; }  // that orders have switched on
@@ -122,7 +123,8 @@ class Verdicts {
   Rumor revocation_of(const NodeId& id) const noexcept;
   Rumor force_leave_of(const NodeId& id) const noexcept;
   Rumor proof_of(const NodeId& id) const noexcept;
-  // What evicts the id: its revocation or its proof, whichever reaches further, or else a closure. An empty record: nothing does.
+  // What evicts the id: its revocation or its proof, whichever reaches further, or else a closure. An empty record:
+  // nothing does.
   Rumor eviction_of(const NodeId& id) const noexcept;
   Rumor revocation_by_digest(const NodeId& first_half) const noexcept;
 
@@ -171,7 +173,7 @@ class Verdicts {
   std::vector<HeldCopy> copies_;
   std::vector<ByteVector> feature_orders_;
   Features features_ = 0;
-  std::vector<HeldClosure> closures_;  // only grows
+  std::vector<HeldClosure> closures_;             // only grows
   std::multimap<PublicKey, std::size_t> closed_;  // by invitation, in closures_
   // The authority chooses the ids and signs what the digests are made of: nobody else can make either collide. Never
   // iterated.
@@ -180,7 +182,7 @@ class Verdicts {
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> left_;       // in force_leaves_
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> convicted_;  // in convictions_
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> copied_;     // in copies_
-  boost::unordered_flat_map<NodeId, std::size_t, IdHash> voided_;  // in closures_; at most kRevocationsMax
+  boost::unordered_flat_map<NodeId, std::size_t, IdHash> voided_;     // in closures_; at most kRevocationsMax
   std::optional<Digest> endorsed_;  // what the endorsements add to the sum; nullopt: there is none
   DigestSum sum_;
 };

@@ -1,5 +1,6 @@
 // The services of this program. Each may use the ones before it.
 #include "node/core/services.h"
+#include "services/admission/admissions.h"
 #include "services/events/queries.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
@@ -8,10 +9,8 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Revocations::kDeclaration,
-      &Events::kDeclaration,
-      &Queries::kDeclaration,
-      &Renewals::kDeclaration,
+      &Revocations::kDeclaration, &Events::kDeclaration,     &Queries::kDeclaration,
+      &Renewals::kDeclaration,    &Admissions::kDeclaration,
   };
   return kServices;
 }

@@ -14,8 +14,8 @@ namespace {
 // a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
 constexpr Duration kVerdictInterval = 1s;
 
-constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
-                                        RumorKind::endorsement, RumorKind::features, kClosureRumor};
+constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation,  RumorKind::force_leave, RumorKind::proof,
+                                        RumorKind::endorsement, RumorKind::features,    kClosureRumor};
 
 RumorKey closure_key(const Rumor& closure) noexcept {
   RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));

@@ -3,9 +3,9 @@
 // revoked members: a damaged file is an error.
 //
 // Layout: "QVERD1" | cluster id 32 | record count u32 | {kind u8: 6 revocation, 7 force-leave, 8 proof, 10 endorsement,
-// 11 feature order, 72 closure | record bytes16} ... | BLAKE2b-256 of all before. Endorsements come first, each after the
-// endorsement of its signer; a file without endorsements has the same format as before they were introduced. Integers
-// are little-endian.
+// 11 feature order, 72 closure | record bytes16} ... | BLAKE2b-256 of all before. Endorsements come first, each after
+// the endorsement of its signer; a file without endorsements has the same format as before they were introduced.
+// Integers are little-endian.
 #pragma once
 
 #include "base/result.h"
@@ -25,9 +25,9 @@ inline constexpr std::size_t kVerdictsMax = Verdicts::kRevocationsMax + Verdicts
                                             Verdicts::kConvictionsMax + Verdicts::kCopiesMax + kEndorsedMax +
                                             Verdicts::kFeatureOrdersMax + Verdicts::kClosuresMax;
 static_assert(kFeatureOrderContentMax <= kRevocationContentMax, "the size of a revocation bounds that of any order");
-inline constexpr std::size_t kVerdictBytesMax = 6 + 32 + 4 + 32 +
-                                                kVerdictsMax * (1 + 2 + kRevocationContentMax + limits::kSignature) +
-                                                (Verdicts::kConvictionsMax + Verdicts::kCopiesMax) * kProofContentMax + Verdicts::kClosuresMax * kClosureContentMax;
+inline constexpr std::size_t kVerdictBytesMax =
+    6 + 32 + 4 + 32 + kVerdictsMax * (1 + 2 + kRevocationContentMax + limits::kSignature) +
+    (Verdicts::kConvictionsMax + Verdicts::kCopiesMax) * kProofContentMax + Verdicts::kClosuresMax * kClosureContentMax;
 
 enum class VerdictFileError : std::uint8_t { damaged, wrong_cluster };
 // Requires: at most kEndorsedMax endorsements (content || signature).

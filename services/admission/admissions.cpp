@@ -1,0 +1,154 @@
+#include "services/admission/admissions.h"
+
+#include "membership/spread/sender.h"
+#include "membership/streams/channels.h"
+#include "membership/table/keymasters.h"
+
+#include <algorithm>
+#include <array>
+
+namespace quorumor {
+namespace {
+
+constexpr MessageRule kAdmissionMessages[] = {{kApplicationMessage}, {kDecisionMessage}};
+constexpr ServiceCommand kAdmissionCommands[] = {
+    {"admissions", "Print the credentials that keymasters have signed, for `authority close --from`."}};
+
+bool is_sound_book(const ClusterId& cluster, Bytes content) {
+  return AdmissionBook::decode(cluster, content).has_value();
+}
+
+}  // namespace
+
+constexpr ServiceDeclaration Admissions::kDeclaration{.name = "admission",
+                                                      .make = make_service<Admissions>,
+                                                      .messages = kAdmissionMessages,
+                                                      .counters = kCounters,
+                                                      .file = StoredFile{kAdmissionSlot, "admissions",
+                                                                         AdmissionBook::kBytesMax, is_sound_book},
+                                                      .commands = kAdmissionCommands};
+
+Admissions::Admissions(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      sender_(host.sender),
+      admitter_(host, host.own_file, counters_["members_admitted"]) {}
+
+void Admissions::on_start() { s_.services.channels().connections().add_user(*this); }
+
+bool Admissions::on_petition(Connection& connection, std::span<const Rumor> records) {
+  if (records.size() != 1 || records.front().kind != kApplicationRecord) return false;
+  const auto application = decode_application(records.front().record);
+  if (!application) return false;
+  ++counters_["applications_received"];
+  if (const auto decision = serve(connection, *application, records.front().record)) answer(connection, *decision);
+  return true;
+}
+
+std::optional<Decision> Admissions::serve(Connection& connection, const Application& application, Bytes record) {
+  const Digest digest = application_digest(record);
+  if (!verify_application(s_.authorities, record)) return Decision{Outcome::not_signed, digest};
+  if (auto early = early_decision(s_, application, digest)) return early;
+  GrantUse& use = use_of(application.grant);
+  if (!use.used.take(s_.now, use.used_up.empty() ? kOfGrant : kOfSpentGrant)) {
+    return Decision{use.used_up.empty() ? Outcome::busy : Outcome::used_up, digest, use.used_up};
+  }
+  const Member* const keymaster = find_keymaster(s_.table, application.grant.keymaster);
+  if (keymaster == s_.self) return admitter_.decide(application, record);
+  if (keymaster == nullptr || !keymaster->is_live() || keymaster->is_failed()) {
+    return Decision{Outcome::no_keymaster, digest};
+  }
+  forward(
+      waiting_[connection.id] = {&connection, to_vector(record), digest, application.grant, keymaster->id(), {}, 0});
+  return std::nullopt;
+}
+
+Admissions::GrantUse& Admissions::use_of(const Grant& grant) {
+  const std::pair key(grant.invitation, grant.keymaster);
+  if (grants_.size() >= kGrantsMost && !grants_.contains(key)) {
+    grants_.erase(std::min_element(grants_.begin(), grants_.end(),
+                                   [](const auto& a, const auto& b) { return a.second.last < b.second.last; }));
+  }
+  GrantUse& use = grants_[key];
+  use.last = s_.now;
+  return use;
+}
+
+void Admissions::forward(Waiting& waiting) {
+  waiting.repeat_at = s_.now + kRepeatAfter;
+  ++waiting.sends;
+  Member* const keymaster = s_.table.find(waiting.keymaster);
+  if (keymaster == nullptr) return;
+  Message& message = sender_.blank(kApplicationMessage);
+  message.payload = waiting.record;
+  sender_.send(*keymaster, message, Sender::bare());
+}
+
+void Admissions::answer(Connection& connection, const Decision& decision) {
+  if (decision.outcome != Outcome::admitted) ++counters_["applications_refused"];
+  const ByteVector record = encode_decision(decision);
+  s_.services.channels().connections().answer(connection, std::array{Rumor{kDecisionRecord, record, {}}});
+}
+
+MessageResult Admissions::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
+  return message.kind == kApplicationMessage ? on_application(sender, message.payload)
+                                             : on_decision(sender, message.payload);
+}
+
+MessageResult Admissions::on_application(Member& sender, Bytes record) {
+  if (!forwarded_.own(sender).take(s_.now, kOfMember)) return MessageResult::over_limit;
+  const auto application = decode_application(record);
+  const HeldCredential::Parsed& own = s_.self->credential->credential;
+  if (!application || !own.is_keymaster || application->grant.keymaster != own.identity ||
+      !verify_application(s_.authorities, record)) {
+    return MessageResult::unexpected;
+  }
+  const ByteVector decision = encode_decision(admitter_.decide(*application, record));
+  Message& message = sender_.blank(kDecisionMessage);
+  message.payload = decision;
+  sender_.send(sender, message, Sender::bare());
+  return MessageResult::prove_sender;
+}
+
+MessageResult Admissions::on_decision(const Member& sender, Bytes payload) {
+  const auto decision = decode_decision(payload);
+  if (!decision) return MessageResult::unexpected;
+  const auto found = std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& entry) {
+    return entry.second.digest == decision->application && entry.second.keymaster == sender.id();
+  });
+  if (found == waiting_.end()) return MessageResult::taken;  // the answer to a repeat
+  const Grant& grant = found->second.grant;
+  if (decision->outcome == Outcome::used_up && use_of(grant).used_up.empty() &&
+      proves_used_up(s_.cluster, grant, decision->record)) {
+    use_of(grant).used_up = decision->record;
+  }
+  answer(*found->second.connection, *decision);
+  return MessageResult::prove_sender;
+}
+
+void Admissions::on_timer() {
+  for (auto at = waiting_.begin(); at != waiting_.end();) {
+    Waiting& waiting = (at++)->second;  // an answer erases it
+    if (s_.now < waiting.repeat_at) continue;
+    waiting.sends < kSendsMost ? forward(waiting) : answer(*waiting.connection, {Outcome::no_answer, waiting.digest});
+  }
+}
+
+std::optional<Instant> Admissions::next_deadline() const {
+  std::optional<Instant> next;
+  for (const auto& [id, waiting] : waiting_) keep_earlier(next, waiting.repeat_at);
+  return next;
+}
+
+Fallible<std::string> Admissions::on_command(std::size_t /*command*/, std::string_view argument) {
+  if (!argument.empty()) return misuse("admissions takes no argument");
+  std::string out = "quorumor-admissions-1";
+  for (const Member* const member : s_.table.all()) {
+    const HeldCredential& held = *member->credential;
+    if (!held.credential.is_invited || member->state == MemberState::evicted) continue;
+    out += "\n" + std::string(held.credential.name) + " " + to_hex(held.record);
+  }
+  return out;
+}
+
+}  // namespace quorumor

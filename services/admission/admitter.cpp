@@ -1,0 +1,65 @@
+#include "services/admission/admitter.h"
+
+#include "membership/parts/cluster_features.h"
+
+namespace quorumor {
+
+std::optional<Decision> early_decision(const Needs<ReadsClock, ReadsRing, ReadsVerdicts, ReadsJoined>& node,
+                                       const Application& application, const Digest& digest) {
+  const Grant& grant = application.grant;
+  const Rumor closure = node.verdicts.closure_over(grant.invitation, static_cast<std::uint16_t>(grant.end - 1));
+  if (!closure.record.empty()) return Decision{Outcome::closed, digest, to_vector(closure.record)};
+  if (node.wall_now() > grant.expires) return Decision{Outcome::expired, digest};
+  if (!matches_pattern(grant.pattern, application.name)) return Decision{Outcome::name_not_allowed, digest};
+  if (!node.joined) return Decision{Outcome::busy, digest};
+  if (admits_protocol_1(node)) return Decision{Outcome::needs_protocol_2, digest};
+  return std::nullopt;
+}
+
+// The book may come from a backup, so the members that this node knows count too.
+std::uint16_t Admitter::free_number(const Grant& grant) const {
+  const std::uint16_t next = book_.next_number(grant);
+  for (std::uint16_t free = grant.end; free > next; --free) {
+    const NodeId id = invited_id(grant.invitation, static_cast<std::uint16_t>(free - 1));
+    if (s_.table.find(id) != nullptr || s_.floors.find(id) != nullptr || s_.verdicts.is_evicted(id, kInvitedSerial)) {
+      return free;
+    }
+  }
+  return next;
+}
+
+// The name of a member with a role is never given away: scripts and operators rely on it.
+bool Admitter::is_name_taken(std::string_view name) const {
+  for (const Member* const member : s_.table.all()) {
+    if (member->credential->credential.name != name || member->state == MemberState::evicted) continue;
+    if ((member->is_live() && !member->is_failed()) || !member->credential->whole().roles.empty()) return true;
+  }
+  const AdmissionBook::Recent* const recent = book_.find_name(name);
+  if (recent == nullptr || std::chrono::abs(s_.wall_now() - recent->at) > kNameReserved) return false;
+  const Member* const holder = s_.table.find(recent->id);
+  return holder == nullptr || holder->state == MemberState::unknown;
+}
+
+Decision Admitter::decide(const Application& application, Bytes record) {
+  const Grant& grant = application.grant;
+  const Digest digest = application_digest(record);
+  if (auto early = early_decision(s_, application, digest)) return std::move(*early);
+  const AdmissionBook::Recent* entry = book_.find(digest);
+  if (entry == nullptr) {
+    const std::uint16_t number = free_number(grant);
+    if (number >= grant.end) {
+      const Signature signature = s_.identity.sign(SignDomain::denial, s_.cluster, used_up_statement(grant));
+      return {Outcome::used_up, digest, to_vector(signature)};
+    }
+    if (!is_valid_public_key(application.identity)) return {Outcome::not_signed, digest};
+    if (is_name_taken(application.name)) return {Outcome::name_taken, digest};
+    if (!book_.has_room(grant, s_.wall_now())) return {Outcome::busy, digest};
+    entry = &book_.add(application, digest, number, s_.wall_now());
+    is_unwritten_ = true;
+    ++admitted_;
+  }
+  if (is_unwritten_) s_.out.push(Persist{kAdmissionSlot, true, book_.encode(s_.cluster)});
+  return {Outcome::admitted, digest, sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at)};
+}
+
+}  // namespace quorumor
