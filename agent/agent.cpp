@@ -1,5 +1,6 @@
 #include "agent/agent.h"
 
+#include "agent/enrolment.h"
 #include "agent/handlers/handlers.h"
 #include "agent/harden.h"
 #include "agent/init_duties.h"
@@ -411,12 +412,15 @@ void Agent::on_renewed() {
 }  // namespace
 
 int run_agent(const AgentOptions& options) {
+  const auto report_failure = [](const Failure& failure) -> int {
+    std::fprintf(stderr, "quorumor: %s\n", failure.message.c_str());
+    if (failure.revoked) return kExitRevoked;
+    return failure.usage ? 2 : kFailed;
+  };
+  if (const auto enrolled = enrol(options.settings, options.bootstrap); !enrolled)
+    return report_failure(enrolled.error());
   Agent agent(options);
-  if (const auto started = agent.start(); !started) {
-    std::fprintf(stderr, "quorumor: %s\n", started.error().message.c_str());
-    if (started.error().revoked) return kExitRevoked;
-    return started.error().usage ? 2 : kFailed;
-  }
+  if (const auto started = agent.start(); !started) return report_failure(started.error());
   return agent.run();
 }
 

@@ -45,6 +45,12 @@ constexpr Setting kAgentSettings[] = {
     {"", "join", &AgentSettings::join,
      "HOST[:PORT] of members to join by; one address or an array. Name several: the node never stops trying them, so "
      "that the halves of a partition find each other. Default: none, which suits only the first node."},
+    {"", "invitation", &AgentSettings::invitation,
+     "A file from `quorumor authority invite`. If dir has no credential yet, the agent makes an identity and is "
+     "admitted "
+     "with it. Later starts do not need the file. \"\" for none."},
+    {"", "name", &AgentSettings::name,
+     "The name under which an invitation admits this node. \"\" for the host name, in lower case."},
     {"", kNetworks, &AgentSettings::networks,
      "Ranges of addresses whose machines share a fate, such as one range for each of your sites. When this node "
      "contacts several members at once, it spreads them over these ranges, as it does over zones and networks. In a "
@@ -126,7 +132,7 @@ std::vector<Setting> make_all() {
 
 // An empty text is a value: none.
 bool may_be_empty(std::string_view table, std::string_view key) {
-  return table == kKeys || key == kAsnDatabase || key == kHttp;
+  return table == kKeys || key == kAsnDatabase || key == kHttp || key == "invitation" || key == "name";
 }
 
 // The words that a setting of text is limited to; none: any text.

@@ -24,6 +24,7 @@ struct AgentSettings {
   std::vector<std::string> networks;                                 // ADDRESS/LENGTH
   std::string asn_database;                                          // a file; empty: none
   std::string http;                                                  // [HOST]:PORT, completed; empty: no port
+  std::string invitation, name;                                      // empty: none; the host name
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)

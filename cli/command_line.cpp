@@ -91,7 +91,8 @@ void group_commands(CLI::App& app) {
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send events and queries", {"event", "query"}},
-      {"Manage keys and admission", {"keys", "evict", "authority", "node", "renew", "revoke", "force-leave", "enable"}},
+      {"Manage keys and admission",
+       {"keys", "evict", "authority", "node", "renew", "revoke", "close", "force-leave", "enable"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);

@@ -140,6 +140,10 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
                                                   : wall_from_seconds(now_seconds) - kClockSlack;
   out.not_before = std::max(begin, WallTime{});
   out.not_after = a.not_after;
+  // With room for the role that a shared secret's authority adds.
+  Credential longest = credential_of(out);
+  if (longest.name.size() > kNameMax) longest.roles.emplace_back(kSharedSecretRole);
+  if (!fits_credential(longest)) return misuse("the name, zone and roles are too long together; shorten one of them");
   return out;
 }
 

@@ -63,6 +63,31 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
   return out;
 }
 
+// Returns the credentials that verify and are not void. The ledger learns the admissions among them, and the closures.
+std::vector<Credential> learn_credentials(const AuthorityDirectory::Evidence& evidence, const Authorities& signers,
+                                          Ledger& ledger) {
+  std::vector<Closure> closures;
+  for (const ByteVector& each : evidence.closures) {
+    if (!is_signed_record(each) || !signers.verify(SignDomain::closure, content_of(each), signature_of(each))) continue;
+    if (auto closure = decode_closure(content_of(each))) closures.push_back(std::move(closure).value());
+  }
+  std::vector<Credential> out;
+  for (const ByteVector& each : evidence.credentials) {
+    if (!is_signed_record(each)) continue;
+    auto verified = verify_credential(signers, content_of(each), signature_of(each));
+    if (!verified) continue;
+    Credential& credential = verified.value().credential;
+    if (const std::optional<Admitted> admitted = credential.admitted) {
+      const bool is_void = std::any_of(closures.begin(), closures.end(), [&](auto& c) { return c.voids(*admitted); });
+      if (is_void || !learn_admission(ledger, credential, grant_of(each))) continue;
+      credential.admitted.reset();
+    }
+    out.push_back(std::move(credential));
+  }
+  for (const Closure& closure : closures) learn_closure(ledger, closure);
+  return out;
+}
+
 }  // namespace
 
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
@@ -207,6 +232,7 @@ Fallible<Ledger> AuthorityDirectory::ledger() const {
 
 Fallible<void> AuthorityDirectory::write_ledger(const Ledger& ledger) const {
   const std::string lines = ledger.serialize();
+  if (lines.size() > kLedgerBytesMax) return fail("the ledger is full; move the nodes to a new cluster label");
   return write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
 }
 
@@ -304,6 +330,10 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
     }
     revocation = *replaced;
   } else {
+    if (known.has_open_grants(old->identity)) {
+      return fail("'" + admission.name + "' is the keymaster of invitations; first run `quorumor authority revoke " +
+                  admission.name + " --from NODEDIR`, and publish that order");
+    }
     is_new = !known.is_revoked(*old);
     revocation = make_revocation(old->id, old, is_new ? "" : known.find_revocation(old->id)->reason, now);
     then.put(revocation);
@@ -422,7 +452,49 @@ Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std
   }
   Ledger then = known;
   then.put(revocation);
-  const AuthorityRecord order = sign(key, revocation);
+  AuthorityRecord order = sign(key, revocation);
+  if (entry != nullptr) {
+    BOOST_OUTCOME_TRYV(add_closures(order, close_grants(then, entry->identity, revocation.at), key));
+  }
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order));
+  return order;
+}
+
+Fallible<void> AuthorityDirectory::add_closures(AuthorityRecord& order, std::span<const Closure> closures,
+                                                const SigningKey& key) const {
+  if (closures.size() > kOrderClosuresMax) return fail("one order cannot close so many invitations; close some first");
+  for (const Closure& closure : closures) order.closures.push_back(sign(key, closure).rumor());
+  return success();
+}
+
+Fallible<InvitationToken> AuthorityDirectory::invite(const InvitationRequest& request, const SigningKey& key,
+                                                     WallTime now, Rng& secret_rng,
+                                                     const Handover<InvitationToken>& hand_over) const {
+  if (own_.has_shared_secret) {
+    return fail("this cluster admits by a shared secret; use `quorumor node init --shared-secret-file` on each node");
+  }
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  InvitationToken out{root(), label(), authorities().endorsements(), SigningKey::generate(secret_rng), {}, {}};
+  BOOST_OUTCOME_TRY(const auto planned, plan_invitation(known, request, out.key.public_key(), now));
+  for (const auto& range : planned.ranges) out.grants.push_back(sign_grant(key, cluster(), planned.grant(range)));
+  out.introducers = sign_introducers(key, cluster(), invitation_id(planned.key), request.told);
+  Ledger then = known;
+  then.invitations().push_back(planned);
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
+  return out;
+}
+
+Fallible<AuthorityRecord> AuthorityDirectory::close(const std::string& invitation, const Voiding& voiding,
+                                                    const SigningKey& key, WallTime now,
+                                                    const Handover<AuthorityRecord>& hand_over) const {
+  if (now < WallTime{} || now > kRecordTimeMax) return fail(kBadClock);
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  Ledger then = known;
+  BOOST_OUTCOME_TRY(const auto closures, close_invitation(then, invitation, voiding, now));
+  AuthorityRecord order = sign(key, closures.front());
+  BOOST_OUTCOME_TRYV(add_closures(order, std::span(closures).subspan(1), key));
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order));
   return order;
 }
@@ -444,12 +516,8 @@ Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& 
     then.put(revocation.value());
     ++out.revocations;
   }
-  std::vector<Credential> credentials;
-  for (const ByteVector& each : evidence.credentials) {
-    if (!is_signed_record(each)) continue;
-    auto verified = verify_credential(signers, content_of(each), signature_of(each));
-    if (verified) credentials.push_back(std::move(verified.value().credential));
-  }
+  std::vector<Credential> credentials = learn_credentials(evidence, signers, then);
+  const auto invited = then.invited();
   out.verified_credentials = credentials.size();
   // Of a name that went from one machine to another, the newest credential has it: the former id is revoked by now.
   std::sort(credentials.begin(), credentials.end(), [](const Credential& a, const Credential& b) {
@@ -459,9 +527,18 @@ Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& 
     const LedgerEntry* const held = then.find_id(credential.id);
     if (held != nullptr && held->serial >= credential.serial) continue;
     if (held != nullptr && !credential.draws) credential.draws = held->draws;  // only a keymaster's names them
+    // Of two invited members with one name, the later admission has it: a machine without a disk has started again.
+    const LedgerEntry* const rival = then.find_name(credential.name);
+    const bool are_invited = rival != nullptr && invited.contains(credential.id) && invited.contains(rival->id);
+    if (are_invited && rival->id != credential.id && rival->roles.empty()) {
+      if (std::pair(invited.at(credential.id).at, credential.id) < std::pair(invited.at(rival->id).at, rival->id))
+        continue;
+      then.forget(NodeId(rival->id));
+    }
     const auto is_in_the_way = [&](const LedgerEntry* one) {
       if (one == nullptr || one->id == credential.id) return false;
-      if (!then.is_revoked(*one) || one->serial > credential.serial) return true;
+      if (!then.is_revoked(*one) || (one->serial > credential.serial && credential.serial != kInvitedSerial))
+        return true;
       then.forget(NodeId(one->id));
       return false;
     };

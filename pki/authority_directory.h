@@ -19,6 +19,7 @@
 #include "pki/authority_record.h"
 #include "pki/files/passphrase_source.h"
 #include "pki/handover.h"
+#include "pki/invitations.h"
 
 #include <optional>
 
@@ -91,6 +92,11 @@ class AuthorityDirectory {
   // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone and roles.
   Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                 const Handover<RenewalResult>& hand_over = {}) const;
+  // Both hold the lock and update the ledger. A closure keeps the admissions that the ledger has learned (`learn`).
+  Fallible<InvitationToken> invite(const InvitationRequest& request, const SigningKey& key, WallTime now,
+                                   Rng& secret_rng, const Handover<InvitationToken>& hand_over = {}) const;
+  Fallible<AuthorityRecord> close(const std::string& invitation, const Voiding& voiding, const SigningKey& key,
+                                  WallTime now, const Handover<AuthorityRecord>& hand_over = {}) const;
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
@@ -99,13 +105,14 @@ class AuthorityDirectory {
   Fallible<void> take_known_key(Admission& admission, bool has_key) const;
   // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
   // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
-  // has it as revoked, because the ledger does not know of a pardon: a new record.
+  // has it as revoked, because the ledger does not know of a pardon: a new record. The order also closes a
+  // keymaster's grants, so learn its admissions first.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
                                    const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
   // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
   // issued, and their revocations. Ignores records with any other signature.
   struct Evidence {
-    std::vector<ByteVector> endorsements, credentials, revocations;  // signed records from a node's files
+    std::vector<ByteVector> endorsements, credentials, revocations, closures;  // signed records from a node's files
   };
   struct Learned {
     std::size_t verified_credentials = 0, verified_revocations = 0;
@@ -127,6 +134,7 @@ class AuthorityDirectory {
       : path_(std::move(path)), own_(std::move(own)) {}
   Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
   Bundle issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const;
+  Fallible<void> add_closures(AuthorityRecord& order, std::span<const Closure> closures, const SigningKey& key) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
   Fallible<void> write(Bytes key_file, const Ledger& ledger) const;

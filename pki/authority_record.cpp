@@ -14,12 +14,14 @@ constexpr std::string_view kMagicEndorsed = "QRECD2";
 
 SignDomain domain_of(RumorKind kind) noexcept {
   if (kind == RumorKind::features) return SignDomain::features;
+  if (kind == kClosureRumor) return SignDomain::closure;
   return kind == RumorKind::revocation ? SignDomain::revocation : SignDomain::force_leave;
 }
 
 ByteVector encode_content(const OrderContent& what) {
   if (const auto* revocation = std::get_if<Revocation>(&what)) return encode_revocation(*revocation);
   if (const auto* leave = std::get_if<ForceLeave>(&what)) return encode_force_leave(*leave);
+  if (const auto* closure = std::get_if<Closure>(&what)) return encode_closure(*closure);
   return encode_feature_order(std::get<FeatureOrder>(what));
 }
 
@@ -34,6 +36,7 @@ bool take(Decoded decoded, OrderContent& out) {
 
 RumorKind AuthorityRecord::kind() const noexcept {
   if (std::holds_alternative<Revocation>(what)) return RumorKind::revocation;
+  if (std::holds_alternative<Closure>(what)) return kClosureRumor;
   return std::holds_alternative<ForceLeave>(what) ? RumorKind::force_leave : RumorKind::features;
 }
 
@@ -63,7 +66,7 @@ AuthorityRecord sign_record(const SigningKey& by, const Authorities& authorities
 }
 
 ByteVector encode_record(const AuthorityRecord& record) {
-  ByteArray<kAuthorityRecordMax> buffer;
+  ByteVector buffer(kAuthorityRecordMax - (kOrderClosuresMax - record.closures.size()) * (2 + kClosureContentMax + 64));
   Writer w(buffer);
   w.raw(as_bytes(record.endorsements.empty() ? kMagic : kMagicEndorsed));
   w.raw(record.authority);
@@ -72,6 +75,7 @@ ByteVector encode_record(const AuthorityRecord& record) {
   w.u8(static_cast<std::uint8_t>(record.kind()));
   w.bytes16(record.content);
   w.raw(record.signature);
+  for (const ByteVector& closure : record.closures) w.bytes16(closure);
   QUORUMOR_ASSERT(!w.failed());
   return to_vector(w.finish());
 }
@@ -97,10 +101,17 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   const std::uint8_t kind = r.u8();
   out.content = to_vector(r.bytes16());
   out.signature = r.array<64>();
+  while (!r.failed() && r.left() > 0 && out.closures.size() < kOrderClosuresMax) {
+    const Bytes closure = r.bytes16();
+    if (!is_signed_record(closure) || !decode_closure(content_of(closure))) return not_one;
+    if (!authorities.verify(SignDomain::closure, content_of(closure), signature_of(closure))) return forged;
+    out.closures.push_back(to_vector(closure));
+  }
   if (!r.finish()) return not_one;
   const auto is_of = [kind](RumorKind wanted) { return kind == static_cast<std::uint8_t>(wanted); };
   const bool is_known = (is_of(RumorKind::revocation) && take(decode_revocation(out.content), out.what)) ||
                         (is_of(RumorKind::force_leave) && take(decode_force_leave(out.content), out.what)) ||
+                        (is_of(kClosureRumor) && take(decode_closure(out.content), out.what)) ||
                         (is_of(RumorKind::features) && take(decode_feature_order(out.content), out.what));
   if (!is_known) return not_one;
   if (!authorities.verify(domain_of(out.kind()), out.content, out.signature)) return forged;

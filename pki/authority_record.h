@@ -6,10 +6,14 @@
 // | {record bytes16}
 // ...) after the label, for agents that do not know the standby yet. The file can be verified without other data, so a
 // damaged or foreign file is detected before any agent is contacted.
+//
+// An order that closes an invitation has the kind 72 (wire/closure.h). It, and the revocation of a keymaster, may end
+// with further closures: {record bytes16} ...
 #pragma once
 
 #include "base/failure.h"
 #include "crypto/identity/authorities.h"
+#include "wire/closure.h"
 #include "wire/records.h"
 
 #include <string>
@@ -17,7 +21,7 @@
 
 namespace quorumor {
 
-using OrderContent = std::variant<Revocation, ForceLeave, FeatureOrder>;
+using OrderContent = std::variant<Revocation, ForceLeave, FeatureOrder, Closure>;
 
 struct AuthorityRecord {
   PublicKey authority{};
@@ -26,14 +30,16 @@ struct AuthorityRecord {
   ByteVector content;
   Signature signature{};
   std::vector<ByteVector> endorsements{};  // none: signed by `authority` itself
+  std::vector<ByteVector> closures{};      // further records
 
   RumorKind kind() const noexcept;
   ClusterId cluster() const noexcept { return make_cluster_id(authority, label); }
-  NodeId id() const noexcept;  // the member that it is about; zero for a feature order
+  NodeId id() const noexcept;  // the member that it is about; zero for a feature order or a closure
   ByteVector rumor() const;    // content || signature, as sent on the wire
 };
+inline constexpr std::size_t kOrderClosuresMax = 4096;
 inline constexpr std::size_t kAuthorityRecordMax =
-    6 + 32 + 1 + kNameMax + 1 + 2 + kRevocationContentMax + 64 + kEndorsementListMax;
+    6 + 32 + 1 + kNameMax + 1 + kEndorsementListMax + (1 + kOrderClosuresMax) * (2 + kClosureContentMax + 64);
 
 // Requires: the record is valid (wire/records.h).
 AuthorityRecord sign_record(const SigningKey& authority, const std::string& label, const OrderContent& what);

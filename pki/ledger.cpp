@@ -53,6 +53,10 @@ json::object to_json(const Revocation& revocation) {
   return out;
 }
 
+json::object to_json(const LedgerInvitation& invitation) {
+  return {{"invitation", to_hex(invitation.key)}, {"data", to_hex(encode_ledger_invitation(invitation))}};
+}
+
 template <class Item>
 std::string line_of(const Item& item) {
   json::object out = to_json(item);
@@ -126,12 +130,13 @@ std::optional<std::size_t> count_at(const json::object& header, std::string_view
   return static_cast<std::size_t>(out);
 }
 
-std::string header_of(const ClusterId& cluster, std::size_t entries, std::size_t revocations) {
+std::string header_of(const ClusterId& cluster, std::size_t entries, std::size_t revocations, std::size_t invitations) {
   json::object out;
   out["format"] = kLedgerFormat;
   out["cluster"] = to_hex(cluster);
   out["entries"] = entries;
   if (revocations > 0) out["revocations"] = revocations;
+  if (invitations > 0) out["invitations"] = invitations;
   return json::serialize(out) + "\n";
 }
 
@@ -204,9 +209,17 @@ bool Ledger::has_prefix_of(const NodeId& id) const noexcept {
 std::optional<std::string> Ledger::first_lacking(const Ledger& other, WallTime now) const {
   const ById admitted(entries_);
   const ById revoked(revocations_);
+  for (const LedgerInvitation& theirs : other.invitations_) {
+    const LedgerInvitation* ours = find_by(invitations_, &LedgerInvitation::key, theirs.key);
+    if (ours == nullptr || (theirs.is_closed() && !ours->is_closed())) return "invitation " + theirs.id();
+  }
+  const auto of_invitations = invited();
   for (const LedgerEntry& theirs : other.entries_) {
     const LedgerEntry* ours = admitted.find(theirs.id);
     // Its name has gone to another key, or it has made room.
+    if (ours == nullptr &&
+        (of_invitations.contains(theirs.id) || (theirs.serial == kInvitedSerial && !invitations_.empty())))
+      continue;
     if (ours == nullptr && (covers(revoked.find(theirs.id), theirs) || has_expired(theirs, now))) continue;
     if (ours == nullptr || ours->serial < theirs.serial || ours->identity != theirs.identity) return theirs.name;
   }
@@ -241,14 +254,44 @@ void Ledger::put(LedgerEntry entry) { put_by_id(entries_, std::move(entry)); }
 void Ledger::put(Revocation revocation) { put_by_id(revocations_, std::move(revocation)); }
 
 void Ledger::forget(const NodeId& id) {
-  QUORUMOR_ASSERT(find_revocation(id) != nullptr);
   std::erase_if(entries_, [&](const LedgerEntry& e) { return e.id == id; });
 }
 
+std::map<NodeId, Ledger::Invited> Ledger::invited() const {
+  std::map<NodeId, Invited> out;
+  for (const LedgerInvitation& invitation : invitations_) {
+    for (const auto& [number, use] : invitation.admitted) {
+      out[invited_id(invitation.key, number)] = {invitation.key, use.at};
+    }
+  }
+  return out;
+}
+
+bool Ledger::has_open_grants(const PublicKey& keymaster) const noexcept {
+  return std::any_of(invitations_.begin(), invitations_.end(), [&](const LedgerInvitation& invitation) {
+    return std::any_of(invitation.ranges.begin(), invitation.ranges.end(),
+                       [&](const auto& range) { return range.keymaster == keymaster && !range.is_closed; });
+  });
+}
+
+bool Ledger::take_invitation(std::string_view line) {
+  const auto object = parse_stored_object(line);
+  PublicKey key{};
+  ByteVector data;
+  if (!object || !take(*object, "invitation", key, array_from_hex<32>) || !take(*object, "data", data, from_hex)) {
+    return false;
+  }
+  auto invitation = decode_ledger_invitation(key, data);
+  if (!invitation || line_of(*invitation) != std::string(line) + "\n") return false;
+  invitations_.push_back(std::move(*invitation));
+  return true;
+}
+
 std::string Ledger::serialize() const {
-  std::string out = header_of(cluster_, entries_.size(), revocations_.size());
+  std::string out = header_of(cluster_, entries_.size(), revocations_.size(), invitations_.size());
   for (const LedgerEntry& entry : entries_) out += line_of(entry);
   for (const Revocation& revocation : revocations_) out += line_of(revocation);
+  for (const LedgerInvitation& invitation : invitations_) out += line_of(invitation);
   return out;
 }
 
@@ -268,7 +311,8 @@ Fallible<Ledger> Ledger::parse(const ClusterId& cluster, std::string_view text, 
   if (text_at(*header, "cluster") != to_hex(cluster)) return damaged(file, 1, "the ledger of another cluster");
   const auto entries = count_at(*header, "entries", -1);
   const auto revocations = count_at(*header, "revocations", 0);
-  if (!entries || !revocations) return damaged(file, 1, "no number of entries, or too many");
+  const auto invitations = count_at(*header, "invitations", 0);
+  if (!entries || !revocations || !invitations) return damaged(file, 1, "no number of entries, or too many");
 
   Ledger out(cluster);
   std::unordered_set<std::string> seen;
@@ -292,6 +336,10 @@ Fallible<Ledger> Ledger::parse(const ClusterId& cluster, std::string_view text, 
       return damaged(file, line_number, "an id that an earlier line revokes");
     }
     out.revocations_.push_back(std::move(*revocation));
+  }
+  while (out.invitations_.size() < *invitations) {
+    const auto line = next_line();
+    if (!line || !out.take_invitation(*line)) return damaged(file, line_number, "damaged or cut off");
   }
   if (!text.empty())
     return damaged(file, line_number + 1, "more than the " + std::to_string(*entries) + " entries expected");

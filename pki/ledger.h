@@ -11,14 +11,18 @@
 // follows the members:
 //   {"revoked":hex,"serial":"u64","at":..,"reason":..,"check":hex}
 // A revocation covers all serials up to its own; a member whose entry has a higher serial was pardoned.
+// If the authority has made invitations, the first line also has "invitations":count, and one line for each comes last:
+//   {"invitation":hex,"data":hex,"check":hex}                     (the key, and the layout in ledger_invitation.h)
 //
 // A full ledger drops one expired entry for each new node. The dropped name and key are free again. Revocations stay.
 #pragma once
 
 #include "base/failure.h"
 #include "crypto/identity/credential.h"
+#include "pki/ledger_invitation.h"
 #include "wire/records.h"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -61,9 +65,20 @@ class Ledger {
   void put(LedgerEntry entry);
   // Replaces the revocation of this id, or adds it. Requires: a time in whole seconds.
   void put(Revocation revocation);
-  // Removes the entry, which frees the name and the key. Requires: the id is revoked, because only the revocation
-  // remains.
+  // Removes the entry, which frees the name and the key. Requires: the id is revoked, or it was admitted by an
+  // invitation, because nothing else of the entry remains.
   void forget(const NodeId& id);
+
+  const std::vector<LedgerInvitation>& invitations() const noexcept { return invitations_; }  // oldest first
+  std::vector<LedgerInvitation>& invitations() noexcept { return invitations_; }
+  // The members that an invitation has admitted, with the invitation and the time.
+  struct Invited {
+    PublicKey invitation{};
+    WallTime at;
+  };
+  std::map<NodeId, Invited> invited() const;
+  // True if this key may still admit nodes, or could if its keymaster lied about the time.
+  bool has_open_grants(const PublicKey& keymaster) const noexcept;
 
   friend bool operator==(const Ledger&, const Ledger&) = default;
 
@@ -72,9 +87,12 @@ class Ledger {
   static Fallible<Ledger> parse(const ClusterId& cluster, std::string_view text, const std::string& file);
 
  private:
+  bool take_invitation(std::string_view line);
+
   ClusterId cluster_;
   std::vector<LedgerEntry> entries_;
   std::vector<Revocation> revocations_;
+  std::vector<LedgerInvitation> invitations_;
 };
 
 }  // namespace quorumor

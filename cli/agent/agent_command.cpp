@@ -15,9 +15,10 @@ TomlValue text_value(const std::string& text) { return {TomlValue::Kind::text, t
 // What the command line says, in the terms of the table of settings. A flag that was not given is empty.
 std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   std::vector<GivenSetting> out;
-  const std::pair<const char*, const std::string&> texts[] = {{"preset", o.preset},       {"dir", o.dir},
-                                                              {"advertise", o.advertise}, {"log", o.log},
-                                                              {"log_level", o.log_level}, {"http", o.http}};
+  const std::pair<const char*, const std::string&> texts[] = {{"preset", o.preset},         {"dir", o.dir},
+                                                              {"advertise", o.advertise},   {"log", o.log},
+                                                              {"log_level", o.log_level},   {"http", o.http},
+                                                              {"invitation", o.invitation}, {"name", o.name}};
   for (const auto& [key, text] : texts) {
     if (!text.empty()) out.push_back(given_by_flag("", key, text_value(text)));
   }
@@ -95,6 +96,9 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
                 "HOST[:PORT] at which others reach this node (found from --bind and the routing table)")
       ->check(not_empty);
   c->add_option("--join", o.join, "HOST[:PORT] of a member to join through; may repeat");
+  add_path(c, "--invitation", o.invitation,
+           "File from `quorumor authority invite`: admits this node at its first start");
+  c->add_option("--name", o.name, "With --invitation: this node's name (the host name)")->check(not_empty);
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
   c->add_option("--http", o.http,
                 "HOST[:PORT] or :PORT at which to serve /metrics, /healthz and /readyz (off; port 9947)")
@@ -133,6 +137,7 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
       "Examples:\n"
       "  quorumor agent --dir /var/lib/quorumor --bind 192.0.2.7 --bootstrap\n"
       "  quorumor agent --dir /var/lib/quorumor --join 192.0.2.7\n"
+      "  quorumor agent --dir /var/lib/quorumor --invitation web.invitation\n"
       "  quorumor agent --config /etc/quorumor/agent.toml\n"
       "Each setting can also be a variable, such as QUORUMOR_JOIN. Flags override variables, and those the file.\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "

@@ -11,7 +11,7 @@ struct AgentFlags {
   std::string config, dir, advertise;
   std::vector<std::string> bind, join;
   bool bootstrap = false;
-  std::string preset, log, log_level, http;
+  std::string preset, log, log_level, http, invitation, name;
   std::string beta, epsilon, suite, defense, path_attacker, protocol;
   std::string passphrase_file, passphrase_credential;
 };

@@ -164,6 +164,7 @@ void add_authority_commands(CLI::App& app, Chosen& chosen) {
       "  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
   add_init(group, chosen);
   add_authority_admission(group, chosen);
+  add_authority_invitations(group, chosen);
   add_authority_renewal(group, chosen);
   add_authority_views(group, chosen);
   add_authority_orders(group, chosen);

@@ -14,15 +14,21 @@
 
 namespace quorumor {
 
-void add_authority_admission(CLI::App* group, Chosen& chosen);  // admit
-void add_authority_views(CLI::App* group, Chosen& chosen);      // show | list
-void add_authority_orders(CLI::App* group, Chosen& chosen);     // revoke | force-leave | enable
-void add_authority_standby(CLI::App* group, Chosen& chosen);    // endorse
-void add_authority_learn(CLI::App* group, Chosen& chosen);      // learn
-void add_authority_renewal(CLI::App* group, Chosen& chosen);    // renew
+void add_authority_admission(CLI::App* group, Chosen& chosen);    // admit
+void add_authority_views(CLI::App* group, Chosen& chosen);        // show | list
+void add_authority_orders(CLI::App* group, Chosen& chosen);       // revoke | force-leave | enable
+void add_authority_standby(CLI::App* group, Chosen& chosen);      // endorse
+void add_authority_learn(CLI::App* group, Chosen& chosen);        // learn
+void add_authority_renewal(CLI::App* group, Chosen& chosen);      // renew
+void add_authority_invitations(CLI::App* group, Chosen& chosen);  // invite | invitations | close
 
 // What `authority learn --from` does, with its warnings.
 Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from);
+// The revocation of a keymaster voids those of its admissions that the ledger lacks. So it needs `from`.
+Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const NodeId& id, const std::string& from);
+// Makes an invitation and writes its line. Returns its id.
+Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
+                                       const InvitationRequest& request, const std::string& place);
 // Opens the key with the passphrase in this file, if one is named.
 Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::string& passphrase_file);
 // Label, cluster id and public key.

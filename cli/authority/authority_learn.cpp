@@ -2,6 +2,7 @@
 // a backup lacks those that came after the backup: it would give a member a second id, and renew the credentials of
 // revoked nodes.
 #include "cli/authority/authority_commands.h"
+#include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
 #include "crypto/identity/record.h"
@@ -30,6 +31,7 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
     for (const VerdictRecord& held : verdicts.value()) {
       if (held.kind == RumorKind::endorsement) out.endorsements.push_back(held.record);
       if (held.kind == RumorKind::revocation) out.revocations.push_back(held.record);
+      if (held.kind == kClosureRumor) out.closures.push_back(held.record);
     }
     return success();
   }
@@ -42,6 +44,10 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   if (log.error() == SnapshotError::wrong_cluster) return foreign;
   if (log.error() == SnapshotError::other_layout) {
     return fail(file + " was written by another version of quorumor; run its node with this version first");
+  }
+  if (const auto listed = parse_admissions(as_text(bytes))) {
+    out.credentials.insert(out.credentials.end(), listed->begin(), listed->end());
+    return success();
   }
   const auto bundle = decode_bundle(bytes);
   if (!bundle) return fail(file + " is damaged, or is not a node's `verdicts` or `members` file");
@@ -66,6 +72,10 @@ Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& fr
     if (!bytes && files.size() > 1) continue;
     if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
     BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
+  }
+  // A running agent writes `members` only every few seconds.
+  if (const auto running = ask_admissions(from); files.size() > 1 && running) {
+    out.credentials.insert(out.credentials.end(), running.value().begin(), running.value().end());
   }
   return out;
 }

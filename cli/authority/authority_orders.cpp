@@ -16,7 +16,7 @@ namespace json = boost::json;
 
 struct VerdictOptions {
   CarriedOut out;
-  std::string authority, member, reason, passphrase_file;
+  std::string authority, member, reason, passphrase_file, from;
   std::vector<std::string> features;
   std::uint64_t generation = 0;
   bool json = false, anew = false;
@@ -30,6 +30,7 @@ Fallible<int> revoke(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, id, o.from));
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
   };
@@ -129,6 +130,8 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   add_member(c, *o);
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
+  add_path(c, "--from", o->from,
+           "For a keymaster of invitations: a node's directory; the admissions that it knows stay");
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");

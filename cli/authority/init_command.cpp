@@ -1,5 +1,6 @@
 // `quorumor init`: the authority and the first node of a new cluster. Each step keeps what an earlier run has made, so
 // a second run loses nothing, and completes a run that was cut off.
+#include "agent/enrolment.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
@@ -13,26 +14,16 @@
 
 #include <boost/json/value.hpp>
 
-#include <unistd.h>
-#include <algorithm>
-#include <array>
-#include <cctype>
+#include <filesystem>
 
 namespace quorumor {
 namespace {
 
 struct InitOptions {
-  std::string dir, authority, label, name, address, passphrase_file;
+  std::string dir, authority, label, name, address, passphrase_file, invitation;
+  std::size_t uses = 10;
   bool json = false;
 };
-
-std::string name_of_host() {
-  std::array<char, 256> buffer{};
-  ::gethostname(buffer.data(), buffer.size() - 1);
-  std::string name = buffer.data();
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return name;
-}
 
 bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
   std::error_code ignored;
@@ -53,7 +44,8 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
                 " is not its authority; give that cluster's --authority, or another --dir for a new cluster");
   }
   const Credential& c = bundle->credential.credential;
-  if (!o.name.empty() && o.name != c.name) return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
+  if (!o.name.empty() && member_name_from(o.name) != c.name)
+    return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
   if (!c.has_role(kKeymasterRole)) return fail(o.dir + " is not a keymaster; give the --dir of the first node");
   return bundle;
 }
@@ -105,16 +97,32 @@ Fallible<std::string> address_flags(const InitOptions& o) {
   return " --bind " + shell_word(any + text.substr(text.rfind(':'))) + " --advertise " + shell_word(text);
 }
 
+Fallible<void> invite_others(const InitOptions& o, const AuthorityDirectory& authority, const Passphrase& passphrase) {
+  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  InvitationRequest request;
+  request.uses = o.uses;
+  request.expires = wall_from_seconds(unix_seconds(wall_now())) + std::chrono::hours{24};
+  request.told.addresses = {o.address};
+  BOOST_OUTCOME_TRYV(write_invitation(authority, key, request, o.invitation));
+  return success();
+}
+
 Fallible<int> init_cluster(const InitOptions& o) {
+  if (!o.invitation.empty() && (o.address.empty() || o.invitation == kStandardStream)) {
+    return misuse("--invitation takes a file, and needs --address HOST:PORT, at which other nodes reach this one");
+  }
   if (is_within(o.authority, o.dir) || is_within(o.dir, o.authority)) {
     return misuse("--dir and --authority overlap; the authority belongs offline, so give it a directory of its own");
   }
   BOOST_OUTCOME_TRY(const std::string flags, address_flags(o));
   BOOST_OUTCOME_TRY(auto bundle, earlier_bundle(o));
   const bool is_new = !bundle;
-  const std::string name = bundle ? bundle->credential.credential.name : o.name.empty() ? name_of_host() : o.name;
-  if (is_new && !is_valid_name(name)) {
-    return misuse("'" + name + "' is not a valid name; give --name with 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
+  const std::string name = bundle           ? bundle->credential.credential.name
+                           : o.name.empty() ? own_host_name()
+                                            : member_name_from(o.name);
+  if (is_new && !is_valid_member_name(name)) {
+    return misuse("'" + name +
+                  "' is not a valid name; give --name with 1 to 253 characters of a-z, 0-9, '.', '_', '-'");
   }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   SystemRng rng;
@@ -137,7 +145,14 @@ Fallible<int> init_cluster(const InitOptions& o) {
                      ". Keep that offline and backed up: anyone who has it controls the cluster.\n"
                      "Start the node:\n  " +
                      agent + "\n";
-  text += "Then add nodes with `quorumor node init` and `quorumor authority admit`.\n";
+  if (o.invitation.empty()) {
+    return print_answer(o.json, text + "Then write an invitation for other nodes: `quorumor authority invite`.\n", out);
+  }
+  BOOST_OUTCOME_TRYV(invite_others(o, authority, passphrase));
+  out["invitation"] = o.invitation;
+  text += o.invitation + " is a secret, and admits " + std::to_string(o.uses) +
+          " nodes within 24 hours. Copy it to each, and run there:\n  quorumor agent --dir NODEDIR --invitation " +
+          shell_word(o.invitation) + "\n";
   return print_answer(o.json, text, out);
 }
 
@@ -151,6 +166,8 @@ void add_init_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--name", o->name, "The first node's name (default: the host name)");
   c->add_option("--label", o->label, "The cluster's name, such as prod/dc1 (cluster)");
   c->add_option("--address", o->address, "HOST:PORT at which other nodes reach this one");
+  add_path(c, "--invitation", o->invitation, "Also write an invitation for other nodes to this file; needs --address");
+  c->add_option("--uses", o->uses, "How many nodes that invitation admits (10)")->check(CLI::Range(1, 4096));
   add_path(c, "--passphrase-file", o->passphrase_file,
            "Seal the authority's key with the passphrase in this file ('-': standard input)");
   c->footer("Example:\n  quorumor init --dir /var/lib/quorumor --authority ~/authority --address 10.0.0.1:7947");

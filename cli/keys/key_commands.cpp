@@ -1,4 +1,6 @@
+#include "cli/authority/authority_commands.h"
 #include "cli/client/asking.h"
+#include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/number_option.h"
@@ -170,6 +172,7 @@ Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto id, check_eviction(o, authority));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, id, o.dir));
   std::optional<Failure> doubt;
   const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
@@ -181,7 +184,9 @@ Fallible<int> evict(const KeyOptions& o) {
     });
   };
   // A ledger from a backup may have it as revoked, and not know that it was pardoned.
-  BOOST_OUTCOME_TRYV(authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id)));
+  BOOST_OUTCOME_TRY(const auto revoked,
+                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id)));
+  if (const auto closed = publish_closures(o.dir, revoked); !closed && !doubt) doubt = closed.error();
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
                 "; fix that and run the same command again");

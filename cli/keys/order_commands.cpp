@@ -1,4 +1,5 @@
 #include "cli/client/asking.h"
+#include "cli/client/closures.h"
 #include "cli/client/embedded_node.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
@@ -30,6 +31,7 @@ struct OrderWords {
 
 OrderWords words_of(RumorKind kind) noexcept {
   if (kind == RumorKind::features) return {"a feature order", "enable", "FEATURE"};
+  if (kind == kClosureRumor) return {"the closure of an invitation", "close", "ID"};
   if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME"};
   return {"a forced leave", "force-leave", "NAME"};
 }
@@ -87,9 +89,36 @@ Fallible<void> check_effect(const OrderOptions& o, const AuthorityRecord& record
   return success();
 }
 
+// The authority may have written the order before the latest admissions. Returns the members that it evicts.
+Fallible<api::Texts> check_voided(const OrderOptions& o, const AuthorityRecord& record) {
+  BOOST_OUTCOME_TRY(auto voided, voided_members(o.dir, record));
+  if (voided.empty() || o.force) return voided;
+  return fail("this order also evicts " + text(voided) +
+              ", because it does not list their admissions; add --force if you mean that. Otherwise have the authority "
+              "write it again with a current --from");
+}
+
+Fallible<int> close_invited(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto record, read_order(o, kClosureRumor));
+  BOOST_OUTCOME_TRY(const auto voided, check_voided(o, record));
+  BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
+  BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
+  json::object out;
+  out["accepted"] = true;
+  out["evicted"] = api::to_json(voided);
+  std::string said = "The invitation is closed here, and every member will hear of it.\n";
+  if (!voided.empty()) {
+    said += "Evicted: " + text(voided) + ". Rotate next, so that the keys that they hold become useless:\n" +
+            "  quorumor keys rotate --dir " + shell_word(o.dir) + "\n";
+  }
+  return print_answer(o.json, said, out);
+}
+
 Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::revocation));
+  BOOST_OUTCOME_TRYV(check_voided(o, record));
   BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
+  BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   BOOST_OUTCOME_TRYV(check_effect(o, record));
   return report(
       o, record,
@@ -204,8 +233,13 @@ OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<
 }  // namespace
 
 void add_order_commands(CLI::App& app, Chosen& chosen) {
-  add_order(app.add_subcommand("revoke", "Publish a revocation that the authority signed"), chosen,
-            "The order from `quorumor authority revoke --out`", revoke);
+  const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";
+  auto* const revoking = app.add_subcommand("revoke", "Publish a revocation that the authority signed");
+  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke --out`", revoke);
+  revoking->add_flag("--force", revoked.force, kEvicts);
+  auto* const closing = app.add_subcommand("close", "Publish the order that closes an invitation");
+  OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close --out`", close_invited);
+  closing->add_flag("--force", closed.force, kEvicts);
   add_order(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"), chosen,
             "The order from `quorumor authority force-leave --out`", force_leave);
   auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");

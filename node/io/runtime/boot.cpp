@@ -45,6 +45,12 @@ std::optional<Failure> find_eviction(const Authorities& authorities, const Verdi
     return revoked("the authority has revoked the credential of this node, '" + own.name + "'" +
                    (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, reason));
   }
+  if (held.kind == kClosureRumor && own.admitted) {
+    const auto closure = decode_closure(rumor.content());
+    if (!closure || !closure.value().voids(*own.admitted)) return std::nullopt;
+    if (!authorities.verify(SignDomain::closure, rumor.content(), rumor.signature())) return std::nullopt;
+    return revoked("this node, '" + own.name + "', is " + kVoided + "; " + way_back_of_revoked(own.name, kVoided));
+  }
   if (held.kind != RumorKind::proof) return std::nullopt;
   const auto proof = decode_proof(rumor.content());
   const auto conviction = proof ? conviction_of(proof.value()) : std::nullopt;
@@ -159,6 +165,7 @@ std::string way_back_of_revoked(const std::string& name, std::string_view reason
            "the authority admit it with --name " +
            name + " --replace";
   }
+  if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
   if (reason.find("replaced by ") != std::string_view::npos) {
     return "another identity has its name now; to use this machine again, make a new identity in another directory "
            "(quorumor node init), and have the authority admit it under another name";

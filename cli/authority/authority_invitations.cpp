@@ -1,0 +1,236 @@
+// `quorumor authority invite`, `invitations` and `close`.
+#include "cli/authority/authority_commands.h"
+#include "cli/common/answer.h"
+#include "cli/common/path_option.h"
+#include "cli/common/table.h"
+#include "cli/common/value_options.h"
+#include "node/io/store/host_port.h"
+#include "pki/files/system_rng.h"
+#include "pki/times.h"
+
+#include <boost/json/value.hpp>
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+struct InviteOptions {
+  std::string authority, passphrase_file, out, pattern = "*", zone;
+  std::vector<std::string> introducers, keymasters;
+  std::size_t uses = 1;
+  Duration expires = 24h;
+  unsigned days = 365;
+  std::uint32_t members = 0;
+  bool json = false;
+};
+
+struct CloseOptions {
+  CarriedOut out;
+  std::string authority, passphrase_file, from, invitation;
+  Voiding voiding;
+  bool json = false;
+};
+
+// Only an older invitation is replaced, so that a mistyped path destroys nothing.
+Fallible<void> check_invitation_place(const std::string& place) {
+  if (place == kStandardStream) return success();
+  BOOST_OUTCOME_TRYV(check_names_file(place));
+  if (!may_exist(place) || read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::open)) {
+    return success();
+  }
+  return fail(place + " exists and is not an invitation; give --out another name");
+}
+
+// The authority does not know the cluster's beta, so this assumes the default.
+void warn_of_thieves(const Ledger& ledger, std::size_t uses) {
+  const auto is_member = [&ledger](const LedgerEntry& entry) { return !ledger.is_revoked(entry); };
+  const auto members = static_cast<std::size_t>(std::ranges::count_if(ledger.entries(), is_member));
+  const std::size_t tolerated = members / 10;
+  if (uses <= tolerated) return;
+  warn("a thief of this invitation can add " + std::to_string(uses) + " lying members, and " + std::to_string(members) +
+       " known members tolerate " + std::to_string(tolerated) +
+       " (beta 0.1); keep it secret until it is used up or has expired");
+}
+
+Fallible<int> invite(const InviteOptions& o) {
+  for (const std::string& address : o.introducers) {
+    BOOST_OUTCOME_TRYV(parse_seed(address, "--introduce"));
+  }
+  if (o.days < 1 || o.days > 36'500) return misuse("--days takes 1 to 36500");
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  const std::int64_t now = unix_seconds(wall_now());
+  const WallTime expires = wall_from_seconds(now + std::chrono::ceil<std::chrono::seconds>(o.expires).count());
+  const Introducers told{o.introducers, o.members, o.members != 0 ? static_cast<std::uint32_t>(now) : 0};
+  const InvitationRequest request{member_name_from(o.pattern),     o.zone,       o.uses, expires,
+                                  std::chrono::hours{24} * o.days, o.keymasters, told};
+  BOOST_OUTCOME_TRY(const std::string id, write_invitation(authority, key, request, o.out));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  warn_of_thieves(ledger, o.uses);
+  const boost::json::object out{
+      {"id", id}, {"name", request.pattern}, {"uses", o.uses}, {"expires", to_text(expires)}, {"invitation", o.out}};
+  const std::string file = o.out == kStandardStream ? "FILE" : shell_word(o.out);
+  return print_answer_beside({o.out, true}, o.json,
+                             "Invitation " + id + " admits " + std::to_string(o.uses) +
+                                 (o.uses == 1 ? " node" : " nodes") + " named '" + request.pattern + "' until " +
+                                 to_text(expires) + ".\nIt is a secret. Copy it to each new node, and run there:\n" +
+                                 "  quorumor agent --dir NODEDIR --invitation " + file + "\n",
+                             out);
+}
+
+const char* state_of(const LedgerInvitation& invitation, WallTime now) {
+  if (invitation.is_closed()) return "closed";
+  if (invitation.admitted.size() >= invitation.uses()) return "used up";
+  return now > invitation.expires ? "expired" : "open";
+}
+
+boost::json::array members_of(const Ledger& ledger, const LedgerInvitation& invitation) {
+  boost::json::array out;
+  for (const auto& [number, use] : invitation.admitted) {
+    const LedgerEntry* const entry = ledger.find_id(invited_id(invitation.key, number));
+    if (entry != nullptr) out.emplace_back(entry->name);
+  }
+  return out;
+}
+
+Fallible<int> list_invitations(const CloseOptions& o) {
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+  }
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  std::vector<Row> rows;
+  boost::json::array list;
+  for (const LedgerInvitation& one : ledger.invitations()) {
+    const char* const state = state_of(one, wall_now());
+    rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.admitted.size()),
+                    std::to_string(one.uses()), to_text(one.expires), state});
+    list.emplace_back(boost::json::object{{"id", one.id()},
+                                          {"name", one.pattern},
+                                          {"zone", one.zone},
+                                          {"used", one.admitted.size()},
+                                          {"uses", one.uses()},
+                                          {"expires", to_text(one.expires)},
+                                          {"state", state},
+                                          {"members", members_of(ledger, one)}});
+  }
+  std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows);
+  if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from NODEDIR to ask a member.\n";
+  boost::json::object out;
+  out["invitations"] = std::move(list);
+  return print_answer(o.json, text, out);
+}
+
+Fallible<int> write_closure(const CloseOptions& o) {
+  if (o.from.empty() && !o.voiding.all) {
+    return misuse("give --from NODEDIR, so that the members that this invitation has admitted stay; or --keep-none");
+  }
+  BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+  }
+  const auto hand_over = [&o](const AuthorityRecord& order) {
+    return stage_carried(o.out, "ORDER", encode_record(order));
+  };
+  BOOST_OUTCOME_TRYV(authority.close(o.invitation, o.voiding, key, wall_now(), hand_over));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, o.invitation));
+  const LedgerInvitation& closed = ledger.invitations()[index];
+  const bool evicts = o.voiding.all || !o.voiding.members.empty();
+  const boost::json::object out{{"id", closed.id()}, {"kept", members_of(ledger, closed)}, {"order", o.out.place}};
+  return print_answer_beside(o.out, o.json,
+                             "The order closes invitation " + closed.id() +
+                                 ". Admissions that stay valid: " + std::to_string(closed.admitted.size()) +
+                                 ".\nIt is no secret; pass it to any running node:\n  quorumor close " +
+                                 shell_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
+                             out);
+}
+
+void add_invite(CLI::App* group, Chosen& chosen) {
+  auto* c =
+      group->add_subcommand("invite", "Write an invitation, with which new nodes join while the authority is offline");
+  const auto o = std::make_shared<InviteOptions>();
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  c->add_option("--name", o->pattern, "The names that it admits; * stands for any characters (*)");
+  c->add_option("--uses", o->uses, "How many nodes it admits, 1 to 4096 (1)");
+  add_duration(c, "--expires", o->expires, "How long it admits nodes (24h)", 1s, 24h * 3650);
+  c->add_option("--introduce", o->introducers, "HOST:PORT of a member for new nodes to contact; may repeat")
+      ->required();
+  c->add_option("--zone", o->zone, "The failure zone of the admitted nodes");
+  c->add_option("--days", o->days, "How long each credential is valid after its admission (365)");
+  c->add_option("--keymaster", o->keymasters, "A keymaster that gets a share of the uses; may repeat (all)")
+      ->transform(typed_member);
+  c->add_option("--members", o->members, "The cluster's current size, as for `admit`");
+  add_path(c, "--out", o->out, "Where to write the invitation, one secret line ('-': standard output)")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key ('-': standard input)");
+  c->footer(
+      "Example:\n  quorumor authority invite --authority ~/authority --name 'web-*' --uses 20 --expires 1h "
+      "--introduce 10.0.0.1:7947 --out web.invitation");
+  run_with(c, o, chosen, invite);
+}
+
+}  // namespace
+
+Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
+                                       const InvitationRequest& request, const std::string& place) {
+  BOOST_OUTCOME_TRYV(check_invitation_place(place));
+  const auto hand_over = [&place](const InvitationToken& token) -> Fallible<Finish> {
+    return Finish([&place, &token] {
+      const WipedBytes record(encode_invitation(token));
+      const WipedBytes line(to_vector(as_bytes(to_token_line(kInvitationPrefix, record.view()) + "\n")));
+      return place == kStandardStream ? write_standard_output(line.view())
+                                      : write_file_atomically(place, line.view(), Privacy::secret);
+    });
+  };
+  SystemRng rng;
+  BOOST_OUTCOME_TRY(const auto token, authority.invite(request, key, wall_now(), rng, hand_over));
+  LedgerInvitation named;
+  named.key = token.key.public_key();
+  return named.id();
+}
+
+Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const NodeId& id, const std::string& from) {
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const LedgerEntry* const entry = ledger.find_id(id);
+  if (entry == nullptr || !ledger.has_open_grants(entry->identity)) return success();
+  if (from.empty()) {
+    return misuse("'" + entry->name +
+                  "' is the keymaster of invitations, and its revocation voids the admissions that " +
+                  "the authority does not know; add --from NODEDIR, so that those of your members stay");
+  }
+  BOOST_OUTCOME_TRYV(learn_from(authority, from));
+  return success();
+}
+
+void add_authority_invitations(CLI::App* group, Chosen& chosen) {
+  add_invite(group, chosen);
+  const char* const kFrom = "A node's directory, a copy of its file `members`, or the output of `quorumor admissions`";
+
+  auto* c = group->add_subcommand("invitations", "List the invitations and their use");
+  auto o = std::make_shared<CloseOptions>();
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_path(c, "--from", o->from, kFrom);
+  c->footer("Example:\n  quorumor authority invitations --authority ~/authority --from /var/lib/quorumor");
+  run_with(c, o, chosen, list_invitations);
+
+  c = group->add_subcommand("close", "Sign an order that closes an invitation");
+  o = std::make_shared<CloseOptions>();
+  c->add_option("ID", o->invitation, "The invitation's id, or its beginning")->required()->transform(typed_member);
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_path(c, "--from", o->from, kFrom);
+  c->add_option("--except", o->voiding.members, "A member of this invitation to evict; may repeat")
+      ->transform(typed_member);
+  c->add_flag("--keep-none", o->voiding.all, "Evict all members of this invitation that were not renewed");
+  add_carried_out(c, o->out, "Where to write the signed order")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key ('-': standard input)");
+  c->footer(
+      "Example:\n  quorumor authority close 3fa9c04d --authority ~/authority --from /var/lib/quorumor --out closed");
+  run_with(c, o, chosen, write_closure);
+}
+
+}  // namespace quorumor
