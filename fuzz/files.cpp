@@ -25,6 +25,8 @@
 #include "pki/stored_json.h"
 #include "reasons.h"
 #include "sealed_box.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/decision.h"
 #include "services/revocation/verdict_file.h"
 #include "target.h"
 #include "wire/renewals.h"
@@ -342,29 +344,50 @@ void read_renewals(Bytes bytes) {
     QUORUMOR_ASSERT(equal(encode_renewal_message(*message), bytes));
 }
 
+// Each of these formats has a decoder of its own.
+void read_invitation_formats(Bytes bytes) {
+  if (const auto token = decode_invitation(bytes)) QUORUMOR_ASSERT(equal(encode_invitation(*token), bytes));
+  if (const auto closure = decode_closure(bytes)) QUORUMOR_ASSERT(equal(encode_closure(closure.value()), bytes));
+  if (const auto decision = decode_decision(bytes))
+    QUORUMOR_ASSERT(decode_decision(encode_decision(*decision)) == decision);
+  if (const auto book = AdmissionBook::decode({}, bytes))
+    QUORUMOR_ASSERT(AdmissionBook::decode({}, book->encode({})).has_value());
+  if (const auto kept = decode_ledger_invitation({}, bytes)) {
+    QUORUMOR_ASSERT(decode_ledger_invitation({}, encode_ledger_invitation(*kept)) == kept);
+  }
+  const auto application = decode_application(bytes);
+  if (!application) return;
+  const Grant& grant = application->grant;
+  QUORUMOR_ASSERT(application->name.size() <= longest_name(grant));
+  const ByteVector record = sign_admission(fuzz::authority(), {}, bytes, grant.first, grant.expires);
+  QUORUMOR_ASSERT(decode_credential(content_of(record)).has_value() ==
+                  matches_pattern(grant.pattern, application->name));
+}
+
 struct FileReader {
   void (*read)(Bytes);
   std::string_view checksum;  // its domain; empty: the file has none, or one that anybody can compute
 };
 constexpr FileReader kReaders[] = {
-    {read_ring, "quorumor ring"},              // '0'
-    {read_snapshot, "quorumor snapshot"},      // '1'
-    {read_verdicts, "quorumor verdicts"},      // '2'
-    {read_generation, "quorumor generation"},  // '3'
-    {read_identity, "quorumor identity"},      // '4'
-    {read_bundle_bytes, ""},                   // '5'
-    {read_token, ""},                          // '6'
-    {read_order, ""},                          // '7'
-    {read_ledger, ""},                         // '8'
-    {read_pem, ""},                            // '9'
-    {read_renewal, ""},                        // ':'
-    {read_certificate, ""},                    // ';'
-    {read_members, ""},                        // '<'
-    {read_box, ""},                            // '='
-    {read_description, ""},                    // '>'
-    {read_backup, ""},                         // '?'
-    {read_log, ""},                            // '@'
-    {read_renewals, "quorumor renewals"},      // 'A'
+    {read_ring, "quorumor ring"},                      // '0'
+    {read_snapshot, "quorumor snapshot"},              // '1'
+    {read_verdicts, "quorumor verdicts"},              // '2'
+    {read_generation, "quorumor generation"},          // '3'
+    {read_identity, "quorumor identity"},              // '4'
+    {read_bundle_bytes, ""},                           // '5'
+    {read_token, ""},                                  // '6'
+    {read_order, ""},                                  // '7'
+    {read_ledger, ""},                                 // '8'
+    {read_pem, ""},                                    // '9'
+    {read_renewal, ""},                                // ':'
+    {read_certificate, ""},                            // ';'
+    {read_members, ""},                                // '<'
+    {read_box, ""},                                    // '='
+    {read_description, ""},                            // '>'
+    {read_backup, ""},                                 // '?'
+    {read_log, ""},                                    // '@'
+    {read_renewals, "quorumor renewals"},              // 'A'
+    {read_invitation_formats, "quorumor admissions"},  // 'B'
 };
 
 }  // namespace

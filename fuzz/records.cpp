@@ -55,7 +55,7 @@ void check_credential(Bytes content) {
   const SigningKey& key = fuzz::authority();
   const Signature signature = key.sign(SignDomain::credential, kCluster, content);
   const auto verified = credentials.note(verify_credential(key.public_key(), kCluster, content, signature));
-  QUORUMOR_ASSERT(verified.has_value() == is_valid_public_key(c.identity));
+  QUORUMOR_ASSERT(verified.has_value() == (!c.admitted && is_valid_public_key(c.identity)));
   if (verified) QUORUMOR_ASSERT(equal(issue_credential(key, kCluster, c).content, content));
   QUORUMOR_ASSERT(!credentials.note(verify_credential(key.public_key(), kCluster, content, Signature{})));
 }

@@ -8,6 +8,8 @@
 
 #include <memory>
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -40,6 +42,9 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
     BOOST_OUTCOME_TRY(given, read_config_file(file));
   }
   BOOST_OUTCOME_TRY(auto overrides, read_variables(process_environment()));
+  // In release f2065456 the file's `dir` overrides QUORUMOR_DIR, which shells set for other commands.
+  const auto is_dir = [](const GivenSetting& one) { return one.entry.table.empty() && one.entry.key == "dir"; };
+  if (std::any_of(given.begin(), given.end(), is_dir)) std::erase_if(overrides, is_dir);
   overrides.insert(overrides.end(), flags.begin(), flags.end());
   return resolve_settings(given, overrides);
 }

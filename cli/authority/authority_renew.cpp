@@ -50,6 +50,13 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
   }
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const auto is_open = [](const LedgerInvitation& one) { return !one.is_closed() && one.admitted.size() < one.uses(); };
+  if (o.all && o.from.empty() && std::any_of(ledger.invitations().begin(), ledger.invitations().end(), is_open)) {
+    warn(
+        "invitations may have admitted members that this authority does not know; add --from NODEDIR to renew them "
+        "too");
+  }
   const WallTime now = wall_now();
   const WallTime not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
   SystemRng rng;

@@ -5,14 +5,16 @@
 #include "pki/authority_formats.h"
 #include "pki/authority_log.h"
 #include "sealed_box.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/decision.h"
 #include "wire/renewals.h"
 #include "wrong.h"
 
 namespace quorumor::fuzz {
 namespace {
 
-constexpr std::size_t kBox = 13, kDescription = 14, kBackup = 15, kLog = 16,
-                      kRenewals = 17;  // the readers in files.cpp
+constexpr std::size_t kBox = 13, kDescription = 14, kBackup = 15, kLog = 16, kRenewals = 17,
+                      kInvitations = 18;  // the readers in files.cpp
 constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
 
 void make_boxes() {
@@ -86,9 +88,28 @@ void make_renewal_seeds() {
               encode_renewal_message({RenewalMessage::Type::batch, {}, {credential}}));
 }
 
+void make_invitation_seeds() {
+  InvitationToken token{authority().public_key(), "prod", {}, SigningKey::from_seed(Digest{}), {}, {}};
+  const PublicKey key = token.key.public_key();
+  const LedgerInvitation kept{key, kThen, 24h, "web-*", "eu", {{key, 0, 4, false}}, {{1, {{}, kThen}}}};
+  const Grant grant = kept.grant(kept.ranges.front());
+  token.grants = {sign_grant(authority(), token.cluster(), grant)};
+  token.introducers = sign_introducers(authority(), token.cluster(), invitation_id(key), {{"seed:7947"}});
+  const ByteVector application = sign_application(token.key, token.cluster(), token.grants.front(), key, "web-1");
+  AdmissionBook book;
+  book.add({key, "web-1", grant}, {}, 0, kThen);
+  save_chosen("files/invitation", kInvitations, encode_invitation(token));
+  save_chosen("files/invitation_application", kInvitations, application);
+  save_chosen("files/invitation_book", kInvitations, book.encode({}));
+  save_chosen("files/invitation_closure", kInvitations, encode_closure({key, 0, 4, kThen, {AdmissionDigest{}}}));
+  save_chosen("files/invitation_decision", kInvitations, encode_decision({Outcome::used_up, {}, ByteVector(64)}));
+  save_chosen("files/invitation_ledger", kInvitations, encode_ledger_invitation(kept));
+}
+
 }  // namespace
 
 void make_authority_seeds() {
+  make_invitation_seeds();
   make_renewal_seeds();
   auto rng = test::test_rng("seeds of an authority");
   const PublicKey key = authority().public_key();

@@ -45,7 +45,10 @@ World::Index World::make(NodeSpec spec, const Node* twin_of) {
   const SigningKey& authority = spec.foreign_authority ? foreign_ : authority_;
   node->authority = authority.public_key();
   node->cluster = make_cluster_id(authority.public_key(), "sim");
-  if (twin_of == nullptr) {
+  if (spec.invited) {
+    node->identity_seed = Secret<32>::copy_of(spec.invited->identity_seed);
+    node->credential = spec.invited->credential;
+  } else if (twin_of == nullptr) {
     node->credential = issue_credential(authority, node->cluster, c);
   } else {
     node->identity_seed = twin_of->identity_seed.clone();

@@ -14,6 +14,12 @@ inline constexpr std::uint32_t kChainLinks = 8'192;
 // For worlds that are made hundreds of times a second: it covers the first 15 hours.
 inline constexpr std::uint32_t kChainLinksShort = 64;
 
+// A machine that a keymaster has admitted (invitations.h).
+struct InvitedNode {
+  ByteArray<32> identity_seed{};
+  SignedCredential credential;
+};
+
 struct NodeSpec {
   std::string name;
   std::vector<std::string> roles;
@@ -30,6 +36,7 @@ struct NodeSpec {
   std::optional<std::size_t> router;    // that it is behind (World::add_router); the zone is then the router's
   Config config;
   EventRules event_rules;
+  std::optional<InvitedNode> invited{};  // instead of an identity that the authority admits
 };
 
 // What an attacker on the path does to one datagram.

@@ -200,7 +200,7 @@ class Variables(Case):
         file = self.write("agent.toml", 'preset = "lan"\ndir = "a"\nlog = "json"\n[tags]\nrole = "db"\nrack = "7"\n')
         variables = {"PRESET": "wan", "DIR": "b", "LOG": "", "TAGS": "role=web"}
         shown = self.show(variables, "--config", file, "--preset", "local")
-        for part in ('preset = "local"', 'dir = "b"', 'log = "json"', '"role" = "web"', '"rack" = "7"'):
+        for part in ('preset = "local"', 'dir = "a"', 'log = "json"', '"role" = "web"', '"rack" = "7"'):
             self.assertIn(part, shown)
 
     def test_forms_and_mistakes(self):

@@ -3,8 +3,8 @@
 
     three_hosts.py PATH_TO_QUORUMOR
 
-Only what the section tells the reader to do by hand is done here: to write the request into the command that answers it,
-to copy the bundle, and to do the same for the third host.
+Only what the section tells the reader to do by hand is done here: to copy the invitation,
+and to do the same for the third host.
 """
 import os
 import re
@@ -59,16 +59,13 @@ class Host:
 
 def run_section(hosts):
     first = hosts[0]
-    start, make, answer, join, look = (b for b in blocks("docs/GETTING_STARTED.md") if b.section == SECTION and b.language == "sh")
+    start, join, look = (b for b in blocks("docs/GETTING_STARTED.md") if b.section == SECTION and b.language == "sh")
     first.run(start.text)
     for number, host in enumerate(hosts[1:], 2):
         def here(text, number=number):
             return text.replace("web-2", f"web-{number}").replace("192.0.2.2", f"192.0.2.{number}")
 
-        (request,) = re.findall("^qreq2-.*$", host.run(make.text), re.M)
-        first.run(here(answer.text).replace("REQUEST", request))
-        bundle = f"web-{number}.bundle"
-        shutil.copy(os.path.join(first.directory, bundle), host.directory)
+        shutil.copy(os.path.join(first.directory, "invitation"), host.directory)
         host.run(here(join.text))
     for host in hosts:
         printed = host.run(look.text)

@@ -1,3 +1,3 @@
-foreach(folder events example joining keys renewal revocation sync)
+foreach(folder admission events example joining keys renewal revocation sync)
   add_subdirectory(${folder})
 endforeach()
