@@ -160,6 +160,7 @@ Fallible<void> Agent::start() {
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   RuntimeOptions options = runtime_options(settings_, options_.bootstrap);
   options.release = options_.release;
+  if (options.join.empty()) options.join = seeds_from_invitation(settings_);
   if (!settings_.asn_database.empty()) {
     BOOST_OUTCOME_TRY(options.system_of, open_system_database(settings_.asn_database));
   }

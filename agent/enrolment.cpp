@@ -23,6 +23,11 @@ constexpr Duration kFirstPause = 100ms, kLongestPause = 3s;
 constexpr const char* kAskAgain = "; ask for a new one (`quorumor authority invite`)";
 
 Fallible<InvitationToken> read_invitation(const std::string& place) {
+  // Messages about a file would put the secret into the log.
+  if (place.size() > 200 && place.find(std::string(kInvitationPrefix) + "-") != std::string::npos) {
+    return misuse(
+        "--invitation takes a file, not the invitation's line; write the line to a file, or give '-' and pipe it");
+  }
   BOOST_OUTCOME_TRY(const auto bytes,
                     read_token_line(kInvitationPrefix, place, kInvitationTokenMax, Privacy::provided));
   auto token = decode_invitation(bytes.view());
@@ -108,6 +113,17 @@ std::string own_host_name() {
   std::array<char, 256> buffer{};
   ::gethostname(buffer.data(), buffer.size() - 1);
   return member_name_from(buffer.data());
+}
+
+std::vector<std::string> seeds_from_invitation(const AgentSettings& settings) {
+  if (settings.invitation.empty() || is_stream_place(settings.invitation)) return {};
+  const auto directory = StateDirectory::open(settings.dir);
+  if (!directory) return {};
+  const auto bundle = directory.value().bundle();
+  if (!bundle || !bundle.value() || !bundle.value()->introducers.empty()) return {};
+  const auto token = read_invitation(settings.invitation);
+  if (!token || token.value().cluster() != bundle.value()->cluster()) return {};
+  return token.value().told().addresses;
 }
 
 Fallible<void> enrol(const AgentSettings& settings, bool bootstrap) {

@@ -48,7 +48,7 @@ constexpr Setting kAgentSettings[] = {
     {"", "invitation", &AgentSettings::invitation,
      "A file from `quorumor authority invite`. If dir has no credential yet, the agent makes an identity and is "
      "admitted "
-     "with it. Later starts do not need the file. \"\" for none."},
+     "with it. Later starts work without the file. \"\" for none."},
     {"", "name", &AgentSettings::name,
      "The name under which an invitation admits this node. \"\" for the host name, in lower case."},
     {"", kNetworks, &AgentSettings::networks,

@@ -79,7 +79,7 @@ std::vector<Credential> learn_credentials(const AuthorityDirectory::Evidence& ev
     Credential& credential = verified.value().credential;
     if (const std::optional<Admitted> admitted = credential.admitted) {
       const bool is_void = std::any_of(closures.begin(), closures.end(), [&](auto& c) { return c.voids(*admitted); });
-      if (is_void || !learn_admission(ledger, credential, grant_of(each))) continue;
+      if (is_void || !learn_admission(ledger, credential, grant_of(each), evidence.even_closed)) continue;
       credential.admitted.reset();
     }
     out.push_back(std::move(credential));
@@ -531,6 +531,7 @@ Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& 
     const LedgerEntry* const rival = then.find_name(credential.name);
     const bool are_invited = rival != nullptr && invited.contains(credential.id) && invited.contains(rival->id);
     if (are_invited && rival->id != credential.id && rival->roles.empty()) {
+      out.displaced.push_back(credential.name);
       if (std::pair(invited.at(credential.id).at, credential.id) < std::pair(invited.at(rival->id).at, rival->id))
         continue;
       then.forget(NodeId(rival->id));

@@ -113,10 +113,13 @@ class AuthorityDirectory {
   // issued, and their revocations. Ignores records with any other signature.
   struct Evidence {
     std::vector<ByteVector> endorsements, credentials, revocations, closures;  // signed records from a node's files
+    // A closure is being written again, so admissions made before the first one was published count too.
+    bool even_closed = false;
   };
   struct Learned {
     std::size_t verified_credentials = 0, verified_revocations = 0;
     std::size_t credentials = 0, revocations = 0;  // new to the ledger
+    std::vector<std::string> displaced;            // names of invited members that a later admission has taken
     std::vector<std::string> conflicts;            // names that the ledger has given to another id or key since
   };
   Fallible<Learned> learn(const Evidence& evidence, WallTime now) const;

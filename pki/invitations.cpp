@@ -79,19 +79,20 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, id));
   LedgerInvitation& invitation = ledger.invitations()[index];
   std::vector<std::string> unmet = voiding.members;
-  std::erase_if(invitation.admitted, [&](const auto& use) {
-    const NodeId member = invited_id(invitation.key, use.first);
+  for (auto& [number, use] : invitation.admitted) {
+    const NodeId member = invited_id(invitation.key, number);
     const LedgerEntry* const entry = ledger.find_id(member);
-    if (entry != nullptr && entry->serial != kInvitedSerial) return false;
+    if (entry != nullptr && entry->serial != kInvitedSerial) continue;
     const std::size_t named = std::erase_if(unmet, [&](const std::string& word) {
       return word == to_hex(member) || (entry != nullptr && word == entry->name);
     });
-    if (!voiding.all && named == 0) return false;
+    if (!voiding.all && named == 0) continue;
     ledger.forget(member);
-    return true;
-  });
+    use.digest = {};
+  }
   if (!unmet.empty()) {
-    return fail("--except '" + unmet.front() + "' was not admitted by this invitation, or was renewed since; use " +
+    return fail("--except '" + unmet.front() +
+                "' was not admitted by this invitation, or is already left out; if it was renewed, use " +
                 "`quorumor authority revoke` for it");
   }
   // All numbers, because a ledger from a backup may not know every grant.
@@ -109,13 +110,13 @@ std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, Wa
   return out;
 }
 
-bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant) {
+bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant, bool even_closed) {
   auto& all = ledger.invitations();
   const auto found = std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.key == grant.invitation; });
-  if (found != all.end()) return found->learn(grant, credential);
+  if (found != all.end()) return found->learn(grant, credential, even_closed);
   if (all.size() >= kLedgerInvitationsMax) return false;
   all.push_back({grant.invitation, grant.expires, grant.lifetime, grant.pattern, grant.zone, {}, {}});
-  return all.back().learn(grant, credential);
+  return all.back().learn(grant, credential, even_closed);
 }
 
 void learn_closure(Ledger& ledger, const Closure& closure) {
@@ -124,12 +125,12 @@ void learn_closure(Ledger& ledger, const Closure& closure) {
     for (LedgerInvitation::Range& range : invitation.ranges) {
       if (closure.covers(invitation.key, static_cast<std::uint16_t>(range.end - 1))) range.is_closed = true;
     }
-    std::erase_if(invitation.admitted, [&](const auto& use) {
-      if (!closure.voids({invitation.key, {}, use.first, use.second.digest})) return false;
-      const LedgerEntry* const entry = ledger.find_id(invited_id(invitation.key, use.first));
+    for (auto& [number, use] : invitation.admitted) {
+      if (use.is_void() || !closure.voids({invitation.key, {}, number, use.digest})) continue;
+      const LedgerEntry* const entry = ledger.find_id(invited_id(invitation.key, number));
       if (entry != nullptr && entry->serial == kInvitedSerial) ledger.forget(NodeId(entry->id));
-      return true;
-    });
+      use.digest = {};
+    }
   }
 }
 

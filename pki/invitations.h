@@ -40,7 +40,7 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
 std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, WallTime now);
 // Notes a verified credential of an invited member under its invitation, which the ledger may lack after a restore.
 // False if the admission is void.
-bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant);
+bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant, bool even_closed);
 // Marks the ranges that a verified closure ends, after the admissions that it keeps were learned.
 void learn_closure(Ledger& ledger, const Closure& closure);
 

@@ -32,6 +32,7 @@ std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t 
   for (Range& range : ranges) range.is_closed = range.is_closed || (first <= range.first && range.end <= end);
   std::vector<Closure> out{{key, first, end, now, {}}};
   for (auto at = admitted.lower_bound(first); at != admitted.end() && at->first < end; ++at) {
+    if (at->second.is_void()) continue;
     if (out.back().kept.size() == kClosureKeptMax) {
       out.back().end = at->first;
       out.push_back({key, at->first, end, now, {}});
@@ -42,14 +43,14 @@ std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t 
   return out;
 }
 
-bool LedgerInvitation::learn(const Grant& granted, const Credential& credential) {
+bool LedgerInvitation::learn(const Grant& granted, const Credential& credential, bool even_closed) {
   const Admitted admission = credential.admitted.value_or(Admitted{});
   if (const auto known = admitted.find(admission.number); known != admitted.end()) {
     return known->second.digest == admission.digest;
   }
   const auto range =
       std::find_if(ranges.begin(), ranges.end(), [&](const Range& r) { return r.first == granted.first; });
-  if (range != ranges.end() ? range->is_closed : ranges.size() == kGrantsMax) return false;
+  if (range != ranges.end() ? range->is_closed && !even_closed : ranges.size() == kGrantsMax) return false;
   if (range == ranges.end()) ranges.push_back({granted.keymaster, granted.first, granted.end, false});
   admitted[admission.number] = {admission.digest, credential.not_before};
   return true;

@@ -25,8 +25,9 @@ struct LedgerInvitation {
     friend bool operator==(const Range&, const Range&) = default;
   };
   struct Use {
-    AdmissionDigest digest{};
+    AdmissionDigest digest{};  // zero: a closure has voided it
     WallTime at;
+    bool is_void() const noexcept { return digest == AdmissionDigest{}; }
     friend bool operator==(const Use&, const Use&) = default;
   };
 
@@ -46,8 +47,9 @@ struct LedgerInvitation {
   bool is_closed() const noexcept;
   // Closes the ranges from `first` to before `end`, and returns closures that keep the admissions in `admitted`.
   std::vector<Closure> close(std::uint16_t first, std::uint16_t end, WallTime now);
-  // Takes a verified admission under this grant. False if its number is closed or belongs to another admission.
-  bool learn(const Grant& grant, const Credential& credential);
+  // Takes a verified admission under this grant. False if its number belongs to another admission, or is closed unless
+  // `even_closed`.
+  bool learn(const Grant& grant, const Credential& credential, bool even_closed);
   friend bool operator==(const LedgerInvitation&, const LedgerInvitation&) = default;
 };
 

@@ -23,9 +23,12 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen);      // renew
 void add_authority_invitations(CLI::App* group, Chosen& chosen);  // invite | invitations | close
 
 // What `authority learn --from` does, with its warnings.
-Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from);
-// The revocation of a keymaster voids those of its admissions that the ledger lacks. So it needs `from`.
-Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const NodeId& id, const std::string& from);
+Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
+                                                 bool even_closed = false);
+// Learns from `from`, if given, which id an invited member's name has now, and a keymaster's admissions: its revocation
+// voids those that the ledger lacks. So it fails for such a keymaster without `from`.
+Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                     const std::string& from);
 // Makes an invitation and writes its line. Returns its id.
 Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
                                        const InvitationRequest& request, const std::string& place);

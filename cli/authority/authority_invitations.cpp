@@ -85,7 +85,7 @@ const char* state_of(const LedgerInvitation& invitation, WallTime now) {
   return now > invitation.expires ? "expired" : "open";
 }
 
-boost::json::array members_of(const Ledger& ledger, const LedgerInvitation& invitation) {
+boost::json::array invited_names(const Ledger& ledger, const LedgerInvitation& invitation) {
   boost::json::array out;
   for (const auto& [number, use] : invitation.admitted) {
     const LedgerEntry* const entry = ledger.find_id(invited_id(invitation.key, number));
@@ -113,7 +113,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
                                           {"uses", one.uses()},
                                           {"expires", to_text(one.expires)},
                                           {"state", state},
-                                          {"members", members_of(ledger, one)}});
+                                          {"members", invited_names(ledger, one)}});
   }
   std::string text = render_table({"ID", "NAME", "ZONE", "USED", "USES", "EXPIRES", "STATE"}, rows);
   if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from NODEDIR to ask a member.\n";
@@ -130,7 +130,7 @@ Fallible<int> write_closure(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+    BOOST_OUTCOME_TRYV(learn_from(authority, o.from, true));
   }
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
@@ -139,11 +139,12 @@ Fallible<int> write_closure(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, o.invitation));
   const LedgerInvitation& closed = ledger.invitations()[index];
+  const auto kept = std::ranges::count_if(closed.admitted, [](const auto& use) { return !use.second.is_void(); });
   const bool evicts = o.voiding.all || !o.voiding.members.empty();
-  const boost::json::object out{{"id", closed.id()}, {"kept", members_of(ledger, closed)}, {"order", o.out.place}};
+  const boost::json::object out{{"id", closed.id()}, {"kept", invited_names(ledger, closed)}, {"order", o.out.place}};
   return print_answer_beside(o.out, o.json,
                              "The order closes invitation " + closed.id() +
-                                 ". Admissions that stay valid: " + std::to_string(closed.admitted.size()) +
+                                 ". Admissions that stay valid: " + std::to_string(kept) +
                                  ".\nIt is no secret; pass it to any running node:\n  quorumor close " +
                                  shell_word(o.out.place) + (evicts ? " --force" : "") + " --dir NODEDIR\n",
                              out);
@@ -193,16 +194,26 @@ Fallible<std::string> write_invitation(const AuthorityDirectory& authority, cons
   return named.id();
 }
 
-Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const NodeId& id, const std::string& from) {
+Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
+                                     const std::string& from) {
+  if (!from.empty()) {
+    BOOST_OUTCOME_TRYV(learn_from(authority, from));
+  }
+  BOOST_OUTCOME_TRY(const NodeId id, authority.find_member(member));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const LedgerEntry* const entry = ledger.find_id(id);
-  if (entry == nullptr || !ledger.has_open_grants(entry->identity)) return success();
-  if (from.empty()) {
+  if (entry == nullptr) return success();
+  if (!from.empty()) {
+    if (!entry->has_role(kKeymasterRole)) return success();
+    BOOST_OUTCOME_TRYV(learn_from(authority, from, true));
+  } else if (ledger.has_open_grants(entry->identity)) {
     return misuse("'" + entry->name +
                   "' is the keymaster of invitations, and its revocation voids the admissions that " +
                   "the authority does not know; add --from NODEDIR, so that those of your members stay");
+  } else if (entry->name == member && ledger.invited().contains(id)) {
+    return misuse("an invitation may have given the name '" + member + "' to a new member; add --from NODEDIR, or " +
+                  "give the id from `quorumor members --json`");
   }
-  BOOST_OUTCOME_TRYV(learn_from(authority, from));
   return success();
 }
 

@@ -98,14 +98,21 @@ Fallible<int> learn(const LearnOptions& o) {
 
 }  // namespace
 
-Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from) {
-  BOOST_OUTCOME_TRY(const auto evidence, read_evidence(authority.cluster(), from));
+Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
+                                                 bool even_closed) {
+  BOOST_OUTCOME_TRY(auto evidence, read_evidence(authority.cluster(), from));
+  evidence.even_closed = even_closed;
   BOOST_OUTCOME_TRY(auto learned, authority.learn(evidence, wall_now()));
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +
          "' is left out: this ledger has given the name or the key to another id; `quorumor members --json` shows both "
          "ids: "
          "revoke the wrong one by its id, not by the name");
+  }
+  if (!learned.displaced.empty()) {
+    warn(
+        std::to_string(learned.displaced.size()) + " invited members, such as '" + learned.displaced.front() +
+        "', share their name with a later admission, and will not be renewed; if one still runs, give it another name");
   }
   return learned;
 }

@@ -28,9 +28,9 @@ Fallible<int> revoke(const VerdictOptions& o) {
                   " printable ASCII characters: every node keeps and shows it");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.from));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
-  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, id, o.from));
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
   };
@@ -131,7 +131,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   add_places(c, *o);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   add_path(c, "--from", o->from,
-           "For a keymaster of invitations: a node's directory; the admissions that it knows stay");
+           "A node's directory, to learn the invited members from; a keymaster's admissions stay");
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");

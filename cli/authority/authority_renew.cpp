@@ -40,6 +40,18 @@ std::string some_names(const std::vector<std::string>& names) {
   return names.size() > kShown ? out + " and " + std::to_string(names.size() - kShown) + " more" : out;
 }
 
+// The renewed members whose credential a keymaster had signed.
+std::vector<std::string> first_renewals(const Ledger& before, std::vector<std::string> renewed) {
+  std::sort(renewed.begin(), renewed.end());
+  std::vector<std::string> out;
+  for (const LedgerEntry& entry : before.entries()) {
+    if (entry.serial == kInvitedSerial && std::binary_search(renewed.begin(), renewed.end(), entry.name)) {
+      out.push_back(entry.name);
+    }
+  }
+  return out;
+}
+
 Fallible<int> renew_credentials(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
   if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
@@ -68,9 +80,12 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["file"] = o.out.place;
   out["not_after"] = to_text(not_after);
   out["renewed"] = to_array(done.renewed);
+  const std::vector<std::string> invited = first_renewals(ledger, done.renewed);
+  out["invited"] = to_array(invited);
   out["revoked"] = to_array(done.revoked);
   out["expired"] = to_array(done.expired);
   std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n";
+  if (!invited.empty()) text += "Admitted by invitation, and new to the authority: " + some_names(invited) + "\n";
   if (!done.revoked.empty()) text += "Skipped as revoked: " + some_names(done.revoked) + "\n";
   if (!done.expired.empty()) {
     text += (o.skip_expired ? "Skipped as expired: " : "Had expired, and may now return: ") + some_names(done.expired) +

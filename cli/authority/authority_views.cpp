@@ -85,7 +85,7 @@ Fallible<int> show_authority(const ViewOptions& o) {
   return print_answer(o.json, text, out);
 }
 
-Fallible<int> list_members(const ViewOptions& o) {
+Fallible<int> list_admitted(const ViewOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const WallTime now = wall_now();
@@ -150,7 +150,7 @@ void describe(json::object& out, const AuthorityDirectory& authority) {
 
 void add_authority_views(CLI::App* group, Chosen& chosen) {
   add_view(group, chosen, "show", "Show label, cluster id, public key and admitted nodes", show_authority);
-  add_view(group, chosen, "list", "List admitted and revoked nodes: name, id, serial, expiry", list_members);
+  add_view(group, chosen, "list", "List admitted and revoked nodes: name, id, serial, expiry", list_admitted);
   add_view(group, chosen, "log", "List admissions, renewals and revocations, oldest first", show_log);
 }
 

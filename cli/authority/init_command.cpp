@@ -148,10 +148,15 @@ Fallible<int> init_cluster(const InitOptions& o) {
   if (o.invitation.empty()) {
     return print_answer(o.json, text + "Then write an invitation for other nodes: `quorumor authority invite`.\n", out);
   }
-  BOOST_OUTCOME_TRYV(invite_others(o, authority, passphrase));
   out["invitation"] = o.invitation;
+  if (!is_new && may_exist(o.invitation)) {
+    return print_answer(o.json, text + "Kept " + o.invitation + "; `quorumor authority invite` writes a new one.\n",
+                        out);
+  }
+  BOOST_OUTCOME_TRYV(invite_others(o, authority, passphrase));
   text += o.invitation + " is a secret, and admits " + std::to_string(o.uses) +
-          " nodes within 24 hours. Copy it to each, and run there:\n  quorumor agent --dir NODEDIR --invitation " +
+          " nodes within 24 hours, a thief's too. Copy it to each, and run there:\n  quorumor agent --dir NODEDIR "
+          "--invitation " +
           shell_word(o.invitation) + "\n";
   return print_answer(o.json, text, out);
 }

@@ -146,6 +146,11 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
     return fail("the agent of " + o.dir + " is not a keymaster, so it cannot rotate; use the directory of a keymaster");
   }
   BOOST_OUTCOME_TRYV(check_options(o, keys));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const auto admissions = ask_admissions(o.dir);
+  if (!ledger.invitations().empty() || (admissions && !admissions.value().empty())) {
+    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.dir));
+  }
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   if (agent.id == to_hex(id)) {
     return fail(o.member + " is the node of " + o.dir +
@@ -172,7 +177,6 @@ Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto id, check_eviction(o, authority));
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
-  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, id, o.dir));
   std::optional<Failure> doubt;
   const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {

@@ -94,7 +94,8 @@ Fallible<api::Texts> check_voided(const OrderOptions& o, const AuthorityRecord& 
   BOOST_OUTCOME_TRY(auto voided, voided_members(o.dir, record));
   if (voided.empty() || o.force) return voided;
   return fail("this order also evicts " + text(voided) +
-              ", because it does not list their admissions; add --force if you mean that. Otherwise have the authority "
+              ", because it does not list their admissions; add --force if you mean that. Otherwise delete it, and "
+              "have the authority "
               "write it again with a current --from");
 }
 

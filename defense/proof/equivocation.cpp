@@ -68,7 +68,8 @@ std::optional<Copied> copy_of(const Proof& proof) {
   const bool is_copied = a && b && credential && a.value().id == b.value().id &&
                          a.value().id == credential.value().id && a.value().at.generation == b.value().at.generation &&
                          a.value().session_key != b.value().session_key;
-  return is_copied ? std::optional(Copied{a.value().id, a.value().at.generation}) : std::nullopt;
+  if (!is_copied) return std::nullopt;
+  return Copied{a.value().id, a.value().at.generation, credential.value().admitted.has_value()};
 }
 
 const char* misdeed(const Proof& proof) noexcept {
@@ -87,7 +88,8 @@ SignDomain domain_of(const Proof& proof) noexcept {
 std::optional<Conviction> accused_by(const Proof& proof) {
   const auto credential = decode_credential(content_of(proof.credential));
   if (!credential) return std::nullopt;
-  return Conviction{credential.value().id, credential.value().identity, credential.value().serial};
+  const Credential& c = credential.value();
+  return Conviction{c.id, c.identity, c.serial, c.admitted.has_value()};
 }
 
 std::optional<Conviction> conviction_of(const Proof& proof) {

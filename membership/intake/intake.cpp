@@ -102,8 +102,8 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   Credential& offered = decoded.value();
   const NodeId id = offered.id;
   Member* held = s_.table.find(id);
+  if (held == s_.self && !offered.admitted) return restoring_ ? IntakeResult::known : renewal_.adopt(offered, rumor);
   if (offered.admitted && held != nullptr) return restoring_ ? IntakeResult::known : meet_twin(rumor);
-  if (held == s_.self) return restoring_ ? IntakeResult::known : renewal_.adopt(offered, rumor);
   if (!restoring_ && (is_too_new(s_, offered) || s_.verdicts.is_void(offered))) return IntakeResult::known;
   CredentialFit fit = CredentialFit::in_force;
   if (held != nullptr) {
@@ -140,7 +140,8 @@ IntakeResult Intake::credential(const Rumor& rumor) {
 IntakeResult Intake::meet_twin(const Rumor& rumor) {
   const auto key = is_signed_record(rumor.record) ? key_of_claim(rumor) : std::nullopt;
   const Member* const held = key ? s_.table.find(key->about) : nullptr;
-  if (held == nullptr || !held->credential->credential.is_invited) return IntakeResult::known;
+  // A keymaster that was restored from a backup may not know of a member that is gone.
+  if (held == nullptr || !held->credential->credential.is_invited || !held->is_live()) return IntakeResult::known;
   const auto offered = decode_credential(rumor.content());
   const Admitted first = held->credential->whole().admitted.value_or(Admitted{});
   if (!offered || !offered.value().admitted || offered.value().admitted == first) return IntakeResult::known;

@@ -57,6 +57,8 @@ Verdicts::Fit Verdicts::judge(const Conviction& c) const noexcept {
   const auto held = convicted_.find(c.id);
   if (held == convicted_.end()) return convictions_.size() >= kConvictionsMax ? Fit::full : Fit::news;
   const Conviction& known = convictions_[held->second].of;
+  if (known.key != c.key && convictions_[held->second].through == Serial{}) return Fit::news;  // it has evicted nobody
+
   return known.key == c.key || c.serial <= known.serial ? Fit::known : Fit::news;
 }
 
@@ -138,10 +140,10 @@ void Verdicts::add(const Conviction& c, ByteVector proof) {
   const auto [at, first] = convicted_.try_emplace(c.id, convictions_.size());
   if (first) convictions_.emplace_back();
   HeldConviction& slot = convictions_[at->second];
-  if (!first) sum_.remove(conviction_leaf(slot.of));
+  if (!first && !slot.of.is_invited) sum_.remove(conviction_leaf(slot.of));
   proof.shrink_to_fit();
-  slot = {c, c.serial, std::move(proof)};
-  sum_.add(conviction_leaf(c));
+  slot = {c, c.is_invited ? Serial{} : c.serial, std::move(proof)};
+  if (!c.is_invited) sum_.add(conviction_leaf(c));
 }
 
 void Verdicts::add(const Copied& c, ByteVector proof) {
@@ -149,10 +151,10 @@ void Verdicts::add(const Copied& c, ByteVector proof) {
   const auto [at, first] = copied_.try_emplace(c.id, copies_.size());
   if (first) copies_.emplace_back();
   HeldCopy& slot = copies_[at->second];
-  if (!first) sum_.remove(copy_leaf(slot.of));
+  if (!first && !slot.of.is_invited) sum_.remove(copy_leaf(slot.of));
   proof.shrink_to_fit();
   slot = {c, std::move(proof)};
-  sum_.add(copy_leaf(c));
+  if (!c.is_invited) sum_.add(copy_leaf(c));
 }
 
 void Verdicts::add(const FeatureOrder& order, ByteVector record) {

@@ -17,6 +17,8 @@
 // * Every distinct closure of an invitation is kept (wire/closure.h). It voids credentials, not ids: a keymaster that
 //   lies can sign a second credential for an honest member's id. An id is evicted only once this node has noted that
 //   the credential which it holds for the id is void.
+// * For the same reason, a proof with an invited member's credential evicts only once that key was noted for the id.
+//   Members may differ in such proofs, so they do not count in the sum.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of
 //   the revocation first will never know their core, and must agree with nodes that do.
@@ -48,12 +50,14 @@ struct Conviction {
   NodeId id{};
   PublicKey key{};
   Serial serial;  // of the credential in the proof
+  bool is_invited = false;
 };
 
 // What a proof with two session keys says: two processes have run as this generation of the member.
 struct Copied {
   NodeId id{};
   Generation generation;
+  bool is_invited = false;
 };
 
 class Verdicts {

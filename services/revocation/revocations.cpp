@@ -258,6 +258,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
   if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
   Member* const member = s_.table.find(copied->id);
+  if (member == nullptr && copied->is_invited) return IntakeResult::known;  // the key may not be that member's
   Gcra& used = member != nullptr ? copies_.own(*member) : copies_of_unknown_;
   const Rate& rate = member != nullptr ? kCopies : kCopiesOfUnknown;
   if (!used.allows(s_.now, rate)) return IntakeResult::known;  // what is to be known of it is known
@@ -349,6 +350,9 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
   } else if (kind == kClosureRumor) {
     if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
+    const auto decoded = decode_closure(rumor.content());
+    if (!decoded) return VerdictError::malformed;
+    if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) about = s_.id();
     key = closure_key(rumor);
     domain = SignDomain::closure;
   } else if (kind == RumorKind::features) {

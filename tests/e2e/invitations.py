@@ -105,6 +105,8 @@ class Invitations(unittest.TestCase):
         wait(lambda: (p.ask("again", "status") or {}).get("joined"), 15)
         wait(lambda: sum(m["name"] == "web-2" for m in p.ask("k1", "members")) == 2, 10)
 
+        revoke = ["revoke", "web-2", "--reason", "x", "--out", self.order]
+        self.assertEqual(p.call("authority", *revoke, "--authority", p.path("authority")).returncode, 2)
         renewals = p.path("renewals")
         self.authority("renew", "--all", "--days", "700", "--from", p.path("k1"), "--out", renewals)
         p.run("renew", renewals, "--dir", p.path("k2"))
@@ -112,10 +114,19 @@ class Invitations(unittest.TestCase):
             wait(lambda name=name: p.ask(name, "status")["credential"]["days_left"] > 600, 10)
         self.assertEqual(sorted(self.listed()["members"]), ["web-1", "web-2"])
 
+        p.agents["web-1"].kill()
+        p.agents["web-1"].wait()
+        pathlib.Path(p.path("web-1"), "members").unlink(missing_ok=True)
+        del p.ports["web-1"]
+        self.join("web-1")
+
     def test_close(self):
         p = self.p
         invitation = self.invite(8)
-        self.join("web-1", "web-2")
+        self.join("web-2")
+        self.authority("close", invitation, "--from", p.path("k1"), "--out", self.order)
+        self.join("web-1")
+        self.assertIn("evicts web-1", p.call("close", self.order, "--dir", p.path("k1")).stderr)
         self.authority("close", invitation[:6], "--from", p.path("k1"), "--except", "web-2", "--out", self.order)
         hesitant = p.call("close", self.order, "--dir", p.path("k1"))
         self.assertEqual(hesitant.returncode, 1)
@@ -136,7 +147,7 @@ class Invitations(unittest.TestCase):
                        self.order)
         self.assertEqual(blind.returncode, 2)
         self.assertIn("--from", blind.stderr)
-        p.run("evict", "k2", "--reason", "stolen", "--authority", p.path("authority"), "--dir", p.path("k1"))
+        p.run("evict", "k2", "--reason", "stolen", "--keep", "--authority", p.path("authority"), "--dir", p.path("k1"))
         self.refused("web-2", 1, "closed")
         self.assertTrue(p.all_alive_of(["k1", "web-1"]))
 

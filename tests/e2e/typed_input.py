@@ -27,9 +27,11 @@ class Typed(Offline):
     def test_days_and_dates(self):
         self.authority()
         self.node("n")
-        until = datetime.datetime.strptime(self.admit("n", "--dir", "n", "--days", "030")["not_after"], "%Y-%m-%dT%H:%M:%S%z")
+        until = datetime.datetime.strptime(self.admit("n", "--dir", "n", "--days", "030")["not_after"],
+                                           "%Y-%m-%dT%H:%M:%S%z")
         self.assertEqual(round((until - datetime.datetime.now(datetime.timezone.utc)).total_seconds() / 86400), 30)
-        self.assertEqual(self.admit("n", "--dir", "n", "--not-after", "2099-01-02")["not_after"], "2099-01-02T23:59:59Z")
+        self.assertEqual(self.admit("n", "--dir", "n", "--not-after", "2099-01-02")["not_after"],
+                         "2099-01-02T23:59:59Z")
         self.fails(2, "day and month", "authority", "admit", "--authority", "auth", "--not-after", "01/02/2099")
 
     def test_a_node_is_admitted_by_mail(self):
@@ -40,7 +42,8 @@ class Typed(Offline):
         bundle = self.ok(*admit, "--out", "-", input=request).out
         self.assertFalse((self.at / "-").exists())
         self.fails(1, "END line", "node", "install", "--dir", "n", "-", input=bundle[:200])
-        self.assertEqual(self.json("node", "install", "--dir", "n", "-", input=as_mail(bundle))["name"], "web-01.example.com")
+        self.assertEqual(self.json("node", "install", "--dir", "n", "-", input=as_mail(bundle))["name"],
+                         "web-01.example.com")
         (self.at / "b").write_text(bundle, encoding="utf-16")
         self.assertEqual(self.json("decode", "b")["format"], "bundle")
         for flags in ([], ["--text"], []):  # each form replaces the other
@@ -64,7 +67,8 @@ class Typed(Offline):
 
     def test_configuration(self):
         file = self.at / "c.toml"
-        file.write_text('log_level = "WARN"\r\nsync_interval = "1m30s"\r\n[[handler]]\r\non = "member-join, user:App:Go"\r\n'
+        file.write_text('log_level = "WARN"\r\nsync_interval = "1m30s"\r\n'
+                        '[[handler]]\r\non = "member-join, user:App:Go"\r\n'
                         'command = "true"\r\n', encoding="utf-16")
         shown = self.ok("config", "show", "--config", file).out
         for part in ('log_level = "warning"', 'sync_interval = "90s"', '["member-join", "user:App:Go"]'):
@@ -77,7 +81,8 @@ class Typed(Offline):
     def test_scenarios(self):
         def run(text):
             (self.at / "s.toml").write_text(text, encoding="utf-16")
-            return subprocess.run([SIMULATOR, "run", "s.toml", "--html", "s.html"], cwd=self.at, capture_output=True, text=True)
+            return subprocess.run([SIMULATOR, "run", "s.toml", "--html", "s.html"], cwd=self.at, capture_output=True,
+                                  text=True)
 
         self.assertIn("is empty", run("# nothing\n").stderr)
         self.assertEqual(run('description = "<!-- <script>"\nduration = "1.5 s"\ncluster.nodes = 3\n').returncode, 0)
@@ -94,7 +99,8 @@ class Running(unittest.TestCase):
         place.node("a", roles=["keymaster"])
         place.node("b")
         with open(place.path("c.toml"), "w", encoding="utf-8") as file:
-            file.write('[tags]\n"k8s:zone" = "x"\ncity = "M\u00fcnchen"\n[events]\nrefused = "drop"\n[[handler]]\non = "user"\n'
+            file.write('[tags]\n"k8s:zone" = "x"\ncity = "M\u00fcnchen"\n[events]\nrefused = "drop"\n'
+                       '[[handler]]\non = "user"\n'
                        f'shell = "echo $SERF_USER_EVENT $SERF_TAG_K8S_ZONE >> {place.path("ran")}"\n'
                        '[[handler]]\non = "query:App:Echo"\nshell = "cat"\n')
         place.start("a", bootstrap=True, more=["--protocol", "1", "--config", place.path("c.toml")])
@@ -107,7 +113,8 @@ class Running(unittest.TestCase):
             self.assertIn("needs protocol-2", place.call(*words, *at_b).stderr)
 
         order = place.run("authority", "enable", "protocol-2", "--authority", place.path("authority"), "--out", "-")
-        subprocess.run([place.program, "enable", "-", *at_b], input=as_mail(order), text=True, capture_output=True, check=True)
+        subprocess.run([place.program, "enable", "-", *at_b], input=as_mail(order), text=True, capture_output=True,
+                       check=True)
         wait(lambda: "k8s:zone" in place.states("b")["a"]["tags"], 20)
         place.run("event", "DROP", *at_b)
         place.run("event", "App:Go", *at_b)
@@ -116,11 +123,13 @@ class Running(unittest.TestCase):
             self.assertEqual(ran.read(), "App:Go x\n")
 
         def shown(locale, *words):
-            return subprocess.run([place.program, *words, *at_b], env={"LC_ALL": locale}, capture_output=True, encoding="utf-8").stdout
+            return subprocess.run([place.program, *words, *at_b], env={"LC_ALL": locale}, capture_output=True,
+                                  encoding="utf-8").stdout
 
         self.assertIn("M\u00fcnchen", shown("C.UTF-8", "members", "--detailed"))
         self.assertIn("M??nchen", shown("C", "members", "--detailed"))
-        self.assertIn("a: 21 \u00b0C\t???x\n", shown("C.UTF-8", "query", "App:Echo", "21 \u00b0C\t\u202ex", "--node", "A."))
+        self.assertIn("a: 21 \u00b0C\t???x\n", shown("C.UTF-8", "query", "App:Echo", "21 \u00b0C\t\u202ex", "--node",
+                                                     "A."))
 
 
 if __name__ == "__main__":

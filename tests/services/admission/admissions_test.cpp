@@ -1,5 +1,6 @@
 // Invitations, and attacks on each of their six rules (docs/protocol/invitations.md) by a thief with a token and by a
 // keymaster that lies.
+#include "defense/proof/equivocation.h"
 #include "sim/world/authority.h"
 #include "sim/world/invitations.h"
 #include "support/labs/support.h"
@@ -237,12 +238,35 @@ TEST_CASE("two admissions under one number convict the keymaster, not the member
   }
 }
 
+TEST_CASE("a proof against a second key does not evict the member at a node that hears the proof first") {
+  InvitationLab lab;
+  const InvitationToken token = lab.invite(2);
+  const InvitedNode honest = lab.admit(token, "web-1");
+  const InvitedNode twin =
+      sim::forge_admission(lab.world, lab.keymaster_of(honest), token, "thief", "web-9", number_of(honest));
+  const auto story = [&](bool is_leaving) {
+    Core core;
+    core.id = twin.credential.credential.id;
+    core.at = {kInvitedSerial, Generation{1}, Incarnation{1}};
+    core.leaving = is_leaving;
+    const auto content = encode_core(core);
+    return join_record(content, sim::machine_key("thief").sign(SignDomain::core, lab.world.cluster(), content));
+  };
+  const auto proof = prove(RumorKind::core, story(false), story(true), record_of_node(twin));
+  REQUIRE(proof.has_value());
+  REQUIRE(test::offer(lab.world, kOther, RumorKind::proof, encode_proof(proof.value_or(Proof{}))) ==
+          IntakeResult::accepted);
+  lab.world.run_for(5s);
+  lab.join(honest);
+}
+
 TEST_CASE("rules 5 and 6: one order closes the invitation, and voids all admissions that it does not list") {
   InvitationLab lab;
   const InvitationToken token = lab.invite(4);
   const InvitedNode kept = lab.admit(token, "web-1"), stolen = lab.admit(token, "web-2");
   const InvitedNode held_back = lab.admit(token, "web-3");
   const World::Index honest = lab.join(kept), thief = lab.join(stolen);
+  CHECK(sim::close_invitation(lab.world, thief, token, {kept}) == VerdictError::own);
   REQUIRE_FALSE(sim::close_invitation(lab.world, kOther, token, {kept}));
   lab.world.run_for(10s);
   CHECK(lab.world.all_see(MemberState::evicted, thief));
