@@ -32,14 +32,14 @@ Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
           text(m.incarnation),
           format_age(m.since_ms)};
   if (in_detail)
-    out.insert(out.end(), {text(m.id), tags_line(m.tags), text(m.protocol), text(m.release), path_text(m)});
+    out.insert(out.end(), {text(m.id), text(m.protocol), text(m.release), path_text(m), tags_line(m.tags)});
   if (with_flags) out.emplace_back(m.failed ? "failed" : "-");
   return out;
 }
 
 Row header(bool in_detail, bool with_flags) {
   Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
-  if (in_detail) out.insert(out.end(), {"ID", "TAGS", "PROTOCOL", "RELEASE", "PATH"});
+  if (in_detail) out.insert(out.end(), {"ID", "PROTOCOL", "RELEASE", "PATH", "TAGS"});  // tags may have spaces
   if (with_flags) out.emplace_back("FLAGS");
   return out;
 }

@@ -29,12 +29,12 @@ TEST_CASE("the table of members") {
         "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s\n"
         "db-2  dead   -            -     -          18446744073709551615  7            0s\n");
   CHECK(members_text(members.value(), true) ==
-        "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  TAGS             "
-        "PROTOCOL  RELEASE  PATH\n"
-        "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s  01  role=web,rack=7  "
-        "-         -        -\n"
-        "db-2  dead   -            -     -          18446744073709551615  7            0s     02  -                "
-        "-         -        relayed:n3\n");
+        "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  "
+        "PROTOCOL  RELEASE  PATH        TAGS\n"
+        "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s  01  "
+        "-         -        -           role=web,rack=7\n"
+        "db-2  dead   -            -     -          18446744073709551615  7            0s     02  "
+        "-         -        relayed:n3  -\n");
 }
 
 TEST_CASE("whoever watches the members sees what has changed for a while, and those that are gone last") {

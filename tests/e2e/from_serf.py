@@ -30,7 +30,7 @@ NAMES = ("n1", "n2", "n3", "n4")
 SCRIPT = r"""#!/bin/sh
 to=OUT/$SERF_EVENT$SERF_USER_EVENT$SERF_QUERY_NAME
 env | grep ^SERF_ | sort > $to.env
-cat > $to.input
+cat > $to.part && mv $to.part $to.input
 """
 # What the rows name as settings of the file; n1 gets its settings as flags.
 CONFIGURATION = """
