@@ -2,6 +2,7 @@
 
 #include "agent/log.h"
 #include "base/duration_text.h"
+#include "node/api/http_port.h"
 #include "node/io/application_stream.h"
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
@@ -9,11 +10,14 @@
 #include "pki/files/passphrase_source.h"
 #include "pki/files/system_rng.h"
 
+#include <boost/asio/io_context.hpp>
+
 #include <unistd.h>
 #include <algorithm>
 #include <array>
 #include <csignal>
 #include <filesystem>
+#include <memory>
 #include <thread>
 
 namespace quorumor {
@@ -21,6 +25,34 @@ namespace {
 
 constexpr Duration kFirstPause = 100ms, kLongestPause = 3s;
 constexpr const char* kAskAgain = "; ask for a new one (`quorumor authority invite`)";
+
+// Serves the port of --http while the node waits, so that a liveness probe does not restart it.
+class WaitingProbes {
+ public:
+  WaitingProbes() = default;
+  WaitingProbes(const WaitingProbes&) = delete;
+  WaitingProbes& operator=(const WaitingProbes&) = delete;
+  ~WaitingProbes() {
+    loop_.stop();
+    if (thread_.joinable()) thread_.join();
+  }
+
+  Fallible<void> open(const std::string& address) {
+    if (address.empty()) return success();
+    const auto answer = [](const AdminRequest& request) {
+      const bool is_liveness = request.target.substr(0, request.target.find('?')) == "/healthz";
+      return AdminAnswer{is_liveness ? 200U : 503U, "waiting for admission\n", "text/plain"};
+    };
+    BOOST_OUTCOME_TRY(port_, HttpPort::open(loop_, address, answer));
+    thread_ = std::thread([this] { loop_.run(); });
+    return success();
+  }
+
+ private:
+  boost::asio::io_context loop_;
+  std::unique_ptr<HttpPort> port_;
+  std::thread thread_;
+};
 
 Fallible<InvitationToken> read_invitation(const std::string& place) {
   // Messages about a file would put the secret into the log.
@@ -139,6 +171,8 @@ Fallible<void> enrol(const AgentSettings& settings, bool bootstrap) {
   BOOST_OUTCOME_TRY(const auto identity, directory.public_key());
   std::signal(SIGPIPE, SIG_IGN);
   Log log(stderr, parse_log_format(settings.log), parse_log_level(settings.log_level).value_or(LogLevel::info));
+  WaitingProbes probes;
+  BOOST_OUTCOME_TRYV(probes.open(settings.http));
   Applicant applicant(token, identity, name);
   BOOST_OUTCOME_TRY(const Bundle bundle, apply_until_over(token, applicant, name, log));
   BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));

@@ -19,11 +19,10 @@ namespace quorumor {
 namespace {
 
 constexpr const char* kExamples =
-    "A cluster in four steps:\n"
-    "  quorumor authority init --label demo --out authority\n"
-    "  quorumor node init --dir n1\n"
-    "  quorumor authority admit --authority authority --name n1 --role keymaster --dir n1\n"
+    "A cluster of two nodes:\n"
+    "  quorumor init --dir n1 --name n1 --authority authority --address 127.0.0.1:7947 --invitation invitation\n"
     "  quorumor agent --dir n1 --bind 127.0.0.1:7947 --bootstrap\n"
+    "  quorumor agent --dir n2 --bind 127.0.0.1:7948 --invitation invitation --name n2\n"
     "Exit codes: 0 done, 1 failed, 2 wrong command or option.";
 
 void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {

@@ -13,7 +13,7 @@ Fallible<std::vector<PublicKey>> granted_keymasters(const Ledger& ledger, const 
   for (const std::string& name : names) {
     const LedgerEntry* const entry = ledger.find_name(name);
     if (entry == nullptr || !can_admit(*entry)) {
-      return fail("--keymaster '" + name + "' is not a valid keymaster; `quorumor authority list` shows the roles");
+      return fail("--keymaster '" + name + "' is not a valid keymaster; `quorumor members` shows the roles");
     }
   }
   std::vector<PublicKey> out;

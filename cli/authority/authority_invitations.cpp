@@ -48,9 +48,8 @@ void warn_of_thieves(const Ledger& ledger, std::size_t uses) {
   const auto members = static_cast<std::size_t>(std::ranges::count_if(ledger.entries(), is_member));
   const std::size_t tolerated = members / 10;
   if (uses <= tolerated) return;
-  warn("a thief of this invitation can add " + std::to_string(uses) + " lying members, and " + std::to_string(members) +
-       " known members tolerate " + std::to_string(tolerated) +
-       " (beta 0.1); keep it secret until it is used up or has expired");
+  warn("keep this invitation secret: each use can add a lying member. Uses: " + std::to_string(uses) +
+       "; liars that the known members tolerate with beta 0.1: " + std::to_string(tolerated));
 }
 
 Fallible<int> invite(const InviteOptions& o) {
@@ -140,8 +139,13 @@ Fallible<int> write_closure(const CloseOptions& o) {
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, o.invitation));
   const LedgerInvitation& closed = ledger.invitations()[index];
   const auto kept = std::ranges::count_if(closed.admitted, [](const auto& use) { return !use.second.is_void(); });
+  const boost::json::array names = invited_names(ledger, closed);
+  if (o.voiding.all && !names.empty()) {
+    warn(std::to_string(names.size()) + " members, such as '" + std::string(names.front().as_string()) +
+         "', stay because they were renewed; use `quorumor authority revoke` for them");
+  }
   const bool evicts = o.voiding.all || !o.voiding.members.empty();
-  const boost::json::object out{{"id", closed.id()}, {"kept", invited_names(ledger, closed)}, {"order", o.out.place}};
+  const boost::json::object out{{"id", closed.id()}, {"kept", names}, {"order", o.out.place}};
   return print_answer_beside(o.out, o.json,
                              "The order closes invitation " + closed.id() +
                                  ". Admissions that stay valid: " + std::to_string(kept) +

@@ -50,7 +50,10 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
     return success();
   }
   const auto bundle = decode_bundle(bytes);
-  if (!bundle) return fail(file + " is damaged, or is not a node's `verdicts` or `members` file");
+  if (!bundle)
+    return fail(file +
+                " is damaged, or is not a node's `verdicts` or `members` file, or the output of `quorumor admissions`");
+  if (bundle.value().cluster() != cluster) return foreign;
   out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
   return success();
 }

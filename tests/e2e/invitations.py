@@ -3,6 +3,7 @@
 
     invitations.py PATH_TO_QUORUMOR [unittest's arguments]
 """
+import http.client
 import json
 import os
 import pathlib
@@ -13,10 +14,19 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from agents import Place, end_well_on_signals, wait  # noqa: E402
+from agents import Place, end_well_on_signals, free_port, wait  # noqa: E402
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
 KEYMASTERS = ["k1", "k2"]
+
+
+def probe(port, path):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
+    try:
+        connection.request("GET", path)
+        return connection.getresponse().status
+    finally:
+        connection.close()
 
 
 class Invitations(unittest.TestCase):
@@ -67,13 +77,19 @@ class Invitations(unittest.TestCase):
     def test_refusals(self):
         self.invite(2, "--expires", "1s")
         self.refused("db-1", 2, "name not allowed")
+        line = pathlib.Path(self.file).read_text(encoding="ascii").strip()
+        mistaken = self.p.call("agent", "--dir", self.p.path("web-9"), "--invitation", line)
+        self.assertEqual(mistaken.returncode, 2)
+        self.assertNotIn(line[10:40], mistaken.stderr)
         time.sleep(2)
         self.refused("web-1", 1, "expired")
         self.invite(2, "--keymaster", "k2")
         self.p.run("leave", "--dir", self.p.path("k2"))
         self.p.agents["k2"].wait(10)
-        self.start("web-2")
+        port = free_port()
+        self.p.start("web-2", more=["--invitation", self.file, "--name", "web-2", "--http", f"127.0.0.1:{port}"])
         wait(lambda: "no keymaster alive" in self.p.log("web-2"), 15)
+        self.assertEqual([probe(port, path) for path in ("/healthz", "/readyz")], [200, 503])
         self.p.start("k2", join=["k1"])
         wait(lambda: self.p.all_alive_of(["k1", "web-2"]), 20)
 
