@@ -19,7 +19,7 @@ namespace quorumor {
 namespace {
 
 constexpr const char* kExamples =
-    "A cluster of two nodes:\n"
+    "Example, a cluster of two nodes:\n"
     "  quorumor init --dir n1 --name n1 --authority authority --address 127.0.0.1:7947 --invitation invitation\n"
     "  quorumor agent --dir n1 --bind 127.0.0.1:7947 --bootstrap\n"
     "  quorumor agent --dir n2 --bind 127.0.0.1:7948 --invitation invitation --name n2\n"

@@ -166,7 +166,7 @@ Fallible<int> init_cluster(const InitOptions& o) {
 void add_init_command(CLI::App& app, Chosen& chosen) {
   auto* c = app.add_subcommand("init", "Make a new cluster's authority and its first node");
   const auto o = std::make_shared<InitOptions>();
-  add_path(c, "--dir", o->dir, "The first node's directory, to make")->required();
+  add_node_directory(c, o->dir, "The first node's directory, to make")->required();
   add_path(c, "--authority", o->authority, "The authority's directory, to make")->required();
   c->add_option("--name", o->name, "The first node's name (default: the host name)");
   c->add_option("--label", o->label, "The cluster's name, such as prod/dc1 (cluster)");

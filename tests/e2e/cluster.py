@@ -289,7 +289,7 @@ class BadInput(WithPlace):
         self.fails([*event, "deploy"], 1, p.path("n1"), "no agent runs")
         self.fails([*event, "deploy", "--ttl", "30s"], 1, "no agent runs")  # a time as all others are written
         self.fails([*event, "deploy", "--ttl", "30d"], 2, "--ttl '30d'")
-        self.fails([PROGRAM, "events", "--dir", p.path("n1"), "--since", "-1"], 2, "'-1' is not a sequence number")
+        self.fails([PROGRAM, "events", "--dir", p.path("n1"), "--since", "-1"], 2, "'-1' is not a whole number")
 
     def test_why_about_nobody(self):
         p = self.place

@@ -36,7 +36,8 @@ class Invitations(unittest.TestCase):
         p.authority()
         for name in KEYMASTERS:
             p.node(name, roles=["keymaster"])
-        p.start("k1", bootstrap=True)
+        pathlib.Path(p.path("k1.toml")).write_text('[bootstrap]\nepoch_interval_min = "1s"\n', encoding="ascii")
+        p.start("k1", bootstrap=True, more=["--config", p.path("k1.toml")])
         p.start("k2", join=["k1"])
         wait(lambda: p.all_alive(KEYMASTERS), 10)
         self.file, self.order = p.path("invitation"), p.path("order")
@@ -64,7 +65,7 @@ class Invitations(unittest.TestCase):
         return self.authority("invitations", "--from", self.p.path("k1"))["invitations"][-1]
 
     def test_fifty_at_once(self):
-        self.invite(50)
+        invitation = self.invite(50)
         names = [f"web-{i}" for i in range(50)]
         begun = time.monotonic()
         for name in names:
@@ -73,6 +74,12 @@ class Invitations(unittest.TestCase):
         print(f"all see all after {time.monotonic() - begun:.1f} s", flush=True)
         self.refused("web-50", 1, "used up")
         self.assertEqual((self.listed()["used"], self.listed()["state"]), (50, "used up"))
+
+        # Fifty admissions need two closures.
+        self.authority("close", invitation, "--from", self.p.path("k1"), "--out", self.order)
+        published = json.loads(self.p.run("close", self.order, "--json", "--dir", self.p.path("k2")))
+        self.assertEqual(published["evicted"], [])
+        self.assertTrue(self.p.all_alive([*names, *KEYMASTERS]))
 
     def test_refusals(self):
         self.invite(2, "--expires", "1s")

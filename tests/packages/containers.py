@@ -93,10 +93,10 @@ class Container:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.words(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def stop(self):
-        """As an engine does: SIGTERM to process 1."""
+    def stop(self, by=signal.SIGTERM):
+        """As an engine does: a signal to process 1. It would outlive `unshare`, because it changes its user."""
         for pid in subprocess.run(["pgrep", "-P", str(self.process.pid)], capture_output=True).stdout.split():
-            os.kill(int(pid), signal.SIGTERM)
+            os.kill(int(pid), by)
         return self.process.wait(20)
 
     def alive(self):
@@ -123,7 +123,7 @@ class Case(unittest.TestCase):
     def container(self, *words):
         made = Container(*words)
         self.containers.append(made)
-        self.addCleanup(lambda: made.process and (made.process.kill(), made.process.wait()))
+        self.addCleanup(lambda: made.process and made.process.poll() is None and made.stop(signal.SIGKILL))
         return made
 
     def until(self, condition):
@@ -258,8 +258,7 @@ class Chart(Case):
     def test_all_pods_return_at_new_addresses(self):
         self.render()
         for pod in self.install(uses=2):
-            pod.process.kill()
-            pod.process.wait()
+            pod.stop(signal.SIGKILL)
         self.render("keymasters.bootstrap=false")
         self.expect([self.start_keymaster(), self.start_member(0), self.start_member(1)])
 
