@@ -231,11 +231,12 @@ TEST_CASE("learn: a ledger from a backup gets back what was decided since") {
   taken.serial = Serial{1};
   const SigningKey stranger = SigningKey::generate(f.rng);
   const ByteVector forged = authority.sign(stranger, order.value().what).rumor();
-  const auto ignored = restored.value().learn({{}, {by(stranger, n2), ByteVector(3)}, {forged, ByteVector(3)}}, f.now);
+  const auto ignored =
+      restored.value().learn({{}, {by(stranger, n2), ByteVector(3)}, {forged, ByteVector(3)}, {}}, f.now);
   CHECK(ignored.value().verified_credentials + ignored.value().verified_revocations == 0);
   CHECK(restored.value().ledger().value().entries().size() == 1);
   const auto learned =
-      restored.value().learn({{}, {by(key, n2), by(key, n1), by(key, taken)}, {order.value().rumor()}}, f.now);
+      restored.value().learn({{}, {by(key, n2), by(key, n1), by(key, taken)}, {order.value().rumor()}, {}}, f.now);
   REQUIRE(learned.has_value());
   CHECK(learned.value().credentials == 1);
   CHECK(learned.value().revocations == 1);
@@ -248,7 +249,7 @@ TEST_CASE("learn: a ledger from a backup gets back what was decided since") {
   // A machine was replaced since: its name goes to the new id, whose credential is newer.
   Credential successor = taken;
   successor.serial = Serial{n1.serial.value + 100};
-  REQUIRE(restored.value().learn({{}, {by(key, successor), by(key, n1)}, {}}, f.now).value().credentials == 1);
+  REQUIRE(restored.value().learn({{}, {by(key, successor), by(key, n1)}, {}, {}}, f.now).value().credentials == 1);
   CHECK(restored.value().ledger().value().find_name("n1")->id == successor.id);
 }
 

@@ -30,7 +30,7 @@ TEST_CASE("the library creates an authority, admits, endorses a standby, revokes
   CHECK(trusted.verify(SignDomain::revocation, order.content, order.signature));
 
   // The root learns the revocation, and then renews the node only with a pardon.
-  CHECK(root.learn({order.endorsements, {}, {order.rumor()}}, f.now).value().revocations == 1);
+  CHECK(root.learn({order.endorsements, {}, {order.rumor()}, {}}, f.now).value().revocations == 1);
   Admission renewal = f.ask(to_hex(n1.id));
   renewal.draw_tip.reset();
   check_message(message_of(root.take_known_key(renewal, true)), {"another key"});
