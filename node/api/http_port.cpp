@@ -127,7 +127,10 @@ HttpPort::HttpPort(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 HttpPort::~HttpPort() {
   boost::system::error_code ignored;
   impl_->acceptor.close(ignored);
-  for (const Impl::Client& client : impl_->clients) client.session->close();
+  try {
+    for (const Impl::Client& client : impl_->clients) client.session->close();
+  } catch (...) {  // a timer that cannot be cancelled ends with its loop
+  }
 }
 
 Fallible<std::unique_ptr<HttpPort>> HttpPort::open(boost::asio::io_context& loop, const std::string& address,
