@@ -167,7 +167,7 @@ TEST_CASE("names, zones and roles that are none") {
        {std::string(""), std::string("N1"), std::string("a b"), std::string("a/b"), long_name}) {
     CAPTURE(bad);
     Authority a;
-    CHECK(a.plan(make_admission(1, bad)).error().usage);
+    CHECK(a.plan(make_admission(1, bad == long_name ? std::string(254, 'a') : bad)).error().usage);
     Admission zone = make_admission(1, "n1");
     zone.zone = bad;
     CHECK(a.plan(zone).has_value() == bad.empty());
@@ -176,6 +176,7 @@ TEST_CASE("names, zones and roles that are none") {
     CHECK(a.plan(role).error().usage);
   }
   Authority a;
+  CHECK(a.plan(make_admission(1, std::string(253, 'a'))).has_value());
   Admission roles = make_admission(1, "n1");
   roles.roles = {{"a", "b", "c", "d"}};
   CHECK(a.plan(roles).has_value());
