@@ -538,8 +538,7 @@ Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& 
     }
     const auto is_in_the_way = [&](const LedgerEntry* one) {
       if (one == nullptr || one->id == credential.id) return false;
-      if (!then.is_revoked(*one) || (one->serial > credential.serial && credential.serial != kInvitedSerial))
-        return true;
+      if (!then.is_revoked(*one) || (one->serial > credential.serial && !invited.contains(credential.id))) return true;
       then.forget(NodeId(one->id));
       return false;
     };
