@@ -16,7 +16,17 @@ using Features = std::uint32_t;  // one bit for each feature; a released bit nev
 
 // Every member speaks protocol 2: it skips what it does not know, and accepts bodies with extension fields.
 inline constexpr Features kProtocol2 = 1U << 0;
-inline constexpr Features kSupportedFeatures = kProtocol2;
+// All members together may send this many events a second.
+inline constexpr Features kEventRate200 = 1U << 1, kEventRate1000 = 1U << 2, kEventRate2000 = 1U << 3;
+inline constexpr Features kSupportedFeatures = kProtocol2 | kEventRate200 | kEventRate1000 | kEventRate2000;
+
+inline constexpr std::uint32_t kEventRateDefault = 40;
+// The highest rate that is switched on.
+constexpr std::uint32_t event_rate(Features on) noexcept {
+  if ((on & kEventRate2000) != 0) return 2000;
+  if ((on & kEventRate1000) != 0) return 1000;
+  return (on & kEventRate200) != 0 ? 200 : kEventRateDefault;
+}
 
 // The features of a member that speaks protocols up to `protocol_max` and states `stated`.
 constexpr Features supported_features(std::uint8_t protocol_max, Features stated) noexcept {

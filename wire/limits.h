@@ -48,6 +48,9 @@ inline constexpr std::size_t kEventPayload = 512;      // bytes, piggybacked
 inline constexpr std::size_t kAnswer = 900;            // bytes: what a member answers to a query
 inline constexpr std::size_t kRevocationReason = 128;  // characters
 
+inline constexpr std::size_t kLargePayload = std::size_t{16} << 20;  // bytes, of an event, a message or an answer
+inline constexpr std::size_t kChunk = std::size_t{16} << 10;         // bytes: large payloads travel in such parts
+
 inline constexpr std::size_t kCoreContent = 1 + 16 + 8 + 8 + 8 + 32 + 1 + 8 + 32;
 inline constexpr std::size_t kSignature = 64;
 

@@ -58,7 +58,7 @@ enum class MemberState : std::uint8_t {  // wire values, ascending precedence (P
 struct Rumor {
   RumorKind kind = RumorKind::core;
   Bytes record;   // content || signature; body and proof: content alone
-  Bytes payload;  // event only
+  Bytes payload;  // of an event, or of a service's kind
 
   bool is_signed() const noexcept { return quorumor::is_signed(kind); }
   // Requires: record as decode_message ensures it (longer than a signature if signed).
@@ -112,6 +112,7 @@ struct Message {
   bool is_receipt = false;    // the asker has got the answer of this status
   Bytes answer;               // at most limits::kAnswer bytes; none in a receipt
   bool is_truncated = false;  // `answer` is only the beginning
+  Bytes manifest;             // of the whole answer (manifest.h), if it is truncated and can be fetched
 
   // True if decode_message accepts these parts of an answer.
   bool has_sound_answer() const noexcept {

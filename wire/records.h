@@ -177,6 +177,7 @@ struct EventHeader {
   std::string name;
   std::uint16_t payload_size = 0;
   Digest payload_digest{};
+  bool is_large = false;  // the payload is a manifest (manifest.h); never of a query
   friend bool operator==(const EventHeader&, const EventHeader&) = default;
 };
 

@@ -25,7 +25,7 @@ constexpr bool domains_are_sound() noexcept {
       if (kDomains[i] == kDomains[j]) return false;
     }
   }
-  return kDomains.size() == static_cast<std::size_t>(SignDomain::closure) + 1;
+  return kDomains.size() == static_cast<std::size_t>(SignDomain::state) + 1;
 }
 static_assert(domains_are_sound(), "a domain of at most 16 characters for each purpose, all different");
 

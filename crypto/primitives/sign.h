@@ -34,7 +34,8 @@ enum class SignDomain : std::uint8_t {
   application,
   admission,
   denial,
-  closure
+  closure,
+  state
 };
 
 // Longest content that is ever signed or verified (bytes); a longer one is refused, not hashed.

@@ -36,6 +36,7 @@
 
 #include "base/gcra.h"
 #include "membership/parts/channel.h"
+#include "wire/features.h"
 
 namespace quorumor {
 
@@ -43,6 +44,7 @@ namespace quorumor {
 struct Crowd {
   Duration period = 1s;
   std::size_t live = 1;
+  std::uint32_t event_rate = kEventRateDefault;  // of the whole cluster, per second
 
   constexpr std::int64_t over(std::size_t each, std::int64_t most) const noexcept {
     return std::clamp<std::int64_t>(static_cast<std::int64_t>(live / each), 1, most);

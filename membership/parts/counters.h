@@ -105,7 +105,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
 
 struct Counters {
   QUORUMOR_COUNTERS(QUORUMOR_COUNTER_MEMBER, QUORUMOR_COUNTER_ARRAY)
-  std::array<std::uint64_t, 48> of_services{};  // the counters of all declared services, in their order
+  std::array<std::uint64_t, 80> of_services{};  // the counters of all declared services, in their order
 };
 
 // A service's counters by name: `++counters_["events_sent"]`. The compiler looks the name up in kTable, the service's

@@ -8,7 +8,9 @@
 #pragma once
 
 #include "base/endpoint.h"
+#include "base/payload.h"
 #include "base/time.h"
+#include "wire/manifest.h"
 #include "wire/message.h"
 #include "wire/stream.h"
 
@@ -67,6 +69,12 @@ struct Cause {
 };
 const char* to_string(Cause::Kind kind) noexcept;  // "none", "accusations", "force_leave", ...
 
+// One key of a member's state (services/state/member_state.h).
+struct StateChange {
+  std::string key;
+  Payload value{};  // null: the key is deleted
+};
+
 // A change or problem that is reported to operators and embedding programs.
 struct Event {
   enum class Kind : std::uint8_t {
@@ -103,7 +111,9 @@ struct Event {
     member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
     member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
-    query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
+    query,               // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
+    message,             // from the member `id` (perhaps this node) to this node alone; delivered once
+    state_changed        // `changes` of the state of the member `id` (perhaps this node)
   } kind = Kind::joined;
   NodeId id{};
   std::string name;
@@ -113,7 +123,7 @@ struct Event {
   Incarnation incarnation;
   Endpoint endpoint;
   Refusal refusal = Refusal::malformed;
-  // user_event, query:
+  // user_event, query, message:
   std::string topic;   // the event's own name
   ByteVector payload;  // at most limits::kEventPayload; arbitrary bytes
   Sequence sequence;   // within the origin's generation
@@ -122,6 +132,13 @@ struct Event {
   bool wants_acks = false;           // query: members that have no handler for it answer too
   bool needs_quorum = false;         // several members have signed it, each for itself
   std::vector<std::string> signers;  // their names, sorted; `id` is that of one of them
+  // user_event, message: a payload of more than limits::kEventPayload bytes, and its name. `payload` is empty then.
+  Payload large{};
+  Manifest manifest{};
+  // state_changed: sorted by key. When the member is forgotten or evicted, all its keys are deleted.
+  std::vector<StateChange> changes{};
+
+  Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };
 const char* event_name(Event::Kind kind) noexcept;  // "alive", "join_refused", ...
 const char* to_string(Event::Kind kind) noexcept;   // the same with hyphens, for the simulator
@@ -135,15 +152,17 @@ inline constexpr const char* kRestarted = "restarted";
 // Why an event was not sent. Nothing has changed then.
 enum class BroadcastError : std::uint8_t {
   bad_name,   // not an event name, or one that needs protocol 2 while that is off (wire/event_names.h)
-  too_large,  // more than limits::kEventPayload
+  too_large,  // more than limits::kLargePayload, or for a query limits::kEventPayload
   bad_ttl,    // not within kEventTtlMin and kEventTtlMax
   no_ring,    // this node has no key to send with
   not_joined,
-  ending,     // leaving, or silenced by a clone alarm
-  no_quorum,  // too few members are alive for an event that needs a quorum
-  too_many,   // queries of this node are under way
-  too_fast,   // above the rate allowed for one origin: others would drop the event (events.h)
-  store_full  // this node has as many live events as the others hold for it (event_store.h)
+  ending,            // leaving, or silenced by a clone alarm
+  no_quorum,         // too few members are alive for an event that needs a quorum
+  too_many,          // queries of this node are under way
+  too_fast,          // above the rate allowed for one origin: others would drop the event (events.h)
+  store_full,        // this node has as many live events as the others hold for it (event_store.h)
+  needs_protocol_2,  // more than limits::kEventPayload, and the cluster admits members that would refuse it
+  payloads_full      // this node's live payloads use their share of payload_memory
 };
 const char* to_string(BroadcastError error) noexcept;  // one phrase for a person
 
@@ -163,12 +182,27 @@ struct QueryNews {
   std::string member;
   AnswerStatus status = AnswerStatus::received;
   ByteVector payload;
-  bool is_truncated = false;  // the member's answer was longer than limits::kAnswer
+  bool is_truncated = false;  // this is only the beginning of the member's answer
+  Payload large{};            // an answer of more than limits::kAnswer bytes; `payload` is empty then
   // The end.
   std::size_t asked = 0;             // members, this node included
   std::vector<std::string> missing;  // the names of those that have not answered in time, sorted
+
+  Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };
 
-using Output = std::variant<Transmit, StreamRequest, Event, Persist, QueryNews>;
+// The end of a message of this node to one member. Each message has exactly one.
+struct MessageNews {
+  enum class Result : std::uint8_t {
+    delivered,  // the member's application has it
+    refused,    // by the member's rules for names
+    timed_out,  // no receipt came in time; the member may have it
+    gone        // the member has restarted, left or died, or is evicted or forgotten; it may have the message
+  };
+  std::uint64_t ticket = 0;  // as the sender chose it
+  Result result = Result::delivered;
+};
+
+using Output = std::variant<Transmit, StreamRequest, Event, Persist, QueryNews, MessageNews>;
 
 }  // namespace quorumor

@@ -221,6 +221,8 @@ Sentence describe(const Event& event, const Subject& self) {
       return {LogLevel::info, "left the cluster" + why};
     case Event::Kind::user_event: return sentence_of_user_event(event, member);
     case Event::Kind::query: return {LogLevel::info, "query " + event.topic + " of " + member};
+    case Event::Kind::message: return {LogLevel::info, "message " + event.topic + " from " + member};
+    case Event::Kind::state_changed: return {LogLevel::debug, member + " has changed its state"};
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};

@@ -349,6 +349,13 @@ Result<std::span<const Output>, BroadcastError> NodeCore::broadcast(Instant now,
   return i.end();
 }
 
+Result<std::span<const Output>, BroadcastError> NodeCore::broadcast_payload(Instant now, std::string_view name,
+                                                                            const Payload& payload,
+                                                                            std::chrono::milliseconds ttl,
+                                                                            EventPolicy policy) {
+  return broadcast(now, name, bytes_of(payload), ttl, policy);
+}
+
 std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,
                                                         std::chrono::milliseconds ttl, EventPolicy policy) const {
   return impl_->events.check(name, payload, ttl, policy);
@@ -693,6 +700,8 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::left: return {"leave_done", "leave-done"};
     case Event::Kind::user_event: return {"user_event", "user-event"};
     case Event::Kind::query: return {"query"};
+    case Event::Kind::message: return {"message"};
+    case Event::Kind::state_changed: return {"state"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
     case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};

@@ -10,6 +10,7 @@
 #include "base/failure.h"
 #include "crypto/keys/keyring.h"
 #include "defense/sampling/groups.h"
+#include "membership/parts/application_data.h"
 #include "membership/parts/authority_errors.h"
 #include "membership/parts/config.h"
 #include "membership/parts/output.h"
@@ -137,11 +138,22 @@ class NodeCore {
   Result<std::span<const Output>, BroadcastError> broadcast(Instant now, std::string_view name, Bytes payload,
                                                             std::chrono::milliseconds ttl,
                                                             EventPolicy policy = EventPolicy::origin_signed);
+  // The same without a copy of a large payload.
+  Result<std::span<const Output>, BroadcastError> broadcast_payload(Instant now, std::string_view name,
+                                                                    const Payload& payload,
+                                                                    std::chrono::milliseconds ttl,
+                                                                    EventPolicy policy = EventPolicy::origin_signed);
+  // Sends a message to one member's application (Event::message). MessageNews follows, perhaps in this very call. On
+  // error nothing is sent; it has `usage` if no node could send the message.
+  Fallible<std::span<const Output>> send(Instant now, const DirectMessage& message);
+  // Sets and deletes keys of this node's state, all or none. The state is written to disk before it is sent. On error
+  // nothing has changed; it has `usage` if a key or the size is wrong.
+  Fallible<std::span<const Output>> change_state(Instant now, std::span<const StateChange> changes);
   // Asks members (services/events/queries.h); answers arrive as QueryNews, perhaps in this very call. On error nothing
   // is sent.
   Result<std::span<const Output>, BroadcastError> ask(Instant now, const Question& question);
   // What this node answers to a query that it was told of (Event::query); `received` or `working` first, and after
-  // `working` once more. At most limits::kAnswer bytes are sent.
+  // `working` once more. The asker gets the first limits::kAnswer bytes, and may fetch up to limits::kLargePayload.
   std::span<const Output> answer(Instant now, const Event& query, AnswerStatus status, Bytes payload = {});
   // A verdict of the authority that an operator brings (content || signature of wire/records.h): applied, persisted
   // and spread. The verdict is true whatever the disk does, so a driver may send it during the write, but must not
@@ -179,6 +191,13 @@ class NodeCore {
   std::optional<BroadcastError> check_broadcast(std::string_view name, std::size_t payload,
                                                 std::chrono::milliseconds ttl,
                                                 EventPolicy policy = EventPolicy::origin_signed) const;
+  std::vector<PayloadView> payloads() const;
+  Payload payload(const Digest& root) const;  // null unless this node holds all of it
+  // The keys that begin with `prefix`, of each member that has one, sorted by name. `member`: only the members of this
+  // name, or the member of this id; empty for all.
+  std::vector<StateView> states(std::string_view member, std::string_view prefix) const;
+  // The error that change_state would return, as of the last call.
+  Fallible<void> check_state(std::span<const StateChange> changes) const;
   const EventRules& event_rules() const noexcept;
   std::uint64_t events_refused() const noexcept;  // by those rules
   Stats stats() const;

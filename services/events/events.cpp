@@ -27,6 +27,12 @@ const char* to_string(BroadcastError error) noexcept {
     case BroadcastError::store_full:
       return "this node's share of the event store is full (4096 live events at most); wait until some have expired, "
              "and use shorter TTLs";
+    case BroadcastError::needs_protocol_2:
+      return "a payload of more than 512 bytes needs protocol-2; switch it on with `quorumor authority enable "
+             "protocol-2`";
+    case BroadcastError::payloads_full:
+      return "this node's live payloads use half of payload_memory; wait until some have expired, use shorter TTLs, or "
+             "raise the setting";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
   return "?";

@@ -33,6 +33,7 @@ struct Question {
   ByteVector payload;
   std::chrono::milliseconds timeout{10'000};  // kEventTtlMin to kEventTtlMax
   Selection of;
+  bool wants_large_answers = false;  // otherwise an answer is cut to limits::kAnswer bytes
 };
 
 // Empty if it does not fit an event.

@@ -3,6 +3,7 @@
 #include "wire/event_names.h"
 
 #include <string>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -19,6 +20,19 @@ Failure to_failure(BroadcastError error, std::string_view name, std::size_t payl
   return {std::move(text), usage};
 }
 
+Fallible<void> result_of(MessageNews::Result result, const std::string& member) {
+  switch (result) {
+    case MessageNews::Result::delivered: return success();
+    case MessageNews::Result::refused:
+      return fail(member + " refuses messages of this name; see its [events] settings");
+    case MessageNews::Result::timed_out:
+      return fail(member + " has not acknowledged the message in time, and may or may not have it; check with " +
+                  "`quorumor why " + member + "`, or allow more time");
+    case MessageNews::Result::gone: break;
+  }
+  return fail(member + " has stopped or restarted before it acknowledged the message, and may or may not have got it");
+}
+
 }  // namespace
 
 void Driver::leave() {
@@ -28,23 +42,64 @@ void Driver::leave() {
 
 Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                                  EventPolicy policy) {
+  if (payload.size() > limits::kLargePayload) return to_failure(BroadcastError::too_large, name, payload.size());
+  return broadcast_payload(name, make_payload(payload), ttl, policy);
+}
+
+Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
+                                         EventPolicy policy) {
+  const std::size_t size = bytes_of(payload).size();
   BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), name, policy));
-  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, payload.size(), ttl, policy);
+  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, size, ttl, policy);
   if (!error && in_sink_) {
-    post([this, name = std::string(name), bytes = to_vector(payload), ttl, policy] {
-      const auto sent = broadcast(name, bytes, ttl, policy);
+    post([this, name = std::string(name), payload, ttl, policy] {
+      const auto sent = broadcast_payload(name, payload, ttl, policy);
       if (!sent) note("event " + name + " was not sent: " + sent.error().message);
     });
   } else if (!error) {
-    error = attempt([&](NodeCore& core, Instant now) { return core.broadcast(now, name, payload, ttl, policy); });
+    error =
+        attempt([&](NodeCore& core, Instant now) { return core.broadcast_payload(now, name, payload, ttl, policy); });
   }
-  if (error) return to_failure(*error, name, payload.size());
+  if (error) return to_failure(*error, name, size);
   return success();
 }
 
 void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
   if (in_sink_) return post([this, query, status, bytes = to_vector(payload)] { answer(query, status, bytes); });
   call([&](NodeCore& core, Instant now) { return core.answer(now, query, status, payload); });
+}
+
+void Driver::send(DirectMessage message, MessageSink sink) {
+  if (closed_) return sink(fail("this node has ended"));
+  message.ticket = next_ticket_++;
+  messages_[message.ticket] = {message.member, std::move(sink)};
+  auto start = [this, message = std::move(message)] {
+    const auto error = attempt([&](NodeCore& core, Instant now) { return core.send(now, message); });
+    if (!error) return;
+    if (auto open = messages_.extract(message.ticket)) open.mapped().sink(*error);
+  };
+  if (in_sink_) return post(std::move(start));
+  start();
+}
+
+void Driver::tell_sender(const MessageNews& news) {
+  auto open = messages_.extract(news.ticket);
+  if (open) open.mapped().sink(result_of(news.result, open.mapped().member));
+}
+
+Fallible<void> Driver::change_state(std::vector<StateChange> changes) {
+  if (closed_) return fail("this node has ended");
+  if (in_sink_) {
+    BOOST_OUTCOME_TRYV(core().check_state(changes));
+    post([this, changes = std::move(changes)] {
+      const auto changed = change_state(changes);
+      if (!changed) note("the state was not changed: " + changed.error().message);
+    });
+    return success();
+  }
+  const auto error = attempt([&](NodeCore& core, Instant now) { return core.change_state(now, changes); });
+  if (error) return *error;
+  return success();
 }
 
 Fallible<void> Driver::ask(Question question, QuerySink sink) {
@@ -71,6 +126,7 @@ void Driver::tell_asker(const QueryNews& news) {
 void Driver::mark_closed() {
   closed_ = true;
   queries_.clear();
+  for (auto& [ticket, open] : std::exchange(messages_, {})) open.sink(fail("this node has ended"));
 }
 
 }  // namespace quorumor

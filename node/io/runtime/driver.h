@@ -19,17 +19,26 @@ namespace quorumor {
 class Driver {
  public:
   using QuerySink = std::function<void(const QueryNews& news)>;
+  using MessageSink = std::function<void(Fallible<void> delivered)>;
 
   virtual ~Driver() = default;
 
-  // These three are deferred if a sink calls them.
+  // These functions, up to `change_state`, are deferred if a sink calls them.
   void leave();  // Event::left follows
   // Sends an event to every member's application. The failure has `usage` if no node could send the event; otherwise
   // the cause is this node's state.
   Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                            EventPolicy policy = EventPolicy::origin_signed);
+  // The same without a copy of a large payload.
+  Fallible<void> broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
+                                   EventPolicy policy = EventPolicy::origin_signed);
   // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
   void answer(const Event& query, AnswerStatus status, Bytes payload = {});
+  // Sends a message to one member. `sink` is called exactly once, perhaps before this function returns: with success
+  // when the member has acknowledged the message, otherwise with one line that says why not.
+  void send(DirectMessage message, MessageSink sink);
+  // Changes this node's state; see NodeCore.
+  Fallible<void> change_state(std::vector<StateChange> changes);
   // Sends a query. `sink` gets every answer and the query's end, perhaps before this function returns. It is destroyed
   // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
   Fallible<void> ask(Question question, QuerySink sink);
@@ -73,6 +82,7 @@ class Driver {
     return error;
   }
   void tell_asker(const QueryNews& news);
+  void tell_sender(const MessageNews& news);
   void mark_closed();
 
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
@@ -80,6 +90,11 @@ class Driver {
 
  private:
   std::map<std::uint64_t, QuerySink> queries_;  // open queries by ticket; at most Queries::kOpenMost
+  struct OpenMessage {
+    std::string member;
+    MessageSink sink;
+  };
+  std::map<std::uint64_t, OpenMessage> messages_;  // by ticket; the core limits their number
   std::uint64_t next_ticket_ = 1;
 };
 

@@ -141,6 +141,7 @@ class Runtime final : public Driver {
   void carry_out_one(const StreamRequest& request);
   void carry_out_one(const Event& event);
   void carry_out_one(const QueryNews& news) { tell_asker(news); }
+  void carry_out_one(const MessageNews& news) { tell_sender(news); }
   void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
   void tell_tags();
   void note(const std::string& line) override;

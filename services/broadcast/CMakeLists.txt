@@ -1,0 +1,2 @@
+# The broadcast tree that carries events and changes of member state.
+quorumor_room(services/broadcast LINKS quorumor_membership_state)

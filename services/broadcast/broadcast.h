@@ -1,0 +1,36 @@
+// The broadcast service: spreads other services' rumors along a tree (Plumtree). tree.h has the rules.
+#pragma once
+
+#include "membership/parts/service.h"
+
+#include <boost/container/static_vector.hpp>
+
+namespace quorumor {
+
+inline constexpr MessageKind kTreeMessage{65};
+inline constexpr Channel kGraftChannel{14};
+
+class Broadcast : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+  static constexpr std::size_t kChosenMost = 5;
+
+  struct Source {
+    NodeId origin{};
+    WallTime at{};                 // when the origin signed the rumor, by its clock
+    const NodeId* from = nullptr;  // RumorOffer::sender; nullptr for this node's own rumor
+    bool is_pushed = true;         // false: neighbours get only its id, because the origin tells them itself
+  };
+
+  // False while the cluster admits members of protocol 1. Then `spread` does nothing.
+  virtual bool is_on() const noexcept = 0;
+  // Passes on a rumor that this node has verified and accepted for the first time. Its owner's on_rumor gets it at the
+  // other members. Delivery is likely, not certain: the owner needs its own anti-entropy.
+  virtual void spread(const Rumor& rumor, const Source& source) = 0;
+  // Stops passing on an origin's rumors of one kind.
+  virtual void withdraw(const NodeId& origin, RumorKind kind) = 0;
+  // The live neighbours that this node has chosen itself. Liars cannot put themselves on this list.
+  virtual boost::container::static_vector<Member*, kChosenMost> chosen() = 0;
+};
+
+}  // namespace quorumor

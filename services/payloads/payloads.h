@@ -1,0 +1,47 @@
+// The payload service: holds large payloads, and fetches them from other members in verified chunks. Events, messages
+// and answers carry only a manifest. swarm.h has the rules.
+#pragma once
+
+#include "membership/parts/application_data.h"
+#include "membership/parts/service.h"
+
+#include <functional>
+
+namespace quorumor {
+
+inline constexpr std::uint8_t kPayloadChannel = 81;
+
+class Payloads : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+
+  // Several leases may name the same payload. It is held once, until the last of them ends.
+  struct Lease {
+    // The member whose share of memory the payload uses. For `fetch` it is also the member that has all of it.
+    NodeId owner{};
+    // Only this member gets the payload from this node, or gives it. Without one, all members exchange it.
+    std::optional<NodeId> peer{};
+    Instant until{};
+  };
+  // Called when a fetched payload is complete, never from within a function of this interface. It may call them.
+  using Listener = std::function<void(const Manifest& manifest, const Payload& payload)>;
+
+  virtual void listen(Listener listener) = 0;
+
+  // True if this node's own share has room for a payload of this size.
+  virtual bool has_room(std::size_t size) const noexcept = 0;
+  // Offers a payload of this node. One that this node owns is never evicted before its lease ends. Empty if there is no
+  // room. Requires: 1 to limits::kLargePayload bytes.
+  virtual std::optional<Manifest> publish(const Payload& payload, const Lease& lease) = 0;
+  // Returns the payload if this node has it. Otherwise fetches it until the lease ends, and tells the listeners.
+  // Calling it again extends the lease.
+  virtual Payload fetch(const Manifest& manifest, const Lease& lease) = 0;
+  // Ends the leases of a payload for one peer early.
+  virtual void release(const Digest& root, const NodeId& peer) = 0;
+
+  virtual Payload find(const Digest& root) const = 0;  // null unless it is complete
+  virtual std::optional<PayloadView> view(const Digest& root) const = 0;
+  virtual std::vector<PayloadView> views() const = 0;
+};
+
+}  // namespace quorumor
