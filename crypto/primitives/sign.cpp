@@ -11,12 +11,13 @@ constexpr std::size_t kDomainBytes = 16;
 constexpr std::size_t kPrefixBytes = kDomainBytes + sizeof(ClusterId);
 
 // The signing domains, in the order of SignDomain. They never change: a change invalidates every signature.
-constexpr std::array<std::string_view, 18> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
+constexpr std::array<std::string_view, 19> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
                                                        "quorumor epoch",   "quorumor revoke",  "quorumor leave",
                                                        "quorumor event",   "quorumor session", "quorumor request",
                                                        "quorumor endorse", "quorumor certify", "quorumor intro",
                                                        "quorumor feature", "quorumor grant",   "quorumor apply",
-                                                       "quorumor admit",   "quorumor deny",    "quorumor close"};
+                                                       "quorumor admit",   "quorumor deny",    "quorumor close",
+                                                       "quorumor state"};
 
 constexpr bool domains_are_sound() noexcept {
   for (std::size_t i = 0; i < kDomains.size(); ++i) {

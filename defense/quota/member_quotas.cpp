@@ -14,7 +14,14 @@ MemberQuotas::MemberQuotas(const MemberTable& table, std::span<const Budget> bud
 void MemberQuotas::set_rates() const {
   rates_for_ = live_;
   rates_.clear();
-  for (const Budget& budget : budgets_) rates_.push_back(budget.rate({period_, live_}));
+  for (const Budget& budget : budgets_) rates_.push_back(budget.rate(crowd()));
+}
+
+void MemberQuotas::set_event_rate(std::uint32_t rate) {
+  if (rate == event_rate_) return;
+  event_rate_ = rate;
+  checks_rate_ = budgets::with_events(kChecks.burst() / 2, kChecks.burst(), crowd());
+  set_rates();
 }
 
 }  // namespace quorumor

@@ -32,7 +32,7 @@ namespace quorumor {
 
 class MemberQuotas final : public Quotas {
  public:
-  static constexpr Rate kChecks{1000, 1s, 2000};                   // 33 ms of CPU a second
+  static constexpr Rate kChecks{1000, 1s, 2000};                   // 33 ms of CPU a second, at the default event rate
   static constexpr std::uint32_t kChecksOfOne = 1 + kEndorsedMax;  // of one record: one for each authority's key
 
   // Refusals that are no flood yet: an honest member is refused something once in a while after a mass restart. All are
@@ -70,18 +70,18 @@ class MemberQuotas final : public Quotas {
   bool is_flooded(Instant now) const override { return !tolerated_.allows(now, kTolerated, kTolerated.burst() / 2); }
 
   bool has_spare_checks(Instant now) const override {
-    return is_lifted_ || checks_.allows(now, kChecks, kChecks.burst() / 2);
+    return is_lifted_ || checks_.allows(now, checks_rate_, checks_rate_.burst() / 2);
   }
   bool may_verify(Instant now, const Member& peer, bool is_urgent) override {
     if (has_spare_checks(now)) return true;
-    if (!checks_.allows(now, kChecks, is_urgent ? kChecksOfOne : kChecks.burst() / 4)) {
+    if (!checks_.allows(now, checks_rate_, is_urgent ? kChecksOfOne : checks_rate_.burst() / 4)) {
       return refuse(now, peer, Channel::news);
     }
     return is_urgent || admits(now, peer, Channel::news, kChecksOfOne, true);
   }
   void note_verified(Instant now, const Member& peer, std::uint32_t checks) override {
     if (checks == 0) return;
-    checks_.take(now, kChecks, checks);
+    checks_.take(now, checks_rate_, checks);
     Bucket& bucket = buckets(Channel::news).own(peer);
     bucket.spent.take(now, rate(Channel::news), checks);
     bucket.used += checks;
@@ -91,6 +91,8 @@ class MemberQuotas final : public Quotas {
     const Bucket& bucket = buckets(channel)[member];
     return {bucket.used, bucket.refused, bucket.spent.share(now, rate(channel))};
   }
+  Crowd crowd() const noexcept override { return {period_, live_, event_rate_}; }
+  void set_event_rate(std::uint32_t rate);
   // In experiments, to measure what floods cost without budgets. The daemon never does this.
   void lift() noexcept { is_lifted_ = true; }
   bool is_lifted() const noexcept override { return is_lifted_; }
@@ -127,6 +129,8 @@ class MemberQuotas final : public Quotas {
   Gcra checks_, tolerated_;
   std::array<std::uint64_t, kChannelsMost> refused_{};
   bool is_lifted_ = false;
+  std::uint32_t event_rate_ = kEventRateDefault;
+  Rate checks_rate_ = kChecks;
   const Duration& period_;
   const std::size_t& live_;
   // Computed when the number of live members changes: a rate takes divisions.

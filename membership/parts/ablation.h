@@ -14,6 +14,10 @@ struct Ablation {
   bool relay_shares = false;       // without them, the first senders to ask get all of a relay's bandwidth
   bool offer_limits = false;       // without them, a node challenges the address of every offer at once
   bool witnesses = false;          // without them, a node believes one member about its address, even when accused
+  bool lazy_repair = false;        // without it, the broadcast tree sends no ids and no grafts
+  bool chunk_timeouts = false;     // without them, a chunk stays with the first member that was asked for it
+  bool chunk_proofs = false;       // without them, a chunk is believed unchecked
+  bool state_tie_break = false;    // without it, a node keeps the first of two states with one version
   // LocalHealth::fix switches off LHA-Probe.
 };
 

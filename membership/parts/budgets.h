@@ -46,6 +46,8 @@ struct Crowd {
   std::size_t live = 1;
   std::uint32_t event_rate = kEventRateDefault;  // of the whole cluster, per second
 
+  // Events a second above the default. Each may take one more frame, and takes one more signature check.
+  constexpr std::uint32_t more_events() const noexcept { return event_rate - kEventRateDefault; }
   constexpr std::int64_t over(std::size_t each, std::int64_t most) const noexcept {
     return std::clamp<std::int64_t>(static_cast<std::int64_t>(live / each), 1, most);
   }
@@ -59,10 +61,8 @@ struct Budget {
 
 namespace budgets {
 
-inline constexpr Rate kFrames{200, 1s, 400};
 inline constexpr Rate kRelayedPings{2, 1s, 4};  // per asker and target
 inline constexpr Rate kKeys{1, 1s, 8};
-inline constexpr Rate kNews{100, 1s, 400};
 inline constexpr Rate kForgeries{1, 10s, 5};
 inline constexpr Rate kSyncs{1, 2s, 8};
 inline constexpr Rate kClaims{1, 10s, 24};
@@ -70,6 +70,15 @@ inline constexpr Rate kRefutations{1, 1s, 5};
 inline constexpr Rate kAccusations{1, 10s, 24};
 inline constexpr Rate kOwnAccusations{1, 12s, 18};  // of members that have refuted this node
 inline constexpr Rate kRefusals{1, 60s, 5};         // refused strangers that operators are told of, per reason
+
+// A rate a second, raised with the cluster's event rate.
+constexpr Rate with_events(std::uint32_t each_second, std::uint32_t burst, const Crowd& c) {
+  const std::uint32_t more = c.more_events() + c.more_events() / 4;
+  return {each_second + more, 1s, burst + 2 * more};
+}
+constexpr Rate frames(const Crowd& c) { return with_events(200, 400, c); }
+constexpr Rate news(const Crowd& c) { return with_events(100, 400, c); }
+inline constexpr Rate kFrames = frames({}), kNews = news({});
 
 constexpr Rate pings(const Crowd& c) {
   // In the smallest clusters a peer's probes alone take one a period; each second ping after a loss comes on top.
@@ -85,13 +94,13 @@ constexpr Rate always(const Crowd&) {
 }
 
 inline constexpr Budget kOfMembership[] = {
-    {Channel::frames, "frames", always<kFrames>},
+    {Channel::frames, "frames", frames},
     {Channel::pings, "pings", pings},
     {Channel::hints, "hints", hints},
     {Channel::relays, "relays", relays},
     {Channel::wants, "wants", wants},
     {Channel::keys, "keys", always<kKeys>},
-    {Channel::news, "news", always<kNews>},
+    {Channel::news, "news", news},
     {Channel::forgeries, "forgeries", always<kForgeries>},
     {Channel::syncs, "syncs", always<kSyncs>},
     {Channel::claims, "claims", always<kClaims>},

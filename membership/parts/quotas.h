@@ -1,7 +1,7 @@
 // Rate limits for the work that each member causes. defense/quota/member_quotas.h has the rules.
 #pragma once
 
-#include "membership/parts/channel.h"
+#include "membership/parts/budgets.h"
 #include "membership/table/member_table.h"
 
 namespace quorumor {
@@ -26,6 +26,8 @@ class Quotas {
   // True if the budget covers all signature checks of one more record from `peer`.
   virtual bool may_verify(Instant now, const Member& peer, bool is_urgent) = 0;
   virtual void note_verified(Instant now, const Member& peer, std::uint32_t checks) = 0;
+  // What the budgets depend on at present.
+  virtual Crowd crowd() const noexcept = 0;
   // True in experiments without rate limits.
   virtual bool is_lifted() const noexcept = 0;
 

@@ -27,6 +27,7 @@ void NodeCore::Impl::begin(Instant now) {
   state.now = now;
   state.out.begin();
   state.has_met_old_key = false;
+  state.quotas.set_event_rate(event_rate(cluster_features(state)));
   if (due && now > *due + state.config.probe_timeout) on_gap();
 }
 

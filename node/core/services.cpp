@@ -2,6 +2,7 @@
 
 #include "node/core/parts.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -90,7 +91,11 @@ std::span<const ConfigKey> declared_settings() {
 }
 
 std::span<const Budget> declared_budgets() {
-  static const auto all = with_declared<Budget>(budgets::kOfMembership, &ServiceDeclaration::budgets);
+  static const auto all = [] {
+    auto declared = with_declared<Budget>(budgets::kOfMembership, &ServiceDeclaration::budgets);
+    std::ranges::sort(declared, {}, &Budget::channel);
+    return declared;
+  }();
   return all;
 }
 
