@@ -107,8 +107,8 @@ bool is_sound(const Message& m) noexcept {
   return m.newest_epoch.value != 0 && m.belief.state <= MemberState::evicted && has_sound_parts(m) &&
          std::all_of(m.rumors.begin(), m.rumors.end(), [](const Rumor& rumor) {
            if (rumor.kind == kReservedRumor) return true;
-           const bool may_have_payload =
-               rumor.kind == RumorKind::event && rumor.payload.size() <= limits::kEventPayload;
+           const bool may_have_payload = is_service_kind(rumor.kind) || (rumor.kind == RumorKind::event &&
+                                                                         rumor.payload.size() <= limits::kEventPayload);
            return is_valid(rumor.kind) && is_record_size(rumor.kind, rumor.record.size()) &&
                   (rumor.payload.empty() || may_have_payload);
          });

@@ -17,6 +17,7 @@ bool read_rumor(schema::Rumor::Reader from, Rumor& to) {
   to.record = from_data(from.getRecord());
   to.payload = from_data(from.getPayload());
   if (!is_valid(to.kind) || !is_record_size(to.kind, to.record.size())) return false;
+  if (is_service_kind(to.kind)) return to.payload.size() <= limits::kPlain;
   return to.payload.empty() || (to.kind == RumorKind::event && to.payload.size() <= limits::kEventPayload);
 }
 
