@@ -156,8 +156,25 @@ void World::Streams::send(const Key& key, Bytes data) {
   if (end.held_bytes > kSendBuffer) {
     end.owes_drained = true;
   } else {
-    tell(key, Kind::drained, {}, w.network_.latency_least());
+    tell_drained(key);
   }
+}
+
+Duration World::Streams::use_uplink(Index node, std::size_t bytes) {
+  if (!uplink_bits_per_second || node == kNobody) return {};
+  const std::chrono::nanoseconds takes{static_cast<std::int64_t>(bytes * 8 * std::nano::den / *uplink_bits_per_second)};
+  Instant& busy_until = uplink_busy_until[node];
+  busy_until = std::max(busy_until, w.now_) + takes;
+  return busy_until - w.now_;
+}
+
+void World::Streams::tell_drained(const Key& key) {
+  tell(key, Kind::drained, {}, std::max(w.network_.latency_least(), use_uplink(key.first, 0)));
+}
+
+void World::set_uplink(std::optional<std::uint64_t> bits_per_second) {
+  QUORUMOR_ASSERT(bits_per_second != std::uint64_t{0});
+  streams_->uplink_bits_per_second = bits_per_second;
 }
 
 void World::Streams::close(const Key& key) {
@@ -181,7 +198,7 @@ bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
   if (end.is_severed) return false;
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
-  end.in_order = std::max(end.in_order, w.now_ + *after);
+  end.in_order = std::max(end.in_order, w.now_ + use_uplink(key.first, piece.data.size()) + *after);
   tell(end.other, piece.kind, piece.data, end.in_order - w.now_);
   if (piece.kind == Kind::closed) erase_both(key);
   return true;
@@ -212,7 +229,7 @@ void World::Streams::flush(const Key& key) {
     tell(key, Kind::closed, {}, Duration{});
     return erase_both(key);
   }
-  if (std::exchange(end.owes_drained, false)) tell(key, Kind::drained, {}, w.network_.latency_least());
+  if (std::exchange(end.owes_drained, false)) tell_drained(key);
 }
 
 void World::Streams::erase_both(const Key& key) {
@@ -240,6 +257,7 @@ void World::Streams::reset(Index node) {
     if (at->second.is_severed) unaware.insert(at->second.other);
   }
   places.erase(node);
+  uplink_busy_until.erase(node);
   dials.erase(dials.lower_bound({node, 0}), dials.lower_bound({node + 1, 0}));
   std::sort(others.begin(), others.end());
   for (const auto& [order, other] : others) {

@@ -8,6 +8,8 @@
 // * A dial over a cut link, to a stopped process, or to a node behind a firewall (NetworkModel::set_listening) is
 //   silent in the same way. A machine whose process is gone refuses the dial within a round trip, and so does an
 //   address without a machine. A blocked machine (World::set_block) connects when the block ends.
+// * With World::set_uplink, the pieces of all streams of a machine leave one after another at that rate. The core gets
+//   `drained` when its piece has left. Receiving has no limit, and headers of TCP and TLS are not counted.
 // * Each direction has its own faults: over a one-way cut one end still hears the other.
 // * Whether an inbound stream gets a place is decided as in the real driver (defense/quota/stream_admission.h); its
 //   limits per second are not simulated.
@@ -71,6 +73,8 @@ struct World::Streams {
   void close(const Key& key);
   void push(const Key& key, End& end, Piece piece);
   bool deliver(const Key& key, End& end, const Piece& piece);
+  Duration use_uplink(Index node, std::size_t bytes);  // returns the time until these bytes have left
+  void tell_drained(const Key& key);
   void retry(const Key& key, const End& end);
   void flush(const Key& key);
   void erase_both(const Key& key);
@@ -81,6 +85,8 @@ struct World::Streams {
   std::map<Key, Dial> dials;  // that are not connected yet
   std::map<StreamId, Heard> outsiders;
   std::map<Index, StreamAdmission> places;
+  std::optional<std::uint64_t> uplink_bits_per_second;
+  std::map<Index, Instant> uplink_busy_until;
   StreamId next_inbound = kInboundStream, next_outsider = 1;
 };
 

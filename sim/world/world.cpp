@@ -199,7 +199,9 @@ void World::carry_out(Index index, std::span<const Output> outputs) {
       views_.on_event(index, *e);
       if (recording_) events_.push_back({now_, index, *e});
       if (listener_) listener_({now_, index, *e});
-    } else if (std::holds_alternative<QueryNews>(output) || std::holds_alternative<MessageNews>(output)) {
+    } else if (const auto* news = std::get_if<MessageNews>(&output)) {
+      if (message_listener_) message_listener_(index, *news);
+    } else if (std::holds_alternative<QueryNews>(output)) {
       continue;  // for the asker alone: a test reads it with a meddler
     } else if (!may_send) {
       hold_back(index, output);

@@ -102,6 +102,9 @@ class World {
   void set_loss(Index from, Index to, std::uint32_t ppm);  // on this link instead
   void clear_link_losses() { network_.clear_links(); }
   void set_duplication(std::uint32_t ppm);
+  // The bandwidth that all streams of one machine share when they send; empty: no limit. Datagrams do not use it.
+  // Requires: more than 0.
+  void set_uplink(std::optional<std::uint64_t> bits_per_second);
   // False: no datagram or stream gets from one node to the other; a stream in use falls silent for ever, a new one is
   // refused.
   void set_reachable(std::function<bool(Index from, Index to)> rule) { network_.set_reachable(std::move(rule)); }
@@ -196,6 +199,9 @@ class World {
   void clear_events() { events_.clear(); }
   // Called for each event, recorded or not.
   void set_listener(std::function<void(const Recorded&)> listener) { listener_ = std::move(listener); }
+  // Called when a direct message of `node` ends.
+  using MessageListener = std::function<void(Index node, const MessageNews&)>;
+  void set_message_listener(MessageListener listener) { message_listener_ = std::move(listener); }
   std::size_t count(Event::Kind kind) const;
   MemberState state_of(Index subject, Index reader);  // unknown if the reader does not list it
   bool all_see(MemberState state, Index subject);     // every running node except the subject itself
@@ -291,6 +297,7 @@ class World {
   std::vector<Captured> captured_;
   std::vector<Recorded> events_;
   std::function<void(const Recorded&)> listener_;
+  MessageListener message_listener_;
   std::vector<Index> fallen_;
   std::function<void(Index)> on_fall_;
   Views views_;
