@@ -1,6 +1,7 @@
 // The services of this program. Each may use the ones before it.
 #include "node/core/services.h"
 #include "services/admission/admissions.h"
+#include "services/broadcast/broadcast.h"
 #include "services/events/queries.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
@@ -9,8 +10,8 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Revocations::kDeclaration, &Events::kDeclaration,     &Queries::kDeclaration,
-      &Renewals::kDeclaration,    &Admissions::kDeclaration,
+      &Revocations::kDeclaration, &Broadcast::kDeclaration, &Events::kDeclaration,
+      &Queries::kDeclaration,     &Renewals::kDeclaration,  &Admissions::kDeclaration,
   };
   return kServices;
 }

@@ -1,0 +1,105 @@
+#include "services/broadcast/neighbours.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/parts/sampler.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+// `refresh` adds the chosen ones before it drops the surplus.
+static_assert(2 * Broadcast::kChosenMost + Neighbours::kAcceptedMost <= LinkSet().size());
+
+Neighbour* Neighbours::find(const NodeId& id) noexcept {
+  const auto found = std::ranges::find_if(links_, [&id](const Neighbour& link) { return link.member->id() == id; });
+  return found != links_.end() ? &*found : nullptr;
+}
+
+bool Neighbours::is_eligible(const Member& member) const noexcept {
+  return &member != s_.self && member.is_live() && !member.is_failed() && !is_too_old(s_, member);
+}
+
+Neighbour& Neighbours::add(Member& member) {
+  LinkSet used;
+  for (const Neighbour& link : links_) used[link.slot] = true;
+  Neighbour& link = links_.emplace_back();
+  link.member = &member;
+  while (used[link.slot]) ++link.slot;
+  link.useful_at = s_.now;
+  link.next_push = recent_.end();
+  link.next_id = recent_.end() - std::min(recent_.size(), kBacklog);
+  return link;
+}
+
+// The least useful accepted link, if there are more than `kept`.
+const Neighbour* Neighbours::surplus(std::size_t kept) const noexcept {
+  const Neighbour* least = nullptr;
+  std::size_t accepted = 0;
+  for (const Neighbour& link : links_) {
+    if (is_chosen(link)) continue;
+    ++accepted;
+    if (least == nullptr || link.useful_at < least->useful_at) least = &link;
+  }
+  return accepted > kept ? least : nullptr;
+}
+
+Neighbour* Neighbours::accept(Member& member, bool is_eager) {
+  if (Neighbour* const link = find(member.id())) return link;
+  if (!is_eligible(member)) return nullptr;
+  if (const Neighbour* const least = surplus(kAcceptedMost - 1)) {
+    if (s_.now - least->useful_at < kUnused) return nullptr;
+    remove(*least->member);
+  }
+  Neighbour& link = add(member);
+  link.is_eager = is_eager;
+  return &link;
+}
+
+void Neighbours::on_member(const Member& member) {
+  is_stale_ = true;
+  if (!is_eligible(member)) remove(member);
+}
+
+void Neighbours::remove(const Member& member) {
+  const auto link = std::ranges::find(links_, &member, &Neighbour::member);
+  if (link == links_.end()) return;
+  is_stale_ = is_stale_ || is_chosen(*link);
+  if (successor_ == &member) successor_ = nullptr;
+  recent_.forget_link(link->slot);
+  links_.erase(link);
+}
+
+void Neighbours::draw_again(Neighbour& link) noexcept {
+  if (std::exchange(link.is_drawn, false)) is_stale_ = true;
+}
+
+Neighbour& Neighbours::choose(Member& member) {
+  Neighbour* const link = find(member.id());
+  return link != nullptr ? *link : add(member);
+}
+
+void Neighbours::refresh() {
+  if (!std::exchange(is_stale_, false)) return;
+  const NodeId own = s_.id();
+  const auto place_in_ring = [&own](const Member& member) { return std::pair(member.id() < own, member.id()); };
+  Member* next = nullptr;
+  for (Member* const member : s_.table.all()) {
+    if (is_eligible(*member) && (next == nullptr || place_in_ring(*member) < place_in_ring(*next))) next = member;
+  }
+  successor_ = next;
+  if (next != nullptr) choose(*next);
+
+  const auto drawn = static_cast<std::size_t>(std::ranges::count_if(links_, &Neighbour::is_drawn));
+  const auto fits = [this](const Member& member) {
+    const Neighbour* const link = find(member.id());
+    return is_eligible(member) && (link == nullptr || (!is_chosen(*link) && link->knocks == 0));
+  };
+  if (drawn < kDrawn) {
+    for (Member* const member : s_.sampler.draw_spread(s_.table.all(), kDrawn - drawn, fits)) {
+      choose(*member).is_drawn = true;
+    }
+  }
+  while (const Neighbour* const least = surplus(kAcceptedMost)) remove(*least->member);
+}
+
+}  // namespace quorumor

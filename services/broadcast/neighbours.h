@@ -1,0 +1,84 @@
+// The links of the broadcast tree. No message sets one up: a link exists at its other end from its first use.
+//
+// * A node chooses kDrawn members with its secret sampler, and the live member with the next higher id. The draws keep
+//   liars from surrounding it. The successors form a ring, so the first rumor reaches a member that nobody has drawn.
+// * It accepts kAcceptedMost members that send to it. When all places are taken, a newcomer replaces the link that has
+//   brought nothing new for longest, if that is more than kUnused.
+// * A link ends when its member is gone or failed.
+//
+// An attacker can still: hold all accepted places. Members that have chosen this node then still push to it, and it
+// still grafts from them (tree.h).
+#pragma once
+
+#include "base/gcra.h"
+#include "membership/parts/needs.h"
+#include "services/broadcast/broadcast.h"
+#include "services/broadcast/recent_rumors.h"
+
+namespace quorumor {
+
+struct Neighbour {
+  // An id that the neighbour has announced and this node lacks.
+  struct Offer {
+    Instant due{};
+    unsigned tries = 0;
+  };
+
+  Member* member = nullptr;
+  std::size_t slot = 0;
+  bool is_drawn = false;
+  bool is_eager = true;
+  bool is_doubted = false;  // it has not answered a graft, and brought nothing new since
+  Instant useful_at{};      // when it last brought a new rumor, or the link began
+
+  RecentRumors::Position next_push = 0, next_id = 0;
+  std::vector<RumorId> grafted{};  // to send; at most Tree::kOffersMost
+  Gcra pace{};
+  unsigned knocks = 0;  // unanswered
+  Instant knock_at{};
+
+  std::map<RumorId, Offer> offers{};  // at most Tree::kOffersMost
+  std::optional<Instant> graft_at{};
+  Instant grafted_at{};
+};
+
+class Neighbours {
+ public:
+  static constexpr std::size_t kDrawn = Broadcast::kChosenMost - 1;
+  static constexpr std::size_t kAcceptedMost = 16;
+  static constexpr Duration kUnused = 60s;
+  static constexpr std::size_t kBacklog = TreeMessage::kIdsMost;  // recent ids that a new link gets
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsVerdicts, UsesSampler>;
+
+  Neighbours(const Needs& needs, RecentRumors& recent) : s_(needs), recent_(recent) {}
+
+  // References are valid until a link is added or removed.
+  std::vector<Neighbour>& all() noexcept { return links_; }
+  const std::vector<Neighbour>& all() const noexcept { return links_; }
+  Neighbour* find(const NodeId& id) noexcept;
+  // The member's link, created if there is room.
+  Neighbour* accept(Member& member, bool is_eager);
+  bool is_chosen(const Neighbour& link) const noexcept { return link.is_drawn || link.member == successor_; }
+
+  void on_member(const Member& member);
+  void remove(const Member& member);
+  // The link stays as an accepted one, and another member is drawn.
+  void draw_again(Neighbour& link) noexcept;
+  // Chooses the neighbours that are missing. Costs O(members) after a change, otherwise nothing.
+  void refresh();
+
+ private:
+  bool is_eligible(const Member& member) const noexcept;
+  Neighbour& choose(Member& member);
+  Neighbour& add(Member& member);
+  const Neighbour* surplus(std::size_t kept) const noexcept;
+
+  Needs s_;
+  RecentRumors& recent_;
+  std::vector<Neighbour> links_;
+  const Member* successor_ = nullptr;
+  bool is_stale_ = true;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,43 @@
+#include "services/broadcast/recent_rumors.h"
+
+namespace quorumor {
+
+RecentRumors::Entry& RecentRumors::add(Entry entry) {
+  if (size() == kMost) drop_oldest();
+  entry.position = end();
+  ids_.emplace(entry.id, entry.position);
+  return entries_.emplace_back(std::move(entry));
+}
+
+RecentRumors::Entry* RecentRumors::find(RumorId id) noexcept {
+  const auto found = ids_.find(id);
+  return found != ids_.end() ? &entries_[found->second - begin_] : nullptr;
+}
+
+void RecentRumors::withdraw(const NodeId& origin, RumorKind kind) {
+  for (Entry& entry : entries_) {
+    if (entry.origin != origin || entry.kind != kind) continue;
+    entry.record = {};
+    entry.payload = {};
+  }
+}
+
+void RecentRumors::forget_link(std::size_t slot) noexcept {
+  for (Entry& entry : entries_) {
+    for (LinkSet* const links : {&entry.holders, &entry.duplicates, &entry.resent, &entry.resent_twice}) {
+      (*links)[slot] = false;
+    }
+  }
+}
+
+void RecentRumors::expire(Instant now) {
+  while (!empty() && entries_.front().arrived + kKept <= now) drop_oldest();
+}
+
+void RecentRumors::drop_oldest() {
+  ids_.erase(entries_.front().id);
+  entries_.pop_front();
+  ++begin_;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,350 @@
+#include "services/broadcast/tree.h"
+
+#include "membership/parts/cluster_features.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
+constexpr Budget kTreeBudgets[] = {
+    {kGraftChannel, "grafts", budgets::always<Tree::kGrafts>},
+    {Channel{15}, "kReserved15", budgets::always<Tree::kGrafts>},
+    // (placeholders)
+    {Channel{16}, "kReserved16", budgets::always<Tree::kGrafts>},
+};
+
+// Half of what the receiver allows.
+Rate link_pace(const Crowd& crowd) { return {100 + crowd.more_events() / 2, 1s, 100 + crowd.more_events()}; }
+
+}  // namespace
+
+constexpr ServiceDeclaration Broadcast::kDeclaration{.name = "broadcast",
+                                                     .make = make_service<Tree>,
+                                                     .messages = kTreeMessages,
+                                                     .budgets = kTreeBudgets,
+                                                     .counters = Tree::kCounters};
+
+Tree::Tree(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      sender_(host.sender),
+      neighbours_(host, recent_),
+      choice_(host.config.probe_interval) {}
+
+bool Tree::is_on() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
+
+void Tree::spread(const Rumor& rumor, const Source& source) {
+  const RumorId id = rumor_id(rumor);
+  if (!is_on() || recent_.find(id) != nullptr) return;
+  neighbours_.refresh();
+  RecentRumors::Entry& entry = recent_.add(
+      {id, source.origin, rumor.kind, to_vector(rumor.record), to_vector(rumor.payload), s_.now, source.is_pushed});
+  for (Neighbour& link : neighbours_.all()) {
+    const NodeId& member = link.member->id();
+    const bool has_offered = link.offers.erase(id) > 0;
+    entry.holders[link.slot] =
+        has_offered || member == source.origin || (source.from != nullptr && member == *source.from);
+  }
+  const WallTime now = s_.wall_now();
+  if (source.is_pushed && source.at > now - kFresh && source.at < now + kFresh) {
+    choice_.consider(id, source.at, s_.now + std::min(patience(), s_.config.probe_interval / 2));
+  }
+  keep_earlier(announce_at_, s_.now + s_.config.gossip_interval);
+}
+
+boost::container::static_vector<Member*, Broadcast::kChosenMost> Tree::chosen() {
+  neighbours_.refresh();
+  boost::container::static_vector<Member*, kChosenMost> members;
+  for (const Neighbour& link : neighbours_.all()) {
+    if (neighbours_.is_chosen(link)) members.push_back(link.member);
+  }
+  return members;
+}
+
+// --- members ---
+
+void Tree::on_member(const Member& member) {
+  neighbours_.on_member(member);
+  if (!recent_.empty()) keep_earlier(announce_at_, s_.now + s_.config.gossip_interval);
+}
+
+// The new process has no links, and learns of this one by a push.
+void Tree::on_restart(const Member& member) {
+  if (Neighbour* const link = neighbours_.find(member.id())) link->is_eager = true;
+}
+
+void Tree::on_round_trip(const Member& /*member*/, Duration round_trip) {
+  round_trip = std::min(round_trip, s_.config.probe_timeout);
+  round_trip_ += (round_trip - round_trip_) / (round_trip_ == Duration::zero() ? 1 : 8);
+}
+
+// How long the tree may take to bring a rumor that a neighbour already has.
+Duration Tree::patience() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
+
+// --- in ---
+
+MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Message& message) {
+  const auto decoded = decode_tree_message(message.payload);
+  if (!decoded) return MessageResult::unexpected;
+  if (!is_on()) return MessageResult::taken;  // the sender has heard of the switch first
+  switch (decoded->kind) {
+    case TreeMessage::Kind::push: on_push(sender, message); break;
+    case TreeMessage::Kind::ids: on_ids(sender, *decoded); break;
+    case TreeMessage::Kind::graft:
+      if (!s_.quotas.take(s_.now, sender, kGraftChannel)) return MessageResult::over_limit;
+      on_graft(sender, *decoded);
+      break;
+    case TreeMessage::Kind::prune:
+      if (Neighbour* const link = neighbours_.find(sender.id())) link->is_eager = false;
+      break;
+    case TreeMessage::Kind::knock:
+      neighbours_.accept(sender, true);
+      send(sender, {TreeMessage::Kind::ids}, from);
+      break;
+  }
+  return MessageResult::prove_sender;
+}
+
+// The frame's rumors have been offered to their services by now.
+void Tree::on_push(Member& sender, const Message& message) {
+  Neighbour* const link = neighbours_.accept(sender, true);
+  bool prunes = false;
+  for (const Rumor& rumor : message.rumors) {
+    const RumorId id = rumor_id(rumor);
+    RecentRumors::Entry* const entry = recent_.find(id);
+    if (entry == nullptr) {  // not accepted, and another copy would not be
+      for (Neighbour& other : neighbours_.all()) other.offers.erase(id);
+      continue;
+    }
+    const bool is_first = entry->position >= call_begin_;
+    if (!is_first) ++counters_["tree_duplicates"];
+    prunes = prunes || (!is_first && entry->prunes);
+    if (link == nullptr) continue;
+    entry->holders[link->slot] = true;
+    entry->duplicates[link->slot] = entry->duplicates[link->slot] || !is_first;
+    if (!is_first) continue;
+    link->useful_at = s_.now;
+    link->is_doubted = false;
+  }
+  if (prunes) prune(sender);
+}
+
+void Tree::on_ids(Member& sender, const TreeMessage& message) {
+  if (message.ids.empty() || s_.without.lazy_repair) return;
+  Neighbour* const link = neighbours_.accept(sender, false);
+  TreeMessage missing{TreeMessage::Kind::graft};
+  for (const RumorId id : message.ids) {
+    if (RecentRumors::Entry* const entry = recent_.find(id)) {
+      if (link != nullptr) entry->holders[link->slot] = true;
+    } else if (link == nullptr) {
+      missing.ids.push_back(id);
+    } else if (link->offers.size() < kOffersMost) {
+      if (link->offers.empty()) link->graft_at.reset();
+      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience()});
+      keep_earlier(link->graft_at, std::max(s_.now + patience(), link->grafted_at + kGraftPause));
+    }
+  }
+  // Without a link nothing is remembered, so the request goes at once. It is no larger than the announcement.
+  if (!missing.ids.empty() && strangers_.own(sender).take(s_.now, Rate{1, kGraftPause, 1}) && send(sender, missing)) {
+    ++counters_["tree_grafts"];
+  }
+}
+
+void Tree::on_graft(Member& sender, const TreeMessage& message) {
+  Neighbour* const link = neighbours_.accept(sender, true);
+  if (link == nullptr) return;
+  link->is_eager = true;
+  for (const RumorId id : message.ids) {
+    RecentRumors::Entry* const entry = recent_.find(id);
+    if (entry == nullptr || entry->resent_twice[link->slot] || link->grafted.size() == kOffersMost) continue;
+    (entry->resent[link->slot] ? entry->resent_twice : entry->resent)[link->slot] = true;
+    link->grafted.push_back(id);
+  }
+}
+
+// --- the tree's shape ---
+
+void Tree::prune(Member& member) {
+  if (Neighbour* const link = neighbours_.find(member.id())) link->is_eager = false;
+  if (send(member, {TreeMessage::Kind::prune})) ++counters_["tree_prunes"];
+}
+
+void Tree::prune_duplicates(RumorId id) {
+  RecentRumors::Entry* const entry = recent_.find(id);
+  if (entry == nullptr) return;
+  entry->prunes = true;
+  for (const Neighbour& link : neighbours_.all()) {
+    if (entry->duplicates[link.slot]) prune(*link.member);
+  }
+}
+
+// True while a trusted link has its first chance to bring the rumor.
+bool Tree::is_requested(RumorId id) const {
+  return std::ranges::any_of(neighbours_.all(), [&](const Neighbour& link) {
+    const auto offer = link.offers.find(id);
+    return !link.is_doubted && offer != link.offers.end() && offer->second.tries == 1 && s_.now < offer->second.due;
+  });
+}
+
+void Tree::graft(Neighbour& link) {
+  TreeMessage request{TreeMessage::Kind::graft};
+  link.graft_at.reset();
+  for (auto at = link.offers.begin(); at != link.offers.end();) {
+    Neighbour::Offer& offer = at->second;
+    if (offer.due <= s_.now) {
+      link.is_doubted = link.is_doubted || offer.tries > 0;
+      if (offer.tries == kTries) {
+        at = link.offers.erase(at);
+        continue;
+      }
+      if (offer.tries == 0 && is_requested(at->first)) {
+        offer.due = s_.now + patience();
+      } else if (request.ids.size() < request.ids.capacity()) {
+        request.ids.push_back(at->first);
+        offer.due = s_.now + ++offer.tries * patience();
+      }
+    }
+    keep_earlier(link.graft_at, std::max(offer.due, s_.now + kGraftPause));
+    ++at;
+  }
+  if (request.ids.empty()) return;
+  link.grafted_at = s_.now;
+  link.is_eager = true;
+  if (send(*link.member, request)) ++counters_["tree_grafts"];
+}
+
+// --- out ---
+
+bool Tree::send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at) {
+  ByteArray<TreeMessage::kSizeMost> buffer;
+  Message& frame = sender_.blank(kTreeMessage);
+  frame.payload = encode_tree_message(message, buffer);
+  return sender_.send(to, frame, Sender::bare(at));
+}
+
+// The size of a datagram that the link may get now. If that is 0, `push_at_` says when to look again.
+std::size_t Tree::room_for(Neighbour& link) {
+  const auto path = path_to(s_, *link.member);
+  if (!path || !is_validated(s_, *link.member, *path)) {
+    if (s_.now >= link.knock_at) {
+      send(*link.member, {TreeMessage::Kind::knock});
+      link.knocks = std::min(link.knocks + 1, kKnocksMost + 1);
+      link.knock_at = s_.now + patience() * (1U << link.knocks);
+      if (link.knocks > kKnocksMost) neighbours_.draw_again(link);
+    }
+    keep_earlier(push_at_, link.knock_at);
+    return 0;
+  }
+  link.knocks = 0;
+  const Rate pace = link_pace(s_.quotas.crowd());
+  if (s_.out.room() && link.pace.take(s_.now, pace)) return sender_.most_to(*link.member, *path, false);
+  keep_earlier(push_at_, s_.now + pace.time_of(1));
+  return 0;
+}
+
+// Moves the link's position to the next rumor to push.
+bool Tree::has_pushes(Neighbour& link) {
+  link.next_push = link.is_eager ? std::max(link.next_push, recent_.begin()) : recent_.end();
+  for (; link.next_push < recent_.end(); ++link.next_push) {
+    const RecentRumors::Entry& entry = recent_.at(link.next_push);
+    if (entry.is_pushed && entry.is_due_to(link.slot)) return true;
+  }
+  return false;
+}
+
+// Requested rumors go first. A frame that cannot be sent is lost, as a datagram may be.
+void Tree::push(Neighbour& link) {
+  static constexpr ByteArray<1> kPush{static_cast<std::byte>(TreeMessage::Kind::push)};
+  std::size_t answered = 0;
+  const auto next = [&]() -> const RecentRumors::Entry* {
+    for (; answered < link.grafted.size(); ++answered) {
+      const RecentRumors::Entry* const entry = recent_.find(link.grafted[answered]);
+      if (entry != nullptr && !entry->record.empty()) return entry;
+    }
+    return has_pushes(link) ? &recent_.at(link.next_push) : nullptr;
+  };
+  while (next() != nullptr) {
+    const std::size_t room = room_for(link);
+    if (room == 0) break;
+    Message& frame = sender_.blank(kTreeMessage);
+    frame.payload = kPush;
+    std::size_t size = limits::kShortOverhead + message_size(frame) + kRumorListOverhead;
+    while (const RecentRumors::Entry* const entry = next()) {
+      size += rumor_size(entry->rumor());
+      if (!frame.rumors.empty() && (size > room || frame.rumors.size() == frame.rumors.capacity())) break;
+      frame.rumors.push_back(entry->rumor());
+      if (answered < link.grafted.size()) {
+        ++answered;
+      } else {
+        ++link.next_push;
+      }
+    }
+    const std::size_t count = frame.rumors.size();
+    if (sender_.send(*link.member, frame, Sender::bare())) counters_["tree_pushes"] += count;
+  }
+  link.grafted.erase(link.grafted.begin(), link.grafted.begin() + static_cast<std::ptrdiff_t>(answered));
+}
+
+// Announces the rumors that the tree has had time to bring. False if nothing was sent.
+bool Tree::announce(Neighbour& link) {
+  link.next_id = std::max(link.next_id, recent_.begin());
+  for (bool has_sent = false;; has_sent = true) {
+    TreeMessage message{TreeMessage::Kind::ids};
+    RecentRumors::Position next = link.next_id;
+    for (; next < recent_.end() && message.ids.size() < message.ids.capacity(); ++next) {
+      const RecentRumors::Entry& entry = recent_.at(next);
+      if (s_.now - entry.arrived < s_.config.gossip_interval / 2) break;
+      if (entry.is_due_to(link.slot)) message.ids.push_back(entry.id);
+    }
+    if (!message.ids.empty() && room_for(link) == 0) return has_sent;
+    link.next_id = next;
+    if (message.ids.empty()) return has_sent;
+    if (send(*link.member, message)) counters_["tree_ids"] += message.ids.size();
+  }
+}
+
+void Tree::announce() {
+  announce_at_.reset();
+  if (s_.without.lazy_repair || recent_.empty()) return;
+  neighbours_.refresh();
+  std::vector<Neighbour>& links = neighbours_.all();
+  for (std::size_t tried = 0; tried < links.size(); ++tried) {
+    turn_ = (turn_ + 1) % links.size();
+    if (announce(links[turn_])) break;
+  }
+  const auto has_more = [this](const Neighbour& link) { return link.next_id < recent_.end(); };
+  if (std::ranges::any_of(links, has_more)) announce_at_ = s_.now + s_.config.gossip_interval;
+}
+
+// --- time ---
+
+void Tree::on_timer() {
+  recent_.expire(s_.now);
+  if (const auto chosen = choice_.decide(s_.now)) prune_duplicates(*chosen);
+  for (Neighbour& link : neighbours_.all()) {
+    if (link.graft_at && *link.graft_at <= s_.now) graft(link);
+  }
+  if (announce_at_ && *announce_at_ <= s_.now) announce();
+}
+
+// One frame carries all rumors that the call has brought.
+void Tree::on_call_end() {
+  call_begin_ = recent_.end();
+  push_at_.reset();
+  if (recent_.empty() || s_.silent) return;
+  for (Neighbour& link : neighbours_.all()) push(link);
+}
+
+std::optional<Instant> Tree::next_deadline() const {
+  std::optional<Instant> earliest = choice_.next_deadline();
+  keep_earlier(earliest, announce_at_);
+  keep_earlier(earliest, push_at_);
+  for (const Neighbour& link : neighbours_.all()) {
+    if (!link.offers.empty()) keep_earlier(earliest, link.graft_at);
+  }
+  return earliest;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,91 @@
+// Plumtree (Leitão, Pereira, Rodrigues 2007) among liars. docs/protocol/tree.md has the messages.
+//
+// * A new rumor is pushed at once on all eager links. New links are eager, so the first rumor floods.
+// * A duplicate makes its link lazy at both ends (prune), if prune_choice.h has chosen the rumor.
+// * Every gossip interval, the next link in turn gets the ids of the rumors that it is not known to have. Eager links
+//   take part, so a lost push is noticed too.
+// * An announced rumor that has not come after three round trips is requested from that link, which becomes eager
+//   (graft). So a silent or slow parent is replaced. Other links wait for the result, unless that link is doubted.
+// * Nothing but a knock goes to an address that is not validated. Pushes wait for the validation.
+//
+// What a neighbour can cost: kOffersMost ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
+// are paced at half of its budget, so probes always have room.
+//
+// An attacker can still: delay a rumor by an exchange of ids and a few graft timeouts at each hop.
+#pragma once
+
+#include "membership/spread/sender.h"
+#include "services/broadcast/neighbours.h"
+#include "services/broadcast/prune_choice.h"
+
+namespace quorumor {
+
+class Tree final : public Broadcast {
+ public:
+  static constexpr ServiceCounter kCounters[] = {
+      {"tree_pushes", "Copies of rumors that this node sent along the broadcast tree."},
+      {"tree_duplicates", "Copies of rumors that arrived along the tree when this node already had them."},
+      {"tree_ids", "Ids of rumors that this node announced to its neighbours."},
+      {"tree_grafts", "Requests for announced rumors that the tree had not brought."},
+      {"tree_prunes", "Requests to a neighbour to send only ids."},
+  };
+  static constexpr std::size_t kOffersMost = 1024;          // of one link
+  static constexpr unsigned kTries = 3;                     // for one offer
+  static constexpr Duration kGraftPause = 100ms;            // between grafts on one link
+  static constexpr Rate kGrafts{20, 1s, 60};                // that a member may send
+  static constexpr unsigned kKnocksMost = 4;                // until another member is drawn
+  static constexpr std::chrono::milliseconds kFresh{5000};  // only rumors that were signed this close to now may prune
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
+                                ReadsVerdicts, UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
+
+  explicit Tree(const ServiceHost& host);
+
+  bool is_on() const noexcept override;
+  void spread(const Rumor& rumor, const Source& source) override;
+  void withdraw(const NodeId& origin, RumorKind kind) override { recent_.withdraw(origin, kind); }
+  boost::container::static_vector<Member*, kChosenMost> chosen() override;
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_member(const Member& member) override;
+  void on_restart(const Member& member) override;
+  void on_erase(const Member& member) override { neighbours_.remove(member); }
+  void on_round_trip(const Member& member, Duration round_trip) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
+  void on_call_end() override;
+
+  const std::vector<Neighbour>& links() const noexcept { return neighbours_.all(); }
+  const RecentRumors& recent() const noexcept { return recent_; }
+
+ private:
+  void on_push(Member& sender, const Message& message);
+  void on_ids(Member& sender, const TreeMessage& message);
+  void on_graft(Member& sender, const TreeMessage& message);
+  void prune(Member& member);
+  void prune_duplicates(RumorId id);
+  void graft(Neighbour& link);
+  bool is_requested(RumorId id) const;
+
+  void push(Neighbour& link);
+  bool has_pushes(Neighbour& link);
+  void announce();
+  bool announce(Neighbour& link);
+  std::size_t room_for(Neighbour& link);
+  bool send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at = std::nullopt);
+  Duration patience() const noexcept;
+
+  Needs s_;
+  OwnCounters<kCounters> counters_;
+  Sender& sender_;
+  RecentRumors recent_;
+  Neighbours neighbours_;
+  PruneChoice choice_;
+  PerMember<Gcra> strangers_{s_.table};    // paces grafts to members without a link
+  RecentRumors::Position call_begin_ = 0;  // later rumors have arrived in the present call
+  Duration round_trip_{};                  // smoothed, over all members
+  std::size_t turn_ = 0;                   // the link that gets ids next
+  std::optional<Instant> announce_at_, push_at_;
+};
+
+}  // namespace quorumor
