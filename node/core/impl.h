@@ -17,6 +17,7 @@
 #include "services/joining/second_look.h"
 #include "services/keys/key_service.h"
 #include "services/keys/keymaster/keymaster.h"
+#include "services/keys/retirement_probes.h"
 #include "services/renewal/courier.h"
 #include "services/revocation/revocations.h"
 
@@ -47,6 +48,7 @@ struct NodeCore::Impl {
   Probes probes{state, transitions, sender, sessions};
   OwnLeave leave{state, self, probes};
   HolderPoll poll{state, probes};
+  RetirementProbes retirement_probes{state, epochs, probes};
   OwnAnnouncements own{state, epochs};
   Keymaster keymaster{state, self, own, poll, transitions};
   ProbeCycle probe_cycle{state, sender, probes, transitions};
@@ -69,9 +71,9 @@ struct NodeCore::Impl {
   static void each(Self& i, const Act& act) {
     const auto visit = [&act](auto&... machine) { (act(machine), ...); };
     visit(i.self, i.renewal, i.transitions, i.reaper, i.sender, i.services, i.epochs, i.late, i.intake, i.keys,
-          i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll, i.own, i.keymaster, i.probe_cycle,
-          i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner, i.roll_call, i.courier,
-          i.second_look, i.own_events);
+          i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll, i.retirement_probes, i.own,
+          i.keymaster, i.probe_cycle, i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner,
+          i.roll_call, i.courier, i.second_look, i.own_events);
   }
 
   Revocations& revocations = state.services.get<Revocations>();

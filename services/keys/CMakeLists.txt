@@ -1,2 +1,2 @@
 # Epochs as they begin and retire, whoever announced them.
-quorumor_room(services/keys LINKS quorumor_membership_state)
+quorumor_room(services/keys LINKS quorumor_membership_detect)

@@ -281,7 +281,9 @@ void Epochs::find_contradictions() {
 // --- retirement ----------------------------------------------------------------------------------------------------
 
 void Epochs::on_probe_acked(const Member& from, Epoch under) {
-  if (acked_[from] < under) acked_.own(from) = under;
+  if (under <= acked_[from]) return;
+  acked_.own(from) = under;
+  judge_at_ = s_.now;  // this may be the last ack that a retirement needs
 }
 
 void Epochs::on_restart(const Member& member) {

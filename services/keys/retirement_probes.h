@@ -1,0 +1,45 @@
+// Gathers the evidence that a held retirement needs: acks to this node's own probes under a newer key (epochs.h). The
+// probe cycle brings only one per period, so this node also probes members that have not given such an ack yet.
+//
+//  * The members are drawn with the secret generator, so liars get only their share of the probes.
+//  * Each member is probed once. One that lacks the key must not lose its budget for this node's pings.
+//  * These are check probes, which accuse nobody.
+//
+// Bound: kProbesMost probes for each retirement, `proving_pings` per second. The cycle brings any acks that are still
+// missing after that.
+#pragma once
+
+#include "membership/detect/probes.h"
+#include "services/keys/epochs.h"
+
+#include <optional>
+#include <vector>
+
+namespace quorumor {
+
+class RetirementProbes {
+ public:
+  static constexpr std::size_t kProbesMost = 2 * Epochs::kAckersMost;
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsContacts, UsesSampler, UsesTable, ReadsJoined,
+                                ReadsLeaving>;
+
+  RetirementProbes(const Needs& needs, const Epochs& epochs, Probes& probes)
+      : s_(needs), epochs_(epochs), probes_(probes) {}
+
+  void on_ring();
+  void on_timer();
+  std::optional<Instant> next_deadline() const noexcept { return probe_at_; }
+
+ private:
+  bool probe_next();
+
+  Needs s_;
+  const Epochs& epochs_;
+  Probes& probes_;
+  Epoch through_;  // of the newest retirement for which probing has begun
+  std::optional<Instant> probe_at_;
+  std::vector<NodeId> probed_;
+};
+
+}  // namespace quorumor
