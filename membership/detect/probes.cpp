@@ -22,11 +22,13 @@ constexpr std::size_t kBesideMost = 400;
 
 }  // namespace
 
+// An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.
 bool Probes::may_introduce(const Member& to) const noexcept {
   const Contact& contact = s_.contacts[to];
+  if (contact.answered_last_ping) return false;
   if (!contact.introduced_at) return true;
   const auto path = path_to(s_, to);
-  return path && is_validated(s_, to, *path) ? !contact.answered_last_ping : s_.now - *contact.introduced_at >= 10s;
+  return (path && is_validated(s_, to, *path)) || s_.now - *contact.introduced_at >= 10s;
 }
 
 Duration Probes::stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept {
@@ -57,8 +59,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   if (!address) return false;
   const Sequence sequence = return_path_.next(target.id(), address);
   Sender::Options options;
-  const Contact& before = s_.contacts[target];
-  options.introduce = may_introduce(target) && (!before.introduced_at || !before.answered_last_ping);
+  options.introduce = may_introduce(target);
   if (!sender_.send(target, sender_.blank(MessageKind::ping, sequence), options)) return false;
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
