@@ -130,9 +130,9 @@ bool Network::is_claim_outdated() const {
 void Network::claim() {
   const Exposure::Findings& found = exposure_.found();
   const auto relays = relays_.granted();
-  const bool reroutes = found.lacks_udp || reach_.lacks_udp;
   reach_ = {found.is_hidden(), found.is_narrow, found.lacks_udp, {relays.begin(), relays.end()}};
-  if (reroutes) routes.route_all();
+  // This also ends the leases of clients that do not name this node. If it is hidden now, they never will.
+  routes.route_all();
   claimed_at_ = s_.now;
   self_.advance();
   relays_.refresh();  // this node's earlier claim may have ended their leases
