@@ -1,10 +1,11 @@
 // The core's calls for messages and large payloads.
 #include "node/core/impl.h"
+#include "services/payloads/payloads.h"
 
 namespace quorumor {
 
 Fallible<std::span<const Output>> NodeCore::send(Instant, const DirectMessage&) { return fail("no such service"); }
-std::vector<PayloadView> NodeCore::payloads() const { return {}; }
-Payload NodeCore::payload(const Digest&) const { return {}; }
+std::vector<PayloadView> NodeCore::payloads() const { return impl_->state.services.get<Payloads>().views(); }
+Payload NodeCore::payload(const Digest& root) const { return impl_->state.services.get<Payloads>().find(root); }
 
 }  // namespace quorumor

@@ -34,12 +34,14 @@ class Payloads : public Service {
   // room. Requires: 1 to limits::kLargePayload bytes.
   virtual std::optional<Manifest> publish(const Payload& payload, const Lease& lease) = 0;
   // Returns the payload if this node has it. Otherwise fetches it until the lease ends, and tells the listeners.
-  // Calling it again extends the lease.
+  // Calling it again extends the lease. A private payload is not kept once the listeners have it.
   virtual Payload fetch(const Manifest& manifest, const Lease& lease) = 0;
-  // Ends the leases of a payload for one peer early.
+  // Ends this node's own lease of a payload that it has published for one peer.
   virtual void release(const Digest& root, const NodeId& peer) = 0;
 
   virtual Payload find(const Digest& root) const = 0;  // null unless it is complete
+  // The number of chunks that a private fetch from this peer has got so far.
+  virtual std::size_t fetched(const Manifest& manifest, const NodeId& peer) const = 0;
   virtual std::optional<PayloadView> view(const Digest& root) const = 0;
   virtual std::vector<PayloadView> views() const = 0;
 };

@@ -1,0 +1,121 @@
+// Requests chunks from peers, and checks their responses. swarm.h has the rules.
+#include "services/payloads/swarm.h"
+
+namespace quorumor {
+
+// --- requests ---
+
+void PayloadSwarm::request_from(const Member& member) {
+  const auto found = peers_.find(member.id());
+  Peer unconnected;  // the first request of a private payload dials
+  Peer& peer = found != peers_.end() ? found->second : unconnected;
+  const std::size_t window = is_late_[member] ? 1 : peer.window.size();
+  auto next = downloads_.upper_bound(peer.asked_last);
+  for (std::size_t passed = 0; passed < downloads_.size() && !peer.is_full && peer.requests.size() < window; ++next) {
+    if (next == downloads_.end()) next = downloads_.begin();
+    passed = request_one(member, peer, next->first, *next->second) ? 0 : passed + 1;
+  }
+  if (!unconnected.requests.empty()) peers_[member.id()] = std::move(unconnected);
+}
+
+void PayloadSwarm::request_from_all() {
+  for (const auto& [id, peer] : peers_) {
+    if (const Member* const member = s_.table.find(id)) request_from(*member);
+  }
+}
+
+bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
+  const auto partner = holding.partners.find(member.id());
+  if (partner == holding.partners.end()) return false;
+  ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
+  for (const Request& open : peer.requests) {
+    if (open.key == key) wanted.remove(open.index);
+  }
+  if (wanted.empty()) return false;
+  const auto index = static_cast<std::uint16_t>(rarest(holding, wanted));
+  if (send(member, {.type = PayloadMessage::Type::request, .manifest = key.manifest, .index = index}) !=
+      SendResult::queued) {
+    return false;
+  }
+  const bool reserves = !key.sender && !is_late_[member];  // a private payload has no other source
+  if (reserves) holding.reserved.add(index);
+  peer.requests.push_back({key, index, s_.now, reserves});
+  peer.asked_last = key;
+  return true;
+}
+
+// Counts the offers of all chunks at once, a word at a time. Peers that offer all wanted chunks change no rank.
+std::size_t PayloadSwarm::rarest(const Holding& holding, const ChunkSet& wanted) {
+  std::array<ChunkSet, 4> more_than;  // [n]: the wanted chunks that more than n peers offer
+  for (const auto& [id, partner] : holding.partners) {
+    const ChunkSet offered = partner.offered & wanted;
+    if (offered == wanted || offered.empty()) continue;
+    for (std::size_t n = more_than.size() - 1; n > 0; --n) more_than[n] = more_than[n] | (more_than[n - 1] & offered);
+    more_than[0] = more_than[0] | offered;
+  }
+  const auto common = std::ranges::find_if(more_than, [&](const ChunkSet& set) { return set != wanted; });
+  const ChunkSet rare = common != more_than.end() ? wanted - *common : wanted;
+  return rare.at(static_cast<std::size_t>(s_.public_rng.below(rare.size())));
+}
+
+void PayloadSwarm::unreserve(Request& request) {
+  if (std::exchange(request.reserves, false)) holdings_.at(request.key).reserved.remove(request.index);
+}
+
+std::optional<Instant> PayloadSwarm::timeout_at(const Peer& peer) const {
+  if (s_.without.chunk_timeouts) return std::nullopt;
+  for (const Request& request : peer.requests) {
+    if (request.reserves) return request.at + timeout_.get();
+  }
+  return std::nullopt;
+}
+
+// --- responses ---
+
+void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message) {
+  const bool is_chunk = message.type == PayloadMessage::Type::chunk;
+  if (is_chunk) ++counters_["chunks_received"];
+  Peer& peer = peers_[from.id()];
+  if (peer.requests.empty() || peer.requests.front().key.manifest != message.manifest ||
+      peer.requests.front().index != message.index) {
+    if (is_chunk) ++counters_["chunks_wrong"];
+    return;
+  }
+  Request request = peer.requests.front();
+  peer.requests.erase(peer.requests.begin());
+  unreserve(request);
+  Holding* const holding = holding_of(request.key);
+  if (holding == nullptr) return request_from(from);
+
+  const bool is_good =
+      is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));
+  if (is_late_[from] == is_good) is_late_.own(from) = !is_good;
+  if (!is_good) {
+    Partner& partner = partner_of(*holding, from.id());
+    partner.offered = {};
+    partner.has_spoken = false;
+    partner.is_banned = partner.is_banned || is_chunk;
+    if (is_chunk) ++counters_["chunks_wrong"];
+    return request_from_all();
+  }
+  timeout_.on_response(s_.now - request.at);
+  if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
+  if (!holding->content.chunks().has(message.index)) on_chunk(request.key, *holding, message);
+  request_from(from);
+}
+
+void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const PayloadMessage& chunk) {
+  holding.content.store(chunk.index, chunk.bytes, chunk.proof);
+  holding.progress_at = s_.now;
+  memory_.on_progress(s_.now, key);
+  if (!key.sender) announce(key, holding);
+  if (!holding.content.is_complete()) return plan_retry(holding, kRetryLeast);
+  ++counters_["payloads_fetched"];
+  completed_.emplace_back(key.manifest, holding.content.whole());
+  downloads_.erase(key);
+  // Nobody else may get a private payload from this node, so it is kept no longer.
+  key.sender ? memory_.drop(key) : memory_.on_complete(key);
+  follow_memory();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,208 @@
+#include "services/payloads/payload_memory.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+// --- bookkeeping: a claim is unlinked before it changes, and linked again afterwards ---
+
+void PayloadMemory::link(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
+  Account& account = accounts_[owner];
+  if (!claim.is_admitted) {
+    account.waiting[{claim.start_at, claim.number}] = key;
+    ++waiting_;
+    return;
+  }
+  Entry& entry = entries_.at(key);
+  const std::size_t cost = cost_of(key.manifest.size);
+  used_ += entry.admitted++ == 0 ? cost : kCostLeast;
+  changes_.push_back(key);
+  if (claim.is_pinned) {
+    pinned_ += cost;
+    return;
+  }
+  account.used += cost;
+  account.admitted[claim.number] = key;
+  if (!entry.is_complete) account.downloads[claim.number] = key;
+}
+
+void PayloadMemory::unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
+  Account& account = accounts_[owner];
+  if (!claim.is_admitted) {
+    account.waiting.erase({claim.start_at, claim.number});
+    --waiting_;
+    return;
+  }
+  const std::size_t cost = cost_of(key.manifest.size);
+  used_ -= --entries_.at(key).admitted == 0 ? cost : kCostLeast;
+  changes_.push_back(key);
+  (claim.is_pinned ? pinned_ : account.used) -= cost;
+  account.admitted.erase(claim.number);
+  account.downloads.erase(claim.number);
+}
+
+// A new claim waits.
+PayloadMemory::Claim& PayloadMemory::add_claim(Instant now, const PayloadKey& key, const NodeId& owner) {
+  const auto [at, is_new] = entries_[key].claims.try_emplace(owner, Claim{next_number_++, now, now});
+  if (is_new) link(key, owner, at->second);
+  return at->second;
+}
+
+void PayloadMemory::start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
+  Entry& entry = entries_.at(key);
+  Claim& claim = entry.claims.at(owner);
+  if (entry.admitted == 0) entry.progress_at = now;
+  unlink(key, owner, claim);
+  claim.is_admitted = true;
+  claim.is_pinned = claim.is_pinned || is_pinned;
+  link(key, owner, claim);
+}
+
+void PayloadMemory::drop(const PayloadKey& key, const NodeId& owner) {
+  if (!is_claimed(key, owner)) return;
+  auto& claims = entries_.at(key).claims;
+  unlink(key, owner, claims.at(owner));
+  claims.erase(owner);
+  if (claims.empty()) entries_.erase(key);
+}
+
+void PayloadMemory::drop(const PayloadKey& key) {
+  while (entries_.contains(key)) drop(key, owner_of(key));
+}
+
+// --- claims ---
+
+bool PayloadMemory::hold(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool is_pinned) {
+  const Claim* const old = is_claimed(key, owner) ? &entries_.at(key).claims.at(owner) : nullptr;
+  if (is_pinned && (old == nullptr || !old->is_pinned) && !can_pin(key.manifest.size)) return false;
+  if ((old == nullptr || !old->is_admitted) && !make_room(now, key, owner, is_pinned)) return false;
+  Claim& claim = add_claim(now, key, owner);
+  claim.until = std::max(claim.until, until);
+  start(now, key, owner, is_pinned);
+  on_complete(key);
+  return true;
+}
+
+void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until) {
+  Claim& claim = add_claim(now, key, owner);
+  claim.until = std::max(claim.until, until);
+  if (waiting_ <= kWaitingMost) return;
+  const auto most = std::ranges::max_element(accounts_, {}, [](const auto& a) { return a.second.waiting.size(); });
+  const PayloadKey last = most->second.waiting.rbegin()->second;
+  drop(last, most->first);
+  ++evictions_;
+}
+
+// Waiting claims end, so that they do not fetch the payload again after an eviction.
+void PayloadMemory::on_complete(const PayloadKey& key) {
+  Entry& entry = entries_.at(key);
+  if (std::exchange(entry.is_complete, true)) return;
+  std::erase_if(entry.claims, [&](const auto& item) {
+    const Claim& claim = item.second;
+    accounts_[item.first].downloads.erase(claim.number);
+    if (!claim.is_admitted) unlink(key, item.first, claim);
+    return !claim.is_admitted;
+  });
+}
+
+void PayloadMemory::expire(Instant now) {
+  std::vector<std::pair<PayloadKey, NodeId>> ended;
+  for (const auto& [key, entry] : entries_) {
+    for (const auto& [owner, claim] : entry.claims) {
+      if (claim.until <= now) ended.emplace_back(key, owner);
+    }
+  }
+  for (const auto& [key, owner] : ended) drop(key, owner);
+  std::erase_if(accounts_, [](const auto& a) { return a.second.admitted.empty() && a.second.waiting.empty(); });
+}
+
+// --- admission and eviction ---
+
+void PayloadMemory::admit(Instant now) {
+  if (waiting_ == 0) return;
+  for (const auto& [owner, account] : accounts_) {
+    while (!account.waiting.empty() && account.waiting.begin()->first.first <= now) {
+      const PayloadKey key = account.waiting.begin()->second;
+      if (!make_slot(now, owner) || !make_room(now, key, owner, false)) break;
+      start(now, key, owner, false);
+    }
+  }
+}
+
+bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const {
+  const Entry& entry = entries_.at(key);
+  return entry.is_complete || now >= entry.progress_at + kStalledAfter;
+}
+
+void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
+  ++evictions_;
+  Entry& entry = entries_.at(key);
+  if (entry.is_complete) return drop(key, owner);
+  constexpr unsigned kDoublingsMost = 8;
+  Claim& claim = entry.claims.at(owner);
+  unlink(key, owner, claim);
+  claim.is_admitted = false;
+  claim.start_at = now + kStalledAfter * (1 << std::min(claim.evictions++, kDoublingsMost));
+  link(key, owner, claim);
+}
+
+bool PayloadMemory::make_slot(Instant now, const NodeId& owner) {
+  const Claims& downloads = accounts_.at(owner).downloads;
+  for (;;) {
+    std::size_t bytes = 0;
+    for (const auto& [number, key] : downloads) bytes += key.manifest.size;
+    if (downloads.size() < kDownloadsMost && bytes <= limits::kLargePayload) return true;
+    const auto stalled = std::ranges::find_if(downloads, [&](const auto& d) { return is_idle(now, d.second); });
+    if (stalled == downloads.end()) return false;
+    evict(now, stalled->second, owner);
+  }
+}
+
+bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
+  const std::size_t cost = cost_of(key.manifest.size);
+  const std::size_t needed = is_resident(key) ? kCostLeast : cost;
+  while (used_ + needed > limit_) {
+    const std::size_t own_use = is_pinned ? 0 : accounts_[owner].used + cost;
+    const PayloadKey* victim = nullptr;
+    NodeId victim_owner{};
+    std::size_t most = 0;
+    for (const auto& [id, account] : accounts_) {
+      const std::size_t use = id == owner && !is_pinned ? own_use : account.used;
+      if (use <= most) continue;
+      const auto is_other = [&](const auto& claim) { return claim.second != key; };
+      const auto is_unused = [&](const auto& claim) { return is_other(claim) && is_idle(now, claim.second); };
+      auto found = std::ranges::find_if(account.admitted, is_unused);
+      if (found == account.admitted.end() && use > own_use) found = std::ranges::find_if(account.admitted, is_other);
+      if (found == account.admitted.end()) continue;
+      victim = &found->second;
+      victim_owner = id;
+      most = use;
+    }
+    if (victim == nullptr) return false;
+    evict(now, *victim, victim_owner);
+  }
+  return true;
+}
+
+// --- questions ---
+
+bool PayloadMemory::is_resident(const PayloadKey& key) const {
+  const auto found = entries_.find(key);
+  return found != entries_.end() && found->second.admitted > 0;
+}
+
+bool PayloadMemory::is_wanted(const PayloadKey& key) const {
+  const auto found = entries_.find(key);
+  return found != entries_.end() && !found->second.is_complete;
+}
+
+bool PayloadMemory::is_claimed(const PayloadKey& key, const NodeId& owner) const {
+  const auto found = entries_.find(key);
+  return found != entries_.end() && found->second.claims.contains(owner);
+}
+
+NodeId PayloadMemory::owner_of(const PayloadKey& key) const {
+  return std::ranges::min_element(entries_.at(key).claims, {}, [](const auto& c) { return c.second.number; })->first;
+}
+
+}  // namespace quorumor

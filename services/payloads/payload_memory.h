@@ -1,0 +1,120 @@
+// Decides which payloads a node holds, and which downloads wait. It does the accounting, and holds no payload.
+//
+// A claim is one member's lease of one payload. It is admitted or it waits. A payload is resident while it has an
+// admitted claim. Each member is charged in full for its claims, so a liar that announces another member's payload
+// cannot delay or evict it.
+//
+//  * A payload costs its size, and at least kCostLeast. Each further claim of it costs kCostLeast of the total.
+//  * Claims of this node's own payloads are pinned: they may use half of the memory, and are never evicted.
+//  * Eviction: the victim is the oldest complete or stalled payload of the member that uses the most memory. A running
+//    download is a victim only if its member uses more than the new payload's member will. Without a victim, the new
+//    download waits.
+//  * A member has at most kDownloadsMost downloads, and starts none while they exceed limits::kLargePayload. Its
+//    stalled downloads give way to its waiting ones.
+//  * An evicted download loses its chunks and waits again, twice as long each time.
+//  * At most kWaitingMost claims wait. Beyond that, the member with the most loses its last one.
+//
+// So a member that withholds chunks or announces endless payloads uses up only its own share. Pure; not thread-safe.
+#pragma once
+
+#include "base/time.h"
+#include "crypto/identity/cluster.h"
+#include "wire/manifest.h"
+
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+// Private payloads are held apart from public ones. Otherwise a member that knows a root could announce it, and so make
+// this node hand out the bytes.
+struct PayloadKey {
+  Manifest manifest{};
+  std::optional<NodeId> sender{};  // of a private payload; it may be this node
+
+  friend bool operator==(const PayloadKey&, const PayloadKey&) = default;
+  friend bool operator<(const PayloadKey& a, const PayloadKey& b) noexcept {
+    const int order = std::memcmp(a.manifest.root.data(), b.manifest.root.data(), sizeof(Digest));
+    if (order != 0) return order < 0;
+    return a.manifest.size != b.manifest.size ? a.manifest.size < b.manifest.size : a.sender < b.sender;
+  }
+};
+
+class PayloadMemory {
+ public:
+  static constexpr std::size_t kCostLeast = 32 * 1024;  // covers the bookkeeping, and bounds the number of claims
+  static constexpr std::size_t kDownloadsMost = 8;
+  static constexpr std::size_t kWaitingMost = 4096;
+  static constexpr Duration kStalledAfter = 5s;  // without a new chunk
+
+  explicit PayloadMemory(std::size_t limit) noexcept : limit_(limit) {}
+
+  bool can_pin(std::size_t size) const noexcept { return pinned_ + cost_of(size) <= limit_ / 2; }
+  // Admits a claim of a complete payload at once. Returns false if there is no room.
+  bool hold(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool is_pinned);
+  // Adds a claim of a payload that is not complete, or extends it.
+  void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until);
+  void drop(const PayloadKey& key, const NodeId& owner);
+  void drop(const PayloadKey& key);
+  // These two require a resident payload.
+  void on_progress(Instant now, const PayloadKey& key) { entries_.at(key).progress_at = now; }
+  void on_complete(const PayloadKey& key);
+
+  void expire(Instant now);
+  // Starts the waiting downloads that have room.
+  void admit(Instant now);
+  // The payloads that may have become resident, or ceased to be, since the last call.
+  std::vector<PayloadKey> take_changes() noexcept { return std::exchange(changes_, {}); }
+  std::size_t take_evictions() noexcept { return std::exchange(evictions_, 0); }
+
+  bool is_resident(const PayloadKey& key) const;
+  bool is_wanted(const PayloadKey& key) const;  // claimed, and not complete
+  bool is_claimed(const PayloadKey& key, const NodeId& owner) const;
+  // The member with the oldest claim. Requires: the payload has a claim.
+  NodeId owner_of(const PayloadKey& key) const;
+  std::size_t used() const noexcept { return used_; }
+  std::size_t waiting() const noexcept { return waiting_; }
+  bool empty() const noexcept { return entries_.empty(); }
+
+ private:
+  struct Claim {
+    std::uint64_t number = 0;  // orders claims by age
+    Instant until{};
+    Instant start_at{};  // while it waits
+    unsigned evictions = 0;
+    bool is_admitted = false, is_pinned = false;
+  };
+  struct Entry {
+    std::map<NodeId, Claim> claims;
+    std::size_t admitted = 0;
+    Instant progress_at;
+    bool is_complete = false;
+  };
+  using Claims = std::map<std::uint64_t, PayloadKey>;  // by number
+  struct Account {
+    std::size_t used = 0;                                             // by the claims in `admitted`
+    Claims admitted;                                                  // without pinned ones
+    Claims downloads;                                                 // the admitted claims of incomplete payloads
+    std::map<std::pair<Instant, std::uint64_t>, PayloadKey> waiting;  // by start_at
+  };
+
+  static std::size_t cost_of(std::size_t size) noexcept { return std::max(size, kCostLeast); }
+  Claim& add_claim(Instant now, const PayloadKey& key, const NodeId& owner);
+  void link(const PayloadKey& key, const NodeId& owner, const Claim& claim);
+  void unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim);
+  void start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
+  void evict(Instant now, PayloadKey key, NodeId owner);
+  bool is_idle(Instant now, const PayloadKey& key) const;
+  bool make_slot(Instant now, const NodeId& owner);
+  bool make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
+
+  std::size_t limit_;
+  std::size_t used_ = 0, pinned_ = 0, waiting_ = 0, evictions_ = 0;
+  std::uint64_t next_number_ = 0;
+  std::map<PayloadKey, Entry> entries_;
+  std::map<NodeId, Account> accounts_;  // empty ones stay until `expire`
+  std::vector<PayloadKey> changes_;
+};
+
+}  // namespace quorumor

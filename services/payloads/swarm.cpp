@@ -1,0 +1,298 @@
+// Leases and timers. uploads.cpp and downloads.cpp have the two sides of the exchange.
+#include "services/payloads/swarm.h"
+
+#include "membership/parts/sampler.h"
+
+namespace quorumor {
+
+constexpr ServiceDeclaration Payloads::kDeclaration{.name = "payloads",
+                                                    .make = make_service<PayloadSwarm>,
+                                                    .stream_channel = kPayloadChannel,
+                                                    .counters = PayloadSwarm::kCounters,
+                                                    .settings = PayloadSwarm::kSettings};
+
+PayloadSwarm::PayloadSwarm(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      broadcast_(host.services.get<Broadcast>()),
+      memory_(static_cast<std::size_t>(kSettings[0].read(host.config))) {}
+
+// --- leases ---
+
+std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Lease& lease) {
+  PayloadContent content(payload);
+  const PayloadKey key{content.manifest(), lease.peer ? std::optional(s_.id()) : std::nullopt};
+  const bool was_wanted = memory_.is_wanted(key);
+  if (!memory_.hold(s_.now, key, lease.owner, lease.until, lease.owner == s_.id())) {
+    follow_memory();
+    return std::nullopt;
+  }
+  Holding& holding = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
+  if (!holding.content.is_complete()) holding.content = std::move(content);
+  downloads_.erase(key);
+  if (was_wanted) completed_.emplace_back(key.manifest, payload);
+  holding.is_own = true;
+  renew(holding, lease.peer);
+  if (lease.peer) {
+    std::erase_if(holding.readers, [&](const auto& reader) {
+      return reader.second <= s_.now || !memory_.is_claimed(key, reader.first.second);
+    });
+    Instant& until = holding.readers[{*lease.peer, lease.owner}];
+    until = std::max(until, lease.until);
+  } else {
+    begin(key, holding);
+    announce(key, holding);
+  }
+  follow_memory();
+  return key.manifest;
+}
+
+Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
+  const PayloadKey key{manifest, lease.peer};
+  Holding* const held = holding_of({manifest});
+  Payload payload = held != nullptr ? held->content.whole() : nullptr;
+  if (!payload) {
+    memory_.want(s_.now, key, lease.owner, lease.until);
+  } else if (!lease.peer) {
+    renew(*held, std::nullopt);
+    memory_.hold(s_.now, key, lease.owner, lease.until, false);
+  }
+  follow_memory();
+  return payload;
+}
+
+// Peers may have dropped the payload at the end of an earlier lease, and need it again.
+void PayloadSwarm::renew(Holding& holding, const std::optional<NodeId>& peer) {
+  for (auto& [id, partner] : holding.partners) {
+    if (!peer || id == *peer) partner.served = 0;
+  }
+}
+
+void PayloadSwarm::release(const Digest& root, const NodeId& peer) {
+  const NodeId self = s_.id();
+  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+    auto& readers = it->second.readers;
+    if (readers.erase({peer, self}) == 0) continue;
+    const auto is_own = [&](const auto& reader) { return reader.first.second == self; };
+    if (std::ranges::none_of(readers, is_own)) memory_.drop(it->first, self);
+  }
+  follow_memory();
+}
+
+// Starts the downloads that have room, and frees the payloads that have lost it.
+void PayloadSwarm::follow_memory() {
+  memory_.admit(s_.now);
+  counters_["payloads_evicted"] += memory_.take_evictions();
+  for (const PayloadKey& key : memory_.take_changes()) {
+    if (!memory_.is_resident(key)) {
+      forget(key);
+    } else if (!holdings_.contains(key)) {
+      Holding& holding = holdings_.emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
+      downloads_[key] = &holding;
+      holding.progress_at = s_.now;
+      plan_retry(holding, kRetryLeast);
+      begin(key, holding);
+    }
+  }
+}
+
+void PayloadSwarm::begin(const PayloadKey& key, Holding& holding) {
+  if (key.sender) {
+    if (const Member* const sender = s_.table.find(*key.sender)) invite(key, holding, *sender);
+    return;
+  }
+  for (auto& [id, peer] : peers_) {
+    const auto early = std::ranges::find(peer.early, key.manifest, &PayloadMessage::manifest);
+    const Member* const member = s_.table.find(id);
+    if (early == peer.early.end() || member == nullptr) continue;
+    const PayloadMessage have = *early;
+    peer.early.erase(early);
+    on_have(*member, have);
+  }
+  for (const Member* const member : broadcast_.chosen()) invite(key, holding, *member);
+}
+
+void PayloadSwarm::forget(const PayloadKey& key) {
+  for (auto& [id, peer] : peers_) {
+    peer.untold.erase(key);
+    for (Request& request : peer.requests) {
+      if (request.key == key) request.reserves = false;
+    }
+  }
+  downloads_.erase(key);
+  holdings_.erase(key);
+}
+
+PayloadSwarm::Holding* PayloadSwarm::holding_of(const PayloadKey& key) {
+  const auto found = holdings_.find(key);
+  return found != holdings_.end() ? &found->second : nullptr;
+}
+
+// A partner is kept after its connection, so that a new connection does not reset its ban and its count.
+PayloadSwarm::Partner& PayloadSwarm::partner_of(Holding& holding, const NodeId& id) {
+  auto& partners = holding.partners;
+  if (partners.size() >= kPartnersKept && !partners.contains(id)) {
+    const auto idle = std::ranges::find_if(partners, [](const auto& p) { return !p.second.is_listening; });
+    if (idle != partners.end()) partners.erase(idle);
+  }
+  return partners[id];
+}
+
+// --- views ---
+
+Payload PayloadSwarm::find(const Digest& root) const {
+  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+    if (it->second.content.is_complete()) return it->second.content.whole();
+  }
+  return nullptr;
+}
+
+std::size_t PayloadSwarm::fetched(const Manifest& manifest, const NodeId& peer) const {
+  const auto found = holdings_.find({manifest, peer});
+  return found != holdings_.end() ? found->second.content.chunks().size() : 0;
+}
+
+PayloadView PayloadSwarm::view_of(const PayloadKey& key, const Holding& holding) const {
+  const NodeId owner = memory_.owner_of(key);
+  const Member* const member = s_.table.find(owner);
+  return {key.manifest, member != nullptr ? std::string(member->credential->credential.name) : to_hex(owner),
+          holding.is_own, holding.content.chunks().bytes(key.manifest.size), holding.uploaded.bytes(key.manifest.size)};
+}
+
+// Of several with this root, the one that has the most.
+std::optional<PayloadView> PayloadSwarm::view(const Digest& root) const {
+  std::optional<PayloadView> best;
+  for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+    PayloadView next = view_of(it->first, it->second);
+    if (!best || next.held > best->held) best = std::move(next);
+  }
+  return best;
+}
+
+std::vector<PayloadView> PayloadSwarm::views() const {
+  std::vector<PayloadView> all;
+  all.reserve(holdings_.size());
+  for (const auto& [key, holding] : holdings_) all.push_back(view_of(key, holding));
+  return all;
+}
+
+// --- the channel ---
+
+SendResult PayloadSwarm::send(const Member& to, const PayloadMessage& message) {
+  const SendResult result = s_.services.channels().send(to, kPayloadChannel, encode_payload_message(message));
+  if (result == SendResult::queued || result == SendResult::full) peers_[to.id()].is_full = result == SendResult::full;
+  return result;
+}
+
+Reading PayloadSwarm::on_channel_message(const Member& from, Bytes bytes) {
+  const auto message = decode_payload_message(bytes);
+  if (!message) return Reading::taken;
+  if (message->type == PayloadMessage::Type::have) {
+    on_have(from, *message);
+  } else if (message->type == PayloadMessage::Type::request) {
+    Peer& peer = peers_[from.id()];
+    if (peer.pending.size() < RequestWindow::kMost) peer.pending.push_back(*message);
+    serve(from, peer);
+  } else {
+    on_response(from, *message);
+    tell_listeners();
+  }
+  return Reading::taken;
+}
+
+void PayloadSwarm::on_channel_room(const Member& member) {
+  Peer& peer = peers_[member.id()];
+  peer.is_full = false;
+  request_from(member);
+  serve(member, peer);
+  tell_untold(member, peer);
+}
+
+void PayloadSwarm::on_channel_closed(const NodeId& id) {
+  auto closed = peers_.extract(id);
+  if (!closed) return;
+  for (Request& request : closed.mapped().requests) {
+    // Otherwise a liar could close each connection just before the timeout.
+    const Member* const member = s_.table.find(id);
+    if (member != nullptr) is_late_.own(*member) = true;
+    unreserve(request);
+    has_freed_chunks_ = true;
+  }
+  for (auto& [key, holding] : holdings_) {
+    const auto found = holding.partners.find(id);
+    if (found == holding.partners.end()) continue;
+    Partner& partner = found->second;
+    const bool was_running = s_.now < holding.progress_at + kRetryLeast;
+    if (was_running && !(partner.offered - holding.content.chunks()).empty()) plan_retry(holding, kRedialAfter);
+    partner = {{}, partner.served, false, false, partner.is_banned};
+  }
+}
+
+// --- time ---
+
+// The pause is random, so that the dials of many downloads do not come at once.
+void PayloadSwarm::plan_retry(Holding& holding, Duration pause) {
+  const auto extra = static_cast<Duration::rep>(s_.public_rng.below(static_cast<std::uint64_t>(pause.count() / 2)));
+  holding.retry_at = s_.now + pause + Duration{extra};
+  keep_earlier(retry_at_, holding.retry_at);
+}
+
+void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
+  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, kRetryMost));
+  begin(key, holding);
+  if (key.sender) return;
+  const auto fits = [this](const Member& m) { return is_peer(s_, m); };
+  if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
+  const Member* const owner = s_.table.find(memory_.owner_of(key));
+  if (owner != nullptr && s_.public_rng.below(s_.live + 1) <= kOwnerCallers) invite(key, holding, *owner);
+}
+
+void PayloadSwarm::tell_listeners() {
+  for (const auto& [manifest, payload] : std::exchange(completed_, {})) {
+    for (const Listener& listener : listeners_) listener(manifest, payload);
+  }
+}
+
+void PayloadSwarm::on_timer() {
+  if (!memory_.empty() && s_.now >= sweep_at_) {
+    sweep_at_ = s_.now + kSweepPause;
+    memory_.expire(s_.now);
+    follow_memory();
+  }
+  for (auto& [id, peer] : peers_) {
+    const auto due = timeout_at(peer);
+    if (!due || s_.now < *due) continue;
+    ++counters_["chunks_late"];
+    if (const Member* const member = s_.table.find(id)) is_late_.own(*member) = true;
+    peer.window.on_timeout();
+    for (Request& request : peer.requests) unreserve(request);
+    has_freed_chunks_ = true;
+  }
+  if (std::exchange(has_freed_chunks_, false)) request_from_all();
+  if (retry_at_ && s_.now >= *retry_at_) {
+    retry_at_.reset();
+    for (const auto& [key, holding] : downloads_) {
+      if (s_.now >= holding->retry_at) retry(key, *holding);
+      keep_earlier(retry_at_, holding->retry_at);
+    }
+  }
+  if (tell_at_ && s_.now >= *tell_at_) {
+    tell_at_.reset();
+    told_at_ = s_.now;
+    for (auto& [id, peer] : peers_) {
+      if (const Member* const member = s_.table.find(id)) tell_untold(*member, peer);
+    }
+  }
+  tell_listeners();
+}
+
+std::optional<Instant> PayloadSwarm::next_deadline() const {
+  if (has_freed_chunks_ || !completed_.empty()) return s_.now;
+  std::optional<Instant> next = tell_at_;
+  keep_earlier(next, retry_at_);
+  if (!memory_.empty()) keep_earlier(next, sweep_at_);
+  for (const auto& [id, peer] : peers_) keep_earlier(next, timeout_at(peer));
+  return next;
+}
+
+}  // namespace quorumor

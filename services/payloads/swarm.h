@@ -1,0 +1,165 @@
+// Moves large payloads between members in verified chunks (docs/protocol/payloads.md). Receivers pull, so each chunk
+// arrives about once, and a silent member delays one chunk and not a subtree.
+//
+// Public payloads:
+//  * A node sends `have` to its chosen neighbours when it publishes or starts to fetch. It exchanges the payload with
+//    them and with every member that sends `have`. A `have` may arrive before its event, so the last kEarlyMost of each
+//    peer are kept for unknown payloads.
+//  * A new chunk is offered at once, at most every kTellPause, to the peers that lack it.
+//  * The rarest chunk is requested first, with random ties, and of one peer at a time (pacing.h has the numbers).
+//  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
+//    request does not keep this node from asking others. So an offer that is never served costs one timeout.
+//  * A wrong chunk bans its sender for that payload.
+//  * A download without progress invites the neighbours again, one random member, and sometimes the owner. The pause
+//    between such retries is a quarter of the time without progress. The chunks stay when a connection breaks.
+//
+// Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
+// `decline` as for an unknown payload.
+//
+// A peer gets each payload kCopiesMost times at most for each lease. payload_memory.h bounds the memory.
+//
+// An attacker can still: delay a download by one timeout for each identity that is a neighbour; download every public
+// payload twice with each identity; and, as an origin, keep its own share of memory and the links busy.
+#pragma once
+
+#include "membership/streams/channels.h"
+#include "services/broadcast/broadcast.h"
+#include "services/payloads/pacing.h"
+#include "services/payloads/payload_memory.h"
+#include "services/payloads/payload_message.h"
+#include "services/payloads/payloads.h"
+
+#include <set>
+
+namespace quorumor {
+
+class PayloadSwarm final : public Payloads {
+ public:
+  static constexpr Duration kTellPause = 20ms;
+  static constexpr Duration kSweepPause = 1s;  // between checks for ended leases and stalled downloads
+  static constexpr Duration kRetryLeast = 1s, kRetryMost = 60s;
+  static constexpr Duration kRedialAfter = 100ms;
+  static constexpr std::size_t kEarlyMost = 64;
+  static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
+  static constexpr std::size_t kCopiesMost = 2;
+  static constexpr std::size_t kOwnerCallers = 4;  // members that dial the owner in one round, if all are stalled
+
+  static constexpr ServiceCounter kCounters[] = {
+      {"payloads_fetched", "Large payloads that this node has downloaded completely."},
+      {"payloads_evicted", "Large payloads that were dropped or postponed to stay within the limits."},
+      {"chunks_sent", "Chunks of large payloads sent to other members."},
+      {"chunks_received", "Chunks of large payloads received, including duplicates and wrong ones."},
+      {"chunks_wrong", "Received chunks that failed their proof or were not requested."},
+      {"chunks_late", "Requests for chunks that timed out."},
+  };
+  static constexpr ConfigKey kSettings[] = {
+      {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, std::int64_t{1} << 36,
+       "Bytes of memory for payloads of more than 512 bytes, in events, messages and answers. This node's own payloads "
+       "may use half. When it is full, the oldest payload of the member that uses the most is evicted."}};
+
+  explicit PayloadSwarm(const ServiceHost& host);
+
+  void listen(Listener listener) override { listeners_.push_back(std::move(listener)); }
+  bool has_room(std::size_t size) const noexcept override { return memory_.can_pin(size); }
+  std::optional<Manifest> publish(const Payload& payload, const Lease& lease) override;
+  Payload fetch(const Manifest& manifest, const Lease& lease) override;
+  void release(const Digest& root, const NodeId& peer) override;
+  Payload find(const Digest& root) const override;
+  std::size_t fetched(const Manifest& manifest, const NodeId& peer) const override;
+  std::optional<PayloadView> view(const Digest& root) const override;
+  std::vector<PayloadView> views() const override;
+  const PayloadMemory& memory() const noexcept { return memory_; }
+
+  Reading on_channel_message(const Member& from, Bytes bytes) override;
+  void on_channel_room(const Member& member) override;
+  void on_channel_closed(const NodeId& id) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLive, UsesSampler, UsesPublicRng,
+                                ReadsAblation, UsesServices>;
+
+  // One member's part in one payload.
+  struct Partner {
+    ChunkSet offered;
+    std::size_t served = 0;     // chunks that this node has sent it
+    bool is_listening = false;  // it gets news of this node's chunks
+    bool has_spoken = false;    // it has sent `have` on this connection
+    bool is_banned = false;
+  };
+  struct Holding {
+    PayloadContent content;
+    std::map<NodeId, Partner> partners{};
+    std::map<std::pair<NodeId, NodeId>, Instant> readers{};  // private leases of `publish`, by peer and owner
+    ChunkSet reserved{};                                     // requested of a peer that is not late
+    ChunkSet uploaded{};
+    Instant progress_at{}, retry_at{};
+    bool is_own = false;
+  };
+  struct Request {
+    PayloadKey key;
+    std::uint16_t index = 0;
+    Instant at;
+    bool reserves = false;
+  };
+  // One connection.
+  struct Peer {
+    std::vector<Request> requests;        // of this node, oldest first
+    std::vector<PayloadMessage> pending;  // its requests that wait for room in the channel
+    std::vector<PayloadMessage> early;    // its `have` for unknown payloads, oldest first
+    std::set<PayloadKey> untold;
+    RequestWindow window;
+    PayloadKey asked_last;  // downloads take turns
+    bool is_full = false;   // until on_channel_room
+  };
+
+  // swarm.cpp: leases and timers
+  Holding* holding_of(const PayloadKey& key);
+  static Partner& partner_of(Holding& holding, const NodeId& id);
+  PayloadView view_of(const PayloadKey& key, const Holding& holding) const;
+  void renew(Holding& holding, const std::optional<NodeId>& peer);
+  void follow_memory();
+  void begin(const PayloadKey& key, Holding& holding);
+  void forget(const PayloadKey& key);
+  void retry(const PayloadKey& key, Holding& holding);
+  void plan_retry(Holding& holding, Duration pause);
+  void tell_listeners();
+  SendResult send(const Member& to, const PayloadMessage& message);
+
+  // uploads.cpp
+  void invite(const PayloadKey& key, Holding& holding, const Member& member);
+  void tell(const PayloadKey& key, Holding& holding, const Member& member);
+  void announce(const PayloadKey& key, const Holding& holding);
+  void tell_untold(const Member& member, Peer& peer);
+  void on_have(const Member& from, const PayloadMessage& message);
+  Holding* holding_for(const NodeId& reader, const PayloadMessage& request);
+  void serve(const Member& member, Peer& peer);
+
+  // downloads.cpp
+  void request_from(const Member& member);
+  void request_from_all();
+  bool request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding);
+  std::size_t rarest(const Holding& holding, const ChunkSet& wanted);
+  void unreserve(Request& request);
+  void on_response(const Member& from, const PayloadMessage& message);
+  void on_chunk(const PayloadKey& key, Holding& holding, const PayloadMessage& chunk);
+  std::optional<Instant> timeout_at(const Peer& peer) const;
+
+  Needs s_;
+  OwnCounters<kCounters> counters_;
+  Broadcast& broadcast_;
+  PayloadMemory memory_;
+  std::map<PayloadKey, Holding> holdings_;    // the resident payloads
+  std::map<PayloadKey, Holding*> downloads_;  // the incomplete ones
+  std::map<NodeId, Peer> peers_;              // at most one for each channel connection
+  PerMember<bool> is_late_{s_.table};         // outlives the connection
+  RequestTimeout timeout_;
+  std::vector<Listener> listeners_;
+  std::vector<std::pair<Manifest, Payload>> completed_;  // the listeners have not been told yet
+  Instant sweep_at_, told_at_;
+  std::optional<Instant> tell_at_, retry_at_;
+  bool has_freed_chunks_ = false;  // a closed connection had open requests
+};
+
+}  // namespace quorumor
