@@ -1,12 +1,21 @@
 // The core's calls for member state.
 #include "node/core/impl.h"
+#include "services/state/member_state.h"
 
 namespace quorumor {
 
-Fallible<std::span<const Output>> NodeCore::change_state(Instant, std::span<const StateChange>) {
-  return fail("no such service");
+Fallible<std::span<const Output>> NodeCore::change_state(Instant now, std::span<const StateChange> changes) {
+  impl_->begin(now);
+  BOOST_OUTCOME_TRYV(impl_->state.services.get<MemberStates>().change(changes));
+  return impl_->end();
 }
-std::vector<StateView> NodeCore::states(std::string_view, std::string_view) const { return {}; }
-Fallible<void> NodeCore::check_state(std::span<const StateChange>) const { return fail("no such service"); }
+
+std::vector<StateView> NodeCore::states(std::string_view member, std::string_view prefix) const {
+  return impl_->state.services.get<MemberStates>().views(member, prefix);
+}
+
+Fallible<void> NodeCore::check_state(std::span<const StateChange> changes) const {
+  return impl_->state.services.get<MemberStates>().check(changes);
+}
 
 }  // namespace quorumor

@@ -1,0 +1,246 @@
+#include "services/state/member_state.h"
+
+#include "services/broadcast/broadcast.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr RumorKind kStateRumors[] = {kStateRumor};
+constexpr MessageRule kStateMessages[] = {{kStateMessage}};
+constexpr Budget kStateBudgets[] = {{kStateChannel, "state", budgets::state_heads}};
+
+}  // namespace
+
+constexpr ServiceDeclaration MemberStates::kDeclaration{.name = "state",
+                                                        .make = make_service<MemberStates>,
+                                                        .rumors = kStateRumors,
+                                                        .messages = kStateMessages,
+                                                        .stream_channel = kStateStream,
+                                                        .budgets = kStateBudgets,
+                                                        .counters = kStateCounters,
+                                                        .settings = kStateSettings,
+                                                        .file = OwnState::kFile};
+
+MemberStates::MemberStates(const ServiceHost& host)
+    : s_(host),
+      broadcast_(host.services.get<Broadcast>()),
+      store_(host),
+      own_(host, store_),
+      server_(host, store_),
+      requests_(host),
+      pulls_(host, store_, requests_),
+      repair_(host, store_, requests_) {}
+
+// --- the application ---
+
+Fallible<void> MemberStates::check(std::span<const StateChange> changes) const {
+  BOOST_OUTCOME_TRYV(own_.plan(changes));
+  return success();
+}
+
+std::vector<StateView> MemberStates::views(std::string_view member, std::string_view prefix) const {
+  std::vector<StateView> views;
+  const auto id = array_from_hex<sizeof(NodeId)>(member);
+  const auto add = [&](const Member& owner, Generation generation, std::uint64_t version, const StateImage& image) {
+    const std::string_view name = owner.credential->credential.name;
+    if (!member.empty() && member != name && id != owner.id()) return;
+    StateView view{owner.id(), std::string(name), generation, version};
+    for (const auto& entry : image.entries()) {
+      if (entry->value && entry->key.starts_with(prefix)) view.values.emplace(entry->key, entry->value);
+    }
+    if (!view.values.empty()) views.push_back(std::move(view));
+  };
+  add(*s_.self, s_.self->core->core.at.generation, own_.version(), own_.image());
+  for (const auto& [owner, held] : store_.all()) {
+    if (owner != s_.id()) add(*s_.table.find(owner), held.head.generation, held.head.version, held.image);
+  }
+  std::ranges::stable_sort(views, {}, &StateView::member);
+  return views;
+}
+
+void MemberStates::on_start() { store_.report(*s_.self, own_.version(), StateImage{}.changes_to(own_.image())); }
+
+void MemberStates::on_written(bool on_disk) {
+  own_.on_written(on_disk);
+  publish();
+}
+
+void MemberStates::publish() {
+  if (own_.sign_if_due()) spread(s_.id(), nullptr);
+}
+
+// --- heads ---
+
+// The delta is made from the verified copy, so no byte of a forwarder travels on.
+bool MemberStates::spread(const NodeId& owner, const NodeId* from) {
+  const StateStore::Held* const held = store_.mark_spread(owner);
+  if (held == nullptr) return false;
+  const bool fits = held->image.delta_size(held->start) <= kStateInlineMax;
+  const ByteVector delta = fits ? held->image.delta(held->start) : ByteVector{};
+  broadcast_.spread({kStateRumor, held->record, delta}, {owner, held->head.at, from});
+  return true;
+}
+
+IntakeResult MemberStates::on_rumor(RumorOffer& offer) {
+  const Rumor& rumor = offer.rumor;
+  const auto head = decode_state_head(rumor.content());
+  if (!head || rumor.payload.size() > kStateInlineMax) return IntakeResult::refused;
+  const StateRank rank = rank_of(*head);
+  const IntakeResult screened = store_.screen(*head, rank, offer.missing);
+  if (screened != IntakeResult::accepted) {
+    // Anti-entropy was faster than the tree, and the members below this node still need the rumor.
+    const bool is_held = screened == IntakeResult::known && rank == store_.rank(head->owner);
+    return is_held && spread(head->owner, offer.sender) ? IntakeResult::accepted : screened;
+  }
+  const Member& owner = *s_.table.find(head->owner);
+  pulls_.check(owner);
+  const StatePulls::Pull* const pull = pulls_.find(head->owner);
+  const bool is_wanted = pull != nullptr && pull->wanted.rank == rank;
+  if (is_wanted && rumor.payload.empty()) {
+    pulls_.want(pull->wanted, offer.sender, true);
+    return IntakeResult::known;
+  }
+  if (!is_wanted && !s_.quotas.admits(s_.now, owner, kStateChannel, 1, false)) return IntakeResult::known;
+  SignedHead verified;
+  const IntakeResult result = store_.verify(*head, rumor.record, verified);
+  return result == IntakeResult::accepted ? take_rumor(verified, rumor.payload, offer.sender) : result;
+}
+
+// A head is charged once: when it is applied, or when it becomes the wanted one.
+IntakeResult MemberStates::take_rumor(const SignedHead& head, Bytes delta, const NodeId* from) {
+  const NodeId& owner = head.head.owner;
+  if (owner == s_.id()) {
+    own_.on_own_head();
+    return IntakeResult::known;
+  }
+  const StatePulls::Pull* const pull = pulls_.find(owner);
+  const bool is_paid = pull != nullptr && pull->wanted.rank == head.rank;
+  const bool is_newest = pull == nullptr || pull->wanted.rank < head.rank;
+  const bool is_applied = apply(head, delta, from != nullptr ? *from : owner) == StateStore::Applied::yes;
+  if (!is_applied) pulls_.want(head, from, true);
+  if (!is_paid && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), kStateChannel);
+  return is_applied || is_newest ? IntakeResult::accepted : IntakeResult::known;
+}
+
+// `rumor_from`: the member whose rumor has led here. Without one, the head is not passed on.
+StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std::optional<NodeId> rumor_from) {
+  std::size_t changed_bytes = 0;
+  const StateStore::Applied applied = store_.apply(head, delta, changed_bytes);
+  if (applied != StateStore::Applied::yes) return applied;
+  pulls_.on_applied(head.head.owner);
+  if (!rumor_from) return applied;
+  const Member& owner = *s_.table.find(head.head.owner);
+  for (std::uint32_t paid = 1; paid < budgets::state_head_cost(changed_bytes); ++paid) {
+    if (s_.quotas.allows(s_.now, owner, kStateChannel)) s_.quotas.take(s_.now, owner, kStateChannel);
+  }
+  spread(head.head.owner, &*rumor_from);
+  return applied;
+}
+
+// --- the stream channel ---
+
+Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
+  const auto message = decode_state_message(bytes);
+  if (!message) return Reading::taken;
+  if (message->type == StateMessage::Type::request) {
+    server_.on_request(peer, message->request);
+    return Reading::taken;
+  }
+  const StateRequests::Step step = requests_.on_answer(peer.id(), *message);
+  if (step.kind == StateRequests::Step::Kind::state) take_answer(peer, step);
+  if (step.kind == StateRequests::Step::Kind::end) end_answer(peer.id());
+  return Reading::taken;
+}
+
+void MemberStates::take_answer(const Member& peer, const StateRequests::Step& step) {
+  const NodeId source = peer.id();
+  const NodeId& owner = step.head.owner;
+  WantItem missing;
+  if (store_.screen(step.head, rank_of(step.head), missing) != IntakeResult::accepted) return;
+  SignedHead head;
+  const IntakeResult result = store_.verify(step.head, step.record, head);
+  if (result == IntakeResult::forged) {
+    s_.quotas.take(s_.now, peer, Channel::forgeries);
+    return end_answer(source);
+  }
+  if (result != IntakeResult::accepted) return;
+  if (owner == s_.id()) return own_.on_own_head();
+  const StatePulls::Pull* const pull = pulls_.find(owner);
+  const StateStore::Applied applied = apply(head, step.delta, pull != nullptr ? pull->rumor_from : std::nullopt);
+  if (applied == StateStore::Applied::yes) return repair_.on_applied_from(source);
+  pulls_.want(head, pull == nullptr ? &source : nullptr, false);
+  if (applied == StateStore::Applied::mismatch) pulls_.on_mismatch(owner, source);
+}
+
+void MemberStates::end_answer(const NodeId& peer) {
+  requests_.close(peer);
+  pulls_.on_answer_end(peer);
+  repair_.on_answer_end(peer);
+}
+
+void MemberStates::on_channel_closed(const NodeId& peer) {
+  server_.on_closed(peer);
+  end_answer(peer);
+}
+
+// --- anti-entropy ---
+
+MessageResult MemberStates::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
+  return repair_.on_summary(sender, message.payload);
+}
+
+void MemberStates::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& /*message*/) {
+  repair_.on_frame(sender);
+}
+
+void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) { repair_.on_probe_acked(member); }
+
+// --- members ---
+
+void MemberStates::check_owner(const Member& owner) {
+  const bool was_held = store_.find(owner.id()) != nullptr;
+  store_.check(owner);
+  pulls_.check(owner);
+  if (was_held && store_.find(owner.id()) == nullptr) broadcast_.withdraw(owner.id(), kStateRumor);
+}
+
+void MemberStates::on_member(const Member& member) {
+  check_owner(member);
+  if (member.state == MemberState::alive && !member.is_failed()) repair_.on_returned(member);
+}
+
+void MemberStates::on_credential(Member& member, bool /*is_restored*/) { check_owner(member); }
+
+void MemberStates::on_erase(const Member& member) {
+  store_.drop(member);
+  pulls_.drop(member.id());
+  repair_.on_erase(member.id());
+}
+
+void MemberStates::on_effect(const Effect& effect) {
+  if (store_.all().empty()) return;
+  if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
+    if (ended->succeeded && ended->purpose != StreamPurpose::probe) repair_.send_summary(ended->peer);
+  } else if (const auto* const record = std::get_if<RecordHeld>(&effect)) {
+    if (const Member* const member = s_.table.find(record->id)) check_owner(*member);
+  } else if (std::holds_alternative<RevocationHeld>(effect)) {
+    for (const Member* const member : s_.table.all()) check_owner(*member);
+  }
+}
+
+void MemberStates::on_timer() {
+  publish();
+  pulls_.on_timer();
+  repair_.on_timer();
+}
+
+std::optional<Instant> MemberStates::next_deadline() const {
+  std::optional<Instant> earliest = own_.next_deadline();
+  keep_earlier(earliest, pulls_.next_deadline());
+  keep_earlier(earliest, repair_.next_deadline());
+  return earliest;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,72 @@
+// Member state: keys and values that only their member writes, copied to all members (docs/protocol/state.md).
+//
+// The owner signs a head, which commits to all its entries (own_state.h). The head travels along the broadcast tree,
+// with its delta if that fits. A node applies and forwards a head only after its copy matches the signed root
+// (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h).
+//
+// The rate limit of an owner applies to rumors. It is charged after the signature check, so nobody else can use it up.
+// It does not apply to answers, because this node sets their pace. So the newest head always arrives.
+//
+// An attacker can still: show different states of its own to different members until they compare summaries; sign heads
+// whose state it never serves, each of which causes StatePulls::kSourcesMax requests; delay a pull by its timeout.
+#pragma once
+
+#include "membership/parts/application_data.h"
+#include "services/state/own_state.h"
+#include "services/state/state_pulls.h"
+#include "services/state/state_repair.h"
+#include "services/state/state_server.h"
+
+namespace quorumor {
+
+class Broadcast;
+
+class MemberStates final : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+
+  explicit MemberStates(const ServiceHost& host);
+
+  // See NodeCore::change_state, check_state and states.
+  Fallible<void> change(std::span<const StateChange> changes) { return own_.change(changes); }
+  Fallible<void> check(std::span<const StateChange> changes) const;
+  std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
+  const StateStore& store() const noexcept { return store_; }
+
+  IntakeResult on_rumor(RumorOffer& offer) override;
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_member(const Member& member) override;
+  void on_credential(Member& member, bool is_restored) override;
+  void on_restart(const Member& member) override { repair_.on_returned(member); }
+  void on_erase(const Member& member) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void on_probe_acked(const Member& member, Epoch under) override;
+  Reading on_channel_message(const Member& peer, Bytes bytes) override;
+  void on_channel_room(const Member& peer) override { server_.resume(peer); }
+  void on_channel_closed(const NodeId& peer) override;
+  void on_start() override;
+  void on_effect(const Effect& effect) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
+  void on_written(bool on_disk) override;
+
+ private:
+  IntakeResult take_rumor(const SignedHead& head, Bytes delta, const NodeId* from);
+  void take_answer(const Member& peer, const StateRequests::Step& step);
+  StateStore::Applied apply(const SignedHead& head, Bytes delta, std::optional<NodeId> rumor_from);
+  bool spread(const NodeId& owner, const NodeId* from);
+  void publish();
+  void check_owner(const Member& owner);
+  void end_answer(const NodeId& peer);
+
+  Needs<ReadsClock, ReadsSelf, ReadsTable, UsesQuotas> s_;
+  Broadcast& broadcast_;
+  StateStore store_;
+  OwnState own_;
+  StateServer server_;
+  StateRequests requests_;
+  StatePulls pulls_;
+  StateRepair repair_;
+};
+
+}  // namespace quorumor

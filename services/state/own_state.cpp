@@ -1,0 +1,94 @@
+#include "services/state/own_state.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/state/self_claim.h"
+
+namespace quorumor {
+
+OwnState::OwnState(const ServiceHost& host, StateStore& store)
+    : s_(host), counters_(host.own_counters), claim_(host.self_claim), store_(store) {
+  if (host.own_file.empty()) return;
+  image_ = decode_state_file(s_.cluster, host.own_file).value_or(StateImage{});
+  has_state_ = true;
+}
+
+Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const {
+  static_assert(kStateKeyMax == 255 && kStateKeysMax == 1024, "the messages below say so");
+  const StateImage& before = written_ ? *written_ : image_;
+  // A state that was stored under a higher setting may shrink in steps.
+  const std::size_t allowed = std::max(state_max(s_.config), before.size());
+  const auto too_large = [this](std::size_t size) {
+    return misuse("the state would have at least " + std::to_string(size) + " bytes of keys and values, and state_max is " +
+                  std::to_string(state_max(s_.config)) + "; delete keys, or raise that setting on all nodes");
+  };
+  if (changes.size() > 2 * kStateKeysMax) return misuse("one call changes at most 2048 keys of the state");
+  std::size_t added = 0;
+  for (const StateChange& change : changes) {
+    if (!is_state_key(change.key)) {
+      return misuse("a key of the state is 1 to 255 bytes of UTF-8 without spaces and control characters");
+    }
+    if (change.value) added += change.key.size() + change.value->size();
+  }
+  if (added > allowed) return too_large(added);
+  StateImage next = before.changed(changes, std::max(before.last(), version()));
+  if (next.size() > allowed) return too_large(next.size());
+  if (next.keys() > kStateKeysMax) return misuse("a member's state has at most 1024 keys; delete some first");
+  if (s_.leaving || s_.silent) return fail("this node is about to end");
+  if (admits_protocol_1(s_)) {
+    return fail("member state needs protocol-2; switch it on with `quorumor authority enable protocol-2`");
+  }
+  return next;
+}
+
+Fallible<void> OwnState::change(std::span<const StateChange> changes) {
+  BOOST_OUTCOME_TRY(StateImage next, plan(changes));
+  if (next.last() == (written_ ? *written_ : image_).last()) return success();
+  s_.out.push(Persist{kFile.slot, true, encode_state_file(s_.cluster, next)});
+  written_ = std::move(next);
+  return success();
+}
+
+void OwnState::on_written(bool on_disk) {
+  std::optional<StateImage> next = std::exchange(written_, std::nullopt);
+  if (!next || !on_disk) return;
+  store_.report(*s_.self, next->last(), image_.changes_to(*next));
+  image_ = std::move(*next);
+  has_state_ = true;
+  cost_ = budgets::state_head_cost(image_.delta_size(store_.holding(s_.id()).after));
+}
+
+bool OwnState::needs_head() const noexcept {
+  if (!has_state_ || !s_.joined || s_.silent || claim_.awaits_generation()) return false;
+  const StateStore::Held* const held = store_.find(s_.id());
+  const bool is_current = held != nullptr && held->image.last() == image_.last() &&
+                          held->head.generation == s_.generation &&
+                          held->head.serial == s_.self->credential->credential.serial;
+  return !is_current && has_all(cluster_features(s_), kProtocol2);
+}
+
+std::optional<Instant> OwnState::next_deadline() const {
+  if (!needs_head()) return std::nullopt;
+  return s_.leaving ? s_.now : heads_.ready_at(rate(), cost_);
+}
+
+bool OwnState::sign_if_due() {
+  if (!needs_head() || (!heads_.take(s_.now, rate(), cost_) && !s_.leaving)) return false;
+  const StateStore::Held* const held = store_.find(s_.id());
+  StateHead head;
+  head.owner = s_.id();
+  head.serial = s_.self->credential->credential.serial;
+  head.generation = s_.generation;
+  head.version = std::max(image_.last(), held != nullptr ? held->head.version + 1 : 0);
+  head.at = std::clamp(s_.wall_now(), WallTime{}, kRecordTimeMax);
+  head.size = static_cast<std::uint32_t>(image_.size());
+  head.root = image_.root();
+  // After a restart, members may hold the state already. If it is too large for a datagram, assume that they do.
+  const std::uint64_t first_start = image_.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
+  store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()}, image_,
+                 held != nullptr ? held->image.last() : first_start);
+  cost_ = 1;
+  ++counters_["state_heads_signed"];
+  return true;
+}
+
+}  // namespace quorumor

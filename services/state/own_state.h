@@ -1,0 +1,54 @@
+// This node's own state: changes it, stores it, and signs its heads.
+//
+//  * A change takes effect when it is on disk. If the write fails, nothing has changed and nothing is signed.
+//  * Versions only rise within a process, and each process has its own generation. So no version is signed twice.
+//  * Above the rate limit, changes wait and share the next head. A leaving node signs at once.
+//  * A new generation or serial needs a new head, whose delta is empty.
+#pragma once
+
+#include "services/state/state_store.h"
+
+namespace quorumor {
+
+class OwnState {
+ public:
+  static constexpr StoredFile kFile{Persist::What{7}, "state", kStateFileMax,
+                                    [](const ClusterId& cluster, Bytes content) {
+                                      return decode_state_file(cluster, content).has_value();
+                                    }};
+
+  OwnState(const ServiceHost& host, StateStore& store);
+
+  const StateImage& image() const noexcept { return image_; }
+  std::uint64_t version() const noexcept { return std::max(image_.last(), store_.rank(s_.id()).version); }
+
+  // The image after the changes, or why they are refused.
+  Fallible<StateImage> plan(std::span<const StateChange> changes) const;
+  Fallible<void> change(std::span<const StateChange> changes);
+  void on_written(bool on_disk);
+  // Members hold a head of this node. If this node has lost its file, an empty state must replace that head.
+  void on_own_head() noexcept { has_state_ = true; }
+
+  // Signs a head and puts it into the store, if one is due.
+  bool sign_if_due();
+  std::optional<Instant> next_deadline() const;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf,
+                                ReadsRing, ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
+
+  bool needs_head() const noexcept;
+  Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
+
+  Needs s_;
+  StateCounters counters_;
+  const SelfClaim& claim_;
+  StateStore& store_;
+  StateImage image_;                   // as on disk
+  std::optional<StateImage> written_;  // while its write has no result
+  bool has_state_ = false;
+  std::uint32_t cost_ = 1;  // of the next head
+  Gcra heads_;
+};
+
+}  // namespace quorumor

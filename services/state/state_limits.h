@@ -1,0 +1,48 @@
+// The setting, rate limits and counters of member state.
+#pragma once
+
+#include "membership/parts/service.h"
+#include "services/state/state_image.h"
+
+namespace quorumor {
+
+inline constexpr ConfigKey kStateSettings[] = {
+    {"state_max", std::int64_t{64} << 10, 1024, static_cast<std::int64_t>(kStateSizeMax),
+     "The most bytes of keys and values in one member's state. This node refuses larger changes of its own state, and "
+     "shows no keys of a member with a larger state. Use the same value on all nodes. Each node may hold this much for "
+     "every member."}};
+
+inline std::size_t state_max(const Config& config) noexcept {
+  return static_cast<std::size_t>(kStateSettings[0].read(config));
+}
+
+inline constexpr Channel kStateChannel{16};
+
+namespace budgets {
+
+// Heads of one owner that a node takes from rumors. The cluster shares 100 a second.
+constexpr Rate state_heads(const Crowd& c) {
+  return {100, Duration{1s} * std::max<std::int64_t>(10, c.over(1, 16'384)), 32};
+}
+// The owner stays below that, because members count the cluster differently and datagrams arrive in bunches.
+constexpr Rate own_state_heads(const Crowd& c) {
+  return {90, Duration{1s} * std::max<std::int64_t>(10, c.over(1, 16'384)), 20};
+}
+// A head counts once, and once more for each 16 KiB that it changes.
+constexpr std::uint32_t state_head_cost(std::size_t changed_bytes) noexcept {
+  return static_cast<std::uint32_t>(std::min<std::size_t>(1 + (changed_bytes >> 14), own_state_heads({}).burst()));
+}
+
+}  // namespace budgets
+
+inline constexpr ServiceCounter kStateCounters[] = {
+    {"state_heads_signed", "Versions of its own state that this node has signed and sent."},
+    {"state_heads_applied", "Versions of other members' states that this node has verified and applied."},
+    {"state_pulls", "Requests for changes of state that did not come in a datagram."},
+    {"state_reconciliations", "Requests for missed changes of state, after a summary differed."},
+    {"state_mismatches", "Deltas of state that did not lead to the root that the owner signed."},
+    {"state_too_large", "Versions of other members' states that were refused because they exceed state_max."},
+};
+using StateCounters = OwnCounters<kStateCounters>;
+
+}  // namespace quorumor

@@ -1,0 +1,136 @@
+#include "services/state/state_repair.h"
+
+#include "membership/spread/sender.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+// --- summaries ---
+
+StateSummary StateRepair::summary(std::uint64_t salt) const {
+  StateSummary out{salt};
+  for (const auto& [owner, held] : store_.all()) {
+    if (store_.is_compared(owner)) out.add(owner, held.rank);
+  }
+  return out;
+}
+
+void StateRepair::send_summary(const NodeId& to) {
+  Member* const member = store_.all().empty() ? nullptr : s_.table.find(to);
+  if (member == nullptr || member == s_.self) return;
+  const auto payload = encode_state_summary(summary(s_.public_rng.next_u64()));
+  Message& message = sender_.blank(kStateMessage);
+  message.payload = payload;
+  sender_.send(*member, message, Sender::bare());
+}
+
+void StateRepair::on_returned(const Member& member) {
+  if (!store_.all().empty()) peers_.own(member).awaits_greeting = true;
+}
+
+void StateRepair::on_frame(Member& sender) {
+  if (!peers_[sender].awaits_greeting || !greetings_.take(s_.now, kGreetings)) return;
+  peers_.own(sender).awaits_greeting = false;
+  send_summary(sender.id());
+}
+
+void StateRepair::on_probe_acked(const Member& member) {
+  if (!store_.all().empty() && ++probes_ % kProbesPerSummary == 0) send_summary(member.id());
+}
+
+MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
+  const auto theirs = decode_state_summary(payload);
+  if (!theirs) return MessageResult::unexpected;
+  if (!peers_.own(sender).summaries.take(s_.now, kSummaries)) return MessageResult::taken;
+  const StateSummary own = summary(theirs->salt);
+  StateBuckets differing = 0;
+  for (std::size_t i = 0; i < kStateBuckets; ++i) {
+    // The sender has nothing to give in an empty bucket.
+    if (theirs->hashes[i] != own.hashes[i] && theirs->hashes[i] != 0) differing |= state_bucket_bit(i);
+  }
+  if (differing == 0) {
+    candidates_.erase(sender.id());
+    pause_ = std::max(pause_ / 2, kPauseMin);
+    return MessageResult::taken;
+  }
+  if (candidates_.empty()) settled_at_ = s_.now + kSettle;
+  candidates_.insert_or_assign(sender.id(), Candidate{differing, s_.now});
+  return MessageResult::taken;
+}
+
+// --- reconciliation ---
+
+StateBuckets StateRepair::worth_asking(const Candidate& candidate) const noexcept {
+  if (!asked_at_ || s_.now >= *asked_at_ + kPauseMax) return candidate.buckets;
+  StateBuckets buckets = candidate.buckets;
+  for (std::size_t i = 0; i < kStateBuckets; ++i) {
+    const auto changed_at = store_.changed_at(i);
+    if (changed_at && *changed_at + kBusy > candidate.heard_at) buckets &= ~state_bucket_bit(i);
+  }
+  return buckets;
+}
+
+// In a large cluster one request cannot list the heads of all buckets. It then takes the buckets that fit, from a
+// random one on.
+bool StateRepair::ask(const Member& peer, StateBuckets buckets) {
+  std::array<std::size_t, kStateBuckets> sizes{};
+  for (const auto& [owner, held] : store_.all()) ++sizes[state_bucket_of(owner)];
+  const auto first = static_cast<std::size_t>(s_.secret_rng.below(kStateBuckets));
+  StateBuckets chosen = 0;
+  std::size_t listed = 0;
+  for (std::size_t i = 0; i < kStateBuckets; ++i) {
+    const std::size_t bucket = (first + i) % kStateBuckets;
+    const bool fits = chosen == 0 || listed + sizes[bucket] <= StateRequest::kHoldingsMax;
+    if ((buckets & state_bucket_bit(bucket)) == 0 || !fits) continue;
+    chosen |= state_bucket_bit(bucket);
+    listed += sizes[bucket];
+  }
+  std::vector<StateHolding> holdings;
+  for (const auto& [owner, held] : store_.all()) {
+    const bool is_chosen = (chosen & state_bucket_bit(state_bucket_of(owner))) != 0;
+    if (is_chosen && holdings.size() < StateRequest::kHoldingsMax) holdings.push_back(store_.holding(owner));
+  }
+  return requests_.send(peer, chosen, std::move(holdings)) == StateRequests::Sent::yes;
+}
+
+void StateRepair::on_applied_from(const NodeId& peer) {
+  if (partner_ == peer) has_brought_news_ = true;
+}
+
+void StateRepair::on_answer_end(const NodeId& peer) {
+  if (partner_ == peer) end_turn();
+}
+
+void StateRepair::end_turn() {
+  partner_.reset();
+  paused_until_ = has_brought_news_ ? s_.now : s_.now + pause_;
+  pause_ = has_brought_news_ ? kPauseMin : std::min(2 * pause_, kPauseMax);
+}
+
+std::optional<Instant> StateRepair::next_deadline() const noexcept {
+  if (partner_) return paused_until_;
+  if (candidates_.empty() || !s_.joined) return std::nullopt;
+  return std::max(paused_until_, settled_at_);
+}
+
+void StateRepair::on_timer() {
+  const auto due = next_deadline();
+  if (!due || s_.now < *due) return;
+  if (partner_) return end_turn();
+  std::erase_if(candidates_, [this](const auto& entry) { return worth_asking(entry.second) == 0; });
+  if (candidates_.empty()) return;
+  const auto place = static_cast<std::ptrdiff_t>(s_.secret_rng.below(candidates_.size()));
+  const auto drawn = candidates_.extract(std::next(candidates_.begin(), place));
+  if (!ask(*s_.table.find(drawn.key()), worth_asking(drawn.mapped()))) {
+    paused_until_ = s_.now + kSettle;
+    return;
+  }
+  ++counters_["state_reconciliations"];
+  partner_ = drawn.key();
+  has_brought_news_ = false;
+  asked_at_ = s_.now;
+  paused_until_ = s_.now + kTurn;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,78 @@
+// Anti-entropy for member state. A node that holds no state sends nothing.
+//
+//  * A node sends its summary after every kProbesPerSummary acked probes. It also sends one after a sync, and to each
+//    member that has appeared, restarted or recovered.
+//  * A member whose summary differs becomes a candidate. After kSettle, this node asks a random candidate for the
+//    buckets that differ. So liars cannot keep honest members from their turn.
+//  * A bucket that has just changed here probably differs because a rumor is on its way. Such buckets are asked for
+//    once in kPauseMax.
+//  * One reconciliation runs at a time, for kTurn at most. If it brings nothing, the pause before the next one doubles.
+//
+// Bound: a member causes one pass over the held heads at the rate kSummaries, and is one candidate.
+#pragma once
+
+#include "services/state/state_requests.h"
+#include "services/state/state_store.h"
+
+namespace quorumor {
+
+class StateRepair {
+ public:
+  static constexpr unsigned kProbesPerSummary = 3;
+  static constexpr Rate kSummaries{1, 1s, 4};  // read from one member
+  static constexpr Rate kGreetings{20, 1s, 40};  // sent to all members together
+  static constexpr Duration kSettle = 250ms;
+  static constexpr Duration kBusy = 1s;  // a bucket has just changed
+  static constexpr Duration kTurn = 4s;
+  static constexpr Duration kPauseMin = 500ms, kPauseMax = 32s;
+
+  StateRepair(const ServiceHost& host, const StateStore& store, StateRequests& requests)
+      : s_(host), counters_(host.own_counters), sender_(host.sender), store_(store), requests_(requests) {}
+
+  // The member may have missed changes. It gets a summary after its next frame.
+  void on_returned(const Member& member);
+  void on_frame(Member& sender);
+  void on_probe_acked(const Member& member);
+  void send_summary(const NodeId& to);
+  MessageResult on_summary(const Member& sender, Bytes payload);
+  void on_applied_from(const NodeId& peer);
+  void on_answer_end(const NodeId& peer);
+  void on_erase(const NodeId& member) { candidates_.erase(member); }
+
+  void on_timer();
+  std::optional<Instant> next_deadline() const noexcept;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsJoined, UsesPublicRng, UsesSecretRng>;
+  struct Peer {
+    Gcra summaries;
+    bool awaits_greeting = false;
+  };
+  struct Candidate {
+    StateBuckets buckets = 0;
+    Instant heard_at{};
+  };
+
+  StateSummary summary(std::uint64_t salt) const;
+  StateBuckets worth_asking(const Candidate& candidate) const noexcept;
+  bool ask(const Member& peer, StateBuckets buckets);
+  void end_turn();
+
+  Needs s_;
+  StateCounters counters_;
+  Sender& sender_;
+  const StateStore& store_;
+  StateRequests& requests_;
+  PerMember<Peer> peers_{s_.table};
+  std::map<NodeId, Candidate> candidates_;
+  Gcra greetings_;
+  unsigned probes_ = 0;
+  std::optional<NodeId> partner_;  // of the running reconciliation
+  bool has_brought_news_ = false;
+  Duration pause_ = kPauseMin;
+  Instant paused_until_;  // with a partner: the end of its turn
+  Instant settled_at_;    // of the oldest candidate
+  std::optional<Instant> asked_at_;
+};
+
+}  // namespace quorumor

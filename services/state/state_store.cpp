@@ -1,0 +1,142 @@
+#include "services/state/state_store.h"
+
+#include "membership/state/signed_by.h"
+
+namespace quorumor {
+namespace {
+
+bool has_same_numbers(const StateRank& a, const StateRank& b) noexcept {
+  return a.generation == b.generation && a.version == b.version;
+}
+
+}  // namespace
+
+const StateStore::Held* StateStore::find(const NodeId& owner) const noexcept {
+  const auto found = held_.find(owner);
+  return found != held_.end() ? &found->second : nullptr;
+}
+
+StateRank StateStore::rank(const NodeId& owner) const noexcept {
+  const Held* const held = find(owner);
+  return held != nullptr ? held->rank : StateRank{};
+}
+
+StateHolding StateStore::holding(const NodeId& owner) const noexcept {
+  const Held* const held = find(owner);
+  return held != nullptr ? StateHolding{owner, held->rank, held->image.last()} : StateHolding{owner};
+}
+
+bool StateStore::is_compared(const NodeId& owner) const noexcept {
+  const Member* const member = s_.table.find(owner);
+  return member != nullptr && !member->omitted;
+}
+
+IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, WantItem& missing) {
+  const auto orphan = [&](RumorKind kind) {
+    missing = {kind, head.owner, 0};
+    return IntakeResult::orphaned;
+  };
+  // The forwarder may not know of the eviction yet.
+  if (s_.verdicts.is_evicted(head.owner, head.serial)) return IntakeResult::known;
+  const Member* const owner = s_.table.find(head.owner);
+  if (owner == nullptr || owner->newest_serial() < head.serial) return orphan(RumorKind::credential);
+  const PublicKey& key = owner->credential_of(head.serial).credential.identity;
+  if (owner->state == MemberState::evicted || s_.verdicts.is_evicted(head.owner, key, head.serial)) {
+    return IntakeResult::known;
+  }
+  if (key != owner->credential->credential.identity) return IntakeResult::known;  // that key is not in force yet
+  if (!owner->core || owner->core->core.at.generation < head.generation) {
+    return owner == s_.self ? IntakeResult::known : orphan(RumorKind::core);
+  }
+  check(*owner);
+  const StateRank held = this->rank(head.owner);
+  const bool is_rival = has_same_numbers(rank, held);
+  if (rank == held || (is_rival ? s_.without.state_tie_break : rank < held)) return IntakeResult::known;
+  return IntakeResult::accepted;
+}
+
+IntakeResult StateStore::verify(const StateHead& head, Bytes record, SignedHead& out) {
+  const HeldCredential& signer = s_.table.find(head.owner)->credential_of(head.serial);
+  const IntakeResult checked = check_signer(s_, signer, head.serial, SignDomain::state, {kStateRumor, record, {}});
+  if (checked != IntakeResult::accepted) return checked;
+  out = {head, rank_of(head), to_vector(record), signer.credential.identity};
+  const StateRank held = rank(head.owner);
+  if (has_same_numbers(out.rank, held)) ++s_.counters.conflicts;
+  return out.rank > held ? IntakeResult::accepted : IntakeResult::known;
+}
+
+StateStore::Applied StateStore::apply(const SignedHead& offered, Bytes delta, std::size_t& changed_bytes) {
+  static const StateImage kNothing;
+  const Held* const held = find(offered.head.owner);
+  const StateImage& before = held != nullptr ? held->image : kNothing;
+  Held next{offered};
+  next.is_too_large = offered.head.size > state_max(s_.config);
+  if (next.is_too_large) {
+    ++counters_["state_too_large"];
+  } else {
+    const auto start = state_delta_start(delta);
+    if (!start || *start > before.last()) return Applied::lacks_delta;
+    auto image = before.patched(delta);
+    if (!image || image->size() != offered.head.size || image->root() != offered.head.root) {
+      ++counters_["state_mismatches"];
+      return Applied::mismatch;
+    }
+    next.image = std::move(*image);
+    next.start = *start;
+    ++counters_["state_heads_applied"];
+  }
+  std::vector<StateChange> changes = before.changes_to(next.image);
+  for (const StateChange& change : changes) changed_bytes += change.key.size() + bytes_of(change.value).size();
+  put(std::move(next));
+  report(*s_.table.find(offered.head.owner), offered.head.version, std::move(changes));
+  return Applied::yes;
+}
+
+void StateStore::put_own(SignedHead head, StateImage image, std::uint64_t start) {
+  put({std::move(head), std::move(image), false, start});
+}
+
+void StateStore::put(Held held) {
+  const NodeId owner = held.head.owner;
+  held_.insert_or_assign(owner, std::move(held));
+  changed_at_[state_bucket_of(owner)] = s_.now;
+}
+
+const StateStore::Held* StateStore::mark_spread(const NodeId& owner) {
+  const auto found = held_.find(owner);
+  if (found == held_.end() || found->second.is_too_large || found->second.is_spread) return nullptr;
+  found->second.is_spread = true;
+  return &found->second;
+}
+
+bool StateStore::counts(const Member& owner, const SignedHead& head) const noexcept {
+  return owner.state != MemberState::evicted && owner.credential->credential.identity == head.signer &&
+         !s_.verdicts.is_evicted(owner.id(), head.signer, head.head.serial) && owner.core &&
+         head.head.generation <= owner.core->core.at.generation;
+}
+
+void StateStore::check(const Member& owner) {
+  const Held* const held = find(owner.id());
+  if (held != nullptr && &owner != s_.self && !counts(owner, *held)) drop(owner);
+}
+
+void StateStore::drop(const Member& owner) {
+  const auto gone = held_.extract(owner.id());
+  if (!gone) return;
+  changed_at_[state_bucket_of(owner.id())] = s_.now;
+  report(owner, gone.mapped().head.version, gone.mapped().image.changes_to({}));
+}
+
+void StateStore::report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const {
+  if (changes.empty()) return;
+  Event event;
+  event.kind = Event::Kind::state_changed;
+  event.id = owner.id();
+  event.name = owner.credential->credential.name;
+  if (owner.core) event.generation = owner.core->core.at.generation;
+  event.sequence = Sequence{version};
+  event.changes = std::move(changes);
+  s_.out.push(std::move(event));
+}
+
+}  // namespace quorumor

@@ -1,0 +1,78 @@
+// The newest verified state of each member, this node's last signed one included.
+//
+//  * A head is taken only if it ranks above the held one, so no state is rolled back. Of two heads with the same
+//    generation and version, all nodes keep the one with the greater tag.
+//  * A head counts only while its serial is not revoked, its key is the member's key, and its generation is not above
+//    that of the member's claim. So a thief's huge generation ends with the stolen key.
+//  * A state changes only when a delta leads to the signed root.
+//  * Of a state above `state_max` only the head is held, so that summaries agree and nobody sends it again.
+//
+// Bound: one state of `state_max` bytes, kStateKeysMax keys and kStateTombstonesMax tombstones for each member.
+#pragma once
+
+#include "services/state/state_limits.h"
+#include "services/state/state_wire.h"
+
+#include <map>
+
+namespace quorumor {
+
+// A head whose signature is verified.
+struct SignedHead {
+  StateHead head{};
+  StateRank rank{};
+  ByteVector record{};
+  PublicKey signer{};
+};
+
+class StateStore {
+ public:
+  struct Held : SignedHead {
+    StateImage image{};
+    bool is_too_large = false;  // `image` is empty then
+    std::uint64_t start = 0;    // of the delta that led here
+    bool is_spread = false;
+  };
+  enum class Applied : std::uint8_t { yes, lacks_delta, mismatch };
+
+  explicit StateStore(const ServiceHost& host) : s_(host), counters_(host.own_counters) {}
+
+  const std::map<NodeId, Held>& all() const noexcept { return held_; }
+  const Held* find(const NodeId& owner) const noexcept;
+  StateRank rank(const NodeId& owner) const noexcept;  // all zero if nothing is held
+  StateHolding holding(const NodeId& owner) const noexcept;
+  // False for a member that not all nodes list any more. Anti-entropy leaves its state alone.
+  bool is_compared(const NodeId& owner) const noexcept;
+  std::optional<Instant> changed_at(std::size_t bucket) const noexcept { return changed_at_[bucket]; }
+
+  // Does all checks that need no signature. `accepted`: the head is worth verifying. With `orphaned`, `missing` is set.
+  IntakeResult screen(const StateHead& head, const StateRank& rank, WantItem& missing);
+  // Requires: `screen` has accepted the head. With `accepted`, `out` ranks above the held head.
+  IntakeResult verify(const StateHead& head, Bytes record, SignedHead& out);
+  // Reports the changed keys, and adds their size to `changed_bytes`. Requires: `verify` has just accepted the head of
+  // another member.
+  Applied apply(const SignedHead& offered, Bytes delta, std::size_t& changed_bytes);
+  void put_own(SignedHead head, StateImage image, std::uint64_t start);
+  // Returns the held state if it is whole and was not marked before.
+  const Held* mark_spread(const NodeId& owner);
+
+  bool counts(const Member& owner, const SignedHead& head) const noexcept;
+  // Drops another member's state if its head no longer counts.
+  void check(const Member& owner);
+  void drop(const Member& owner);
+  // Outputs Event::state_changed, unless there are no changes.
+  void report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsSelf, ReadsTable, ReadsVerdicts,
+                                ReadsAblation, UsesCounters, UsesOldKey, UsesOutputs>;
+
+  void put(Held held);
+
+  Needs s_;
+  StateCounters counters_;
+  std::map<NodeId, Held> held_;
+  std::array<std::optional<Instant>, kStateBuckets> changed_at_{};
+};
+
+}  // namespace quorumor
