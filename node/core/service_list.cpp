@@ -6,13 +6,14 @@
 #include "services/payloads/payloads.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
+#include "services/state/member_state.h"
 
 namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
       &Revocations::kDeclaration, &Broadcast::kDeclaration, &Payloads::kDeclaration,   &Events::kDeclaration,
-      &Queries::kDeclaration,     &Renewals::kDeclaration,  &Admissions::kDeclaration,
+      &Queries::kDeclaration,     &Renewals::kDeclaration,  &Admissions::kDeclaration, &MemberStates::kDeclaration,
   };
   return kServices;
 }

@@ -12,7 +12,6 @@ constexpr Budget kTreeBudgets[] = {
     {kGraftChannel, "grafts", budgets::always<Tree::kGrafts>},
     {Channel{15}, "kReserved15", budgets::always<Tree::kGrafts>},
     // (placeholders)
-    {Channel{16}, "kReserved16", budgets::always<Tree::kGrafts>},
 };
 
 // Half of what the receiver allows.

@@ -18,8 +18,9 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
   // A state that was stored under a higher setting may shrink in steps.
   const std::size_t allowed = std::max(state_max(s_.config), before.size());
   const auto too_large = [this](std::size_t size) {
-    return misuse("the state would have at least " + std::to_string(size) + " bytes of keys and values, and state_max is " +
-                  std::to_string(state_max(s_.config)) + "; delete keys, or raise that setting on all nodes");
+    return misuse("the state would have at least " + std::to_string(size) +
+                  " bytes of keys and values, and state_max is " + std::to_string(state_max(s_.config)) +
+                  "; delete keys, or raise that setting on all nodes");
   };
   if (changes.size() > 2 * kStateKeysMax) return misuse("one call changes at most 2048 keys of the state");
   std::size_t added = 0;
@@ -84,8 +85,8 @@ bool OwnState::sign_if_due() {
   head.root = image_.root();
   // After a restart, members may hold the state already. If it is too large for a datagram, assume that they do.
   const std::uint64_t first_start = image_.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
-  store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()}, image_,
-                 held != nullptr ? held->image.last() : first_start);
+  store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()},
+                 image_, held != nullptr ? held->image.last() : first_start);
   cost_ = 1;
   ++counters_["state_heads_signed"];
   return true;

@@ -34,8 +34,9 @@ class OwnState {
   std::optional<Instant> next_deadline() const;
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf,
-                                ReadsRing, ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
+                      ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   bool needs_head() const noexcept;
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }

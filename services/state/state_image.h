@@ -1,7 +1,7 @@
 // One version of a member's keys and values, and the delta between two versions (docs/protocol/state.md).
 //
-// Each entry has the version that last changed it, and a deleted key stays as a tombstone. So any holder of an image can
-// produce the delta for any older version, back to `floor`. The root commits to all of it. Pure; entries are shared
+// Each entry has the version that last changed it, and a deleted key stays as a tombstone. So any holder of an image
+// can produce the delta for any older version, back to `floor`. The root commits to all of it. Pure; entries are shared
 // between images and never change.
 #pragma once
 
@@ -15,9 +15,9 @@
 namespace quorumor {
 
 // The protocol fixes these limits.
-inline constexpr std::size_t kStateKeyMax = 255;                     // bytes
-inline constexpr std::size_t kStateKeysMax = 1024;                   // without tombstones
-inline constexpr std::size_t kStateTombstonesMax = 128;              // the oldest are dropped
+inline constexpr std::size_t kStateKeyMax = 255;                    // bytes
+inline constexpr std::size_t kStateKeysMax = 1024;                  // without tombstones
+inline constexpr std::size_t kStateTombstonesMax = 128;             // the oldest are dropped
 inline constexpr std::size_t kStateSizeMax = std::size_t{1} << 20;  // bytes of keys and values
 
 inline constexpr std::size_t kStateDeltaOverhead = 8 + 8;

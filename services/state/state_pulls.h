@@ -1,7 +1,8 @@
 // Fetches the states of verified heads that came without a usable delta.
 //
 //  * The sources are, in this order: the members that brought the head, its owner, and random members. Each gets a
-//    fixed time, which depends on the state's size and not on its progress. So liars can delay a state, not withhold it.
+//    fixed time, which depends on the state's size and not on its progress. So liars can delay a state, not withhold
+//    it.
 //  * If a pulled delta misses the root, this node may have another history than the source. It asks for all entries.
 //  * After kSourcesMax sources the pull ends. Anti-entropy starts it again if any member has the state.
 //

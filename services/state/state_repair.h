@@ -19,7 +19,7 @@ namespace quorumor {
 class StateRepair {
  public:
   static constexpr unsigned kProbesPerSummary = 3;
-  static constexpr Rate kSummaries{1, 1s, 4};  // read from one member
+  static constexpr Rate kSummaries{1, 1s, 4};    // read from one member
   static constexpr Rate kGreetings{20, 1s, 40};  // sent to all members together
   static constexpr Duration kSettle = 250ms;
   static constexpr Duration kBusy = 1s;  // a bucket has just changed

@@ -30,8 +30,8 @@ StateRequests::Step StateRequests::on_answer(const NodeId& peer, const StateMess
   const auto found = open_.find(peer);
   if (found == open_.end()) return {};
   Open& open = found->second;
-  const bool goes_on = message.type == StateMessage::Type::more ||
-                       (message.type == StateMessage::Type::begin && begin(open, message));
+  const bool goes_on =
+      message.type == StateMessage::Type::more || (message.type == StateMessage::Type::begin && begin(open, message));
   if (!goes_on || message.part.size() > open.missing) {
     open_.erase(found);
     return {Step::Kind::end};

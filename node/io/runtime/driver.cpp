@@ -93,12 +93,13 @@ Fallible<void> Driver::change_state(std::vector<StateChange> changes) {
     BOOST_OUTCOME_TRYV(core().check_state(changes));
     post([this, changes = std::move(changes)] {
       const auto changed = change_state(changes);
-      if (!changed) note("the state was not changed: " + changed.error().message);
+      if (!changed) note("a change of the state has failed: " + changed.error().message);
     });
     return success();
   }
   const auto error = attempt([&](NodeCore& core, Instant now) { return core.change_state(now, changes); });
   if (error) return *error;
+  if (const auto failure = write_failure()) return fail("the state was not changed: " + failure->message);
   return success();
 }
 

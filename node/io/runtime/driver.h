@@ -64,6 +64,8 @@ class Driver {
   // Calls the core and carries out its outputs. Requires: this node is not closed, and no sink runs.
   virtual void perform(const Call& call) = 0;
   virtual void note(const std::string& line) = 0;  // for the operator
+  // Why the last call into the core could not write its data to disk.
+  virtual std::optional<Failure> write_failure() const { return std::nullopt; }
 
   // Every call into the core goes through here. It does nothing after `mark_closed`.
   void call(const Call& make) {

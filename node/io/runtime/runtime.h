@@ -145,6 +145,7 @@ class Runtime final : public Driver {
   void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
   void tell_tags();
   void note(const std::string& line) override;
+  std::optional<Failure> write_failure() const override { return write_failure_; }
   void tell_error(const std::string& line);
 
   void listen(Binding binding);  // roaming.cpp, as the next three
