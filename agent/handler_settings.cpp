@@ -122,7 +122,8 @@ std::string_view handlers_doc() noexcept {
          "written for Serf run unchanged. docs/EVENTS.md describes what a program gets, and when events are dropped. "
          "`on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * for all of "
          "these, "
-         "quorum:NAME for events that no member can cause alone, or any word that `quorumor events` prints. `command`: "
+         "quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, or any word that "
+         "`quorumor events` prints. `command`: "
          "a program and its arguments; `shell` in its place: a line for "
          "/bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. SIGHUP applies changes.";
 }

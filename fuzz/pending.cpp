@@ -12,8 +12,9 @@ namespace {
 ByteVector records_of(const PendingFile& file) {
   ByteVector out = encode_pending_handlers(file.handlers);
   const auto append = [&out](const ByteVector& record) { out.insert(out.end(), record.begin(), record.end()); };
+  for (const auto& [number, payload] : file.payloads) append(encode_pending_payload(number, bytes_of(payload)));
   for (const auto& [number, run] : file.runs) {
-    append(encode_pending_run(number, run.handler, run.event));
+    append(encode_pending_run(number, run.handler, run.event, run.payload));
     if (run.is_done) append(encode_pending_done(number));
   }
   return out;

@@ -15,13 +15,17 @@ constexpr std::size_t kFileBytesMost = 2 * (EventJournal::kBytesMost + EventJour
 // same content is a new event if it was signed after the first one's TTL (services/events/quorum_events.h).
 Digest identity_of(const Event& event) {
   if (event.needs_quorum) {
-    return hash("quorumor pending content", {hash("quorumor pending name", {as_bytes(event.topic)}), event.payload});
+    const Digest name = hash("quorumor pending name", {as_bytes(event.topic)});
+    if (event.large) return hash("quorumor pending large content", {name, event.manifest.root});
+    return hash("quorumor pending content", {name, event.payload});
   }
   ByteArray<16> position;
   store_le(position.data(), event.generation.value);
   store_le(position.data() + 8, event.sequence.value);
   return hash("quorumor pending position", {event.id, position});
 }
+
+std::size_t stored_size(const Payload& payload) { return payload ? kPendingPayloadOverhead + payload->size() : 0; }
 
 }  // namespace
 
@@ -46,12 +50,13 @@ Fallible<PendingFile> EventJournal::load(std::string& note) {
   handlers_ = encode_pending_handlers(stored->handlers);
   for (auto& entry : std::exchange(stored->runs, {})) {
     PendingRun& run = entry.second;
-    loaded_[identity_of(run.event)] = run.event.sent_at + run.event.ttl;
+    // The core never repeats a message after a restart.
+    if (run.event.kind == Event::Kind::user_event) loaded_[identity_of(run.event)] = run.event.sent_at + run.event.ttl;
     if (run.is_done || !stored->handlers.contains(run.handler)) continue;
-    const std::uint64_t number = next_number_++;
-    insert(number, encode_pending_run(number, run.handler, run.event));
+    const std::uint64_t number = insert(run.handler, run.event);
     stored->runs.emplace(number, std::move(run));
   }
+  stored->payloads.clear();
   is_dirty_ = true;
   as_loaded_ = std::move(*bytes);
   return std::move(*stored);
@@ -83,14 +88,11 @@ void EventJournal::set_handlers(const PendingHandlers& handlers) {
 
 std::optional<std::uint64_t> EventJournal::add(const std::vector<std::uint64_t>& handlers, const Event& event) {
   const std::lock_guard lock{mutex_};
-  const std::size_t bytes = handlers.size() * encode_pending_run(0, 0, event).size();
+  const std::size_t bytes =
+      handlers.size() * encode_pending_run(0, 0, event, event.large ? 1 : 0).size() + stored_size(event.large);
   if (is_closed_ || run_bytes_ + bytes > kBytesMost) return std::nullopt;
   const std::uint64_t first = next_number_;
-  for (const std::uint64_t handler : handlers) {
-    ByteVector record = encode_pending_run(next_number_, handler, event);
-    append(record);
-    insert(next_number_++, std::move(record));
-  }
+  for (const std::uint64_t handler : handlers) append(runs_.at(insert(handler, event)).record);
   return first;
 }
 
@@ -98,7 +100,12 @@ void EventJournal::remove(std::uint64_t number) {
   const std::lock_guard lock{mutex_};
   const auto run = runs_.find(number);
   if (is_closed_ || run == runs_.end()) return;
-  run_bytes_ -= run->second.size();
+  run_bytes_ -= run->second.record.size();
+  const auto payload = payloads_.find(run->second.payload);
+  if (payload != payloads_.end() && --payload->second.runs == 0) {
+    run_bytes_ -= stored_size(payload->first);
+    payloads_.erase(payload);
+  }
   runs_.erase(run);
   append(encode_pending_done(number));
 }
@@ -108,16 +115,33 @@ std::size_t EventJournal::size() const {
   return runs_.size();
 }
 
-void EventJournal::insert(std::uint64_t number, ByteVector record) {
+std::uint64_t EventJournal::insert(std::uint64_t handler, const Event& event) {
+  const std::uint64_t number = next_number_++;
+  ByteVector record = encode_pending_run(number, handler, event, event.large ? use(event.large) : 0);
   run_bytes_ += record.size();
-  runs_.emplace(number, std::move(record));
+  runs_.emplace(number, Run{std::move(record), event.large});
+  return number;
+}
+
+std::uint64_t EventJournal::use(const Payload& payload) {
+  PayloadUse& held = payloads_[payload];
+  if (held.runs++ > 0) return held.number;
+  held.number = next_payload_number_++;
+  run_bytes_ += stored_size(payload);
+  file_bytes_ += stored_size(payload);
+  if (!needs_rewrite_) unwritten_payloads_.emplace(held.number, payload);
+  return held.number;
 }
 
 // A rewrite replaces the unwritten records, which bounds them while the disk hangs.
 void EventJournal::append(Bytes record) {
   file_bytes_ += record.size();
   if (file_bytes_ > 2 * run_bytes_ + kObsoleteBytesLeast) needs_rewrite_ = true;
-  if (!needs_rewrite_) unwritten_.insert(unwritten_.end(), record.begin(), record.end());
+  if (needs_rewrite_) {
+    unwritten_payloads_.clear();
+  } else {
+    unwritten_.insert(unwritten_.end(), record.begin(), record.end());
+  }
   flush_soon();
 }
 
@@ -134,22 +158,28 @@ Fallible<void> EventJournal::flush() {
   is_flush_queued_ = false;
   if (!std::exchange(is_dirty_, false)) return success();
   ByteVector records = std::exchange(unwritten_, {});
+  NumberedPayloads payloads = std::exchange(unwritten_payloads_, {});
   const bool is_whole = needs_rewrite_;
   if (is_whole) {
     records = runs_.empty() ? ByteVector{} : handlers_;
-    for (const auto& run : runs_) records.insert(records.end(), run.second.begin(), run.second.end());
+    for (const auto& run : runs_) records.insert(records.end(), run.second.record.begin(), run.second.record.end());
     file_bytes_ = records.size();
+    payloads.clear();
+    for (const auto& [payload, held] : payloads_) {
+      payloads.emplace(held.number, payload);
+      file_bytes_ += stored_size(payload);
+    }
     needs_rewrite_ = records.empty();  // there will be no file to append to
   }
   file_bytes_ += kPendingFrameOverhead;
   lock.unlock();
-  Fallible<void> result = write(records, is_whole);
+  Fallible<void> result = write(payloads, records, is_whole);
   lock.lock();
   if (!result) needs_rewrite_ = is_dirty_ = true;
   return result;
 }
 
-Fallible<void> EventJournal::write(Bytes records, bool is_whole) const {
+Fallible<void> EventJournal::write(const NumberedPayloads& payloads, Bytes records, bool is_whole) const {
   if (records.empty()) {
     std::error_code error;
     std::filesystem::remove(file_, error);
@@ -157,8 +187,17 @@ Fallible<void> EventJournal::write(Bytes records, bool is_whole) const {
     return success();
   }
   SystemRng rng;
-  const ByteVector frame = seal_pending_frame(key_, records, rng);
-  return is_whole ? write_file_atomically(file_, frame, Privacy::secret) : append_to_file(file_, frame);
+  std::size_t size = kPendingFrameOverhead + records.size();
+  for (const auto& entry : payloads) size += stored_size(entry.second);
+  ByteVector frames;
+  frames.reserve(size);
+  const auto add_frame = [&](Bytes plain) {
+    const ByteVector frame = seal_pending_frame(key_, plain, rng);
+    frames.insert(frames.end(), frame.begin(), frame.end());
+  };
+  for (const auto& [number, payload] : payloads) add_frame(encode_pending_payload(number, bytes_of(payload)));
+  add_frame(records);
+  return is_whole ? write_file_atomically(file_, frames, Privacy::secret) : append_to_file(file_, frames);
 }
 
 Fallible<void> EventJournal::close() {

@@ -1,8 +1,9 @@
-// Keeps the user events that wait for a handler on disk, so that they survive a stop or a crash. The core records an
-// event as delivered when it enters a handler's queue, and will not deliver it again.
+// Keeps the user events and messages that wait for a handler on disk, so that they survive a stop or a crash. The core
+// records an event as delivered when it enters a handler's queue, and will not deliver it again.
 //
 // Rules:
 // * The journal is a set of runs. A run is one event for one handler.
+// * A large payload is shared with the queue, not copied, and is written once for all its runs.
 // * A change never waits for the disk. The journal's own thread appends it to the file (pending_file.h).
 // * The core's record of deliveries must not reach the disk before the runs do. Call `flush` before writing it.
 // * After a crash between those two writes, the core delivers events that the journal already has. `is_repeat`
@@ -10,7 +11,8 @@
 // * The file is rewritten after a start, a failed write or a change of handlers, and when more than half of it is
 //   obsolete. If no run is left at that point, or at `close`, the file is deleted.
 //
-// Bounds: kBytesMost of runs in memory, and about twice that on disk. All functions are thread-safe.
+// Bounds: kBytesMost of runs and payloads in memory, and about twice that on disk. A rewrite needs a second copy in
+// memory. All functions are thread-safe.
 #pragma once
 
 #include "agent/handlers/pending_file.h"
@@ -51,12 +53,23 @@ class EventJournal {
   Fallible<void> close();
 
  private:
-  // These three require that `mutex_` is held.
-  void insert(std::uint64_t number, ByteVector record);
+  struct Run {
+    ByteVector record;
+    Payload payload;  // may be null
+  };
+  struct PayloadUse {
+    std::uint64_t number = 0;
+    std::size_t runs = 0;
+  };
+  using NumberedPayloads = std::map<std::uint64_t, Payload>;
+
+  // These four require that `mutex_` is held.
+  std::uint64_t insert(std::uint64_t handler, const Event& event);  // returns the run's number
+  std::uint64_t use(const Payload& payload);                        // returns the payload's number
   void append(Bytes record);
   void flush_soon();
 
-  Fallible<void> write(Bytes records, bool is_whole) const;
+  Fallible<void> write(const NumberedPayloads& payloads, Bytes records, bool is_whole) const;
 
   const std::filesystem::path file_;
   const AeadKey key_;
@@ -64,12 +77,15 @@ class EventJournal {
   std::mutex write_mutex_;    // held during a write, and taken before `mutex_`
   mutable std::mutex mutex_;  // guards the members below; never held during a write
   ByteVector handlers_;
-  std::map<std::uint64_t, ByteVector> runs_;
-  std::size_t run_bytes_ = 0;
+  std::map<std::uint64_t, Run> runs_;
+  std::map<Payload, PayloadUse> payloads_;  // by address
+  std::size_t run_bytes_ = 0;               // including `payloads_`
   std::uint64_t next_number_ = 1;
+  std::uint64_t next_payload_number_ = 1;
+  NumberedPayloads unwritten_payloads_;
   std::map<Digest, WallTime> loaded_;  // the events of the loaded file, with the end of each TTL
   ByteVector unwritten_;               // records to append
-  std::size_t file_bytes_ = 0;         // including `unwritten_`
+  std::size_t file_bytes_ = 0;         // including what is unwritten
   bool needs_rewrite_ = true;
   bool is_dirty_ = false;
   bool is_flush_queued_ = false;

@@ -14,16 +14,32 @@ constexpr std::string_view kAll = "*";
 constexpr std::string_view kUser = "user";
 constexpr std::string_view kQuorum = "quorum";
 constexpr std::string_view kQuery = "query";
+constexpr std::string_view kMessage = "message";
+constexpr std::string_view kState = "state";
 constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "member-failed", "member-update",
                                            "member-reap", kUser,          kQuery};
 
 std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
-  out.emplace_back(kQuorum);
+  for (const std::string_view word : {kQuorum, kMessage, kState}) out.emplace_back(word);
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
     out.emplace_back(event_name(static_cast<Event::Kind>(kind)));
   }
   return out;
+}
+
+Fallible<void> check_topic(const Trigger& trigger) {
+  const std::string& word = trigger.word;
+  if (word == kState) {
+    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+    if (!trigger.topic.empty() && std::all_of(trigger.topic.begin(), trigger.topic.end(), is_visible)) return success();
+    return misuse("write the beginning of keys without spaces, such as \"state:service/\", or \"state\" for all keys");
+  }
+  if (word != kUser && word != kQuorum && word != kQuery && word != kMessage) {
+    return misuse("takes no name; these do: user:NAME, quorum:NAME, query:NAME, message:NAME and state:PREFIX");
+  }
+  if (!is_event_name(trigger.topic)) return misuse(std::string("a user event's name has ") + kEventNameRule);
+  return success();
 }
 
 }  // namespace
@@ -47,7 +63,7 @@ std::string_view serf_word(const Event& event) noexcept {
 }
 
 bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
-  if (!topic.empty() && topic != event.topic) return false;
+  if (word == kState ? !event.topic.starts_with(topic) : !topic.empty() && topic != event.topic) return false;
   if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
   if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
   const std::string_view serf = serf_word(event);
@@ -59,21 +75,17 @@ Fallible<Trigger> parse_trigger(std::string_view text) {
   Trigger out{word_from(text.substr(0, colon)), {}};
   if (colon != std::string_view::npos) {
     out.topic = trim(text.substr(colon + 1));
-    if (out.word != kUser && out.word != kQuorum && out.word != kQuery) {
-      return misuse("only user events and queries have names: \"user:NAME\", \"quorum:NAME\" or \"query:NAME\"");
-    }
-    if (!is_event_name(out.topic)) return misuse(std::string("a user event's name has ") + kEventNameRule);
+    BOOST_OUTCOME_TRYV(check_topic(out));
   }
   if (out.word == kAll) return out;
   const std::vector<std::string> words = all_words();
   if (std::find(words.begin(), words.end(), out.word) != words.end()) return out;
   const auto near = suggest(out.word, words);
-  return misuse(
-      "is no event" +
-      (near ? "; did you mean \"" + *near + "\"?"
-            : std::string("; use \"*\", member-join, member-leave, member-failed, "
-                          "member-update, member-reap, user:NAME, quorum:NAME, query:NAME, or a word of `quorumor "
-                          "events`")));
+  return misuse("is no event" + (near ? "; did you mean \"" + *near + "\"?"
+                                      : std::string("; use \"*\", member-join, member-leave, member-failed, "
+                                                    "member-update, member-reap, user:NAME, quorum:NAME, query:NAME, "
+                                                    "message:NAME, state:PREFIX, or a word of `quorumor "
+                                                    "events`")));
 }
 
 bool Handler::wants(const Event& event, Vocabulary vocabulary) const {

@@ -24,9 +24,10 @@ enum class Vocabulary : std::uint8_t { own, serf, both };
 // What starts a handler.
 struct Trigger {
   // "*" (whatever Serf has a word for), a word of Serf's, one that `quorumor events` prints, or "quorum": a user event
-  // that several members have signed, so that no member causes it alone.
+  // that several members have signed, so that no member causes it alone. "*" excludes "message" and "state".
   std::string word;
-  std::string topic;  // "user:TOPIC", "quorum:TOPIC", "query:TOPIC": only those of this name; empty: all
+  // After "user:", "quorum:", "query:" or "message:", the only name that matches. After "state:", a prefix of keys.
+  std::string topic;
 
   bool matches(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
   std::string text() const { return topic.empty() ? word : word + ":" + topic; }

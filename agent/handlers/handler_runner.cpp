@@ -2,6 +2,7 @@
 
 #include "agent/handlers/child_process.h"
 #include "agent/handlers/lane.h"
+#include "agent/handlers/payload_budget.h"
 #include "base/duration_text.h"
 #include "node/io/blocked_signals.h"
 
@@ -42,9 +43,10 @@ struct HandlerRunner::Shared {
     std::string what;  // "'notify' for member-failed"
     ChildProcess process;
     SteadyClock::time_point began, until;
+    ProgramOutput output;
+    std::shared_ptr<Query> query;
+    Payload payload;  // keeps its share of the budget
     bool timed_out = false;
-    ProgramOutput output = {};
-    std::shared_ptr<Query> query = {};
   };
 
   explicit Shared(Tell to_tell) : tell(std::move(to_tell)), wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -61,7 +63,7 @@ struct HandlerRunner::Shared {
     if (number) journal->remove(*std::exchange(number, std::nullopt));
   }
   void configure(std::vector<Handler> handlers);
-  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const;
+  void enqueue(std::vector<Lane*>& takers, const Occasion& occasion);
   void wait_for_news();
   bool look_after(Running& run);  // true: it has ended
   void notify() const noexcept { static_cast<void>(!::eventfd_write(wake.get(), 1)); }
@@ -76,6 +78,7 @@ struct HandlerRunner::Shared {
   std::condition_variable idle;
   Lanes lanes;
   std::shared_ptr<EventJournal> journal;  // may be null
+  PayloadBudget budget;
   MemberQueue members;
   bool is_member_running = false;
   HandlerCounters counters;
@@ -121,7 +124,7 @@ void HandlerRunner::Shared::report(HandlerReport::End end, std::string text, Que
     out.query = query->event;
     out.answer = std::move(*answer);
   }
-  tell(out);
+  tell(std::move(out));
 }
 
 // The lane's program has ended, or did not start. Requires: `mutex` is held.
@@ -198,9 +201,9 @@ void HandlerRunner::Shared::start_what_waits() {
         is_member_running = true;
         due.push_back({lane, lane->handler, {*std::exchange(lane->member_run, std::nullopt)}});
       } else {
-        due.push_back({lane, lane->handler, lane->queue.front().to_job()});
-        lane->running_number = lane->queue.front().number;
-        lane->queue.pop_front();
+        const Lane::Waiting next = lane->take();
+        due.push_back({lane, lane->handler, next.to_job()});
+        lane->running_number = next.number;
       }
     }
     idle.notify_all();  // the last batches may have been for a handler that is gone
@@ -212,7 +215,7 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
   std::string what = what_of(handler, job.occasion);
   std::vector<std::string> environment = job.occasion.environment;
   if (const auto& own = job.occasion.own_environment) environment.insert(environment.end(), own->begin(), own->end());
-  auto process = ChildProcess::start(handler.command, environment, job.occasion.input);
+  auto process = ChildProcess::start(handler.command, environment, job.occasion.standard_input());
   const auto now = SteadyClock::now();
   const std::lock_guard lock{mutex};
   if (!process) {
@@ -221,8 +224,8 @@ void HandlerRunner::Shared::start_one(const std::shared_ptr<Lane>& lane, const H
     return release(*lane);
   }
   ++counters.runs;
-  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout});
-  running.back().query = job.query;
+  running.push_back({lane, handler.timeout, std::move(what), std::move(process).value(), now, now + handler.timeout,
+                     ProgramOutput(job.query != nullptr), job.query, job.occasion.event.large});
 }
 
 void HandlerRunner::Shared::wait_for_news() {
@@ -266,7 +269,7 @@ bool HandlerRunner::Shared::look_after(Running& run) {
   using End = HandlerReport::End;
   const End end = is_well ? End::done : run.timed_out ? End::timed_out : End::failed;
   const std::lock_guard lock{mutex};
-  report(end, std::move(text), run.query.get(), run.output.head());
+  report(end, std::move(text), run.query.get(), run.output.take_head());
   counters.failures += is_well ? 0 : 1;
   counters.timeouts += run.timed_out ? 1 : 0;
   release(*run.lane);
@@ -282,19 +285,28 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
 }
 
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
-void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) const {
-  const Event::Kind kind = occasion.event.kind;
-  const std::size_t most = kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting;
-  std::erase_if(takers, [most](const Lane* lane) { return lane->queue.size() >= most; });
+void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) {
+  Event event = occasion.event;
+  const std::size_t most = event.kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting;
+  std::erase_if(takers, [&](const Lane* lane) { return lane->queue.size() >= most && !lane->has_run_for_key(event); });
+  if (takers.empty()) return;
+  if (!budget.has_room(event.large)) {
+    tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic + " of " + event.name +
+                                          " is dropped, because waiting payloads would exceed " +
+                                          std::to_string(PayloadBudget::kBytesMost >> 20) +
+                                          " MiB; make the handlers faster, or send less"});
+    return takers.clear();
+  }
+  event.large = budget.charge(event.large);
   std::optional<std::uint64_t> number;
-  if (journal && kind == Event::Kind::user_event && !takers.empty()) {
+  if (journal && (event.kind == Event::Kind::user_event || event.kind == Event::Kind::message)) {
     std::vector<std::uint64_t> ids;
     for (const Lane* const lane : takers) ids.push_back(lane->id);
-    number = journal->add(ids, occasion.event);
+    number = journal->add(ids, event);
     if (!number) takers.clear();
   }
   for (Lane* const lane : takers) {
-    lane->queue.push_back({occasion.event, occasion.own_environment, nullptr, number});
+    lane->add({event, occasion.own_environment, nullptr, number});
     if (number) ++*number;
   }
 }
@@ -313,6 +325,12 @@ void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile st
   std::vector<Handler> handlers;
   for (const auto& lane : shared_->lanes) handlers.push_back(lane->handler);
   shared_->journal = std::move(journal);
+  std::map<Payload, Payload> charged;  // several runs may share a payload
+  for (auto& entry : stored.runs) {
+    Payload& payload = entry.second.event.large;
+    if (!charged.contains(payload)) charged[payload] = shared_->budget.charge(payload);
+    payload = charged[payload];
+  }
   shared_->lanes = stored_lanes(std::move(stored), own);
   shared_->configure(std::move(handlers));
   if (!shared_->is_idle()) shared_->start_thread();

@@ -2,8 +2,9 @@
 // slowly) delays the node. Each handler runs one program at a time. Member events run in one sequence across all
 // handlers, in the order of the configuration. Other events wait only for their own handler.
 //
-// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each. Overflow is
-// dropped and counted. Of a program's output the last kOutputKept bytes are reported.
+// Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each, plus their
+// large payloads (payload_budget.h). Overflow is dropped and counted. Of a program's output the last kOutputKept bytes
+// are reported. A running program has a copy of its input, and a query's program collects up to 16 MiB of output.
 #pragma once
 
 #include "agent/handlers/event_journal.h"
@@ -19,8 +20,8 @@ namespace quorumor {
 struct HandlerReport {
   enum class End { done, failed, timed_out } end = End::done;
   std::string text;  // "'notify' for member-failed: exit code 3 after 12ms: last lines | of its output"
-  // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kAnswer by one
-  // byte, which tells the core to mark the answer as truncated.
+  // Set in one report for each query: this node's answer (query_answer.h). Its text may exceed limits::kLargePayload by
+  // one byte, which tells the core to mark the answer as truncated.
   std::optional<Event> query = {};
   QueryAnswer::Said answer{AnswerStatus::failed, {}};
 };
@@ -31,8 +32,8 @@ class HandlerRunner {
   static constexpr std::size_t kWaiting = 16'384;  // a node that returns gets its whole backlog of events at once
   static constexpr std::size_t kWaitingBeforeQuery = 64;  // behind more, a query fails at once: its asker is waiting
 
-  // Called on the runner's thread, and by `replace` and `finish`; must not call this object.
-  using Tell = std::function<void(const HandlerReport&)>;
+  // Called on the runner's thread, and by `offer`, `replace` and `finish`; must not call this object.
+  using Tell = std::function<void(HandlerReport)>;
 
   explicit HandlerRunner(Tell tell);
   ~HandlerRunner();  // finishes without patience
@@ -42,11 +43,12 @@ class HandlerRunner {
   // Handlers that stay, or have a successor (lane.h), keep their queues. Programs of those that go may end as they
   // would have; what waits for them is dropped, and reported.
   void replace(std::vector<Handler> handlers);
-  // Starts the runs that `journal` has loaded, and keeps user events in it from now on until their programs end.
-  // Requires: called after the first `replace` and before the first `offer`.
+  // Starts the runs that `journal` has loaded, and keeps user events and messages in it from now on until their
+  // programs end. Requires: called after the first `replace` and before the first `offer`.
   void resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own);
-  // Leaves the waiting user events to the next process, closes the journal, and returns their number. Blocks for the
-  // last write. A run that has started counts as done: otherwise a handler that restarts the agent would do so forever.
+  // Leaves the waiting user events and messages to the next process, closes the journal, and returns their number.
+  // Blocks for the last write. A run that has started counts as done: otherwise a handler that restarts the agent would
+  // do so forever.
   Fallible<std::size_t> suspend();
   // Never blocks. Starts the thread with the first event that a handler wants. False: no handler has room for it.
   bool offer(const Occasion& occasion);

@@ -39,9 +39,9 @@ Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::s
       directory_(absolute(directory)),
       tell_(std::move(tell)),
       timer_(loop),
-      runner_([this](const HandlerReport& report) {
+      runner_([this](HandlerReport report) {
         const std::lock_guard lock{mutex_};
-        reports_.push_back(report);
+        reports_.push_back(std::move(report));
         if (reports_.size() == 1) boost::asio::post(loop_, [this] { tell_reports(); });
       }) {
   set_handlers(std::move(handlers));
@@ -101,6 +101,11 @@ void Handlers::tell_reports() {
 }
 
 void Handlers::on_event(const Event& event) {
+  if (event.kind == Event::Kind::state_changed) {
+    for (const StateChange& change : event.changes) offer_if_wanted(state_key_event(event, change));
+    return;
+  }
+  if (event.kind == Event::Kind::message) return offer_if_wanted(event);
   const bool is_wanted = runner_.is_wanted(event);
   if (event.kind == Event::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
@@ -115,6 +120,10 @@ void Handlers::on_event(const Event& event) {
   }
   if (is_wanted) news_.add(runtime_.now(), event);
   if (is_wanted || wants_roster_) look_within(kGather);
+}
+
+void Handlers::offer_if_wanted(const Event& event) {
+  if (runner_.is_wanted(event)) offer(occasion_of(event, std::nullopt));
 }
 
 const SharedEnvironment& Handlers::environment() {

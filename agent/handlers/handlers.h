@@ -42,6 +42,7 @@ class Handlers {
   void look(bool updates_roster);
   void look_within(Duration pause);
   bool offer(Occasion occasion);  // as HandlerRunner::offer
+  void offer_if_wanted(const Event& event);
   const SharedEnvironment& environment();
   void tell_reports();
 

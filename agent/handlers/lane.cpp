@@ -14,8 +14,10 @@ std::string program_of(const Handler& handler) {
 // Gives the lane to `heir`, and returns a lane with the runs that the heir does not want.
 std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
   auto rest = std::make_shared<Lane>();
-  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
-    (heir.wants(waiting.event) ? lane : *rest).queue.push_back(std::move(waiting));
+  for (std::size_t left = lane.queue.size(); left > 0; --left) {
+    Lane::Waiting waiting = lane.take();
+    Lane& owner = heir.wants(waiting.event) ? lane : *rest;
+    owner.add(std::move(waiting));
   }
   if (lane.member_run && !heir.wants(lane.member_run->event, lane.member_run->vocabulary)) {
     rest->member_run = std::exchange(lane.member_run, std::nullopt);
@@ -26,6 +28,28 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 }
 
 }  // namespace
+
+bool Lane::has_run_for_key(const Event& event) const {
+  return event.kind == Event::Kind::state_changed && state_values.contains({event.id, event.topic});
+}
+
+void Lane::add(Waiting waiting) {
+  Event& event = waiting.event;
+  if (event.kind == Event::Kind::state_changed) {
+    const bool is_new = state_values.insert_or_assign({event.id, event.topic}, std::move(event.large)).second;
+    if (!is_new) return;
+  }
+  queue.push_back(std::move(waiting));
+}
+
+Lane::Waiting Lane::take() {
+  Waiting out = std::move(queue.front());
+  queue.pop_front();
+  if (out.event.kind == Event::Kind::state_changed) {
+    out.event.large = std::move(state_values.extract({out.event.id, out.event.topic}).mapped());
+  }
+  return out;
+}
 
 Lanes inherit_lanes(Lanes& lanes, std::vector<Handler> handlers) {
   std::uint64_t last_id = 0;

@@ -42,7 +42,14 @@ struct Lane {
   bool is_running = false;
   bool ran_member_last = false;  // member events and others take turns, so neither starves
 
+  // The newest value of each key of member state that has a run in `queue`. A key has one run at most, so a slow
+  // handler skips values, and still ends with the last one.
+  std::map<std::pair<NodeId, std::string>, Payload> state_values;
+
   bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
+  bool has_run_for_key(const Event& event) const;  // then `add` needs no room in the queue
+  void add(Waiting waiting);
+  Waiting take();  // requires: the queue is not empty
 };
 using Lanes = std::vector<std::shared_ptr<Lane>>;
 

@@ -23,6 +23,13 @@ char shell_letter(char c) {
   return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ? c : '_';
 }
 
+void add_sender(Occasion& out) {
+  out.environment.push_back("QUORUMOR_FROM=" + out.event.name);
+  out.environment.push_back("QUORUMOR_FROM_ID=" + to_hex(out.event.id));
+  out.environment.push_back("QUORUMOR_PAYLOAD_SIZE=" + std::to_string(out.event.data().size()));
+  out.input = as_text(out.event.payload);
+}
+
 }  // namespace
 
 std::string handler_address(const Endpoint& endpoint) {
@@ -50,6 +57,18 @@ std::string Occasion::name() const {
   return std::string(serf.empty() ? event_name(event.kind) : serf);
 }
 
+std::string_view Occasion::standard_input() const { return event.large ? *event.large : input; }
+
+Event state_key_event(const Event& state_changed, const StateChange& change) {
+  Event out;
+  out.kind = Event::Kind::state_changed;
+  out.id = state_changed.id;
+  out.name = state_changed.name;
+  out.topic = change.key;
+  out.large = change.value;
+  return out;
+}
+
 Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member) {
   Occasion out;
   out.event = event;
@@ -61,12 +80,18 @@ Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& mem
     const std::string sent_at = std::to_string(event.sent_at.time_since_epoch().count());
     out.environment.push_back((is_query ? "SERF_QUERY_NAME=" : "SERF_USER_EVENT=") + event.topic);
     out.environment.push_back((is_query ? "SERF_QUERY_LTIME=" : "SERF_USER_LTIME=") + sent_at);
-    out.environment.push_back("QUORUMOR_FROM=" + event.name);
+    add_sender(out);
     std::string signers;
     for (const std::string& name : event.signers) signers += (signers.empty() ? "" : ",") + name;
     out.environment.push_back("QUORUMOR_SIGNERS=" + signers);
-    out.input = as_text(event.payload);
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
+  } else if (event.kind == Event::Kind::message) {
+    add_sender(out);
+    out.environment.push_back("QUORUMOR_MESSAGE=" + event.topic);
+  } else if (event.kind == Event::Kind::state_changed) {
+    add_sender(out);
+    out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic);
+    out.environment.emplace_back(event.large ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
   } else if (member) {
     out.is_about_member = true;
     out.input = member_line(*member);

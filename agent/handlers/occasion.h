@@ -7,11 +7,15 @@
 //  * SERF_QUERY_NAME, SERF_QUERY_LTIME: the same of a query
 //  * SERF_SELF_NAME, SERF_SELF_ROLE, SERF_TAG_NAME: this node's name and tags
 //  * QUORUMOR_EVENT, QUORUMOR_REASON: the word of `quorumor events`, and why the event happened, if it says so
-//  * QUORUMOR_FROM: who sent the user event or the query
+//  * QUORUMOR_FROM, QUORUMOR_FROM_ID: the sender of the user event, query or message, or the owner of the state
+//  * QUORUMOR_MESSAGE: the name of a message
+//  * QUORUMOR_STATE_KEY, QUORUMOR_STATE_CHANGE: a key of member state, and "set" or "delete"
+//  * QUORUMOR_PAYLOAD_SIZE: the bytes of the payload or value, without the newline that standard input may add
 //  * QUORUMOR_SIGNERS: the members that have signed a user event that needed a quorum: "n1,n2,n3"; else empty
 //  * QUORUMOR_DIR: for commands, the default of --dir
-//  * Standard input, for user events and queries: the payload and a newline, unless the payload ends with one. For
-//    events about members: a line for each, with name, address, role and tags ("a=1,b=2"), separated by tabs.
+//  * Standard input: the payload or the value. As in Serf, a query or a user event of at most 512 bytes gets a final
+//    newline if it has none. For events about members: a line for each, with name, address, role and tags ("a=1,b=2"),
+//    separated by tabs.
 #pragma once
 
 #include "agent/handlers/handler.h"
@@ -29,12 +33,17 @@ struct Occasion {
   Event event;                           // by which triggers match
   std::vector<std::string> environment;  // "NAME=VALUE"
   SharedEnvironment own_environment;     // further variables, about this node; may be null
-  std::string input;
-  bool is_about_member = false;  // it goes through the member queue (member_queue.h)
+  std::string input;                     // empty if the event has a shared payload
+  bool is_about_member = false;          // it goes through the member queue (member_queue.h)
   Vocabulary vocabulary = Vocabulary::both;
 
   std::string name() const;  // the word in SERF_EVENT
+  std::string_view standard_input() const;
 };
+
+// Handlers run once for each changed key. This returns an event for one change, with the key as its topic and the value
+// as its `large` payload, which is null after a deletion.
+Event state_key_event(const Event& state_changed, const StateChange& change);
 
 struct HandlerMember {
   std::string name;

@@ -11,18 +11,19 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kMagic = "QPEND1";
-constexpr std::size_t kFixedFieldsMost = 72;  // bytes of a record, without its names and payload
+constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
 
-enum class Record : std::uint8_t { handler = 1, run = 2, done = 3 };
+enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5 };
 
 template <class Write>
 void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Write write) {
-  ByteVector buffer(kFixedFieldsMost + variable_bytes);
-  Writer w(buffer);
+  const std::size_t before = out.size();
+  out.resize(before + kFixedFieldsMost + variable_bytes);
+  Writer w(MutableBytes(out).subspan(before));
   w.u8(static_cast<std::uint8_t>(kind));
   write(w);
   QUORUMOR_ASSERT(!w.failed());
-  out.insert(out.end(), w.finish().begin(), w.finish().end());
+  out.resize(before + w.finish().size());
 }
 
 void write_event(Writer& w, const Event& event) {
@@ -64,6 +65,19 @@ bool read_event(Reader& r, Event& out) {
   return out.payload.size() <= limits::kEventPayload;
 }
 
+// The fields that record 5 adds to a run.
+bool read_data(Reader& r, const PendingFile& file, PendingRun& run) {
+  if (r.u8() != 0) run.event.kind = Event::Kind::message;
+  run.payload = r.u64();
+  const Digest root = r.array<sizeof(Digest)>();
+  if (run.payload == 0) return true;
+  const auto payload = file.payloads.find(run.payload);
+  if (payload == file.payloads.end()) return false;
+  run.event.large = payload->second;
+  run.event.manifest = {static_cast<std::uint32_t>(payload->second->size()), root};
+  return run.event.payload.empty();
+}
+
 bool read_record(Reader& r, PendingFile& out) {
   const auto kind = static_cast<Record>(r.u8());
   const std::uint64_t number = r.u64();
@@ -72,10 +86,17 @@ bool read_record(Reader& r, PendingFile& out) {
       PendingHandler handler{{r.u64(), r.u64()}, std::string(as_text(r.bytes8()))};
       return out.handlers.size() < Handler::kMost && out.handlers.emplace(number, std::move(handler)).second;
     }
-    case Record::run: {
+    case Record::run:
+    case Record::data_run: {
       PendingRun run;
       run.handler = r.u64();
-      return read_event(r, run.event) && out.runs.emplace(number, std::move(run)).second;
+      if (!read_event(r, run.event) || (kind == Record::data_run && !read_data(r, out, run))) return false;
+      return out.runs.emplace(number, std::move(run)).second;
+    }
+    case Record::payload: {
+      const Bytes bytes = r.raw(r.u32());
+      if (number == 0 || bytes.size() <= limits::kEventPayload || bytes.size() > limits::kLargePayload) return false;
+      return out.payloads.emplace(number, make_payload(bytes)).second;
     }
     case Record::done: {
       const auto run = out.runs.find(number);
@@ -125,13 +146,30 @@ ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
   return out;
 }
 
-ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event) {
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event, std::uint64_t payload) {
+  const bool is_message = event.kind == Event::Kind::message;
+  const Record kind = is_message || payload != 0 ? Record::data_run : Record::run;
   ByteVector out;
   const std::size_t names = (2 + event.signers.size()) * (1 + kMemberNameMax);
-  append_record(out, Record::run, names + event.payload.size(), [&](Writer& w) {
+  append_record(out, kind, names + event.payload.size(), [&](Writer& w) {
     w.u64(number);
     w.u64(handler);
     write_event(w, event);
+    if (kind == Record::run) return;
+    w.u8(is_message ? 1 : 0);
+    w.u64(payload);
+    w.raw(event.manifest.root);
+  });
+  out.shrink_to_fit();  // it may wait for long
+  return out;
+}
+
+ByteVector encode_pending_payload(std::uint64_t number, Bytes payload) {
+  ByteVector out;
+  append_record(out, Record::payload, payload.size(), [&](Writer& w) {
+    w.u64(number);
+    w.u32(static_cast<std::uint32_t>(payload.size()));
+    w.raw(payload);
   });
   return out;
 }

@@ -1,15 +1,20 @@
-// The format of NODEDIR/pending, which holds the user events that wait for a handler (event_journal.h).
+// The format of NODEDIR/pending, which holds the user events and messages that wait for a handler (event_journal.h).
 //
 //   file     frame ...
 //   frame    "QPEND1" | length u32 | nonce 24 | records, encrypted with XChaCha20-Poly1305 (`length` bytes)
 //   record   1 | handler id u64 | triggers hash u64 | command hash u64 | program name bytes8
 //            2 | run number u64 | handler id u64 | event
 //            3 | run number u64                                         (the run is done)
+//            4 | payload number u64 | size u32 | bytes                  (513 bytes to 16 MiB; before its runs)
+//            5 | run number u64 | handler id u64 | event | is message u8 | payload number u64 (0: none) | root 32
 //   event    origin 16 | origin name bytes8 | generation u64 | sequence u64 | sent at i64 (ms) | TTL u32 (ms) |
 //            name bytes8 | payload bytes16 | needs quorum u8 | signer count u16 | signer name bytes8 ...
 //
-// Each write adds one frame. The first torn or damaged frame ends the file, and the frames before it count. The key is
-// derived from the node's identity, so sealing the directory protects the payloads too.
+// Record 5 is a run of a message, or of an event with a large payload. The runs of all handlers share that payload.
+//
+// Each write adds one frame for each large payload, and one for the other records. The first torn or damaged frame ends
+// the file, and the frames before it count. The key is derived from the node's identity, so sealing the directory
+// protects the payloads too.
 #pragma once
 
 #include "agent/handlers/handler.h"
@@ -22,6 +27,7 @@
 namespace quorumor {
 
 inline constexpr std::size_t kPendingFrameOverhead = 6 + 4 + sizeof(Nonce192) + kAeadTag;
+inline constexpr std::size_t kPendingPayloadOverhead = kPendingFrameOverhead + 1 + 8 + 4;
 
 // Enough of a handler to recognize it after a restart. The command itself is not stored, and so can never run again.
 struct HandlerKey {
@@ -42,17 +48,21 @@ struct PendingRun {
   std::uint64_t handler = 0;
   Event event;
   bool is_done = false;
+  std::uint64_t payload = 0;  // the number of `event.large`
 };
 
 struct PendingFile {
   PendingHandlers handlers;
-  std::map<std::uint64_t, PendingRun> runs;  // by number, which is the order of delivery
+  std::map<std::uint64_t, PendingRun> runs;   // by number, which is the order of delivery
+  std::map<std::uint64_t, Payload> payloads;  // by number
   std::size_t torn_bytes = 0;
 };
 
 ByteVector encode_pending_handlers(const PendingHandlers& handlers);
-// Requires: a user event as the core delivers it.
-ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event);
+// Requires: a user event or a message as the core delivers it. `payload`: the number of its large payload, if any.
+ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event,
+                              std::uint64_t payload = 0);
+ByteVector encode_pending_payload(std::uint64_t number, Bytes payload);
 ByteVector encode_pending_done(std::uint64_t number);
 
 AeadKey pending_key(const SigningKey& identity);

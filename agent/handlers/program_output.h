@@ -7,12 +7,16 @@
 
 #include <array>
 #include <string>
+#include <utility>
 
 namespace quorumor {
 
 class ProgramOutput {
  public:
   static constexpr std::size_t kTailKept = 1024;
+
+  // One byte more than an answer carries shows that the answer is truncated.
+  explicit ProgramOutput(bool is_answer) : head_most_(is_answer ? limits::kLargePayload + 1 : 0) {}
 
   // Reads what is ready on a non-blocking pipe, up to 1 MiB, so that one program cannot starve the others.
   void read_from(int pipe) {
@@ -22,14 +26,13 @@ class ProgramOutput {
       is_closed_ = got == 0;
       if (got <= 0) return;
       const std::string_view news(buffer.data(), static_cast<std::size_t>(got));
-      head_ += news.substr(0, limits::kAnswer + 1 - head_.size());
+      head_ += news.substr(0, head_most_ - head_.size());
       tail_ += news;
       if (tail_.size() > kTailKept) tail_.erase(0, tail_.size() - kTailKept);
     }
   }
   bool is_closed() const noexcept { return is_closed_; }  // no process can write to the pipe any more
-  // Up to one byte more than an answer carries, which shows that the answer is truncated.
-  const std::string& head() const noexcept { return head_; }
+  std::string take_head() noexcept { return std::exchange(head_, {}); }
   // The last lines, joined by " | ".
   std::string tail() const {
     std::string text = tail_;
@@ -39,6 +42,7 @@ class ProgramOutput {
   }
 
  private:
+  std::size_t head_most_;
   std::string head_, tail_;
   bool is_closed_ = false;
 };

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace quorumor {
 
@@ -30,7 +31,7 @@ class QueryAnswer {
       best_ = {AnswerStatus::failed, std::move(output)};
     }
     is_sent_ = is_answer || running_ == 0;
-    return is_sent_ ? std::optional(best_) : std::nullopt;
+    return is_sent_ ? std::optional(std::exchange(best_, {})) : std::nullopt;
   }
 
  private:

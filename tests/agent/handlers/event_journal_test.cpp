@@ -35,7 +35,7 @@ struct Opened {
       : journal(file, identity(seed)), stored(journal.load(note).value()) {}
   Payloads payloads() const {
     Payloads out;
-    for (const auto& run : stored.runs) out.emplace_back(as_text(run.second.event.payload));
+    for (const auto& run : stored.runs) out.emplace_back(as_text(run.second.event.data()));
     return out;
   }
 };
@@ -296,4 +296,68 @@ TEST_CASE("journal: a torn file has all runs of an event, or none") {
     fs::resize_file(copy, fs::file_size(copy) - 100);
     CHECK(Opened(copy).stored.runs.size() % ids.size() == 0);
   }
+}
+
+TEST_CASE("journal: a large payload is written once, stays in place for small events, and goes with its last run") {
+  constexpr std::size_t kSize = 1 << 20;
+  Disk disk;
+  disk.journal.set_handlers({{1, {{7, 8}, "sh"}}, {2, {{9, 9}, "sh"}}});
+  disk.journal.add({1}, event(1));
+  disk.crash();  // later changes are appended
+  const std::string bytes(kSize, 'x');
+  const auto first = disk.journal.add({1, 2}, large_news("file", bytes));
+  const fs::path copy = disk.crash();
+  CHECK(fs::file_size(copy) < kSize + 1000);
+  {
+    Opened next(copy);
+    CHECK(next.payloads() == Payloads{"1", bytes, bytes});
+    REQUIRE(next.journal.close().has_value());  // a rewrite
+  }
+  CHECK(fs::file_size(copy) < kSize + 1000);
+  CHECK(Opened(copy).payloads() == Payloads{"1", bytes, bytes});
+  fs::resize_file(disk.crash(), kSize / 2);
+  CHECK(Opened(copy).payloads() == Payloads{"1"});
+
+  fs::create_hard_link(disk.file, disk.folder / "before");
+  for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, event(2)).value());
+  disk.journal.remove(first.value());
+  CHECK(Opened(disk.crash()).payloads() == Payloads{"1", bytes});
+  CHECK(fs::equivalent(disk.file, disk.folder / "before"));
+  disk.journal.remove(first.value() + 1);
+  CHECK(fs::file_size(disk.crash()) < 1000);
+}
+
+TEST_CASE("journal: large quorum events of one name are told apart, and a message is no event's repeat") {
+  Disk disk;
+  const auto agreed = [](char letter) {
+    Event out = large_news("file", std::string(600, letter));
+    out.needs_quorum = true;
+    out.ttl = 60s;
+    return out;
+  };
+  Event message = event(1);
+  message.kind = Event::Kind::message;
+  disk.journal.add({1}, agreed('a'));
+  disk.journal.add({1}, message);
+  const Opened next(disk.crash());
+  CHECK(next.journal.is_repeat(agreed('a')));
+  CHECK_FALSE(next.journal.is_repeat(agreed('b')));
+  CHECK_FALSE(next.journal.is_repeat(event(1)));
+}
+
+TEST_CASE("journal: messages and large payloads wait across a stop") {
+  const Node node;
+  const auto message = [](Event out) {
+    out.kind = Event::Kind::message;
+    return out;
+  };
+  const std::vector handlers{node.handler({"message"}, "a"), node.handler({"user"}, "b")};
+  const std::string bytes(5000, 'x');
+  node.stop_with(handlers, {message(event(1)), event(2), message(event(3)), message(large_news("job", bytes)),
+                            large_news("file", bytes + "y")});
+  Process next(node.file, handlers);
+  next.runner.finish(30s);
+  CHECK(node.log("a") == "3" + bytes);
+  CHECK(node.log("b") == bytes + "y");
+  CHECK_FALSE(fs::exists(node.file));
 }

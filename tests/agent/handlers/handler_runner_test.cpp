@@ -1,6 +1,7 @@
 // Real programs: what they get, and that the worst of them cost the caller nothing.
 #include "agent/handlers/handler_runner.h"
 
+#include "agent/handlers/payload_budget.h"
 #include "samples.h"
 
 #include <doctest/doctest.h>
@@ -235,7 +236,8 @@ TEST_CASE("a query that several handlers want has one answer") {
       {{"printf no; false", "sleep 0.2; printf load"}, {AnswerStatus::answered, "load"}},
       {{"printf no; false", "sleep 0.2", "sleep 0.2; false"}, {AnswerStatus::failed, "no"}},
       {{"true", "true"}, {AnswerStatus::answered, ""}},
-      {{"head -c 5000 /dev/zero"}, {AnswerStatus::answered, std::string(limits::kAnswer + 1, '\0')}},
+      {{"head -c 5000 /dev/zero"}, {AnswerStatus::answered, std::string(5000, '\0')}},
+      {{"head -c 17000000 /dev/zero"}, {AnswerStatus::answered, std::string(limits::kLargePayload + 1, '\0')}},
   };
   for (const Row& row : rows) {
     std::vector<Handler> handlers;
@@ -248,6 +250,7 @@ TEST_CASE("a query that several handlers want has one answer") {
     std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
     REQUIRE(lab.reports.size() == 1);
     CHECK(lab.reports[0].answer == row.answer);
+    CHECK(lab.reports[0].text.size() < 2 * HandlerRunner::kOutputKept);
   }
 }
 
@@ -277,4 +280,53 @@ TEST_CASE("programs run and report their exit code although SIGCHLD was ignored"
   ::signal(SIGCHLD, SIG_DFL);
   REQUIRE(lab.reports.size() == 2);
   CHECK(lab.reports[1].text.find("exit code 3") != std::string::npos);
+}
+
+TEST_CASE("a large payload is the exact input, and a program need not read it") {
+  Lab lab({shell("user", "echo $QUORUMOR_PAYLOAD_SIZE $(wc -c)"), shell("user", "true")});
+  lab.offer(large_news("file", std::string(limits::kLargePayload, 'x')));
+  lab.runner.finish(kPatience);
+  CHECK(lab.runner.counters().runs == 2);
+  CHECK(lab.runner.counters().failures == 0);
+  std::erase_if(lab.reports, [](const HandlerReport& report) { return report.text.ends_with("ms"); });
+  CHECK(lab.output() == "16777216 16777216");
+}
+
+TEST_CASE("large payloads wait within a budget, which their handlers share and give back") {
+  Lab lab({shell("user", "sleep 1000"), shell("user:file", "sleep 1000")});
+  const Event large = large_news("file", std::string(limits::kLargePayload, 'x'));
+  for (std::size_t bytes = 0; bytes < PayloadBudget::kBytesMost; bytes += large.large->size()) CHECK(lab.offer(large));
+  CHECK_FALSE(lab.offer(large_news("file", std::string(513, 'x'))));
+  CHECK(lab.runner.counters().events_dropped == 2);
+  CHECK(lab.reports.at(0).text.starts_with("queue: user:file of n2 is dropped"));
+  CHECK(lab.offer(user_news("file", "small")));
+  lab.runner.replace({shell("user:other", "true")});
+  CHECK(lab.offer(large_news("other", *large.large)));
+}
+
+TEST_CASE("a slow state handler skips values and ends with the newest, also after a reload") {
+  const auto directory = fresh_directory();
+  const std::string line = "cd " + directory.string() +
+                           "; until [ -e go ]; do sleep 0.01; done; "
+                           "echo $QUORUMOR_FROM $QUORUMOR_STATE_CHANGE $QUORUMOR_STATE_KEY $(cat) >> log";
+  Lab lab({shell("state", line)});
+  const auto change = [&lab](std::uint8_t member, const char* key, const char* value) {
+    const Event event = member_news(Event::Kind::state_changed, member == 1 ? "n1" : "n2", member);
+    return lab.offer(state_key_event(event, {key, value != nullptr ? make_payload(std::string(value)) : nullptr}));
+  };
+  change(1, "a/first", "0");
+  while (lab.runner.counters().runs == 0) std::this_thread::yield();
+  change(1, "a/first", "1");
+  change(1, "a/gone", "1");
+  change(1, "b/unwanted", "1");
+  change(2, "a/first", "");
+  lab.runner.replace({shell("state:a/", line)});
+  change(1, "a/first", "2");
+  change(1, "a/gone", nullptr);
+  std::ofstream(directory / "go") << "now";
+  lab.runner.finish(kPatience);
+  std::string log;
+  std::getline(std::ifstream(directory / "log"), log, '\0');
+  CHECK(log == "n1 set a/first 0\nn1 set a/first 2\nn1 delete a/gone\nn2 set a/first\n");
+  std::filesystem::remove_all(directory);
 }

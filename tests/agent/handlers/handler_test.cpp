@@ -44,6 +44,17 @@ TEST_CASE("Serf's words and our own start a handler") {
       {"dead", Kind::member_dead, true},
       {"epoch_began", Kind::epoch_began, true},
       {"evicted", Kind::member_left, false},
+      {"message", Kind::message, true},
+      {"message:deploy", Kind::message, true},
+      {"message:dep", Kind::message, false},
+      {"message:deploy", Kind::user_event, false},
+      {"user", Kind::message, false},
+      {"*", Kind::message, false},
+      {"state", Kind::state_changed, true},
+      {"state:dep", Kind::state_changed, true},
+      {"state:deploy/", Kind::state_changed, false},
+      {"state:dep", Kind::user_event, false},
+      {"*", Kind::state_changed, false},
   };
   for (const Row& row : kRows) {
     CAPTURE(row.word);
@@ -120,8 +131,9 @@ TEST_CASE("a word that is no event is refused, with what was probably meant") {
   CHECK(says("member-fialed") == "is no event; did you mean \"member-failed\"?");
   CHECK(says("") ==
         "is no event; use \"*\", member-join, member-leave, member-failed, member-update, member-reap, user:NAME, "
-        "quorum:NAME, query:NAME, or a word of `quorumor events`");
-  CHECK(says("dead:x") == "only user events and queries have names: \"user:NAME\", \"quorum:NAME\" or \"query:NAME\"");
+        "quorum:NAME, query:NAME, message:NAME, state:PREFIX, or a word of `quorumor events`");
+  CHECK(says("dead:x").starts_with("takes no name; these do: user:NAME"));
+  CHECK(says("state:a b").find("without spaces") != std::string::npos);
   CHECK(says("user:").find("1 to 64") != std::string::npos);
   CHECK(says("user:A b").find("1 to 64") != std::string::npos);
 }

@@ -64,3 +64,15 @@ TEST_CASE("an event about a member: Serf's word, and a line with tabs") {
   const Occasion suspect = occasion_of(member_news(Event::Kind::member_suspect, "n5"), HandlerMember{"n5", ""});
   CHECK(has(suspect, "SERF_EVENT=suspect"));  // Serf has no word for it
 }
+
+TEST_CASE("a message: its name and sender in the environment, and exactly its payload as input") {
+  Event message = user_news("job", "v1");
+  message.kind = Event::Kind::message;
+  const Occasion o = occasion_of(message, std::nullopt);
+  for (const char* variable : {"SERF_EVENT=message", "QUORUMOR_MESSAGE=job", "QUORUMOR_FROM=n2",
+                               "QUORUMOR_PAYLOAD_SIZE=2", "QUORUMOR_FROM_ID=01000000000000000000000000000000"}) {
+    CAPTURE(variable);
+    CHECK(has(o, variable));
+  }
+  CHECK(o.standard_input() == "v1");
+}

@@ -20,4 +20,11 @@ inline Event user_news(const char* topic, const char* payload) {
   return out;
 }
 
+inline Event large_news(const char* topic, std::string payload) {
+  Event out = user_news(topic, "");
+  out.large = make_payload(std::move(payload));
+  out.manifest = {static_cast<std::uint32_t>(out.large->size()), hash("sample", {bytes_of(out.large).first(64)})};
+  return out;
+}
+
 }  // namespace quorumor
