@@ -4,7 +4,8 @@ if(QUORUMOR_STATIC)
   message(FATAL_ERROR "QUORUMOR_SHARED needs -DQUORUMOR_STATIC=OFF: the distribution's archives are not position-independent")
 endif()
 
-# Raise this when a struct or the virtual functions of quorumor/node.h change, and rename the package in packaging/debian.
+# Raise this when a struct or the virtual functions of quorumor/node.h differ from the last released library, and
+# rename the package in packaging/debian.
 set(quorumor_abi 0)
 
 # CMake wants a source file, but all code comes from the archives.

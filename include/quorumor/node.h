@@ -25,6 +25,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace quorumor {
@@ -132,11 +133,15 @@ struct Notice {
   std::size_t accusers_needed = 0;
 };
 
+// Up to 16 MiB, shared with the node without a copy. Keep it as long as you like, and read it on any thread. Never
+// change a string that you have passed to the node in this form.
+using Payload = std::shared_ptr<const std::string>;
+
 // An event from a member's application (this node's own included): signed by that member, delivered once.
 struct UserEvent {
   std::chrono::system_clock::time_point sent;  // by the sender's clock
   std::string name;
-  std::string payload;           // bytes, at most 512
+  std::string payload;           // bytes, at most 512; always empty in callbacks that also get a Payload
   std::string member;            // the sender's name
   std::string id;                // the sender's id
   std::uint64_t generation = 0;  // the sender's generation
@@ -151,13 +156,14 @@ struct QueryOptions {
   std::vector<std::string> names{};                              // only these members
   // Only members that have, for each key, a tag with one of these values.
   std::map<std::string, std::vector<std::string>> tags{};
+  bool large_answers = false;  // accept answers of up to 16 MiB instead of 900 bytes; needs protocol-2
 };
 
 struct Answer {
   std::string member;                    // its name
-  std::optional<std::string> payload{};  // at most 900 bytes; empty: nothing there answers queries of this name
+  std::optional<std::string> payload{};  // see QueryOptions for its limit; empty: nothing there answers this query
   bool failed = false;                   // what should answer has failed; `payload` is what it said
-  bool truncated = false;                // the answer was longer than 900 bytes; `payload` is its beginning
+  bool truncated = false;                // `payload` is only the beginning of the answer
 };
 
 struct Answers {
@@ -165,21 +171,72 @@ struct Answers {
   std::vector<std::string> missing;  // the names of those that were asked and have not answered in time
 };
 
+// Answers one query (Callbacks::on_question). Copy it, keep it, and use it on any thread, also after the node has been
+// closed or destroyed. It never waits. Only the first call on any copy counts. If the last copy is destroyed without a
+// call, the answer is a failure.
+class Reply {
+ public:
+  // To test your callback, pass a function that records the answer. Its `member` is empty.
+  explicit Reply(std::function<void(Answer)> send) : send_(std::move(send)) {}
+
+  // A payload is cut to the asker's limit (QueryOptions::large_answers).
+  void answer(std::string payload) const { send_({.member = {}, .payload = std::move(payload)}); }
+  void fail(std::string payload = {}) const { send_({.member = {}, .payload = std::move(payload), .failed = true}); }
+  void decline() const { send_({}); }  // this node does not answer queries of this name
+
+ private:
+  std::function<void(Answer)> send_;
+};
+
+// Keys of member state with their new values. An empty optional deletes the key.
+using StateChanges = std::map<std::string, std::optional<std::string>>;
+
+// Keys that have changed together in the state of a member, which may be this node.
+struct StateUpdate {
+  std::string member;  // its name
+  std::string id;
+  StateChanges changes;
+};
+
+// A member's state as this node knows it.
+struct PublishedState {
+  std::string member;  // its name
+  std::string id;
+  std::uint64_t generation = 0;  // (generation, version) rises with each change
+  std::uint64_t version = 0;
+  std::map<std::string, std::string> values;
+};
+
+// The result of Node::send_async: empty if the member has acknowledged the message, otherwise one line that says why
+// not.
+using SendDone = std::function<void(const std::optional<std::string>& failure)>;
+
 // Callbacks should not throw. If one does, the node continues: an application's error must not end its member.
 // on_notice receives the exception as an `error`, each text at most once in five minutes; "callback_failures" in
 // stats() counts all exceptions.
 struct Callbacks {
   std::function<void(const Notice&)> on_notice{};
   // Events of one member arrive in the order in which it sent them. A missing event holds back later ones for a few
-  // seconds at most. If it arrives after them, its sequence shows that.
+  // seconds at most. If it arrives after them, its sequence shows that. An event of more than 512 bytes is withheld,
+  // and on_notice gets a `note`: use on_payload for those.
   std::function<void(const UserEvent&)> on_event{};
-  // A member asks (`Node::query`, `quorumor query`). The first 900 bytes of what this returns are the answer; nothing
-  // says that this node does not answer queries of this name. Any member can ask anything.
+  // A member asks (`Node::query`, `quorumor query`). The result is the answer, cut to the asker's limit. An empty
+  // optional says that this node does not answer queries of this name. Any member can ask anything.
   std::function<std::optional<std::string>(const UserEvent&)> on_query{};
+  // Replaces on_event, and gets events of every size. The Payload is never null.
+  std::function<void(const UserEvent&, const Payload&)> on_payload{};
+  // A message to this node alone (`Node::send`, `quorumor send`), delivered once. The Payload is never null. The node
+  // acknowledges messages also if this callback is not set.
+  std::function<void(const UserEvent&, const Payload&)> on_message{};
+  // A member's state has changed, or has arrived for the first time. Versions may be skipped, but never go back. When a
+  // member is forgotten or evicted, all its keys are deleted.
+  std::function<void(const StateUpdate&)> on_state{};
+  // Replaces on_query, for answers that take time. The asker waits for the Reply until the query's timeout.
+  std::function<void(const UserEvent&, Reply)> on_question{};
 };
 
 // You may derive from Node, for a test double. Methods that were added after the first release are not pure, so that
-// such a class keeps compiling: unless overridden, they throw Error.
+// such a class keeps compiling: unless overridden, they throw Error, or call the older form that copies.
 class Node {
  public:
   // Returns once sockets are bound and the protocol runs; joining continues in the background. Throws Error.
@@ -193,8 +250,9 @@ class Node {
   // know. Must not be called from a callback.
   virtual bool leave(std::chrono::milliseconds timeout = std::chrono::seconds{6}) = 0;
   // Sends an event to every member: a name as in docs/INPUT.md that does not begin with "quorumor.", a
-  // payload of at most 512 bytes, and for how long members may pass the event on (1 ms to 1 h). Throws Error if this
-  // node cannot send the event. Called from a callback, it sends the event after the callback has returned.
+  // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). More than 512 bytes need
+  // protocol-2. Throws Error if this node cannot send the event. Called from a callback, it sends the event after the
+  // callback has returned.
   virtual void broadcast(const std::string& name, const std::string& payload,
                          std::chrono::milliseconds ttl = std::chrono::seconds{60}) = 0;
   // Signs an event that no member can cause alone: every member gets it, once, when enough of the members that are
@@ -218,6 +276,38 @@ class Node {
   virtual std::vector<MemberInfo> members() const = 0;             // this node first; a consistent copy
   virtual std::map<std::string, std::uint64_t> stats() const = 0;  // counters and gauges by name
   virtual std::vector<std::string> endpoints() const = 0;          // HOST:PORT of each socket, with its actual port
+
+  // `broadcast` and `propose` without a copy of the payload. Null counts as empty.
+  virtual void broadcast_shared(const std::string& name, const Payload& payload,
+                                std::chrono::milliseconds ttl = std::chrono::seconds{60});
+  virtual void propose_shared(const std::string& name, const Payload& payload,
+                              std::chrono::milliseconds ttl = std::chrono::seconds{60});
+
+  // Messages and member state need protocol-2.
+
+  // Sends a message of at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The
+  // timeout (1 ms to 1 h) starts again whenever the transfer makes progress. Throws Error with the reason; after a
+  // timeout, the member may still have the message. Must not be called from a callback.
+  virtual void send(const std::string& member, const std::string& name, const std::string& payload,
+                    std::chrono::milliseconds timeout = std::chrono::seconds{10});
+  // The same without waiting and without a copy, so a callback may call it. `done` runs once, as a callback, unless the
+  // node is closed first. Without `done`, on_notice gets a failure as a `note`. Throws Error only if the node is
+  // closed.
+  virtual void send_async(const std::string& member, const std::string& name, const Payload& payload,
+                          const SendDone& done = {}, std::chrono::milliseconds timeout = std::chrono::seconds{10});
+
+  // Changes this node's state, which every member gets and which survives a restart. Throws Error if a key is invalid
+  // or the state would be too large: then nothing changes. Called from a callback, it makes the change after the
+  // callback has returned.
+  virtual void change_state(const StateChanges& changes);
+  void set_state(const std::string& key, std::string value) { change_state({{key, std::move(value)}}); }
+  void delete_state(const std::string& key) { change_state({{key, std::nullopt}}); }
+  // One value of a member, given by its name or id. Empty if this node knows no such member or key. Throws Error if
+  // several members of this name have the key.
+  virtual std::optional<std::string> state(const std::string& member, const std::string& key) const;
+  // The keys that begin with `prefix`, of each member that has one, sorted by name. A member that has failed or left
+  // keeps its state until it is forgotten: check `members` before you use it.
+  virtual std::vector<PublishedState> states(const std::string& prefix = {}) const;
 };
 
 inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
@@ -235,5 +325,35 @@ inline void Node::set_tags(const std::map<std::string, std::string>& /*tags*/) {
 }
 
 inline void Node::renew() { throw Error("this subclass of Node does not override renew"); }
+
+inline void Node::broadcast_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) {
+  broadcast(name, payload ? *payload : std::string{}, ttl);
+}
+
+inline void Node::propose_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) {
+  propose(name, payload ? *payload : std::string{}, ttl);
+}
+
+inline void Node::send(const std::string& /*member*/, const std::string& /*name*/, const std::string& /*payload*/,
+                       std::chrono::milliseconds /*timeout*/) {
+  throw Error("this subclass of Node does not override send");
+}
+
+inline void Node::send_async(const std::string& /*member*/, const std::string& /*name*/, const Payload& /*payload*/,
+                             const SendDone& /*done*/, std::chrono::milliseconds /*timeout*/) {
+  throw Error("this subclass of Node does not override send_async");
+}
+
+inline void Node::change_state(const StateChanges& /*changes*/) {
+  throw Error("this subclass of Node does not override change_state");
+}
+
+inline std::optional<std::string> Node::state(const std::string& /*member*/, const std::string& /*key*/) const {
+  throw Error("this subclass of Node does not override state");
+}
+
+inline std::vector<PublishedState> Node::states(const std::string& /*prefix*/) const {
+  throw Error("this subclass of Node does not override states");
+}
 
 }  // namespace quorumor

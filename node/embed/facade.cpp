@@ -4,44 +4,12 @@
 #include "node/embed/told.h"
 #include "node/io/runtime/boot.h"
 
-#include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
 void require(const Fallible<void>& result) {
   if (!result) throw Error(in_library_words(result.error().message));
-}
-
-void Host::notice(const Notice& notice) {
-  if (callbacks_->on_notice) guard("on_notice", [&] { callbacks_->on_notice(notice); });
-}
-
-void Host::say(const char* kind, const std::string& line) {
-  Notice out;
-  out.at = std::chrono::system_clock::time_point{driver().wall_now().time_since_epoch()};
-  out.kind = kind;
-  out.reason = in_library_words(line);
-  notice(out);
-}
-
-void Host::tell(const Event& event, WallTime at) {
-  if (event.kind == Event::Kind::left) {
-    leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
-    wake();
-  }
-  if (event.kind == Event::Kind::user_event) {
-    if (callbacks_->on_event) guard("on_event", [&] { callbacks_->on_event(to_user_event(event)); });
-  } else if (event.kind == Event::Kind::query) {
-    std::optional<std::string> said;
-    const auto ask = [&] { said = callbacks_->on_query(to_user_event(event)); };
-    if (callbacks_->on_query && !guard("on_query", ask)) return driver().answer(event, AnswerStatus::failed);
-    driver().answer(event, said ? AnswerStatus::answered : AnswerStatus::received, as_bytes(said.value_or("")));
-  } else {
-    Notice out = to_notice(event, at);
-    if (hyphenates_) std::replace(out.kind.begin(), out.kind.end(), '_', '-');
-    if (hyphenates_ && !out.endpoint.empty()) out.reason += " (" + out.endpoint + ")";
-    notice(out);
-  }
 }
 
 class Facade final : public Node {
@@ -66,11 +34,75 @@ class Facade final : public Node {
   }
 
   void broadcast(const std::string& name, const std::string& payload, std::chrono::milliseconds ttl) override {
-    send([&] { return driver_.broadcast(name, as_bytes(payload), ttl); });
+    broadcast_shared(name, share(payload, "an event's"), ttl);
   }
 
   void propose(const std::string& name, const std::string& payload, std::chrono::milliseconds ttl) override {
-    send([&] { return driver_.broadcast(name, as_bytes(payload), ttl, EventPolicy::corroborated); });
+    propose_shared(name, share(payload, "an event's"), ttl);
+  }
+
+  void broadcast_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
+    submit([&] { return driver_.broadcast_payload(name, payload, ttl); });
+  }
+
+  void propose_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
+    submit([&] { return driver_.broadcast_payload(name, payload, ttl, EventPolicy::corroborated); });
+  }
+
+  void send(const std::string& member, const std::string& name, const std::string& payload,
+            std::chrono::milliseconds timeout) override {
+    if (host_->is_in_callback()) {
+      throw Error(std::string("a callback cannot wait for an acknowledgment; use send_async, or send from ") +
+                  host_->outside_callbacks());
+    }
+    struct Outcome {
+      Fallible<void> result = success();
+      std::atomic<bool> is_known = false;
+    };
+    const auto outcome = std::make_shared<Outcome>();
+    start_message({0, member, name, share(payload, "a message's"), timeout},
+                  [&host = *host_, outcome](Fallible<void> result) {
+                    outcome->result = std::move(result);
+                    outcome->is_known = true;
+                    host.wake();
+                  });
+    // The driver ends every message, at the latest when the node closes.
+    while (!outcome->is_known) host_->wait(1h, [&] { return outcome->is_known.load(); });
+    if (!outcome->result) throw Error(outcome->result.error().message);
+  }
+
+  void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
+                  std::chrono::milliseconds timeout) override {
+    // The driver may call its sink in the middle of another callback, so the result is posted.
+    start_message({0, member, name, payload, timeout}, [&host = *host_, name, done](const Fallible<void>& result) {
+      if (host.driver().is_closed()) return;
+      host.driver().post([&host, name, done, result] { host.tell_sent(done, name, result); });
+    });
+  }
+
+  void change_state(const StateChanges& changes) override {
+    std::vector<StateChange> converted = to_changes(changes);
+    submit([&] { return driver_.change_state(std::move(converted)); });
+  }
+
+  std::optional<std::string> state(const std::string& member, const std::string& key) const override {
+    if (member.empty()) return std::nullopt;  // the core would take it for all members
+    std::optional<std::string> out;
+    for (const StateView& view : ask([&] { return driver_.core().states(member, key); })) {
+      const auto found = view.values.find(key);
+      if (found == view.values.end()) continue;
+      if (out) throw Error("several members are called " + member + "; give the member's id");
+      out = as_text(bytes_of(found->second));
+    }
+    return out;
+  }
+
+  std::vector<PublishedState> states(const std::string& prefix) const override {
+    std::vector<PublishedState> out;
+    for (const StateView& view : ask([&] { return driver_.core().states({}, prefix); })) {
+      out.push_back(to_published(view));
+    }
+    return out;
   }
 
   Answers query(const std::string& name, const std::string& payload, const QueryOptions& options) override {
@@ -78,19 +110,21 @@ class Facade final : public Node {
       throw Error(std::string("a callback cannot wait for a query's answers; ask from ") + host_->outside_callbacks());
     }
     struct Collected {
-      Answers answers;
+      std::vector<QueryNews> news;  // converted by the caller, so that the node's thread copies no large answer
       std::atomic<bool> is_over = false;
     };
     const auto collected = std::make_shared<Collected>();
     const auto collect = [&host = *host_, collected](const QueryNews& news) {
-      add_news(news, collected->answers);
+      collected->news.push_back(news);
       collected->is_over = news.is_over;
       if (news.is_over) host.wake();
     };
-    send([&] { return driver_.ask(to_question(name, payload, options), collect); });
+    submit([&] { return driver_.ask(to_question(name, payload, options), collect); });
     host_->wait(2 * kEventTtlMax, [&] { return collected->is_over.load(); });  // the core ends it at its timeout
     if (!collected->is_over) throw Error("this node was closed before the query had ended");
-    return std::move(collected->answers);
+    Answers out;
+    for (QueryNews& news : collected->news) add_news(std::exchange(news, {}), out);
+    return out;
   }
 
   void set_tags(const std::map<std::string, std::string>& tags) override {
@@ -132,8 +166,24 @@ class Facade final : public Node {
   }
 
   // Without `require`: these messages quote the program's own names, and no flags.
-  void send(const std::function<Fallible<void>()>& command) const {
+  void submit(const std::function<Fallible<void>()>& command) const {
     if (const auto sent = ask(command); !sent) throw Error(sent.error().message);
+  }
+
+  // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.
+  void start_message(DirectMessage message, Driver::MessageSink sink) const {
+    submit([&]() -> Fallible<void> {
+      if (driver_.is_closed()) return fail("this node has ended");
+      driver_.send(std::move(message), std::move(sink));
+      return success();
+    });
+  }
+
+  // Copies on the caller's thread, and refuses a payload that is too large before that.
+  static Payload share(const std::string& payload, const char* whose) {
+    if (payload.size() <= limits::kLargePayload) return make_payload(payload);
+    throw Error(std::string(whose) + " payload is at most " + std::to_string(limits::kLargePayload >> 20) +
+                " MiB; this one has " + std::to_string(payload.size()) + " bytes");
   }
 
   std::shared_ptr<Host> host_;

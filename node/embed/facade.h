@@ -3,6 +3,7 @@
 // machine of a simulated cluster (sim/embed).
 #pragma once
 
+#include "base/rate_limiter.h"
 #include "node/io/runtime/driver.h"
 #include "quorumor/node.h"
 
@@ -11,7 +12,7 @@
 
 namespace quorumor {
 
-class Host {
+class Host : public std::enable_shared_from_this<Host> {
  public:
   using Work = std::function<void()>;
 
@@ -43,7 +44,16 @@ class Host {
 
  private:
   friend class Facade;
+  class OpenQuery;
+
   void notice(const Notice& notice);
+  void note_seldom(const std::string& topic, const std::string& line);  // once in five minutes for each topic
+  void tell_event(const Event& event);
+  void tell_query(const Event& query);
+  void tell_question(const Event& query);
+  void tell_sent(const SendDone& done, const std::string& name, const Fallible<void>& result);
+
+  RateLimiter notes_{RateLimiter::kNotes};
 
   enum class Leave : std::uint8_t { not_done, unacknowledged, acknowledged };
   std::atomic<Leave> leave_ = Leave::not_done;

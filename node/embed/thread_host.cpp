@@ -43,7 +43,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   return out;
 }
 
-class ThreadHost final : public Host, public std::enable_shared_from_this<ThreadHost> {
+class ThreadHost final : public Host {
  public:
   ThreadHost(const NodeOptions& options, Callbacks callbacks);
   ~ThreadHost() override {
@@ -110,9 +110,9 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_ca
 void ThreadHost::start_thread() {
   const BlockedSignals blocked;
   std::promise<void> known;
-  thread_ = std::thread{[self = shared_from_this(), ready = known.get_future()] {
+  thread_ = std::thread{[this, self = shared_from_this(), ready = known.get_future()] {
     ready.wait();
-    self->run_loop();
+    run_loop();
   }};
   thread_id_ = thread_.get_id();
   known.set_value();
@@ -200,9 +200,9 @@ void ThreadHost::run_loop() {
   } catch (const std::exception& e) {  // out of memory; handlers throw nothing else
     say("stopped", e.what());
   }
+  runtime_->close();  // before the lock: it ends open messages, which wakes their senders
   const std::lock_guard lock{mutex_};
   admin_.reset();
-  runtime_->close();
   ended_ = true;
   // Callers of `run` that posted before `ended_` was set still wait. A second `close` may stop the loop again.
   do {

@@ -67,11 +67,10 @@ Notice to_notice(const Event& event, WallTime at) {
   return out;
 }
 
-UserEvent to_user_event(const Event& event) {
+UserEvent to_header(const Event& event) {
   UserEvent out;
   out.sent = to_system(event.sent_at);
   out.name = event.topic;
-  out.payload = std::string(as_text(event.payload));  // no spare capacity, so a sanitizer sees a read past its end
   out.member = event.name;
   out.id = to_hex(event.id);
   out.generation = event.generation.value;
@@ -80,10 +79,41 @@ UserEvent to_user_event(const Event& event) {
   return out;
 }
 
+UserEvent to_user_event(const Event& event) {
+  UserEvent out = to_header(event);
+  out.payload = std::string(as_text(event.payload));  // no spare capacity, so a sanitizer sees a read past its end
+  return out;
+}
+
+Payload to_payload(const Event& event) { return event.large ? event.large : make_payload(Bytes(event.payload)); }
+
+StateUpdate to_state_update(const Event& event) {
+  StateUpdate out{event.name, to_hex(event.id), {}};
+  for (const StateChange& change : event.changes) {
+    out.changes[change.key] = change.value ? std::optional(*change.value) : std::nullopt;
+  }
+  return out;
+}
+
+PublishedState to_published(const StateView& view) {
+  PublishedState out{view.member, to_hex(view.id), view.generation.value, view.version, {}};
+  for (const auto& [key, value] : view.values) out.values.emplace(key, as_text(bytes_of(value)));
+  return out;
+}
+
+std::vector<StateChange> to_changes(const StateChanges& changes) {
+  std::vector<StateChange> out;
+  out.reserve(changes.size());
+  for (const auto& [key, value] : changes) out.push_back({key, value ? make_payload(*value) : nullptr});
+  return out;
+}
+
 Duration to_wait(std::chrono::milliseconds timeout) { return std::clamp<std::chrono::milliseconds>(timeout, 0s, 1h); }
 
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options) {
-  return {0, name, to_vector(as_bytes(payload)), options.timeout, {options.names, options.tags, true}};
+  Question out{0, name, to_vector(as_bytes(payload)), options.timeout, {options.names, options.tags, true}};
+  out.wants_large_answers = options.large_answers;
+  return out;
 }
 
 void add_news(const QueryNews& news, Answers& to) {
@@ -91,7 +121,7 @@ void add_news(const QueryNews& news, Answers& to) {
   if (news.is_over || news.status == AnswerStatus::working) return;
   Answer answer;
   answer.member = news.member;
-  if (news.status != AnswerStatus::received) answer.payload = as_text(news.payload);
+  if (news.status != AnswerStatus::received) answer.payload = as_text(news.data());
   answer.failed = news.status == AnswerStatus::failed;
   answer.truncated = news.is_truncated;
   to.answers.push_back(std::move(answer));

@@ -8,7 +8,12 @@
 namespace quorumor {
 
 Notice to_notice(const Event& event, WallTime at);
+UserEvent to_header(const Event& event);  // without the payload
 UserEvent to_user_event(const Event& event);
+Payload to_payload(const Event& event);  // never null; shares a large payload
+StateUpdate to_state_update(const Event& event);
+PublishedState to_published(const StateView& view);
+std::vector<StateChange> to_changes(const StateChanges& changes);
 Duration to_wait(std::chrono::milliseconds timeout);  // 0 to 1 h: `milliseconds::max()` would overflow
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options);
 void add_news(const QueryNews& news, Answers& to);  // a member's last answer, or who is missing in the end

@@ -159,8 +159,9 @@ def main():
         check_headers(prefix)
         # The build tool that built the tree is there; CMake's default, make, need not be.
         tool = ["-G", "Ninja"] if (build / "build.ninja").exists() else []
-        run("cmake", *tool, "-S", SOURCE / "examples" / "embed", "-B", folder / "embed", f"-DCMAKE_PREFIX_PATH={prefix}")
-        run("cmake", "--build", folder / "embed")
+        for name in ("embed", "registry"):
+            run("cmake", *tool, "-S", SOURCE / "examples" / name, "-B", folder / name, f"-DCMAKE_PREFIX_PATH={prefix}")
+            run("cmake", "--build", folder / name)
         run(prefix / "bin" / "quorumor", "--version")
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
         if shutil.which("clang++"):  # scripts/test installs it

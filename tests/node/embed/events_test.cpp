@@ -27,8 +27,8 @@ TEST_CASE("an event of one reaches both, once; what cannot be sent throws") {
   REQUIRE(e.log_a.wait_for("alive", "n2"));
   REQUIRE(e.log_b.wait_for("joined"));
   CHECK_THROWS_AS(b->broadcast("Not A Name", ""), Error);
-  CHECK_THROWS_WITH_AS(b->broadcast("big", std::string(600, 'x')),
-                       "an event's payload is at most 512 bytes; this one has 600", Error);
+  CHECK_THROWS_WITH_AS(b->broadcast("big", std::string(limits::kLargePayload + 1, 'x')),
+                       "an event's payload is at most 16 MiB; this one has 16777217 bytes", Error);
   const std::string payload("\0\xff", 2);
   b->broadcast("deploy", payload);
   {

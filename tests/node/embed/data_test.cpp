@@ -1,0 +1,225 @@
+// Large payloads, messages, late answers and member state of programs that embed a node.
+#include "embedded.h"
+
+#include "base/payload.h"
+#include "wire/limits.h"
+
+#include <atomic>
+#include <deque>
+#include <future>
+
+using namespace quorumor;
+using test::Embedded;
+
+namespace {
+
+template <class T>
+class Inbox {
+ public:
+  void add(T item) {
+    const std::lock_guard lock{mutex_};
+    items_.push_back(std::move(item));
+    changed_.notify_all();
+  }
+  T next() {
+    std::unique_lock lock{mutex_};
+    REQUIRE(changed_.wait_for(lock, test::kPatience, [this] { return !items_.empty(); }));
+    T out = std::move(items_.front());
+    items_.pop_front();
+    return out;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<T> items_;
+};
+
+struct Delivery {
+  UserEvent event;
+  Payload payload;
+};
+auto into(Inbox<Delivery>& inbox) {
+  return [&inbox](const UserEvent& event, const Payload& payload) { inbox.add({event, payload}); };
+}
+
+// Two nodes that have met. Declare it after everything that the callbacks use.
+struct Pair {
+  Embedded e;
+  std::unique_ptr<Node> a, b;
+
+  Pair(Callbacks of_a, Callbacks of_b) {
+    of_a.on_notice = Embedded::into(e.log_a).on_notice;
+    of_b.on_notice = Embedded::into(e.log_b).on_notice;
+    a = e.start_first(std::move(of_a));
+    b = e.start_second(*a, std::move(of_b));
+    REQUIRE(e.log_a.wait_for("alive", "n2"));
+    REQUIRE(e.log_b.wait_for("joined"));
+  }
+};
+
+Payload sample(std::size_t size) {
+  std::string out(size, '\0');
+  for (std::size_t i = 0; i < size; ++i) out[i] = static_cast<char>(i % 251);
+  return make_payload(std::move(out));
+}
+
+}  // namespace
+
+TEST_CASE("on_payload gets events of every size, and on_event only those that it was promised") {
+  Inbox<Delivery> all;
+  Inbox<UserEvent> small;
+  Pair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
+  const Payload large = sample(100'000);
+  pair.a->broadcast_shared("own", large);
+  CHECK(all.next().payload == large);  // the same string
+  REQUIRE(pair.e.log_b.wait_for("note"));
+
+  pair.b->broadcast("other", *sample(513));
+  const Delivery other = all.next();
+  CHECK(other.event.member == "n2");
+  CHECK(*other.payload == *sample(513));
+  pair.b->propose_shared("agreed", sample(70'000));
+  const Delivery agreed = all.next();
+  CHECK(agreed.event.signers == std::vector<std::string>{"n2"});
+  CHECK(*agreed.payload == *sample(70'000));
+
+  pair.b->broadcast("small", *sample(512));
+  const Delivery last = all.next();
+  CHECK(last.event.payload.empty());
+  CHECK(*last.payload == *sample(512));
+  CHECK(small.next().name == "small");
+  pair.b->broadcast_shared("empty", nullptr);
+  CHECK(all.next().payload->empty());
+  const std::vector<Notice> notes = pair.e.log_b.of("note");
+  REQUIRE(notes.size() == 1);
+  test::check_message(notes[0].reason, {"event own of n1", "100000 bytes", "on_payload"});
+}
+
+TEST_CASE("a message reaches one member, and its sender learns the result") {
+  Inbox<Delivery> messages;
+  Inbox<std::optional<std::string>> results;
+  const SendDone done = [&results](const auto& failure) { results.add(failure); };
+  Pair pair({}, {.on_message = into(messages)});
+  for (const std::size_t size : {0U, 5U, 100'000U}) {
+    pair.a->send("n2", "job", *sample(size));
+    const Delivery got = messages.next();
+    CHECK(got.event.name == "job");
+    CHECK(got.event.member == "n1");
+    CHECK(*got.payload == *sample(size));
+  }
+  pair.b->send("n1", "unheard", "");
+  CHECK(pair.e.log_a.of("message").empty());
+  CHECK_THROWS_AS(pair.a->send("n9", "job", ""), Error);
+  CHECK_THROWS_AS(pair.a->send("n2", "not a name", ""), Error);
+  CHECK_THROWS_WITH(pair.a->send("n2", "job", std::string(limits::kLargePayload + 1, 'x')),
+                    doctest::Contains("16 MiB"));
+
+  pair.a->send_async("n2", "job", nullptr, done);
+  CHECK_FALSE(results.next().has_value());
+  pair.a->send_async("n9", "job", nullptr, done);
+  test::check_message(results.next().value_or(""), {"n9"});
+  pair.a->send_async("n9", "lost", nullptr);
+  REQUIRE(pair.e.log_a.wait_for("note"));
+  test::check_message(pair.e.log_a.of("note").at(0).reason, {"message lost has failed"});
+
+  pair.b->close();
+  CHECK_THROWS_WITH(pair.a->send("n2", "job", "", 50ms), doctest::Contains("may or may not"));
+  CHECK_THROWS_AS(pair.b->send("n1", "job", ""), Error);
+  CHECK_THROWS_AS(pair.b->send_async("n1", "job", nullptr, done), Error);
+}
+
+TEST_CASE("a callback can send a message but cannot wait, and closing a node ends a wait") {
+  Inbox<Delivery> echoes;
+  Inbox<bool> blocked;
+  std::promise<void> release;
+  std::atomic<Node*> server = nullptr;
+  const auto serve = [&](const UserEvent& message, const Payload& payload) {
+    if (message.name == "block") {
+      blocked.add(true);
+      return release.get_future().wait();
+    }
+    CHECK_THROWS_WITH(server.load()->send("n1", "echo", ""), doctest::Contains("send_async"));
+    server.load()->send_async(message.id, "echo", payload);
+  };
+  Pair pair({.on_message = into(echoes)}, {.on_message = serve});
+  server = pair.b.get();
+  pair.a->send("n2", "echo", *sample(2000));
+  CHECK(*echoes.next().payload == *sample(2000));
+
+  pair.a->send_async("n2", "block", nullptr);
+  blocked.next();
+  auto waiting = std::async(std::launch::async, [&pair] { pair.a->send("n2", "late", "", 1h); });
+  CHECK(waiting.wait_for(50ms) == std::future_status::timeout);
+  pair.a->close();
+  CHECK_THROWS_WITH(waiting.get(), doctest::Contains("has ended"));
+  release.set_value();
+}
+
+TEST_CASE("a Reply answers later and from another thread, once, and outlives its node") {
+  Inbox<Reply> replies;
+  Pair pair({}, {.on_question = [&replies](const UserEvent& query, const Reply& reply) {
+              if (query.name == "now") return reply.answer(query.payload);
+              if (query.name == "throw") throw std::out_of_range("no answer");
+              replies.add(reply);
+            }});
+  const auto answer_after = [&](const std::function<void(const Reply&)>& act, bool large_answers = false) {
+    auto answers = std::async(std::launch::async, [&] {
+      return pair.a->query("later", "", {.names = {"n2"}, .large_answers = large_answers});
+    });
+    act(replies.next());
+    return answers.get().answers.at(0);
+  };
+  const Answer twice = answer_after([](const Reply& reply) {
+    reply.answer("first");
+    reply.fail("second");
+  });
+  CHECK((twice.payload == "first" && !twice.failed));
+  const Answer failed = answer_after([](const Reply& reply) { reply.fail("why"); });
+  CHECK((failed.payload == "why" && failed.failed));
+  CHECK(answer_after([](const Reply& /*dropped*/) {}).failed);
+  CHECK_FALSE(answer_after([](const Reply& reply) { reply.decline(); }).payload.has_value());
+  CHECK(pair.a->query("now", "echo", {.names = {"n2"}}).answers.at(0).payload == "echo");
+  CHECK(pair.a->query("throw", "", {.names = {"n2"}}).answers.at(0).failed);
+
+  const auto answer_much = [](const Reply& reply) { reply.answer(*sample(100'000)); };
+  const Answer cut = answer_after(answer_much);
+  CHECK((cut.truncated && cut.payload == *sample(limits::kAnswer)));
+  const Answer whole = answer_after(answer_much, true);
+  CHECK((!whole.truncated && whole.payload == *sample(100'000)));
+
+  for (int i = 0; i < 2; ++i) CHECK(pair.b->query("later", "", {.timeout = 20ms, .names = {"n2"}}).answers.empty());
+  pair.b->close();
+  replies.next().answer("closed");
+  pair.b.reset();
+  replies.next().answer("destroyed");
+}
+
+TEST_CASE("member state is set, watched, read and deleted") {
+  Inbox<StateUpdate> updates;
+  Pair pair({}, {.on_state = [&updates](const StateUpdate& update) { updates.add(update); }});
+  const StateChanges first{{"load", "1"}, {"service/db", ""}, {"service/dbx", *sample(3000)}};
+  pair.a->change_state(first);
+  const StateUpdate update = updates.next();
+  CHECK(update.member == "n1");
+  CHECK(update.changes == first);
+  CHECK(pair.b->state("n1", "service/db") == "");
+  CHECK(pair.b->state(update.id, "load") == "1");
+  CHECK_FALSE(pair.b->state("n1", "service/d").has_value());
+  CHECK_FALSE(pair.b->state("n2", "load").has_value());
+  CHECK_FALSE(pair.b->state("", "load").has_value());
+  const std::vector<PublishedState> services = pair.b->states("service/");
+  REQUIRE(services.size() == 1);
+  CHECK(services[0].values.size() == 2);
+  CHECK(services[0].values.at("service/dbx") == *sample(3000));
+
+  CHECK_THROWS_AS(pair.a->change_state({{"load", "2"}, {"", "no key"}}), Error);
+  CHECK_THROWS_AS(pair.a->set_state("huge", *sample(100'000)), Error);
+  pair.a->delete_state("service/db");
+  CHECK(updates.next().changes == StateChanges{{"service/db", std::nullopt}});
+  CHECK(pair.b->states().at(0).version > services[0].version);
+  CHECK(pair.e.log_a.of("state").empty());
+  pair.b->close();
+  CHECK(pair.b->state("n1", "load") == "1");
+  CHECK_THROWS_AS(pair.b->set_state("late", ""), Error);
+}
