@@ -103,10 +103,20 @@ inline std::string_view text_of(const std::uint8_t* data, std::size_t size) {
 //
 // 120 ms pass after each other step. What no node would accept does nothing, such as a payload of 513 bytes;
 // answers are cut to 900 bytes. After several changes of one member's tags, the next arrive late: add a `wait`.
+//
+// If the Setup has `messages`, `state_keys` or a larger `payload_max`, the cluster has protocol-2 and four more steps:
+//
+//   n1 send NAME BYTES      a message to your program     n1 set KEY BYTES    changes the state of n1
+//   n1 stretch SIZE         see below                     n1 unset KEY
+//
+// After `stretch`, n1 repeats the BYTES of its events, messages and answers until they have SIZE bytes, or
+// `payload_max` if that is less. `n1 stretch 0` ends that. A large payload may need a `wait` to arrive.
 
 struct Setup {
   std::vector<std::string> events{}, queries{}, tags{};        // the names and keys that the mutator uses
   std::vector<std::string> quorum_events{}, refused_events{};  // as in NodeOptions
+  std::vector<std::string> messages{}, state_keys{};           // more names and keys for the mutator
+  std::size_t payload_max = kPayloadMax;                       // bytes of an event or a message; at most 16 MiB
 };
 
 struct Program {

@@ -18,8 +18,14 @@ constexpr Duration kWait = 5s;          // a crash becomes a death
 
 class Others {
  public:
-  Others(sim::World& world, const EventRules& rules) : world_(world) {
+  Others(sim::World& world, const Setup& setup, const EventRules& rules)
+      : world_(world), payload_max_(std::min(setup.payload_max, limits::kLargePayload)) {
     world_.set_recording(false);
+    if (has_protocol_2(setup)) {
+      ClusterParameters parameters;
+      parameters.features = kProtocol2;
+      world_.set_parameters(parameters);
+    }
     sim::start_formed(world_, Step::kMembers - 1, Config::local());
     for (const char* name : {"n3", "self"}) {
       sim::NodeSpec spec;
@@ -41,6 +47,7 @@ class Others {
     switch (step.verb) {
       case Verb::answer:
       case Verb::fail: answers_[who][step.name] = step; return;
+      case Verb::stretch: sizes_[who] = std::min<std::size_t>(step.size, payload_max_); return;
       case Verb::agree: return agree(step);
       case Verb::tag:
       case Verb::untag: return tag(step);
@@ -52,17 +59,40 @@ class Others {
       default: break;
     }
     if (!world_.is_running(who)) return;
-    if (step.verb == Verb::event) world_.broadcast(who, step.name, step.bytes);
+    if (step.verb == Verb::event) broadcast(who, step, EventPolicy::origin_signed);
+    if (step.verb == Verb::send) send(step);
+    if (step.verb == Verb::set || step.verb == Verb::unset) change_state(step);
     if (step.verb == Verb::query) ask(step);
     if (step.verb == Verb::leave) world_.leave(who);
     if (step.verb == Verb::crash) world_.crash(who);
   }
 
  private:
+  Payload payload_of(const Step& step) const {
+    std::string out = step.bytes;
+    const std::size_t size = sizes_[step.member];
+    while (!out.empty() && out.size() < size) out += out.substr(0, size - out.size());
+    return make_payload(std::move(out));
+  }
+  void broadcast(Index who, const Step& step, EventPolicy policy) {
+    const Payload payload = payload_of(step);
+    if (payload->size() > payload_max_) return;
+    sim::bring(world_, who,
+               [&](NodeCore& core) { return core.broadcast_payload(world_.now(), step.name, payload, 60s, policy); });
+  }
+  void send(const Step& step) {
+    const DirectMessage message{++tickets_, world_.spec(kSelf).name, step.name, payload_of(step)};
+    if (message.payload->size() > payload_max_) return;
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.send(world_.now(), message); });
+  }
+  void change_state(const Step& step) {
+    const StateChange change{step.name, step.verb == Verb::set ? make_payload(step.bytes) : nullptr};
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.change_state(world_.now(), {&change, 1}); });
+  }
   void agree(const Step& step) {
     for (Index i = 0; i < Step::kMembers; ++i) {
       const Index who = (step.member + i) % Step::kMembers;
-      if (world_.is_running(who)) world_.broadcast(who, step.name, step.bytes, 60s, true);
+      if (world_.is_running(who)) broadcast(who, step, EventPolicy::corroborated);
     }
   }
   void ask(const Step& step) {
@@ -87,11 +117,14 @@ class Others {
     world_.act(who, [&](NodeCore& core) {
       if (found == answers_[who].end()) return core.answer(world_.now(), event, AnswerStatus::received);
       const AnswerStatus status = found->second.verb == Verb::fail ? AnswerStatus::failed : AnswerStatus::answered;
-      return core.answer(world_.now(), event, status, as_bytes(found->second.bytes));
+      return core.answer(world_.now(), event, status, bytes_of(payload_of(found->second)));
     });
   }
 
   sim::World& world_;
+  std::size_t payload_max_;
+  std::uint64_t tickets_ = 0;
+  std::array<std::size_t, Step::kMembers> sizes_{};  // of `stretch`
   std::array<Tags, Step::kMembers> tags_;
   std::array<std::map<std::string, Step>, Step::kMembers> answers_;  // by the name of the query
 };
@@ -101,11 +134,11 @@ class Others {
 std::string run_cluster(std::string_view script, const Setup& setup, const std::function<Program(Node&)>& start) {
   crypto_init();
   sim::set_fast_crypto(true);
-  const Steps steps = read_steps(script);
+  const Steps steps = read_steps(script, has_protocol_2(setup));
   sim::World world(1, sim::kChainLinksShort);
   const EventRules rules{setup.quorum_events, setup.refused_events};
   require(check_event_rules(rules));
-  Others others(world, rules);
+  Others others(world, setup, rules);
   const auto host = std::make_shared<SimulatedHost>(world, kSelf);
   const std::unique_ptr<Node> node = make_node(host);
   const Program program = start(*node);

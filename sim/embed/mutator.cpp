@@ -5,6 +5,8 @@
 #include "sim/embed/steps.h"
 #include "wire/limits.h"
 
+#include <bit>
+
 namespace quorumor::fuzz {
 namespace {
 
@@ -37,14 +39,24 @@ class Mutation {
 
   const std::vector<std::string>& names_for(Step::Verb verb) const {
     if (verb == Step::Verb::event || verb == Step::Verb::agree) return setup_.events;
+    if (verb == Step::Verb::send) return setup_.messages;
+    if (verb == Step::Verb::set || verb == Step::Verb::unset) return setup_.state_keys;
     return verb == Step::Verb::tag || verb == Step::Verb::untag ? setup_.tags : setup_.queries;
   }
   Step new_step() {
-    Step out{static_cast<unsigned>(below(Step::kMembers)), static_cast<Step::Verb>(below(Step::kVerbs))};
+    const unsigned verbs = has_protocol_2(setup_) ? Step::kVerbs : Step::kProtocol1Verbs;
+    Step out{static_cast<unsigned>(below(Step::kMembers)), static_cast<Step::Verb>(below(verbs))};
+    if (out.verb == Step::Verb::stretch) out.size = new_size();
     const auto& names = names_for(out.verb);
     if (out.has_name()) out.name = names.empty() || below(16) == 0 ? "unexpected" : names[below(names.size())];
     if (out.has_bytes() && below(4) != 0) change_bytes(out);
     return out;
+  }
+  // A power of two or its neighbor, where buffers end. Small sizes are as likely as large ones, which take long.
+  std::uint32_t new_size() {
+    const std::size_t most = std::min(setup_.payload_max, limits::kLargePayload);
+    const std::size_t power = std::size_t{1} << below(static_cast<std::size_t>(std::bit_width(most)) + 1);
+    return static_cast<std::uint32_t>(std::min(power + below(3) - 1, most));
   }
   void change_bytes(Step& step) {
     const bool is_answer = step.verb == Step::Verb::answer || step.verb == Step::Verb::fail;
@@ -72,7 +84,7 @@ std::size_t put(std::vector<Step> steps, std::uint8_t* out, std::size_t most) {
 
 std::size_t mutate_script(std::uint8_t* script, std::size_t size, std::size_t most, unsigned seed, const Setup& setup,
                           MutateBytes mutate_bytes) {
-  std::vector<Step> steps = read_steps(text_of(script, size)).all;
+  std::vector<Step> steps = read_steps(text_of(script, size), has_protocol_2(setup)).all;
   Mutation(setup, seed, mutate_bytes).apply(steps);
   return put(std::move(steps), script, most);
 }

@@ -9,8 +9,9 @@
 namespace quorumor::fuzz {
 namespace {
 
-constexpr std::string_view kVerbWords[] = {"event", "agree", "query", "answer", "fail",   "tag", "untag",
-                                           "crash", "start", "leave", "evict",  "forget", "wait"};
+constexpr std::string_view kVerbWords[] = {"event", "agree", "query", "answer", "fail",   "tag",
+                                           "untag", "crash", "start", "leave",  "evict",  "forget",
+                                           "wait",  "send",  "set",   "unset",  "stretch"};
 static_assert(std::size(kVerbWords) == Step::kVerbs);
 
 // Removes the text up to the first `separator`, and that too.
@@ -49,27 +50,37 @@ std::optional<Step> read_step(std::string_view line) {
   Step out{static_cast<unsigned>(member[1] - '0'), static_cast<Step::Verb>(verb - std::begin(kVerbWords))};
   if (out.has_name()) out.name = take_until(line, ' ');
   if (out.has_bytes()) out.bytes = unescaped(line);
+  if (out.verb == Step::Verb::stretch) {
+    const std::string_view digits = take_until(line, ' ');
+    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), out.size);
+    if (read.ec != std::errc{} || read.ptr != digits.data() + digits.size()) return std::nullopt;
+  }
   const bool is_whole = out.has_name() != out.name.empty() && (out.has_bytes() || line.empty());
   return is_whole && out.member < Step::kMembers ? std::optional(out) : std::nullopt;
 }
 
 }  // namespace
 
-Steps read_steps(std::string_view script) {
+Steps read_steps(std::string_view script, bool allows_protocol_2) {
   Steps out;
   for (std::size_t number = 1; !script.empty(); ++number) {
     std::string_view line = take_until(script, '\n');
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.empty() || line.starts_with('#')) continue;
     const auto step = read_step(line);
-    if (step && out.all.size() < Step::kMost) {
+    std::string why;
+    if (!step) {
+      why = "write steps like `n1 event NAME PAYLOAD`; quorumor/fuzz.h lists them";
+    } else if (step->verb > Step::Verb::wait && !allows_protocol_2) {
+      why = "set `messages`, `state_keys` or `payload_max` in the Setup";
+    } else if (out.all.size() == Step::kMost) {
+      why = "a script has " + std::to_string(Step::kMost) + " steps at most";
+    } else {
       out.all.push_back(*step);
-    } else if (out.problem.empty()) {
-      out.problem = "line " + std::to_string(number) + " of a script, `" + escaped(line.substr(0, 40)) +
-                    "`, is left out: " +
-                    (step ? "a script has " + std::to_string(Step::kMost) + " steps at most"
-                          : "write steps like `n1 event NAME PAYLOAD`; quorumor/fuzz.h lists them");
     }
+    if (why.empty() || !out.problem.empty()) continue;
+    out.problem =
+        "line " + std::to_string(number) + " of a script, `" + escaped(line.substr(0, 40)) + "`, is left out: " + why;
   }
   return out;
 }
@@ -80,6 +91,7 @@ std::string write_steps(const std::vector<Step>& steps) {
     if (step.verb != Step::Verb::wait) out += "n" + std::to_string(step.member) + " ";
     out += kVerbWords[static_cast<std::size_t>(step.verb)];
     if (step.has_name()) out += " " + step.name;
+    if (step.verb == Step::Verb::stretch) out += " " + std::to_string(step.size);
     if (step.has_bytes() && !step.bytes.empty()) out += " " + escaped(step.bytes);
     out += '\n';
   }

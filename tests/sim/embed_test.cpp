@@ -26,6 +26,22 @@ Lines heard_of(std::string_view script, const fuzz::Setup& setup = {}, const std
       out.push_back(e.member + " asks " + e.name + " " + e.payload);
       return "mine";
     };
+    const auto size_and_end = [](const Payload& bytes) {
+      return std::to_string(bytes->size()) + " " +
+             bytes->substr(bytes->size() - std::min<std::size_t>(bytes->size(), 3));
+    };
+    program.callbacks.on_message = [&, size_and_end](const UserEvent& e, const Payload& bytes) {
+      out.push_back(e.member + " sends " + e.name + " " + size_and_end(bytes));
+    };
+    program.callbacks.on_state = [&](const StateUpdate& update) {
+      for (const auto& [key, value] : update.changes)
+        out.push_back(update.member + " has " + key + " " + value.value_or("-"));
+    };
+    if (setup.payload_max > fuzz::kPayloadMax) {
+      program.callbacks.on_payload = [&, size_and_end](const UserEvent& e, const Payload& bytes) {
+        out.push_back((e.signers.empty() ? e.member : "quorum") + " says " + e.name + " " + size_and_end(bytes));
+      };
+    }
     if (work) program.work = [&] { work(node); };
     return program;
   });
@@ -57,6 +73,39 @@ TEST_CASE("fuzzed cluster: each step reaches the program, and the same script do
     CHECK(has_once(lines, one.second));
     CHECK(heard_of(one.first) == lines);
   }
+}
+
+TEST_CASE("fuzzed cluster: messages, state and large payloads reach a program that asks for them") {
+  const fuzz::Setup setup{.payload_max = 40'000};
+  const std::pair<const char*, const char*> kCases[] = {
+      {"n1 send job abcd", "n1 sends job 4 bcd"},
+      {"n2 set load 7", "n2 has load 7"},
+      {"n2 set load 7\nn2 unset load", "n2 has load -"},
+      {"n2 set load 7\nn2 evict", "n2 has load -"},
+      {"n1 stretch 20000\nn1 send job abc\nwait", "n1 sends job 20000 cab"},
+      {"n1 stretch 4000000000\nn1 event file abc\nwait", "n1 says file 40000 bca"},
+      {"n1 stretch 600\nn1 agree file abc\nwait", "quorum says file 600 abc"},
+      {"n1 stretch 600\nn1 stretch 0\nn1 event file abc", "n1 says file 3 abc"},
+  };
+  for (const auto& one : kCases) {
+    CAPTURE(std::string(one.first));
+    const Lines lines = heard_of(one.first, setup);
+    CHECK(has_once(lines, one.second));
+    CHECK(heard_of(one.first, setup) == lines);
+  }
+  std::size_t answer_size = 0;
+  heard_of("n0 stretch 5000\nn0 answer dump x", setup, [&](Node& node) {
+    node.send("n1", "hello", "");
+    answer_size =
+        node.query("dump", "", {.names = {"n0"}, .large_answers = true}).answers.at(0).payload.value_or("").size();
+  });
+  CHECK(answer_size == 5000);
+
+  const fuzz::Setup small{.messages = {"job"}};
+  const std::string too_long(513, 'x');
+  CHECK(heard_of("n1 send job " + too_long + "\nn1 event e " + too_long + "\nwait", small) == heard_of("wait", small));
+  const std::string problem = fuzz::run_cluster("n1 set load 7", {}, [](Node&) { return fuzz::Program{}; });
+  CHECK(problem.ends_with("in the Setup"));
 }
 
 TEST_CASE("fuzzed cluster: the program hears nothing that a real node would keep from it") {
@@ -126,7 +175,8 @@ TEST_CASE("fuzzed cluster: what a callback throws is a finding") {
 }
 
 TEST_CASE("fuzzed cluster: a line that is no step is named, and left out") {
-  for (const char* line : {"n4 crash", "n1 chrash", "n1 event", "n1 crash now", "crash", "n/ crash"}) {
+  for (const char* line : {"n4 crash", "n1 chrash", "n1 event", "n1 crash now", "crash", "n/ crash", "n1 stretch",
+                           "n1 stretch -1", "n1 stretch 1k", "n1 unset a b"}) {
     const fuzz::Steps steps = fuzz::read_steps(std::string("wait\n") + line);
     CHECK(steps.all.size() == 1);
     CHECK(steps.problem.starts_with(std::string("line 2 of a script, `") + line));
@@ -134,7 +184,16 @@ TEST_CASE("fuzzed cluster: a line that is no step is named, and left out") {
 }
 
 TEST_CASE("fuzzed cluster: mutations stay scripts, fit, and come to every step under the program's names") {
-  const fuzz::Setup setup{{"deploy"}, {"load"}, {"port"}};
+  fuzz::Setup setup{{"deploy"}, {"load"}, {"port"}};
+  std::set<std::string> all_names{"", "deploy", "load", "port", "unexpected"};
+  unsigned all_verbs = fuzz::Step::kProtocol1Verbs;
+  SUBCASE("protocol 1") {}
+  SUBCASE("protocol 2") {
+    setup.messages = {"job"};
+    setup.state_keys = {"zone"};
+    all_names.insert({"job", "zone"});
+    all_verbs = fuzz::Step::kVerbs;
+  }
   const fuzz::MutateBytes append = [](std::uint8_t* bytes, std::size_t size, std::size_t most) {
     if (size < most) bytes[size] = static_cast<std::uint8_t>("\n\\x41 \r\xff"[size % 8]);
     return std::min(size + 1, most);
@@ -153,6 +212,6 @@ TEST_CASE("fuzzed cluster: mutations stay scripts, fit, and come to every step u
     REQUIRE(fuzz::write_steps(steps.all) == script);
     for (const fuzz::Step& step : steps.all) verbs.insert(step.verb), names.insert(step.name);
   }
-  CHECK(verbs.size() == fuzz::Step::kVerbs);
-  CHECK(names == std::set<std::string>{"", "deploy", "load", "port", "unexpected"});
+  CHECK(verbs.size() == all_verbs);
+  CHECK(names == all_names);
 }
