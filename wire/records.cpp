@@ -4,6 +4,7 @@
 #include "crypto/identity/invitation.h"
 #include "wire/event_names.h"
 #include "wire/fields.h"
+#include "wire/manifest.h"
 
 #include <algorithm>
 
@@ -184,8 +185,11 @@ Result<FeatureOrder, RecordError> decode_feature_order(Bytes content) {
 
 // --- event -----------------------------------------------------------------------------------------------------
 
+constexpr std::uint8_t kLargeEventVersion = 2;
+
 bool is_valid(const EventHeader& e) noexcept {
   if (e.policy < EventPolicy::origin_signed || e.policy > EventPolicy::question) return false;
+  if (e.is_large && (e.policy == EventPolicy::question || e.payload_size != Manifest::kEncodedSize)) return false;
   return is_valid_time(e.at) && e.ttl >= kEventTtlMin && e.ttl <= kEventTtlMax && is_event_name(e.name) &&
          e.payload_size <= limits::kEventPayload;
 }
@@ -194,7 +198,7 @@ ByteVector encode_event(const EventHeader& e) {
   QUORUMOR_ASSERT(is_valid(e));
   ByteArray<kEventContentMax> buffer;
   Writer out(buffer);
-  out.u8(kRecordVersion);
+  out.u8(e.is_large ? kLargeEventVersion : kRecordVersion);
   out.raw(e.origin);
   out.u64(e.serial.value);
   out.u64(e.generation.value);
@@ -223,7 +227,8 @@ Result<EventHeader, RecordError> decode_event(Bytes content) {
   e.payload_size = in.u16();
   e.payload_digest = in.array<32>();
   if (!in.finish()) return RecordError::malformed;
-  if (version != kRecordVersion) return RecordError::bad_value;
+  e.is_large = version == kLargeEventVersion;
+  if (version != kRecordVersion && !e.is_large) return RecordError::bad_value;
   e.name = as_text(name);  // at most 255 bytes
   if (!is_valid(e)) return RecordError::bad_value;
   return e;

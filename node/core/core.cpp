@@ -354,7 +354,11 @@ Result<std::span<const Output>, BroadcastError> NodeCore::broadcast_payload(Inst
                                                                             const Payload& payload,
                                                                             std::chrono::milliseconds ttl,
                                                                             EventPolicy policy) {
-  return broadcast(now, name, bytes_of(payload), ttl, policy);
+  Impl& i = *impl_;
+  i.begin(now);
+  if (const auto error = i.events.check(name, bytes_of(payload).size(), ttl, policy)) return *error;
+  i.events.broadcast_payload(name, payload, ttl, policy);
+  return i.end();
 }
 
 std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,

@@ -21,14 +21,25 @@ namespace budgets {
 inline constexpr Rate kAnswers{16, 1s, 64};
 inline constexpr Rate kKnocks{1, 10s, 4};
 
-constexpr Rate events(const Crowd& c) { return {50, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 100}; }
-constexpr Rate own_events(const Crowd& c) { return {40, Duration{1s} * std::max<std::int64_t>(c.over(1, 500), 5), 50}; }
+// The figures below are for the default event rate, and grow in proportion to the cluster's.
+constexpr std::uint32_t at_event_rate(std::uint32_t figure, const Crowd& c) {
+  return figure * c.event_rate / kEventRateDefault;
+}
+constexpr std::uint32_t backlog_scale(const Crowd& c) { return std::max(c.event_rate / 250, 1U); }
+constexpr std::int64_t sharing(const Crowd& c) { return std::max<std::int64_t>(c.over(1, 500), 5); }
+
+constexpr Rate events(const Crowd& c) {
+  return {at_event_rate(50, c), Duration{1s} * sharing(c), at_event_rate(100, c)};
+}
+constexpr Rate own_events(const Crowd& c) {
+  return {at_event_rate(40, c), Duration{1s} * sharing(c), at_event_rate(50, c)};
+}
 // The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
 // origin has room for in the store (services/events/event_store.h).
 constexpr Rate event_backlog(const Crowd& c) {
-  const std::int64_t sharing = std::max<std::int64_t>(c.over(1, 500), 5);
-  return {50, Duration{1s} * sharing,
-          static_cast<std::uint32_t>(std::min<std::int64_t>(100 + 50 * 3600 / sharing, 4608))};
+  const std::int64_t in_an_hour = at_event_rate(100, c) + std::int64_t{at_event_rate(50, c)} * 3600 / sharing(c);
+  return {at_event_rate(50, c), Duration{1s} * sharing(c),
+          static_cast<std::uint32_t>(std::min(in_an_hour, std::int64_t{4608} * backlog_scale(c)))};
 }
 // Events that syncs send to one peer: enough for the backlogs of four busy origins at once.
 inline constexpr Rate kEventsSynced{256, 1s, 16'384};

@@ -60,7 +60,11 @@ Event EventStore::notice_of(const EventKey& key) const {
     out.incarnation = member->core->core.at.incarnation;
   }
   out.topic = event.name;
-  out.payload = held.payload;
+  if (event.is_large) {
+    out.manifest = decode_manifest(held.payload).value();
+  } else {
+    out.payload = held.payload;
+  }
   out.sequence = event.sequence;
   out.sent_at = event.at;
   out.ttl = event.ttl;
@@ -82,15 +86,15 @@ EventStore::Origins::const_iterator EventStore::largest() const noexcept {
 }
 
 bool EventStore::is_share_full(EventPolicy policy) const noexcept {
-  const std::size_t share =
-      size_ < kMost / 2 ? kShare : std::min(kShare, kMost / 2 / std::max<std::size_t>(s_.live, 1));
+  const std::size_t whole = kShare * scale(), half = capacity() / 2;
+  const std::size_t share = size_ < half ? whole : std::min(whole, half / std::max<std::size_t>(s_.live, 1));
   return count_of(s_.id()) >= share + (policy == EventPolicy::question ? kQueryRoom : 0) || !has_room(s_.id());
 }
 
 bool EventStore::has_room(const NodeId& id) const noexcept {
   if (origins_.size() >= kOriginsMost && !origins_.contains(id)) return false;
   const std::size_t held = count_of(id);
-  return held < kOfOrigin && (size_ < kMost || held + 1 < largest()->second.events.size());
+  return held < kOfOrigin * scale() && (size_ < capacity() || held + 1 < largest()->second.events.size());
 }
 
 // --- changes ---
@@ -98,7 +102,7 @@ bool EventStore::has_room(const NodeId& id) const noexcept {
 void EventStore::add(Origin& origin, const EventHeader& event, const Rumor& rumor) {
   const EventPosition at = key_in_store(event).at;
   if (const auto ended = origin.events.find(at); ended != origin.events.end()) erase(event.origin, origin, ended);
-  if (size_ == kMost) {
+  if (size_ == capacity()) {
     const auto victim = largest();
     trim(victim->first, victim->second.events.size() - 1);
   }

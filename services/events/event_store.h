@@ -7,6 +7,7 @@
 //   which leaves room for queries and for clocks that differ. Beyond that they defer new events and drop nothing.
 // * Once the store is half full, an origin's share is an equal part of the other half. So honest members together
 //   stay within kMost. If liars fill the store, the oldest event of the origin with the most events makes room.
+// * Above 200 events a second, the shares and kMost grow with the cluster's event rate, so that a minute's events fit.
 //
 // Time: the remaining TTL is read from the wall clock when the event arrives, and then runs on the monotonic clock. So
 // a step of the wall clock drops nothing.
@@ -17,6 +18,7 @@
 #include "base/gcra.h"
 #include "membership/parts/needs.h"
 #include "membership/table/event_snapshot.h"
+#include "services/events/budgets.h"
 
 #include <functional>
 #include <map>
@@ -63,7 +65,7 @@ class EventStore {
     Instant kept_until;  // the entry stays until then even without events
   };
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, ReadsLive>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, ReadsLive, ReadsQuotas>;
 
   explicit EventStore(const Needs& needs) : s_(needs) {}
 
@@ -100,7 +102,8 @@ class EventStore {
   // True if a peer's summary equals this store's summary for the slot that the peer names.
   bool matches(std::uint8_t summary) const;
 
-  std::size_t size() const noexcept { return size_; }  // at most kMost
+  std::size_t capacity() const noexcept { return kMost * std::max<std::size_t>(scale() / 2, 1); }
+  std::size_t size() const noexcept { return size_; }  // at most `capacity`
   std::size_t bytes() const noexcept { return bytes_; }
   std::size_t origins() const noexcept { return origins_.size(); }  // at most kOriginsMost
 
@@ -112,6 +115,7 @@ class EventStore {
     std::uint64_t value = 0;
   };
 
+  std::size_t scale() const noexcept { return budgets::backlog_scale(s_.quotas.crowd()); }
   std::size_t count_of(const NodeId& origin) const noexcept;
   Origins::const_iterator largest() const noexcept;  // among other members
   Place erase(const NodeId& id, Origin& origin, Place at);

@@ -16,20 +16,21 @@ static_assert(budgets::event_backlog({}).burst() == EventStore::kOfOrigin && kEv
 const char* to_string(BroadcastError error) noexcept {
   switch (error) {
     case BroadcastError::bad_name: return "an event's name is 1 to 64 letters, digits, '.', '_', '-' and ':'";
-    case BroadcastError::too_large: return "an event's payload is at most 512 bytes";
+    case BroadcastError::too_large: return "an event's payload is at most 16 MiB";
     case BroadcastError::bad_ttl: return "an event's TTL is 1 ms to 1 hour";
     case BroadcastError::no_ring: return "this node has no epoch key yet; let it join a cluster first";
     case BroadcastError::not_joined: return "this node has not joined a cluster yet";
     case BroadcastError::ending: return "this node is about to end";
     case BroadcastError::too_fast:
-      return "too many events: each member may send 50 at once, and its share of 40 a second";
+      return "too many events: by default each member may send 50 at once, and its share of 40 a second; for more, see "
+             "`quorumor authority enable --help`";
     case BroadcastError::too_many: return "16 queries of this node are under way; wait until one has ended";
     case BroadcastError::store_full:
-      return "this node's share of the event store is full (4096 live events at most); wait until some have expired, "
+      return "this node's share of the event store is full (4096 live events at the default event rate); wait until "
+             "some have expired, "
              "and use shorter TTLs";
     case BroadcastError::needs_protocol_2:
-      return "a payload of more than 512 bytes needs protocol-2; switch it on with `quorumor authority enable "
-             "protocol-2`";
+      return "an event's payload is at most 512 bytes until `quorumor authority enable protocol-2` has run";
     case BroadcastError::payloads_full:
       return "this node's live payloads use half of payload_memory; wait until some have expired, use shorter TTLs, or "
              "raise the setting";
@@ -40,18 +41,22 @@ const char* to_string(BroadcastError error) noexcept {
 
 // --- out ---
 
-Rate Events::own_rate() const { return budgets::own_events({1s, s_.live}); }
+Rate Events::own_rate() const { return budgets::own_events(s_.quotas.crowd()); }
 
 std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
                                             EventPolicy policy) const {
   static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
   if (!is_event_name(name)) return BroadcastError::bad_name;
-  if (payload > limits::kEventPayload) return BroadcastError::too_large;
+  const bool is_large = payload > limits::kEventPayload;
+  if (payload > limits::kLargePayload || (is_large && policy == EventPolicy::question))
+    return BroadcastError::too_large;
   if (ttl < kEventTtlMin || ttl > kEventTtlMax) return BroadcastError::bad_ttl;
   if (s_.ring.newest_with_key() == nullptr) return BroadcastError::no_ring;
   if (!s_.joined) return BroadcastError::not_joined;
   if (s_.leaving || s_.silent) return BroadcastError::ending;
   if (event_needs_protocol_2(name) && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_name;
+  if (is_large && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::needs_protocol_2;
+  if (is_large && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
   if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
   if (store.is_share_full(policy)) return BroadcastError::store_full;
   if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
@@ -59,8 +64,24 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
 }
 
 void Events::broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl, EventPolicy policy) {
+  if (payload.size() > limits::kEventPayload) return broadcast_payload(name, make_payload(payload), ttl, policy);
   QUORUMOR_ASSERT(!check(name, payload.size(), ttl, policy));
+  send(name, payload, false, ttl, policy);
+}
+
+void Events::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
+                               EventPolicy policy) {
+  const Bytes bytes = bytes_of(payload);
+  QUORUMOR_ASSERT(!check(name, bytes.size(), ttl, policy));
+  if (bytes.size() <= limits::kEventPayload) return send(name, bytes, false, ttl, policy);
+  const Manifest manifest = payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + kSkew}).value();
+  send(name, encode_manifest(manifest), true, ttl, policy);
+}
+
+void Events::send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl,
+                  EventPolicy policy) {
   EventHeader event;
+  event.is_large = is_large;
   event.origin = s_.id();
   event.serial = s_.self->credential->credential.serial;
   event.generation = s_.generation;
@@ -83,7 +104,7 @@ void Events::broadcast(std::string_view name, Bytes payload, std::chrono::millis
     s_.snapshot_dirty = true;
   }
   deliver(event, s_.self);
-  pass_on(event, *s_.self, rumor);
+  pass_on(event, *s_.self, rumor, nullptr);
   if (s_.next_event.value - s_.self->core->core.next_event.value >= kReissueAfter) self_.advance();
 }
 
@@ -117,11 +138,14 @@ Events::Events(const ServiceHost& host)
       store(host),
       deliveries(host),
       gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
-      quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate),
+      large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
+      quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
       order(host, deliveries, quorum, gate),
       s_(host),
       counters_(host.own_counters),
-      self_(host.self_claim) {}
+      self_(host.self_claim),
+      tree_(host.services.get<Broadcast>()),
+      payloads_(host.services.get<Payloads>()) {}
 
 void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
   add(find(item.id, Sequence{item.coordinate}));
@@ -129,7 +153,12 @@ void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) 
 
 // Members that know a flooder's new process take no events of its former one.
 void Events::on_restart(const Member& member) {
-  if (s_.quotas.floods(s_.now, member)) s_.queue.erase_about(member.id(), RumorKind::event);
+  if (s_.quotas.floods(s_.now, member)) withdraw(member.id());
+}
+
+void Events::withdraw(const NodeId& origin) {
+  s_.queue.erase_about(origin, RumorKind::event);
+  tree_.withdraw(origin, RumorKind::event);
 }
 
 void Events::on_erase(const Member& member) {
@@ -153,12 +182,14 @@ void Events::on_timer() {
   store.on_timer();
   deliveries.on_timer();
   gaps.on_timer();
+  large.on_timer();
   quorum.on_timer();
   order.on_timer();
 }
 
 std::optional<Instant> Events::next_deadline() const {
   std::optional<Instant> earliest = gaps.next_deadline();
+  keep_earlier(earliest, large.next_deadline());
   keep_earlier(earliest, quorum.next_deadline());
   keep_earlier(earliest, order.next_deadline());
   return earliest;
@@ -170,9 +201,11 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
   if (!decoded) return IntakeResult::refused;
   const EventHeader& event = decoded.value();
   if (rumor.payload.size() != event.payload_size) return IntakeResult::refused;
+  if (event.is_large && !decode_manifest(rumor.payload)) return IntakeResult::refused;
 
   // Members of protocol 1 would refuse it, and blame this node for forwarding it. A sync brings it after the switch.
-  if (event_needs_protocol_2(event.name) && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
+  const bool is_new_kind = event.is_large || event_needs_protocol_2(event.name);
+  if (is_new_kind && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
   // The forwarder may not know of the eviction yet.
   if (s_.verdicts.is_evicted(event.origin, event.serial)) return IntakeResult::known;
   Member* const origin = s_.table.find(event.origin);
@@ -194,7 +227,7 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
 
   const IntakeResult judged =
       judge(event, signer, origin, rumor, offer.sender != nullptr && *offer.sender == event.origin);
-  if (judged == IntakeResult::accepted) apply(event, signer, origin, rumor);
+  if (judged == IntakeResult::accepted) apply(event, signer, origin, offer);
   return judged;
 }
 
@@ -246,7 +279,7 @@ IntakeResult Events::judge(const EventHeader& event, const Signer& signer, const
 bool Events::is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin) {
   const EventStore::Origin* const known = store.origin(event.origin);
   if (known == nullptr || s_.quotas.is_lifted()) return store.has_room(event.origin);
-  const Crowd crowd{1s, s_.live};
+  const Crowd crowd = s_.quotas.crowd();
   const bool floods = origin != nullptr && s_.quotas.floods(s_.now, *origin);
   // A flooder has no backlog, and no events of other generations.
   if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
@@ -254,7 +287,7 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
     if (origin == nullptr) return false;
     s_.quotas.admits(s_.now, *origin, kEventChannel, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
-      s_.queue.erase_about(event.origin, RumorKind::event);
+      withdraw(event.origin);
       store.trim(event.origin, EventGaps::kDoubted);
     }
     return false;
@@ -296,8 +329,9 @@ bool Events::is_delivered(const EventHeader& event) const noexcept {
   return deliveries.has(event.origin, key_in_store(event).at);
 }
 
-void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const Rumor& rumor) {
-  const Crowd crowd{1s, s_.live};
+void Events::apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer) {
+  const Rumor& rumor = offer.rumor;
+  const Crowd crowd = s_.quotas.crowd();
   const Rate backlog = budgets::event_backlog(crowd);
   EventStore::Origin& entry = *store.open(signer);
   entry.backlog.take(s_.now, backlog);
@@ -312,23 +346,41 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   deliver(event, origin);
   if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, kEventChannel)) return;
   s_.quotas.take(s_.now, *origin, kEventChannel);
-  pass_on(event, *origin, rumor);
+  pass_on(event, *origin, rumor, offer.sender);
 }
 
 void Events::deliver(const EventHeader& event, Member* origin) {
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
   // The process that asked no longer waits for answers.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
-  Event notice = store.notice_of(key_in_store(event));
-  const bool counts = !notice.needs_quorum;
-  if (order.add(std::move(notice)) && counts) ++counters_["events_delivered"];
+  hand_over(store.notice_of(key_in_store(event)));
+}
+
+// A statement counts while its payload is on its way. The quorum's delivery waits for that.
+void Events::hand_over(Event notice) {
+  const bool is_statement = notice.needs_quorum;
+  if (!large.complete(notice) && !is_statement) return;
+  if (order.add(std::move(notice)) && !is_statement) ++counters_["events_delivered"];
+}
+
+void Events::on_payload(const EventKey& key) {
+  if (deliveries.has(key.origin, key.at)) return;
+  Event notice = store.notice_of(key);
+  if (!notice.needs_quorum) return hand_over(std::move(notice));
+  if (large.complete(notice)) quorum.on_payload(key);
 }
 
 // If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not
 // hurry. Otherwise each member would send the question to eight others while the answers are on their way.
-void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor) {
-  const bool is_told = event.policy == EventPolicy::question && &origin != s_.self && s_.live <= kDirectMost;
-  const auto purpose = is_told ? RumorQueue::Purpose::excess : purpose_of(s_, origin, kEventChannel);
+void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from) {
+  const bool is_told = event.policy == EventPolicy::question && s_.live <= kDirectMost;
+  if (tree_.is_on()) {
+    // The others have what a sync brings before the join.
+    if (s_.joined) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
+    return;
+  }
+  const auto purpose =
+      is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, kEventChannel);
   const auto left = event.at + event.ttl + kSkew - s_.wall_now();
   s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
 }
@@ -372,6 +424,7 @@ void Events::restore_own(const EventSnapshot::Own& own) {
   if (event.origin != s_.id() || event.generation >= s_.generation || !in_time(event)) return;
   if (store.find(key) != nullptr || !store.has_room(event.origin)) return;
   if (own.payload.size() != event.payload_size || event_payload_digest(own.payload) != event.payload_digest) return;
+  if (event.is_large && !decode_manifest(own.payload)) return;
   const PublicKey& signer = s_.self->credential->credential.identity;
   if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
   store.add(*store.open(s_.self->credential), event, rumor);
@@ -399,6 +452,9 @@ EventSnapshot Events::save(bool all) const {
   for (auto at = all ? own->events.begin() : own->events.upper_bound(own_written_); at != own->events.end(); ++at) {
     if (at->second.policy != EventPolicy::question) out.own.push_back({at->second.record, at->second.payload});
   }
+  // At a raised event rate, the file keeps only the newest.
+  const std::size_t older = out.own.size() - std::min(out.own.size(), EventStore::kOfOrigin);
+  out.own.erase(out.own.begin(), out.own.begin() + static_cast<std::ptrdiff_t>(older));
   return out;
 }
 

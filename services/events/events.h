@@ -22,13 +22,15 @@
 // * Gossip: budgets::events again, for fresh and old events together. Beyond it an event is delivered and held, but
 //   not passed on.
 //
-// An event stays in the gossip queue for kToldFor at most. Otherwise a node that was alone would send thousands of
-// datagrams to the first member that comes.
+// Events travel along the broadcast tree. While the cluster admits members of protocol 1, they travel by gossip
+// instead. An event stays in the gossip queue for kToldFor at most. Otherwise a node that was alone would send
+// thousands of datagrams to the first member that comes.
 #pragma once
 
 #include "membership/parts/service.h"
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
+#include "services/broadcast/broadcast.h"
 #include "services/events/counters.h"
 #include "services/events/event_repair.h"
 #include "services/events/event_sequencer.h"
@@ -58,6 +60,9 @@ class Events final : public Service {
   // kReissueAfter. Requires: `check` returns nullopt.
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                  EventPolicy policy = EventPolicy::origin_signed);
+  // The same without a copy of a large payload.
+  void broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
+                         EventPolicy policy);
 
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
@@ -87,6 +92,7 @@ class Events final : public Service {
   EventStore store;
   Deliveries deliveries;
   EventGaps gaps;
+  LargeEvents large;
   QuorumEvents quorum;
   EventSequencer order;
 
@@ -94,6 +100,10 @@ class Events final : public Service {
   using Signer = Shared<HeldCredential>;
 
   Rate own_rate() const;
+  void send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl, EventPolicy policy);
+  void withdraw(const NodeId& origin);
+  void on_payload(const EventKey& key);
+  void hand_over(Event notice);
   IntakeResult admit_forgotten(const EventHeader& event, RumorOffer& offer);
   IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
                      bool is_by_origin);
@@ -103,8 +113,8 @@ class Events final : public Service {
   bool is_delivered(const EventHeader& event) const noexcept;
   bool is_within_limits(const EventHeader& event, const Member* origin, bool is_by_origin);
   void warn_of_clock(const EventHeader& event, const Member& origin, const Rumor& rumor);
-  void apply(const EventHeader& event, const Signer& signer, Member* origin, const Rumor& rumor);
-  void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor);
+  void apply(const EventHeader& event, const Signer& signer, Member* origin, const RumorOffer& offer);
+  void pass_on(const EventHeader& event, const Member& origin, const Rumor& rumor, const NodeId* from);
   void deliver(const EventHeader& event, Member* origin);
   void restore_own(const EventSnapshot::Own& own);
   void restore_windows(const std::vector<SnapshotWindow>& windows);
@@ -112,6 +122,8 @@ class Events final : public Service {
   Needs s_;
   EventCounters counters_;
   SelfClaim& self_;
+  Broadcast& tree_;
+  Payloads& payloads_;
   EventRepair repair_{s_, store};
   Gcra own_;  // this node's own events
   EventPosition own_newest_, own_written_;

@@ -24,7 +24,8 @@ NodeId subject() noexcept {
 
 Digest content_digest(const EventStore::Held& statement) {
   const EventHeader event = decode_event(statement.rumor().content()).value();
-  return hash("quorumor agreed content", {event.payload_digest, as_bytes(event.name)});
+  return hash(event.is_large ? "quorumor agreed manifest" : "quorumor agreed content",
+              {event.payload_digest, as_bytes(event.name)});
 }
 
 EpochList drawing_epochs(const Keyring& ring) {
@@ -39,13 +40,14 @@ EpochList drawing_epochs(const Keyring& ring) {
 }  // namespace
 
 QuorumEvents::QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
-                           Deliveries& deliveries, EventGate& gate)
+                           Deliveries& deliveries, EventGate& gate, LargeEvents& large)
     : s_(needs),
       counters_(counters),
       transitions_(transitions),
       store_(store),
       deliveries_(deliveries),
       gate_(gate),
+      large_(large),
       member_since_(s_.now) {
   store_.on_drop([this](const EventKey& key, const EventStore::Held& held) {
     if (held.policy == EventPolicy::corroborated) open_.erase({content_digest(held), key});
@@ -80,6 +82,10 @@ void QuorumEvents::take(const EventKey& statement) {
   witness.accuser = statement.origin;
   witness.epochs = drawing_epochs(s_.ring);
   if (s_.policy->may_count(subject(), witness)) judge(content);
+}
+
+void QuorumEvents::on_payload(const EventKey& statement) {
+  if (const EventStore::Held* const held = store_.find(statement)) judge(content_digest(*held));
 }
 
 void QuorumEvents::follow_quorum() {
@@ -145,6 +151,7 @@ void QuorumEvents::judge(const Digest& content) {
   const auto held = [this](const EventKey& key) -> const auto& { return store_.origin(key.origin)->events.at(key.at); };
   const auto is_earlier = [&](const EventKey& a, const EventKey& b) { return held(a).at < held(b).at; };
   Event out = store_.notice_of(*std::min_element(counted.statements.begin(), counted.statements.end(), is_earlier));
+  if (!large_.complete(out)) return;
   WallTime ends;
   for (const EventKey& key : counted.statements) {
     out.signers.emplace_back(store_.origin(key.origin)->credential->credential.name);

@@ -28,7 +28,7 @@
 #include "services/events/counters.h"
 #include "services/events/deliveries.h"
 #include "services/events/event_gate.h"
-#include "services/events/event_store.h"
+#include "services/events/large_events.h"
 
 #include <deque>
 #include <map>
@@ -43,12 +43,14 @@ class QuorumEvents {
                                 UsesPolicy, UsesOutputs>;
 
   QuorumEvents(const Needs& needs, EventCounters counters, Transitions& transitions, EventStore& store,
-               Deliveries& deliveries, EventGate& gate);
+               Deliveries& deliveries, EventGate& gate, LargeEvents& large);
   QuorumEvents(const QuorumEvents&) = delete;  // the store refers to this object
   QuorumEvents& operator=(const QuorumEvents&) = delete;
 
   // Takes a statement from the store; does nothing if the store has dropped it.
   void take(const EventKey& statement);
+  // The payload of a statement that was taken has arrived.
+  void on_payload(const EventKey& statement);
   void on_ring();
   void on_timer();
   std::optional<Instant> next_deadline() const;
@@ -105,6 +107,7 @@ class QuorumEvents {
   EventStore& store_;
   Deliveries& deliveries_;
   EventGate& gate_;
+  LargeEvents& large_;
   Instant member_since_;  // the start of this process, unless it has a stored member list
   Open open_;
   std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet

@@ -187,7 +187,7 @@ void Sessions::on_rumors(Session& session, const std::vector<Rumor>& rumors) {
     if (may_have_old_key && s_.has_met_old_key) ++session.old_keys;
     if (result == IntakeResult::forged) note_forged(session, rumor);
     if (session.forged > kForgedMost) return refuse(session);
-    if (rumor.kind == RumorKind::event && comparison.peer_events.size() < EventStore::kMost) {
+    if (rumor.kind == RumorKind::event && comparison.peer_events.size() < event_store_.capacity()) {
       comparison.peer_events.push_back(comparison.event_digest(rumor.record));  // so it is not sent back
     }
     if (rumor.kind != RumorKind::core) continue;
@@ -228,7 +228,7 @@ void Sessions::on_tree(Session& session) {
   session.records += message_.tree.entries() - events.size();
   if (session.records > kRecordsMax) return refuse(session);
   if (!message_.tree.branches.empty()) session.peer_describes = true;
-  if (peer_events.size() + events.size() > 2 * EventStore::kMost) return refuse(session);
+  if (peer_events.size() + events.size() > 2 * event_store_.capacity()) return refuse(session);
   peer_events.insert(peer_events.end(), events.begin(), events.end());
   if (!differences(session).take(message_.tree)) return refuse(session);
   settle_omitted(session);

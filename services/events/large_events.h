@@ -1,0 +1,41 @@
+// Holds back an event whose payload is a manifest until the payload service has fetched the payload. The event itself
+// is stored and passed on at once, so all members fetch at the same time. It is recorded as delivered only with its
+// payload: after a restart, a sync brings it again and the fetch starts over.
+//
+// Only events of the store wait here, so the store's limits apply.
+#pragma once
+
+#include "services/events/event_store.h"
+#include "services/payloads/payloads.h"
+
+#include <set>
+
+namespace quorumor {
+
+class LargeEvents {
+ public:
+  static constexpr Duration kLookEvery = 2s;  // for events that have ended, and fetches that had no room
+
+  // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again.
+  LargeEvents(const Needs<ReadsClock>& needs, Payloads& payloads, const EventStore& store,
+              std::function<void(const EventKey&)> on_ready);
+  LargeEvents(const LargeEvents&) = delete;  // the payload service refers to this object
+  LargeEvents& operator=(const LargeEvents&) = delete;
+
+  // Gives a notice of the store its payload. False if the payload is missing: then it is fetched, and the event waits.
+  bool complete(Event& notice);
+  void on_timer();
+  std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(look_at_); }
+
+ private:
+  void on_payload(const Digest& root);
+
+  Needs<ReadsClock> s_;
+  Payloads& payloads_;
+  const EventStore& store_;
+  std::function<void(const EventKey&)> on_ready_;
+  std::set<std::pair<Digest, EventKey>> waiting_;  // by the payload's root
+  Instant look_at_;
+};
+
+}  // namespace quorumor
