@@ -16,6 +16,7 @@ set(fuzz_targets
   "admin|quorumor_cli"
   "arguments|quorumor_command_line"
   "decode|quorumor_cli_offline"
+  "tree|quorumor_sim_check|quorumor_sim_memo"
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "paths|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")

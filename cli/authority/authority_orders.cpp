@@ -152,7 +152,10 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
 
   c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
   o = std::make_shared<VerdictOptions>();
-  c->add_option("FEATURE", o->features, "The features to switch on: protocol-2")->required();
+  c->add_option("FEATURE", o->features,
+                "The features to switch on: protocol-2; after that event-rate-200, event-rate-1000 or event-rate-2000, "
+                "which allow all members together that many events a second")
+      ->required();
   add_places(c, *o);
   c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
   run_with(c, o, chosen, enable);

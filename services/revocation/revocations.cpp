@@ -5,6 +5,7 @@
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/renewal.h"
+#include "wire/event_names.h"
 
 namespace quorumor {
 
@@ -32,6 +33,16 @@ std::string reason_of(const Rumor& record) {
   const auto decoded = decode_revocation(record.content());
   const std::string given = decoded ? decoded.value().reason : std::string();
   return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
+}
+
+// Members of protocol 1 would refuse such a proof, and blame this node for forwarding it.
+bool quotes_new_event(const Proof& proof) {
+  const auto is_new = [](Bytes record) {
+    if (!is_signed_record(record)) return false;
+    const auto event = decode_event(content_of(record));
+    return event && (event.value().is_large || event_needs_protocol_2(event.value().name));
+  };
+  return proof.kind == RumorKind::event && (is_new(proof.first) || is_new(proof.second));
 }
 
 }  // namespace
@@ -228,6 +239,7 @@ bool Revocations::is_against_twin(const Proof& proof) const {
 IntakeResult Revocations::proof(const Rumor& rumor) {
   const auto decoded = decode_proof(rumor.record);
   if (!decoded || is_against_twin(decoded.value())) return IntakeResult::refused;
+  if (admits_protocol_1(s_) && quotes_new_event(decoded.value())) return IntakeResult::known;
   const bool is_hashed = is_of_draw(decoded.value());
   const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
   if (!conviction) return copy(decoded.value(), rumor);
@@ -358,6 +370,8 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
   } else if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(rumor.content());
     if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
+    // Members state further features only once protocol 2 is on. Until then such an order would cut all of them off.
+    if (decoded.value().features != kProtocol2 && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
     key = key_of(decoded.value());
     domain = SignDomain::features;
   } else {
@@ -446,7 +460,8 @@ const char* to_string(VerdictError error) noexcept {
     case VerdictError::own: return "it is about this very node; give it to another member's agent";
     case VerdictError::full: return "this node holds as many as it ever will; a new cluster label begins afresh";
     case VerdictError::needs_protocol_2:
-      return "closing an invitation needs the feature protocol-2; switch it on, then publish this order again";
+      return "this order needs the feature protocol-2; switch that on by an order of its own, then publish this order "
+             "again";
     case VerdictError::ending: return "this node is silenced; give it to another member's agent";
   }
   return "?";
