@@ -3,6 +3,7 @@
 #include "base/suggest.h"
 #include "base/typed_text.h"
 #include "node/io/runtime/event_name.h"
+#include "services/state/state_image.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -31,8 +32,7 @@ std::vector<std::string> all_words() {
 Fallible<void> check_topic(const Trigger& trigger) {
   const std::string& word = trigger.word;
   if (word == kState) {
-    const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
-    if (!trigger.topic.empty() && std::all_of(trigger.topic.begin(), trigger.topic.end(), is_visible)) return success();
+    if (is_state_key(trigger.topic)) return success();
     return misuse("write the beginning of keys without spaces, such as \"state:service/\", or \"state\" for all keys");
   }
   if (word != kUser && word != kQuorum && word != kQuery && word != kMessage) {
