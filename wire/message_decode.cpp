@@ -1,3 +1,4 @@
+#include "wire/large_answer.h"
 #include "wire/segment.h"
 
 namespace quorumor {
@@ -47,7 +48,14 @@ bool read_answer(schema::Answer::Reader from, Message& to) {
   to.is_receipt = from.getReceipt();
   to.answer = from_data(from.getPayload());
   to.is_truncated = from.getTruncated();
+  to.manifest = {};
   return to.has_sound_answer();
+}
+
+bool read_large_answer(schema::LargeAnswer::Reader from, Message& to) {
+  if (!read_answer(from.getAnswer(), to)) return false;
+  to.manifest = from_data(from.getManifest());
+  return is_large_answer(to);
 }
 
 // The schema numbers the union in the order of MessageKind.
@@ -66,6 +74,9 @@ bool read_kind(schema::Message::Reader from, Message& to) {
       return to.epoch.value != 0;
     case schema::Message::EPOCH_KEY: to.kind = MessageKind::epoch_key; return read_epoch_key(from.getEpochKey(), to);
     case schema::Message::ANSWER: to.kind = MessageKind::answer; return read_answer(from.getAnswer(), to);
+    case schema::Message::LARGE_ANSWER:
+      to.kind = MessageKind::answer;
+      return read_large_answer(from.getLargeAnswer(), to);
     case schema::Message::SERVICE: {
       const schema::ServiceMessage::Reader service = from.getService();
       to.kind = MessageKind{service.getKind()};

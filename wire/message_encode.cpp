@@ -1,3 +1,4 @@
+#include "wire/large_answer.h"
 #include "wire/message_unchecked.h"
 #include "wire/segment.h"
 
@@ -59,7 +60,8 @@ void write_kind(const Message& from, schema::Message::Builder to) {
       return;
     }
     case MessageKind::answer: {
-      schema::Answer::Builder answer = to.initAnswer();
+      if (!from.manifest.empty()) to.initLargeAnswer().setManifest(to_data(from.manifest));
+      schema::Answer::Builder answer = from.manifest.empty() ? to.initAnswer() : to.getLargeAnswer().initAnswer();
       answer.setStatus(static_cast<std::uint8_t>(from.status));
       answer.setReceipt(from.is_receipt);
       answer.setTruncated(from.is_truncated);
@@ -82,7 +84,9 @@ std::size_t kind_size(const Message& message) noexcept {
     case MessageKind::want: return segment::kWord + message.wants.size() * struct_size<schema::Want>();
     case MessageKind::epoch_key_request: return struct_size<schema::EpochKeyRequest>();
     case MessageKind::epoch_key: return struct_size<schema::EpochKey>() + padded(message.epoch_key.size());
-    case MessageKind::answer: return struct_size<schema::Answer>() + padded(message.answer.size());
+    case MessageKind::answer:
+      return struct_size<schema::Answer>() + padded(message.answer.size()) +
+             (message.manifest.empty() ? 0 : struct_size<schema::LargeAnswer>() + padded(message.manifest.size()));
   }
   return struct_size<schema::ServiceMessage>() + padded(message.payload.size());
 }
@@ -96,7 +100,7 @@ bool has_sound_parts(const Message& m) noexcept {
       return std::all_of(m.wants.begin(), m.wants.end(), [](const WantItem& item) { return item.is_valid(); });
     case MessageKind::epoch_key_request: return m.epoch.value != 0;
     case MessageKind::epoch_key: return m.epoch.value != 0 && m.epoch_key.size() == 32;
-    case MessageKind::answer: return m.has_sound_answer();
+    case MessageKind::answer: return m.has_sound_answer() && (m.manifest.empty() || is_large_answer(m));
     default: return m.kind < MessageKind{kMessageKinds} || is_service_kind(m.kind);
   }
 }

@@ -32,6 +32,7 @@ struct Message {
     epochKey @15 :EpochKey;
     answer @18 :Answer;          # to the query with this sequence
     service @20 :ServiceMessage; # protocol 2
+    largeAnswer @21 :LargeAnswer; # protocol 2
   }
   rumors @16 :List(Rumor);
   nextEvent @17 :UInt32;         # the low half of the sequence of the sender's next event; uses former padding
@@ -71,6 +72,12 @@ struct Answer {
   receipt @1 :Bool;    # from the asker: it has got the answer of this status
   payload @2 :Data;    # what a handler says
   truncated @3 :Bool;  # the payload is only the beginning of the answer
+}
+
+# A field of Answer would make every answer longer, also in clusters of protocol 1.
+struct LargeAnswer {
+  answer @0 :Answer;  # truncated
+  manifest @1 :Data;  # of the whole answer (manifest.h)
 }
 
 struct ServiceMessage {

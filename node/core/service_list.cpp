@@ -3,6 +3,7 @@
 #include "services/admission/admissions.h"
 #include "services/broadcast/broadcast.h"
 #include "services/events/queries.h"
+#include "services/messages/messages.h"
 #include "services/payloads/payloads.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
@@ -12,8 +13,9 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Revocations::kDeclaration, &Broadcast::kDeclaration, &Payloads::kDeclaration,   &Events::kDeclaration,
-      &Queries::kDeclaration,     &Renewals::kDeclaration,  &Admissions::kDeclaration, &MemberStates::kDeclaration,
+      &Revocations::kDeclaration, &Broadcast::kDeclaration,  &Payloads::kDeclaration,
+      &Events::kDeclaration,      &Queries::kDeclaration,    &Messages::kDeclaration,
+      &Renewals::kDeclaration,    &Admissions::kDeclaration, &MemberStates::kDeclaration,
   };
   return kServices;
 }

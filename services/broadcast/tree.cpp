@@ -10,7 +10,6 @@ namespace {
 constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
 constexpr Budget kTreeBudgets[] = {
     {kGraftChannel, "grafts", budgets::always<Tree::kGrafts>},
-    {Channel{15}, "kReserved15", budgets::always<Tree::kGrafts>},
     // (placeholders)
 };
 

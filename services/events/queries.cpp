@@ -1,7 +1,10 @@
 #include "services/events/queries.h"
 
 #include "base/utf8.h"
+#include "membership/parts/cluster_features.h"
 #include "services/events/budgets.h"
+#include "services/payloads/chunk_set.h"
+#include "services/payloads/payloads.h"
 
 #include <algorithm>
 #include <map>
@@ -22,6 +25,15 @@ Bytes truncate(Bytes answer) {
   return answer.first(limits::kAnswer);
 }
 
+void set_whole(QueryNews& news, Payload answer) {
+  news.large = std::move(answer);
+  news.payload.clear();
+  news.is_truncated = false;
+}
+
+// A short lease is renewed while the query needs the answer. So a download ends soon after its query.
+constexpr Duration kAnswerLease = 3s, kAnswerLeaseAgain = 1s;
+
 constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, kAnswerChannel}};
 constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::always<budgets::kAnswers>}};
 
@@ -34,7 +46,16 @@ constexpr ServiceDeclaration Queries::kDeclaration{.name = "queries",
                                                    .counters = kCounters};
 
 Queries::Queries(const ServiceHost& host)
-    : s_(host), counters_(host.own_counters), sender_(host.sender), events_(host.services.get<Events>()) {}
+    : s_(host),
+      counters_(host.own_counters),
+      sender_(host.sender),
+      events_(host.services.get<Events>()),
+      payloads_(host.services.get<Payloads>()) {
+  payloads_.listen([this](const Manifest& manifest, const Payload& payload) {
+    for (Open& query : open_) on_payload(query, manifest, payload);
+    end_finished();
+  });
+}
 
 // --- asking --------------------------------------------------------------------------------------------------------
 
@@ -49,6 +70,7 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
     if (m->counts() && is_asked(question.of, *m)) query.asked.push_back({m->id(), {}});
   }
   query.left = query.asked.size();
+  query.large_left = question.wants_large_answers ? kLargeMost : 0;
   if (query.left == 0) {
     end(query);
     return std::nullopt;
@@ -84,8 +106,10 @@ void Queries::tell_directly(Open& query) {
   }
 }
 
-// False if the answer is not expected.
-bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, Bytes payload, bool is_truncated) {
+// False if the answer is not expected. `own_whole`: the whole answer, if it is this node's own and was cut.
+bool Queries::take(const Member& from, const Message& answer, Bytes own_whole) {
+  const Sequence sequence = answer.sequence;
+  const AnswerStatus status = answer.status;
   const auto query = std::find_if(open_.begin(), open_.end(), [&](const Open& o) { return o.sequence == sequence; });
   if (query == open_.end()) return false;
   Asked* const asked = query->find(from.id());
@@ -96,16 +120,55 @@ bool Queries::take(const Member& from, Sequence sequence, AnswerStatus status, B
   news.ticket = query->ticket;
   news.member = from.credential->credential.name;
   news.status = status;
-  news.payload = to_vector(payload);
-  news.is_truncated = is_truncated && !payload.empty();
-  s_.out.push(std::move(news));
-  if (!asked->is_done() || --query->left > 0) return true;
-  end(*query);
-  open_.erase(query);
+  news.payload = to_vector(answer.answer);
+  news.is_truncated = answer.is_truncated && !answer.answer.empty();
+  const auto manifest = decode_manifest(answer.manifest);
+  if (manifest && manifest->size <= query->large_left) {
+    query->fetches.push_back({from.id(), *manifest, std::move(news)});
+    fetch(*query, query->fetches.back());
+  } else {
+    if (!own_whole.empty() && own_whole.size() <= query->large_left) {
+      query->large_left -= own_whole.size();
+      set_whole(news, make_payload(own_whole));
+    }
+    s_.out.push(std::move(news));
+    if (asked->is_done()) --query->left;
+  }
+  end_finished();
   return true;
 }
 
+void Queries::fetch(Open& query, const Fetch& answer) {
+  const Manifest manifest = answer.manifest;
+  const Payload held = payloads_.fetch(manifest, {answer.from, answer.from, s_.now + kAnswerLease});
+  if (held) on_payload(query, manifest, held);
+}
+
+// Only answers that have arrived count toward kLargeMost. Otherwise a few liars could use it up with manifests.
+void Queries::on_payload(Open& query, const Manifest& manifest, const Payload& payload) {
+  for (Fetch& answer : query.fetches) {
+    if (answer.manifest != manifest || manifest.size > query.large_left) continue;
+    if (payloads_.fetched(manifest, answer.from) < chunk_count(manifest.size)) continue;  // another member has sent it
+    query.large_left -= manifest.size;
+    set_whole(answer.news, payload);
+  }
+  query.left -= std::erase_if(query.fetches, [&](const Fetch& answer) {
+    const bool is_done = answer.news.large || answer.manifest.size > query.large_left;
+    if (is_done) s_.out.push(answer.news);
+    return is_done;
+  });
+}
+
+void Queries::end_finished() {
+  std::erase_if(open_, [this](const Open& query) {
+    if (query.left > 0 && s_.now < query.until) return false;
+    end(query);
+    return true;
+  });
+}
+
 void Queries::end(const Open& query) {
+  for (const Fetch& answer : query.fetches) s_.out.push(answer.news);
   QueryNews news;
   news.ticket = query.ticket;
   news.is_over = true;
@@ -125,9 +188,15 @@ void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
   const bool has_handler = status != AnswerStatus::received && status != AnswerStatus::working;
   if (!has_handler && !query.wants_acks) return;
   const bool is_truncated = has_handler && payload.size() > limits::kAnswer;
+  const Bytes whole = is_truncated && payload.size() <= limits::kLargePayload ? payload : Bytes{};
   payload = has_handler ? truncate(payload) : Bytes{};
   if (query.id == s_.id()) {
-    take(*s_.self, query.sequence, status, payload, is_truncated);
+    Message own;
+    own.sequence = query.sequence;
+    own.status = status;
+    own.answer = payload;
+    own.is_truncated = is_truncated;
+    take(*s_.self, own, whole);
     return;
   }
   std::erase_if(sending_, [&](const Sending& s) { return s.asker == query.id && s.query == query.sequence; });
@@ -135,6 +204,9 @@ void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
   const auto left = std::clamp<Duration>(query.sent_at + query.ttl - s_.wall_now(), 0s, query.ttl);
   sending_.push_back({query.id, query.generation, query.sequence, status, to_vector(payload), s_.now + left, s_.now,
                       s_.now, is_truncated});
+  if (!whole.empty() && left > 0s && has_all(cluster_features(s_), kProtocol2)) {
+    sending_.back().manifest = payloads_.publish(make_payload(whole), {query.id, query.id, s_.now + left});
+  }
   if (!send(sending_.back())) sending_.pop_back();
 }
 
@@ -152,8 +224,12 @@ bool Queries::send(Sending& answer) {
   message.is_receipt = false;
   message.answer = answer.payload;
   message.is_truncated = answer.is_truncated;
+  const auto manifest = encode_manifest(answer.manifest.value_or(Manifest{}));
+  message.manifest = answer.manifest ? Bytes(manifest) : Bytes{};
   const Sender::Options options = Sender::bare();
-  if (sender_.send(*asker, message, options) || answer.payload.empty()) return true;
+  const bool is_sent = sender_.send(*asker, message, options);
+  message.manifest = {};  // the sender uses the message again
+  if (is_sent || answer.payload.empty()) return true;
   message.status = AnswerStatus::working;
   message.answer = {};
   message.is_truncated = false;
@@ -182,8 +258,7 @@ void Queries::on_receipt(const Member& from, const Message& receipt) {
 
 MessageResult Queries::on_message(Member& from, const Endpoint& at, const Message& message) {
   if (message.is_receipt) return on_receipt(from, message), MessageResult::prove_sender;
-  if (!take(from, message.sequence, message.status, message.answer, message.is_truncated))
-    ++counters_["answers_refused"];
+  if (!take(from, message)) ++counters_["answers_refused"];
   // For whatever came: a member must not send again what nobody waits for.
   Message& receipt = sender_.blank(MessageKind::answer, message.sequence);
   receipt.status = message.status;
@@ -197,11 +272,12 @@ MessageResult Queries::on_message(Member& from, const Endpoint& at, const Messag
 // --- time ----------------------------------------------------------------------------------------------------------
 
 void Queries::on_timer() {
-  std::erase_if(open_, [this](const Open& query) {
-    if (s_.now < query.until) return false;
-    end(query);
-    return true;
-  });
+  for (Open& query : open_) {
+    if (query.fetches.empty() || s_.now < query.fetch_at) continue;
+    query.fetch_at = s_.now + kAnswerLeaseAgain;
+    for (const Fetch& answer : std::vector(query.fetches)) fetch(query, answer);
+  }
+  end_finished();
   for (Open& query : open_) {
     if (query.tell_at <= s_.now) tell_directly(query);
   }
@@ -210,7 +286,10 @@ void Queries::on_timer() {
 
 std::optional<Instant> Queries::next_deadline() const {
   std::optional<Instant> next;
-  for (const Open& query : open_) next = std::min({next.value_or(query.until), query.until, query.tell_at});
+  for (const Open& query : open_) {
+    keep_earlier(next, std::min(query.until, query.tell_at));
+    if (!query.fetches.empty()) keep_earlier(next, query.fetch_at);
+  }
   for (const Sending& answer : sending_) next = std::min(next.value_or(answer.due), answer.due);
   return next;
 }

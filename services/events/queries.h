@@ -15,6 +15,8 @@
 // * A long answer goes only to an address that the asker is proven to have: whoever claims another's address gets no
 //   member to flood it. To any other address `working` goes instead, a few times only (budgets::kKnocks), whatever is
 //   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
+// * An answer of more than limits::kAnswer bytes is cut. In a cluster of protocol 2 it also has a manifest, and the
+//   asker may fetch the whole (services/payloads). If that fails in the query's time, the asker reports the cut answer.
 //
 // An attacker can still: answer with a lie about itself, or not at all; ask, within its budget of events, what handlers
 // answer. An answer of a member that was not asked, or a second one, is dropped and counted.
@@ -30,6 +32,8 @@
 
 namespace quorumor {
 
+class Payloads;
+
 class Queries final : public Service {
  public:
   static constexpr ServiceCounter kCounters[] = {
@@ -40,18 +44,19 @@ class Queries final : public Service {
   static const ServiceDeclaration kDeclaration;
   static constexpr std::size_t kOpenMost = 16;
   static constexpr std::size_t kSendingMost = 64;
+  static constexpr std::size_t kLargeMost = std::size_t{64} << 20;  // bytes of large answers to one query
   static constexpr unsigned kToldMost = 5;
   static constexpr Duration kAgain = 200ms, kAgainMost = 1s;  // after the first try, and after later ones; much later
                                                               // an eighth of the answer's age, if that is more
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsNextEvent, ReadsLive, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsNextEvent, ReadsLive, ReadsRing,
+                                ReadsVerdicts, UsesOutputs>;
 
   explicit Queries(const ServiceHost& host);
 
   // The error that prevents the query, and then nothing has changed.
   std::optional<BroadcastError> ask(const Question& question);
-  // This node's own answer to a query that it was told of. A payload over limits::kAnswer is truncated, and marked so.
+  // This node's own answer to a query that it was told of. A payload over limits::kLargePayload cannot be fetched.
   void answer(const Event& query, AnswerStatus status, Bytes payload);
   // An answer to a query of this node, or a receipt for one of this node's answers.
   MessageResult on_message(Member& from, const Endpoint& at, const Message& message) override;
@@ -68,6 +73,11 @@ class Queries final : public Service {
     std::optional<AnswerStatus> said;
     bool is_done() const noexcept { return said && *said != AnswerStatus::working; }
   };
+  struct Fetch {
+    NodeId from{};
+    Manifest manifest{};
+    QueryNews news{};  // with the cut answer
+  };
   struct Open {
     std::uint64_t ticket = 0;
     Sequence sequence;
@@ -76,6 +86,9 @@ class Queries final : public Service {
     std::size_t left = 0;      // that are not done
     unsigned told = 0;         // how often the question went directly to those that had said nothing
     Instant tell_at = Instant::max();
+    std::size_t large_left = 0;    // bytes of large answers that may still be reported
+    std::vector<Fetch> fetches{};  // of members that count in `left`
+    Instant fetch_at{};            // when their leases are renewed
     Asked* find(const NodeId& id) noexcept;
   };
   struct Sending {
@@ -86,9 +99,13 @@ class Queries final : public Service {
     ByteVector payload;
     Instant until, due, since;
     bool is_truncated = false;
+    std::optional<Manifest> manifest{};
     Duration pause = kAgain;
   };
-  bool take(const Member& from, Sequence query, AnswerStatus status, Bytes payload, bool is_truncated);
+  bool take(const Member& from, const Message& answer, Bytes own_whole = {});
+  void fetch(Open& query, const Fetch& answer);
+  void on_payload(Open& query, const Manifest& manifest, const Payload& payload);
+  void end_finished();
   void tell_directly(Open& query);
   void end(const Open& query);
   void on_receipt(const Member& from, const Message& receipt);
@@ -99,6 +116,7 @@ class Queries final : public Service {
   OwnCounters<kCounters> counters_;
   Sender& sender_;
   Events& events_;
+  Payloads& payloads_;
   std::vector<Open> open_;
   std::vector<Sending> sending_;      // oldest first
   PerMember<Gcra> knocks_{s_.table};  // of askers: what was sent to an address that is not proven

@@ -113,8 +113,7 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   ++counters_["payloads_fetched"];
   completed_.emplace_back(key.manifest, holding.content.whole());
   downloads_.erase(key);
-  // Nobody else may get a private payload from this node, so it is kept no longer.
-  key.sender ? memory_.drop(key) : memory_.on_complete(key);
+  memory_.on_complete(key);
   follow_memory();
 }
 

@@ -66,10 +66,6 @@ void PayloadMemory::drop(const PayloadKey& key, const NodeId& owner) {
   if (claims.empty()) entries_.erase(key);
 }
 
-void PayloadMemory::drop(const PayloadKey& key) {
-  while (entries_.contains(key)) drop(key, owner_of(key));
-}
-
 // --- claims ---
 
 bool PayloadMemory::hold(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool is_pinned) {

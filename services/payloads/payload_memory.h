@@ -56,7 +56,6 @@ class PayloadMemory {
   // Adds a claim of a payload that is not complete, or extends it.
   void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until);
   void drop(const PayloadKey& key, const NodeId& owner);
-  void drop(const PayloadKey& key);
   // These two require a resident payload.
   void on_progress(Instant now, const PayloadKey& key) { entries_.at(key).progress_at = now; }
   void on_complete(const PayloadKey& key);

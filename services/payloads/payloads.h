@@ -34,7 +34,7 @@ class Payloads : public Service {
   // room. Requires: 1 to limits::kLargePayload bytes.
   virtual std::optional<Manifest> publish(const Payload& payload, const Lease& lease) = 0;
   // Returns the payload if this node has it. Otherwise fetches it until the lease ends, and tells the listeners.
-  // Calling it again extends the lease. A private payload is not kept once the listeners have it.
+  // Calling it again extends the lease.
   virtual Payload fetch(const Manifest& manifest, const Lease& lease) = 0;
   // Ends this node's own lease of a payload that it has published for one peer.
   virtual void release(const Digest& root, const NodeId& peer) = 0;

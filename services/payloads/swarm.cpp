@@ -22,8 +22,9 @@ PayloadSwarm::PayloadSwarm(const ServiceHost& host)
 std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Lease& lease) {
   PayloadContent content(payload);
   const PayloadKey key{content.manifest(), lease.peer ? std::optional(s_.id()) : std::nullopt};
+  const bool is_pinned = lease.owner == s_.id() && lease.peer != s_.id();  // no other member waits for that one
   const bool was_wanted = memory_.is_wanted(key);
-  if (!memory_.hold(s_.now, key, lease.owner, lease.until, lease.owner == s_.id())) {
+  if (!memory_.hold(s_.now, key, lease.owner, lease.until, is_pinned)) {
     follow_memory();
     return std::nullopt;
   }
@@ -32,14 +33,15 @@ std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Leas
   downloads_.erase(key);
   if (was_wanted) completed_.emplace_back(key.manifest, payload);
   holding.is_own = true;
-  renew(holding, lease.peer);
   if (lease.peer) {
-    std::erase_if(holding.readers, [&](const auto& reader) {
-      return reader.second <= s_.now || !memory_.is_claimed(key, reader.first.second);
+    std::erase_if(holding.recipients, [&](const auto& entry) {
+      return entry.second.until <= s_.now || !memory_.is_claimed(key, entry.first.second);
     });
-    Instant& until = holding.readers[{*lease.peer, lease.owner}];
-    until = std::max(until, lease.until);
+    Recipient& recipient = holding.recipients[{*lease.peer, lease.owner}];
+    recipient.until = std::max(recipient.until, lease.until);
+    recipient.chunks_left += allowance(holding);
   } else {
+    renew(holding);
     begin(key, holding);
     announce(key, holding);
   }
@@ -49,32 +51,30 @@ std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Leas
 
 Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
   const PayloadKey key{manifest, lease.peer};
-  Holding* const held = holding_of({manifest});
+  Holding* const held = holding_of(key);
   Payload payload = held != nullptr ? held->content.whole() : nullptr;
-  if (!payload) {
-    memory_.want(s_.now, key, lease.owner, lease.until);
-  } else if (!lease.peer) {
-    renew(*held, std::nullopt);
+  if (payload) {
+    renew(*held);
     memory_.hold(s_.now, key, lease.owner, lease.until, false);
+  } else {
+    memory_.want(s_.now, key, lease.owner, lease.until);
   }
   follow_memory();
   return payload;
 }
 
 // Peers may have dropped the payload at the end of an earlier lease, and need it again.
-void PayloadSwarm::renew(Holding& holding, const std::optional<NodeId>& peer) {
-  for (auto& [id, partner] : holding.partners) {
-    if (!peer || id == *peer) partner.served = 0;
-  }
+void PayloadSwarm::renew(Holding& holding) {
+  for (auto& [id, partner] : holding.partners) partner.chunks_left = allowance(holding);
 }
 
 void PayloadSwarm::release(const Digest& root, const NodeId& peer) {
   const NodeId self = s_.id();
   for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
-    auto& readers = it->second.readers;
-    if (readers.erase({peer, self}) == 0) continue;
-    const auto is_own = [&](const auto& reader) { return reader.first.second == self; };
-    if (std::ranges::none_of(readers, is_own)) memory_.drop(it->first, self);
+    auto& recipients = it->second.recipients;
+    if (recipients.erase({peer, self}) == 0) continue;
+    const auto is_own = [&](const auto& entry) { return entry.first.second == self && entry.first.first != self; };
+    if (std::ranges::none_of(recipients, is_own)) memory_.drop(it->first, self);
   }
   follow_memory();
 }
@@ -135,7 +135,7 @@ PayloadSwarm::Partner& PayloadSwarm::partner_of(Holding& holding, const NodeId& 
     const auto idle = std::ranges::find_if(partners, [](const auto& p) { return !p.second.is_listening; });
     if (idle != partners.end()) partners.erase(idle);
   }
-  return partners[id];
+  return partners.try_emplace(id, Partner{{}, allowance(holding)}).first->second;
 }
 
 // --- views ---
@@ -224,7 +224,7 @@ void PayloadSwarm::on_channel_closed(const NodeId& id) {
     Partner& partner = found->second;
     const bool was_running = s_.now < holding.progress_at + kRetryLeast;
     if (was_running && !(partner.offered - holding.content.chunks()).empty()) plan_retry(holding, kRedialAfter);
-    partner = {{}, partner.served, false, false, partner.is_banned};
+    partner = {{}, partner.chunks_left, false, false, partner.is_banned};
   }
 }
 

@@ -83,16 +83,21 @@ class PayloadSwarm final : public Payloads {
   // One member's part in one payload.
   struct Partner {
     ChunkSet offered;
-    std::size_t served = 0;     // chunks that this node has sent it
-    bool is_listening = false;  // it gets news of this node's chunks
-    bool has_spoken = false;    // it has sent `have` on this connection
+    std::size_t chunks_left = 0;  // that it may still get
+    bool is_listening = false;    // it gets news of this node's chunks
+    bool has_spoken = false;      // it has sent `have` on this connection
     bool is_banned = false;
+  };
+  // A private lease of `publish`.
+  struct Recipient {
+    Instant until;
+    std::size_t chunks_left = 0;
   };
   struct Holding {
     PayloadContent content;
     std::map<NodeId, Partner> partners{};
-    std::map<std::pair<NodeId, NodeId>, Instant> readers{};  // private leases of `publish`, by peer and owner
-    ChunkSet reserved{};                                     // requested of a peer that is not late
+    std::map<std::pair<NodeId, NodeId>, Recipient> recipients{};  // by peer and owner
+    ChunkSet reserved{};                                          // requested of a peer that is not late
     ChunkSet uploaded{};
     Instant progress_at{}, retry_at{};
     bool is_own = false;
@@ -114,11 +119,16 @@ class PayloadSwarm final : public Payloads {
     bool is_full = false;   // until on_channel_room
   };
 
+  // Requests that were open when a connection broke are made again.
+  static std::size_t allowance(const Holding& holding) noexcept {
+    return kCopiesMost * chunk_count(holding.content.manifest().size) + RequestWindow::kMost;
+  }
+
   // swarm.cpp: leases and timers
   Holding* holding_of(const PayloadKey& key);
   static Partner& partner_of(Holding& holding, const NodeId& id);
   PayloadView view_of(const PayloadKey& key, const Holding& holding) const;
-  void renew(Holding& holding, const std::optional<NodeId>& peer);
+  static void renew(Holding& holding);
   void follow_memory();
   void begin(const PayloadKey& key, Holding& holding);
   void forget(const PayloadKey& key);
@@ -133,7 +143,7 @@ class PayloadSwarm final : public Payloads {
   void announce(const PayloadKey& key, const Holding& holding);
   void tell_untold(const Member& member, Peer& peer);
   void on_have(const Member& from, const PayloadMessage& message);
-  Holding* holding_for(const NodeId& reader, const PayloadMessage& request);
+  std::pair<Holding*, std::size_t*> source_for(const NodeId& peer, const PayloadMessage& request);
   void serve(const Member& member, Peer& peer);
 
   // downloads.cpp

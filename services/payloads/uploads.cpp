@@ -20,7 +20,7 @@ void PayloadSwarm::invite(const PayloadKey& key, Holding& holding, const Member&
 
 void PayloadSwarm::tell(const PayloadKey& key, Holding& holding, const Member& member) {
   Partner& partner = partner_of(holding, member.id());
-  const bool asks = !partner.has_spoken && !holding.content.is_complete();
+  const bool asks = !partner.has_spoken && (holding.is_own || !holding.content.is_complete());
   const SendResult result = send(member, {PayloadMessage::Type::have, key.manifest, holding.content.chunks(), asks});
   if (result == SendResult::full) peers_[member.id()].untold.insert(key);
   partner.is_listening = result == SendResult::queued || result == SendResult::full;
@@ -40,7 +40,8 @@ void PayloadSwarm::tell_untold(const Member& member, Peer& peer) {
     Holding& holding = holdings_.at(key);
     const Partner& partner = partner_of(holding, member.id());
     const bool is_news = !partner.has_spoken || !(holding.content.chunks() - partner.offered).empty();
-    if (is_news && !partner.is_banned) tell(key, holding, member);
+    const bool is_owner = memory_.is_claimed(key, member.id());  // it reports the progress to its user
+    if ((is_news || is_owner) && !partner.is_banned) tell(key, holding, member);
   }
 }
 
@@ -56,37 +57,37 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   }
   Partner& partner = partner_of(*holding, from.id());
   if (partner.is_banned) return;
-  const bool is_told = partner.is_listening && !message.asks;
+  const ChunkSet& held = holding->content.chunks();
+  const bool answers = message.asks ? !held.empty() : !partner.is_listening && !(held - message.chunks).empty();
   partner.offered = message.chunks;
   partner.is_listening = partner.has_spoken = true;
   holding->uploaded = holding->uploaded | message.chunks;
-  if (!is_told && !(holding->content.chunks() - message.chunks).empty()) tell(key, *holding, from);
+  if (answers) tell(key, *holding, from);
   if (!holding->content.is_complete()) request_from(from);
 }
 
 // --- requests ---
 
-// Returns nullptr unless this node has the chunk, and the reader may get it.
-PayloadSwarm::Holding* PayloadSwarm::holding_for(const NodeId& reader, const PayloadMessage& request) {
-  const auto may_serve = [&](Holding& holding) {
-    const Partner& partner = partner_of(holding, reader);
-    return holding.content.chunks().has(request.index) && !partner.is_banned &&
-           partner.served < kCopiesMost * chunk_count(request.manifest.size) + RequestWindow::kMost;
-  };
+// The payload that has the chunk, and the peer's allowance for it. Both are null if the peer may not get the chunk.
+std::pair<PayloadSwarm::Holding*, std::size_t*> PayloadSwarm::source_for(const NodeId& peer,
+                                                                         const PayloadMessage& request) {
   if (Holding* const own = holding_of({request.manifest, s_.id()})) {
-    for (auto it = own->readers.lower_bound({reader, {}}); it != own->readers.end() && it->first.first == reader;
+    for (auto it = own->recipients.lower_bound({peer, {}}); it != own->recipients.end() && it->first.first == peer;
          ++it) {
-      if (s_.now < it->second && may_serve(*own)) return own;
+      if (s_.now < it->second.until && it->second.chunks_left > 0) return {own, &it->second.chunks_left};
     }
   }
   Holding* const shared = holding_of({request.manifest});
-  return shared != nullptr && may_serve(*shared) ? shared : nullptr;
+  if (shared == nullptr || !shared->content.chunks().has(request.index)) return {};
+  Partner& partner = partner_of(*shared, peer);
+  if (partner.is_banned || partner.chunks_left == 0) return {};
+  return {shared, &partner.chunks_left};
 }
 
 void PayloadSwarm::serve(const Member& member, Peer& peer) {
   while (!peer.is_full && !peer.pending.empty()) {
     PayloadMessage response = peer.pending.front();
-    Holding* const holding = holding_for(member.id(), response);
+    const auto [holding, chunks_left] = source_for(member.id(), response);
     ByteVector proof;
     response.type = holding != nullptr ? PayloadMessage::Type::chunk : PayloadMessage::Type::decline;
     if (holding != nullptr) {
@@ -98,8 +99,8 @@ void PayloadSwarm::serve(const Member& member, Peer& peer) {
     peer.pending.erase(peer.pending.begin());
     if (holding == nullptr) continue;
     ++counters_["chunks_sent"];
-    ++partner_of(*holding, member.id()).served;
-    holding->uploaded.add(response.index);
+    --*chunks_left;
+    if (!holding->recipients.empty()) holding->uploaded.add(response.index);  // recipients send no `have`
   }
 }
 

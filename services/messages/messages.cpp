@@ -1,0 +1,144 @@
+// The service's hooks, and the receiving side. sending.cpp has the other side.
+#include "services/messages/messages.h"
+
+#include "membership/spread/sender.h"
+#include "services/events/events.h"
+#include "services/payloads/chunk_set.h"
+
+namespace quorumor {
+namespace {
+
+constexpr MessageRule kLetterRules[] = {{kLetterMessage, kLetterChannel}};
+constexpr Budget kLetterBudgets[] = {{kLetterChannel, "messages", budgets::always<Messages::kBudget>}};
+
+static_assert(2 * Messages::kPace.burst() < Messages::kBudget.burst(), "two members may both send at full pace");
+static_assert(Messages::kBudget.burst() < budgets::kFrames.burst(), "probes must still get through");
+
+}  // namespace
+
+constexpr ServiceDeclaration Messages::kDeclaration{.name = "messages",
+                                                    .make = make_service<Messages>,
+                                                    .messages = kLetterRules,
+                                                    .budgets = kLetterBudgets,
+                                                    .counters = kCounters};
+
+Messages::Messages(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      sender_(host.sender),
+      payloads_(host.services.get<Payloads>()),
+      gate_(host.services.get<Events>().gate) {
+  payloads_.listen([this](const Manifest& manifest, const Payload& payload) { on_payload(manifest, payload); });
+}
+
+bool Messages::send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at) {
+  Message& message = sender_.blank(kLetterMessage);
+  message.payload = letter;
+  return sender_.send(to, message, Sender::bare(at));
+}
+
+MessageResult Messages::on_message(Member& sender, const Endpoint& from, const Message& message) {
+  const auto letter = decode_letter(message.payload);
+  if (!letter) return MessageResult::unexpected;
+  if (letter->type == Letter::Type::receipt) {
+    on_receipt(sender, *letter);
+    return MessageResult::prove_sender;
+  }
+  Letter receipt{Letter::Type::receipt, letter->id, letter->slot};
+  if (letter->type != Letter::Type::knock) receipt.status = receive(sender, *letter);
+  if (letter->type == Letter::Type::large) {
+    receipt.chunks = static_cast<std::uint16_t>(payloads_.fetched(letter->manifest, sender.id()));
+  }
+  send_letter(sender, encode_letter(receipt), from);
+  return MessageResult::taken;
+}
+
+Letter::Status Messages::receive(const Member& from, const Letter& letter) {
+  if (letter.receiver != s_.generation) return Letter::Status::restarted;
+  std::vector<Slot>& slots = slots_.own(from);
+  if (slots.size() <= letter.slot) slots.resize(letter.slot + 1U);
+  Slot& slot = slots[letter.slot];
+  if (letter.id < slot.id) return Letter::Status::pending;  // a delayed copy: its sender no longer waits
+  if (letter.id > slot.id) slot = {letter.id};
+  if (slot.status != Letter::Status::pending) return slot.status;
+
+  const std::pair key(from.id(), letter.slot);
+  fetches_.erase(key);
+  Payload payload;
+  if (letter.type == Letter::Type::small) {
+    payload = make_payload(letter.payload);
+  } else if (admits(letter.name)) {
+    const Instant until = s_.now + kFetchFor;
+    payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
+    if (!payload) {
+      fetches_[key] = {letter.id, std::string(letter.name), letter.manifest, until};
+      keep_earlier(wake_at_, until);
+      return Letter::Status::pending;
+    }
+  }
+  slot.status = deliver(from, letter.id, letter.name, payload, letter.manifest);
+  return slot.status;
+}
+
+bool Messages::admits(std::string_view name) const noexcept {
+  return !is_own_name(name) && gate_.rules.rule_of(name) == EventRules::Rule::any_member;
+}
+
+Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
+                                 const Manifest& manifest) {
+  if (is_own_name(name)) return Letter::Status::refused;
+  Event event;
+  event.kind = Event::Kind::message;
+  event.id = from.id();
+  event.name = from.credential->credential.name;
+  event.generation = id.generation;
+  event.sequence = Sequence{id.number};
+  event.sent_at = s_.wall_now();
+  event.topic = name;
+  if (bytes_of(payload).size() > limits::kEventPayload) {
+    event.large = payload;
+    event.manifest = manifest;
+    if (&from != s_.self) payloads_.fetch(manifest, {from.id(), from.id(), s_.now + kKeptFor});
+  } else {
+    event.payload = to_vector(bytes_of(payload));
+  }
+  gate_.deliver(std::move(event));  // it counts refusals
+  if (!admits(name)) return Letter::Status::refused;
+  ++counters_["direct_messages_delivered"];
+  return Letter::Status::delivered;
+}
+
+void Messages::on_payload(const Manifest& manifest, const Payload& payload) {
+  std::erase_if(fetches_, [&](const auto& entry) {
+    const Fetch& fetch = entry.second;
+    // Another member's download of the same bytes does not count: a receipt would reveal it.
+    if (fetch.manifest != manifest || payloads_.fetched(manifest, entry.first.first) < chunk_count(manifest.size))
+      return false;
+    Member* const from = s_.table.find(entry.first.first);
+    const std::uint8_t slot = entry.first.second;
+    if (from == nullptr || from->state == MemberState::evicted || slots_[*from].size() <= slot) return true;
+    Letter receipt{Letter::Type::receipt, fetch.id, slot};
+    receipt.status = deliver(*from, fetch.id, fetch.name, payload, manifest);
+    slots_.own(*from)[slot] = {fetch.id, receipt.status};
+    send_letter(*from, encode_letter(receipt));
+    return true;
+  });
+}
+
+void Messages::on_timer() {
+  if (!wake_at_ || s_.now < *wake_at_) return;
+  wake_at_.reset();
+  std::erase_if(fetches_, [this](const auto& entry) { return entry.second.until <= s_.now; });
+  for (const auto& [key, fetch] : fetches_) keep_earlier(wake_at_, fetch.until);
+  for (auto it = open_.begin(); it != open_.end();) {
+    const auto result = advance(it->first, it->second);
+    it = result ? finish(it, *result) : std::next(it);
+  }
+}
+
+// A silent node runs no timers.
+void Messages::on_call_end() {
+  while (s_.silent && !open_.empty()) finish(open_.begin(), MessageNews::Result::timed_out);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,120 @@
+// Acknowledged messages from one member's application to another's (docs/protocol/payloads.md).
+//
+//  * A message is one datagram, which is repeated until a final receipt comes or the timeout ends. Messages are not
+//    ordered.
+//  * A payload of more than limits::kEventPayload bytes travels as a manifest, and the receiver fetches it privately.
+//    Until then its receipts count the chunks that it has, and each increase restarts the timeout.
+//  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
+//    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
+//  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
+//  * An address that is not proven gets only short datagrams, at the rate kKnocks. The receipt leads to its proof.
+//  * The receiver's rules for event names apply. A message has one signer, so a name that needs a quorum is refused.
+//
+// An attacker can still: send messages within its budget; acknowledge a message that it drops; and keep a large
+// message to it open for one timeout for each chunk.
+#pragma once
+
+#include "services/events/event_gate.h"
+#include "services/messages/letter.h"
+#include "services/payloads/payloads.h"
+
+#include <bitset>
+
+namespace quorumor {
+
+inline constexpr MessageKind kLetterMessage{66};
+inline constexpr Channel kLetterChannel{15};
+
+class Messages final : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+  static constexpr std::size_t kSlots = 256;      // open messages to one member
+  static constexpr std::size_t kOpenMost = 4096;  // to all members
+  static constexpr std::chrono::milliseconds kTimeoutMost = 1h;
+  static constexpr Duration kAgain = 200ms, kAgainMost = 2s;  // the pause between repetitions doubles
+  static constexpr Duration kFetchFor = 10s;                  // after the last datagram of a large message
+  static constexpr Duration kKeptFor = 60s;                   // a delivered large message, for clients of the API
+  static constexpr Rate kPace{75, 1s, 128};                   // datagrams to one member, without receipts
+  static constexpr Rate kBudget{160, 1s, 320};                // datagrams from one member, with receipts
+  static constexpr Rate kKnocks{1, 1s, 8};
+
+  static constexpr ServiceCounter kCounters[] = {
+      {"direct_messages_sent", "Messages that this node's application has sent to one member."},
+      {"direct_messages_failed", "Those of them that were refused or not acknowledged."},
+      {"direct_messages_delivered", "Messages to this node that its application has got."},
+  };
+
+  explicit Messages(const ServiceHost& host);
+
+  // Exactly one MessageNews follows. On error nothing has changed.
+  Fallible<void> send(const DirectMessage& message);
+  std::size_t open() const noexcept { return open_.size(); }
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override { return wake_at_; }
+  void on_call_end() override;
+
+ private:
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsAddresses, UsesTable, ReadsContacts,
+                                ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
+
+  struct Open {
+    std::uint64_t ticket = 0;
+    NodeId to{};
+    Generation generation{};  // of the receiver
+    std::uint8_t slot = 0;
+    ByteVector letter{};
+    std::optional<Manifest> manifest{};
+    Duration timeout{}, pause = kAgain;
+    Instant until{}, due{};
+    std::optional<Instant> knocked_at{};
+    std::size_t chunks = 0;  // that the receiver has reported
+  };
+  using OpenMap = std::map<LetterId, Open>;
+  struct Outbox {
+    std::bitset<kSlots> used;
+    Gcra pace, knocks;
+  };
+  struct Slot {
+    LetterId id{};
+    Letter::Status status = Letter::Status::pending;
+  };
+  struct Fetch {
+    LetterId id{};
+    std::string name{};
+    Manifest manifest{};
+    Instant until{};
+  };
+
+  // sending.cpp
+  Fallible<Member*> find_receiver(const std::string& name);
+  Fallible<void> open_message(Member& to, const DirectMessage& message);
+  std::optional<MessageNews::Result> advance(const LetterId& id, Open& message);
+  void transmit(Member& to, const LetterId& id, Open& message);
+  void on_receipt(const Member& from, const Letter& receipt);
+  OpenMap::iterator finish(OpenMap::iterator message, MessageNews::Result result);
+  void report(std::uint64_t ticket, MessageNews::Result result);
+
+  // messages.cpp
+  bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);
+  Letter::Status receive(const Member& from, const Letter& letter);
+  bool admits(std::string_view name) const noexcept;
+  Letter::Status deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
+                         const Manifest& manifest);
+  void on_payload(const Manifest& manifest, const Payload& payload);
+
+  Needs s_;
+  OwnCounters<kCounters> counters_;
+  Sender& sender_;
+  Payloads& payloads_;
+  EventGate& gate_;
+  OpenMap open_;
+  std::uint64_t next_number_ = 1;
+  PerMember<Outbox> outboxes_{s_.table};
+  PerMember<std::vector<Slot>> slots_{s_.table};              // of senders; up to the highest slot that each has used
+  std::map<std::pair<NodeId, std::uint8_t>, Fetch> fetches_;  // by sender and slot
+  std::optional<Instant> wake_at_;
+};
+
+}  // namespace quorumor

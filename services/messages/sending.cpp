@@ -1,0 +1,179 @@
+// The sending side of direct messages. messages.h has the rules.
+#include "membership/parts/paths.h"
+#include "services/messages/messages.h"
+#include "services/payloads/content.h"
+#include "wire/event_names.h"
+
+namespace quorumor {
+namespace {
+
+bool has_ended(const Member& member) noexcept {
+  return !member.core || member.state == MemberState::dead || member.state == MemberState::left ||
+         member.state == MemberState::evicted;
+}
+
+Fallible<void> check_direct_message(const DirectMessage& message) {
+  static_assert(limits::kLargePayload == 16U << 20 && Messages::kTimeoutMost == 1h, "the messages below say so");
+  if (!is_event_name(message.name)) return misuse(std::string("a message's name must be ") + kEventNameRule);
+  BOOST_OUTCOME_TRYV(check_application_name(message.name));
+  if (const std::size_t size = bytes_of(message.payload).size(); size > limits::kLargePayload) {
+    return misuse("the payload has " + std::to_string(size) + " bytes, and a message carries 16 MiB at most; split it");
+  }
+  if (message.timeout < 1ms || message.timeout > Messages::kTimeoutMost) {
+    return misuse("a message's timeout must be between 1ms and 1h");
+  }
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  if (message.member.empty() || !std::ranges::all_of(message.member, is_visible)) {
+    return misuse("the receiver must be a member's name or id; see `quorumor members`");
+  }
+  return success();
+}
+
+}  // namespace
+
+Fallible<void> Messages::send(const DirectMessage& message) {
+  BOOST_OUTCOME_TRYV(check_direct_message(message));
+  if (s_.leaving || s_.silent) return fail(to_string(BroadcastError::ending));
+  if (!s_.joined) return fail(to_string(BroadcastError::not_joined));
+  BOOST_OUTCOME_TRY(Member* const to, find_receiver(message.member));
+  if (to != s_.self) return open_message(*to, message);
+  Manifest manifest;
+  if (bytes_of(message.payload).size() > limits::kEventPayload) {
+    const auto kept = payloads_.publish(message.payload, {s_.id(), s_.id(), s_.now + kKeptFor});
+    manifest = kept ? *kept : PayloadContent(message.payload).manifest();
+  }
+  const auto status = deliver(*to, {s_.generation, next_number_++}, message.name, message.payload, manifest);
+  ++counters_["direct_messages_sent"];
+  report(message.ticket,
+         status == Letter::Status::delivered ? MessageNews::Result::delivered : MessageNews::Result::refused);
+  return success();
+}
+
+// A member that has ended does not make its name ambiguous.
+Fallible<Member*> Messages::find_receiver(const std::string& name) {
+  const auto id = array_from_hex<sizeof(NodeId)>(name);
+  Member* found = id ? s_.table.find(*id) : nullptr;
+  if (found == nullptr) {
+    for (Member* const member : s_.table.all()) {
+      if (member->credential->credential.name != name) continue;
+      if (found == nullptr || has_ended(*found)) {
+        found = member;
+      } else if (!has_ended(*member)) {
+        return fail("several members are named '" + name + "'; give the id of one, from `quorumor members --detailed`");
+      }
+    }
+  }
+  if (found == nullptr) return fail("there is no member '" + name + "'; see `quorumor members`");
+  if (found == s_.self) return found;
+  if (has_ended(*found)) return fail(name + " is not running as a member; see `quorumor why " + name + "`");
+  if (is_old(*found)) return fail(name + " speaks only protocol 1, which has no messages; upgrade it");
+  return found;
+}
+
+Fallible<void> Messages::open_message(Member& to, const DirectMessage& message) {
+  if (outboxes_[to].used.all()) {
+    return fail(std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
+  }
+  if (open_.size() == kOpenMost) {
+    return fail(std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
+  }
+  Open open{message.ticket, to.id(), to.core->core.at.generation};
+  Letter letter{.receiver = open.generation, .name = message.name};
+  if (bytes_of(message.payload).size() <= limits::kEventPayload) {
+    letter.payload = bytes_of(message.payload);
+  } else {
+    open.manifest = payloads_.publish(message.payload, {s_.id(), to.id(), Instant::max()});
+    if (!open.manifest) return fail(to_string(BroadcastError::payloads_full));
+    letter.type = Letter::Type::large;
+    letter.manifest = *open.manifest;
+  }
+  auto& used = outboxes_.own(to).used;
+  while (used[open.slot]) ++open.slot;
+  used.set(open.slot);
+  letter.id = {s_.generation, next_number_++};
+  letter.slot = open.slot;
+  open.letter = encode_letter(letter);
+  open.timeout = message.timeout;
+  open.until = s_.now + open.timeout;
+  open.due = s_.now;
+  ++counters_["direct_messages_sent"];
+  const auto at = open_.emplace(letter.id, std::move(open)).first;
+  if (const auto result = advance(at->first, at->second)) finish(at, *result);
+  return success();
+}
+
+// Does what is due, and plans the next call. Returns the result if the message has ended.
+std::optional<MessageNews::Result> Messages::advance(const LetterId& id, Open& message) {
+  if (s_.now >= std::min(message.due, message.until)) {
+    Member* const to = s_.table.find(message.to);
+    if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
+      return MessageNews::Result::gone;
+    }
+    if (s_.now >= message.until) return MessageNews::Result::timed_out;
+    transmit(*to, id, message);
+  }
+  keep_earlier(wake_at_, std::min(message.due, message.until));
+  return std::nullopt;
+}
+
+void Messages::transmit(Member& to, const LetterId& id, Open& message) {
+  const auto path = path_to(s_, to);
+  const bool is_proven = path && is_validated(s_, to, *path);
+  Outbox& outbox = outboxes_.own(to);
+  if (!is_proven && !outbox.knocks.take(s_.now, kKnocks)) {
+    message.due = s_.now + kAgain;
+    return;
+  }
+  if (!outbox.pace.take(s_.now, kPace)) {
+    message.due = outbox.pace.ready_at(kPace);
+    return;
+  }
+  // Receipts report progress, so several must fit in one timeout.
+  message.due = s_.now + std::min(message.pause, std::max(message.timeout / 4, kAgain / 4));
+  if (send_letter(to, message.letter) || is_proven) {
+    message.pause = std::min(2 * message.pause, kAgainMost);
+    return;
+  }
+  message.knocked_at = s_.now;
+  send_letter(to, encode_letter({Letter::Type::knock, id, message.slot}));
+}
+
+void Messages::on_receipt(const Member& from, const Letter& receipt) {
+  const auto found = open_.find(receipt.id);
+  if (found == open_.end() || found->second.to != from.id()) return;
+  Open& message = found->second;
+  switch (receipt.status) {
+    case Letter::Status::delivered: finish(found, MessageNews::Result::delivered); return;
+    case Letter::Status::refused: finish(found, MessageNews::Result::refused); return;
+    case Letter::Status::restarted: finish(found, MessageNews::Result::gone); return;
+    case Letter::Status::pending: break;
+  }
+  if (const auto knocked_at = std::exchange(message.knocked_at, std::nullopt)) {
+    // The proof of the address takes one more round trip.
+    message.due = std::min(message.due, s_.now + 2 * (s_.now - *knocked_at) + 5ms);
+    keep_earlier(wake_at_, message.due);
+  }
+  if (message.manifest && receipt.chunks > message.chunks && receipt.chunks <= chunk_count(message.manifest->size)) {
+    message.chunks = receipt.chunks;
+    message.until = s_.now + message.timeout;
+  }
+}
+
+Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, MessageNews::Result result) {
+  const Open ended = std::move(message->second);
+  const auto next = open_.erase(message);
+  if (const Member* const to = s_.table.find(ended.to)) outboxes_.own(*to).used.reset(ended.slot);
+  const auto shares_lease = [&](const auto& other) {
+    return other.second.manifest == ended.manifest && other.second.to == ended.to;
+  };
+  if (ended.manifest && std::ranges::none_of(open_, shares_lease)) payloads_.release(ended.manifest->root, ended.to);
+  report(ended.ticket, result);
+  return next;
+}
+
+void Messages::report(std::uint64_t ticket, MessageNews::Result result) {
+  if (result != MessageNews::Result::delivered) ++counters_["direct_messages_failed"];
+  s_.out.push(MessageNews{ticket, result});
+}
+
+}  // namespace quorumor
