@@ -11,6 +11,7 @@ set(fuzz_targets
   "records|quorumor_defense_proof|quorumor_services_events"
   "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
   "files|quorumor_cli_offline"
+  "state|quorumor_services_state"
   "pending|quorumor_agent_handlers"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"

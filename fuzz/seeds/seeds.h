@@ -27,6 +27,7 @@ void make_core_seeds();               // core
 void make_insider_seeds();            // insider: datagrams
 void make_stream_seeds();             // insider: whole syncs, and what a session refuses
 void make_tree_seeds();
+void make_state_seeds();     // state
 void make_path_seeds();      // paths
 void make_argument_seeds();  // arguments
 void make_refused_seeds();   // message, stream: whole, and wrong in one value

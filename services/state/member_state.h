@@ -4,7 +4,7 @@
 // with its delta if that fits. A node applies and forwards a head only after its copy matches the signed root
 // (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h).
 //
-// The rate limit of an owner applies to rumors. It is charged after the signature check, so nobody else can use it up.
+// The rate limit of an owner applies to rumors. It is charged after the signature check, so a forger cannot use it up.
 // It does not apply to answers, because this node sets their pace. So the newest head always arrives.
 //
 // An attacker can still: show different states of its own to different members until they compare summaries; sign heads

@@ -101,6 +101,17 @@ std::vector<StateChange> StateImage::changes_to(const StateImage& next) const {
   return changes;
 }
 
+// The lowest start that selects the same entries as `after`. So if one key changes again and again, a member that has
+// missed some changes can still use the next delta.
+std::uint64_t StateImage::start_of(std::uint64_t after) const noexcept {
+  if (after < floor_ || after > last_) return 0;
+  std::uint64_t start = floor_;
+  for (const auto& entry : entries_) {
+    if (entry->version <= after) start = std::max(start, entry->version);
+  }
+  return start;
+}
+
 std::size_t StateImage::delta_size(std::uint64_t after) const noexcept {
   const std::uint64_t start = start_of(after);
   std::size_t size = kStateDeltaOverhead;

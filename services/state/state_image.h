@@ -65,7 +65,7 @@ class StateImage {
   std::optional<StateImage> patched(Bytes delta) const;
 
  private:
-  std::uint64_t start_of(std::uint64_t after) const noexcept { return after < floor_ || after > last_ ? 0 : after; }
+  std::uint64_t start_of(std::uint64_t after) const noexcept;
   Entries merged(const Entries& newer) const;
   static StateImage make(Entries entries, std::uint64_t floor);
 

@@ -1,3 +1,3 @@
-foreach(folder admission broadcast events example joining keys renewal revocation sync)
+foreach(folder admission broadcast events example joining keys renewal revocation state sync)
   add_subdirectory(${folder})
 endforeach()
