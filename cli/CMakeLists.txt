@@ -1,5 +1,5 @@
 find_package(CLI11 REQUIRED)
-quorumor_room(cli COLD FOLDERS agent authority client cluster keys manual
+quorumor_room(cli COLD FOLDERS agent authority client cluster data keys manual
   LINKS quorumor_cli_offline quorumor_agent CLI11::CLI11)
 
 # Only the program links the commit, so a new commit recompiles one line and relinks no test.

@@ -35,7 +35,11 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_config_command(app, chosen);
   add_member_commands(app, chosen);
   add_client_commands(app, chosen);
+  add_event_command(app, chosen);
   add_query_command(app, chosen);
+  add_send_command(app, chosen);
+  add_state_commands(app, chosen);
+  add_payloads_command(app, chosen);
   add_join_command(app, chosen);
   add_sync_command(app, chosen);
   add_watch_commands(app, chosen);
@@ -89,7 +93,7 @@ void group_commands(CLI::App& app) {
       {"Work with members", {"members", "tags", "forget"}},
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
-      {"Send events and queries", {"event", "query"}},
+      {"Send and share data", {"event", "query", "send", "state", "payloads"}},
       {"Manage keys and admission",
        {"keys", "evict", "authority", "node", "renew", "revoke", "close", "force-leave", "enable"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};

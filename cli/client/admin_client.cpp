@@ -77,8 +77,12 @@ Failure AdminClient::broken() const {
 Fallible<void> AdminClient::send_request(std::string_view method, const std::string& target, std::string_view body) {
   std::string out = std::string(method) + " " + target + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
   if (method == "POST") out += "Content-Length: " + std::to_string(body.size()) + "\r\n";
-  out.append("\r\n").append(body);
-  std::string_view left = out;
+  BOOST_OUTCOME_TRYV(send_all(out + "\r\n"));
+  return send_all(body);
+}
+
+Fallible<void> AdminClient::send_all(std::string_view bytes) {
+  std::string_view left = bytes;
   while (!left.empty()) {
     const ssize_t n = send(socket_.get(), left.data(), left.size(), MSG_NOSIGNAL);
     if (n > 0) {
@@ -98,6 +102,7 @@ Fallible<void> AdminClient::receive() {
     const ssize_t n = recv(socket_.get(), buffer, sizeof buffer, 0);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
+      if (waits_while_alive_ && ask_agent(directory_, "GET", "/healthz")) continue;
       return fail("the agent of " + directory_ + " does not answer; check whether its process is stopped");
     }
     if (n <= 0) return broken();
@@ -131,7 +136,7 @@ Failure AdminClient::refusal() {
     return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
   }
   const std::string line = "the agent refused: " + error;
-  return response_.status() == 400 ? misuse(line) : fail(line);
+  return response_.status() == 400 || response_.status() == 413 ? misuse(line) : fail(line);
 }
 
 Fallible<void> AdminClient::follow(const std::string& target, std::string_view method, std::string_view body) {
@@ -146,9 +151,9 @@ Fallible<void> AdminClient::follow(const std::string& target, std::string_view m
 
 Fallible<std::optional<std::string>> AdminClient::next_line(std::chrono::seconds patience) {
   set_patience(patience);
-  for (;;) {
+  for (std::size_t searched = 0;;) {
     std::string& body = response_.body();
-    const std::size_t end = body.find('\n');
+    const std::size_t end = body.find('\n', std::exchange(searched, body.size()));
     if (end != std::string::npos) {
       std::optional<std::string> line = body.substr(0, end);
       body.erase(0, end + 1);
@@ -169,6 +174,14 @@ Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const
                               std::string_view body) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
   client.set_patience(kDiskPatience);
+  BOOST_OUTCOME_TRYV(client.request("POST", target, body));
+  return success();
+}
+
+Fallible<void> await_agent(const std::filesystem::path& node_directory, const std::string& target,
+                           std::string_view body) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
+  client.wait_while_alive();
   BOOST_OUTCOME_TRYV(client.request("POST", target, body));
   return success();
 }

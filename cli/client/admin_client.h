@@ -25,10 +25,13 @@ class AdminClient {
   // stream.
   Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
   void set_patience(std::chrono::seconds patience) const noexcept;
+  // From now on, waits for an answer for as long as the agent answers other requests.
+  void wait_while_alive() noexcept { waits_while_alive_ = true; }
 
  private:
   AdminClient(int fd, std::string directory) : socket_(fd), directory_(std::move(directory)) {}
   Fallible<void> send_request(std::string_view method, const std::string& target, std::string_view body);
+  Fallible<void> send_all(std::string_view bytes);
   Fallible<void> receive();
   Fallible<void> receive_all();
   Failure broken() const;
@@ -38,6 +41,7 @@ class AdminClient {
   std::string directory_;
   HttpResponseReader response_;
   bool done_ = false;
+  bool waits_while_alive_ = false;
 };
 
 // One request on its own connection.
@@ -47,5 +51,8 @@ Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std
 // first: that finds a stopped agent sooner.
 Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
                               std::string_view body);
+// A POST whose answer may take any time, and which the agent ends by itself.
+Fallible<void> await_agent(const std::filesystem::path& node_directory, const std::string& target,
+                           std::string_view body);
 
 }  // namespace quorumor

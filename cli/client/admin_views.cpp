@@ -1,6 +1,7 @@
 #include "cli/client/admin_views.h"
 
 #include "cli/common/table.h"
+#include "node/api/event_log.h"
 
 #include <boost/json/parse.hpp>
 
@@ -133,6 +134,11 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   return out;
 }
 
+std::string payload_text(const api::UserEvent& event) {
+  if (event.root) return "[" + format_bytes(event.size.value_or(0)) + ", root " + *event.root + "]";
+  return (event.payload_encoding == "text" ? "" : "base64:") + text(event.payload);
+}
+
 }  // namespace
 
 boost::json::value parse_or_null(std::string_view from) {
@@ -196,10 +202,11 @@ EventView view_event(std::string_view line) {
     if (about != "-") out += "  " + about;
   }
   if (const auto& user = event.user_event) {
-    out += "  " + text(user->name) + "  " + (user->payload_encoding == "text" ? "" : "base64:") + text(user->payload);
+    out += "  " + text(user->name) + "  " + payload_text(*user);
     if (user->signers) out += "  agreed by";
     for (const std::string& name : user->signers.value_or(api::Texts{})) out += " " + name;
   }
+  if (event.state) out += "  " + changed_keys_text(*event.state);
   if (event.reason) out += "  (" + text(event.reason) + ")";
   if (event.cause && !event.cause->accusers.empty()) {
     out += "  accused by " + text(event.cause->accusers) + "; " + text(event.cause->needed) + " needed";

@@ -5,17 +5,12 @@
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
-#include "node/api/json/requests.h"
 #include "pki/files/file.h"
-#include "services/events/event_rules.h"
 
 #include "base/names.h"
 #include "cli/common/value_options.h"
 #include "membership/parts/output.h"
-#include "wire/event_names.h"
-#include "wire/limits.h"
 
-#include <charconv>
 #include <cstdio>
 #include <memory>
 #include <thread>
@@ -26,15 +21,13 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t kPayloadRead = 64 * 1024;     // bytes of standard input: enough to say how far over the limit
 constexpr std::chrono::seconds kLeavePatience{15};  // the agent's own deadline is 5 s, with slack
 
 struct ClientOptions {
-  std::string dir, name, payload;
-  std::string ttl = "60s";
+  std::string dir, name;
   std::uint64_t count = 0;
   std::optional<std::uint64_t> since;
-  bool json = false, watch = false, is_named = false, needs_quorum = false;
+  bool json = false, watch = false, is_named = false;
 };
 
 Fallible<int> status(const ClientOptions& o) {
@@ -92,56 +85,6 @@ Fallible<int> events(const ClientOptions& o) {
     if (!print_now((o.json ? *line : event.text) + "\n")) return 0;  // `events | head`: the reader has enough
   }
   return 0;
-}
-
-// What is given, or what standard input has; of the latter never much more than an event can carry.
-Fallible<std::string> read_payload(const std::string& given) {
-  if (given != "-") return given;
-  std::string out(kPayloadRead, '\0');
-  out.resize(std::fread(out.data(), 1, out.size(), stdin));
-  if (std::ferror(stdin) != 0) return fail("cannot read the payload from standard input");
-  return out;
-}
-
-// As every other time on this command line; a number alone is seconds, as it always was here.
-Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
-  const auto with_unit = parse_duration(text);
-  double seconds = 0;
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, seconds);
-  const bool is_number = error == std::errc{} && last == end;
-  if (with_unit && *with_unit >= 1ms && *with_unit <= 1h)
-    return std::chrono::floor<std::chrono::milliseconds>(*with_unit);
-  if (is_number && seconds >= 0.001 && seconds <= 3600.0) {  // nan is neither
-    return std::chrono::milliseconds{static_cast<std::int64_t>(seconds * 1000)};
-  }
-  return misuse("--ttl '" + text + "' is not a time from 1ms to 1h (3600 seconds), such as 30s");
-}
-
-Fallible<int> event(const ClientOptions& o) {
-  if (!is_event_name(o.name)) {
-    return misuse("'" + o.name + "' is not an event name; use " + kEventNameRule);
-  }
-  BOOST_OUTCOME_TRYV(check_application_name(o.name));
-  BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
-  BOOST_OUTCOME_TRY(const std::string payload, read_payload(o.payload));
-  if (payload.size() > limits::kEventPayload) {
-    const std::string least = payload.size() == kPayloadRead ? "at least " : "";
-    return misuse("the payload has " + least + std::to_string(payload.size()) + " bytes; an event carries at most " +
-                  std::to_string(limits::kEventPayload) + ": send a reference to larger data");
-  }
-  EventOrder order;
-  order.name = o.name;
-  order.payload = to_vector(as_bytes(payload));
-  order.ttl = ttl;
-  order.needs_quorum = o.needs_quorum;
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/event", event_order_json(order)));
-  json::object out;
-  out["accepted"] = true;
-  const char* const done = o.needs_quorum
-                               ? "Signed: every member gets it once, as soon as enough members have signed the same.\n"
-                               : "Sent: every member that is reached within the TTL gets it once.\n";
-  return print_answer(o.json, done, out);
 }
 
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
@@ -210,18 +153,6 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--count", o->count, "Stop after this many")->check(whole_number());
   c->add_option("--since", o->since, "Start after this sequence number (0: all that the agent remembers)")
       ->check(sequence_number());
-
-  o = add_question<ClientOptions>(app, chosen, "event", "Send an event to all members", event);
-  c = app.get_subcommand("event");
-  c->add_option("NAME", o->name, kEventNameRule)->required();
-  c->add_option("PAYLOAD", o->payload, "At most 512 bytes; '-' reads standard input; none if left out");
-  c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
-  c->add_flag("--quorum", o->needs_quorum,
-              "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
-              "of fewer than four)");
-  c->footer(
-      "Members see it with `quorumor events`. Put '--' before a payload that begins with '-':\n"
-      "  quorumor event --dir n1 -- deploy --force");
 
   add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
 }

@@ -6,6 +6,7 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "cli/data/payload_io.h"
 #include "node/api/json/requests.h"
 #include "wire/event_names.h"
 
@@ -63,15 +64,19 @@ std::string answer_line(const api::QueryAnswer& answer) {
   std::string said = (answer.payload_encoding == "base64" ? "base64:" : "") + answer.payload;
   while (!said.empty() && said.back() == '\n') said.pop_back();
   std::string out = text(answer.member) + ": " + (answer.status == "failed" ? "its handler has failed: " : "");
-  std::size_t from = 0;
-  for (std::size_t end = 0; (end = said.find_first_of("\n\t", from)) != std::string::npos; from = end + 1) {
-    out += printable(said.substr(from, end - from)) + (said[end] == '\t' ? "\t" : "\n  ");
+  out += printable_lines(said, "\n  ") + "\n";
+  return answer.truncated ? out + "  [truncated: only the beginning of the answer has arrived]\n" : out;
+}
+
+// An older agent does not know large answers, and cuts them.
+Fallible<AdminClient> open_query(const std::string& dir, Question question) {
+  for (question.wants_large_answers = true;; question.wants_large_answers = false) {
+    BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
+    const auto opened = client.follow("/v1/query", "POST", question_json(question));
+    if (opened) return client;
+    const bool is_older = opened.error().message.find("unknown key in the body") != std::string::npos;
+    if (!is_older || !question.wants_large_answers) return opened.error();
   }
-  out += printable(said.substr(from)) + "\n";
-  if (answer.truncated) {
-    out += "  [truncated: an answer carries at most " + std::to_string(limits::kAnswer) + " bytes]\n";
-  }
-  return out;
 }
 
 std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
@@ -82,16 +87,17 @@ std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
 
 Fallible<int> query(const QueryFlags& o) {
   BOOST_OUTCOME_TRY(const Question question, question_of(o));
-  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
+  BOOST_OUTCOME_TRY(auto client, open_query(o.dir, question));
   std::size_t without_handler = 0;
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended before the query"));
     const auto answer = api::from_json<api::QueryAnswer>(line);
     const auto end = api::from_json<api::QueryEnd>(line);
     without_handler += answer.status == "received" ? 1 : 0;
-    const std::string shown = end.asked == 0U ? "" : end.asked ? summary(end, without_handler) : answer_line(answer);
-    if (!print_now(o.json ? api::json_text(line) + "\n" : shown)) return 0;
+    const auto shown = [&] {
+      return end.asked == 0U ? "" : end.asked ? summary(end, without_handler) : answer_line(answer);
+    };
+    if (!print_now(o.json ? api::json_text(line) + "\n" : shown())) return 0;
     if (end.asked == 0U) return fail("no live member is selected; `quorumor members` lists all");
     // Without acknowledgements silence says nothing.
     if (end.asked) return end.no_answer.empty() || o.no_ack ? 0 : 1;

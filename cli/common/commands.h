@@ -23,11 +23,15 @@ void add_decode_command(CLI::App& app, Chosen& chosen);      // decode
 void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release);  // agent
 void add_config_command(CLI::App& app, Chosen& chosen);                             // config check | show | example
 void add_member_commands(CLI::App& app, Chosen& chosen);                            // members | tags
+void add_event_command(CLI::App& app, Chosen& chosen);                              // event
+void add_payloads_command(CLI::App& app, Chosen& chosen);                           // payloads
+void add_send_command(CLI::App& app, Chosen& chosen);                               // send
+void add_state_commands(CLI::App& app, Chosen& chosen);                             // state set | get | delete | ...
 void add_query_command(CLI::App& app, Chosen& chosen);                              // query
 void add_join_command(CLI::App& app, Chosen& chosen);                               // join
 void add_sync_command(CLI::App& app, Chosen& chosen);                               // sync
 void add_service_commands(CLI::App& app, Chosen& chosen);                           // those that services declare
-void add_client_commands(CLI::App& app, Chosen& chosen);  // status | why | events | event | join | leave
+void add_client_commands(CLI::App& app, Chosen& chosen);  // status | why | peers | metrics | events | leave
 void add_watch_commands(CLI::App& app, Chosen& chosen);   // wait | check | reachability | rtt | monitor
 void add_debug_command(CLI::App& app, Chosen& chosen);    // debug bundle
 void add_doctor_command(CLI::App& app, Chosen& chosen);   // doctor

@@ -16,6 +16,8 @@ void make_argument_seeds() {
       {"order", "authority force-leave n --generation 1_000 --authority a --out f"},
       {"rotate", "keys rotate --dir n --timeout 1h1.5s"},
       {"event", "event --dir n --ttl 7d -- App:Go --force"},
+      {"send", "send N2 note --file - --timeout 5s --dir n"},
+      {"state", "state watch a/ --member n2 --count 3 --dir n"},
       {"members", "members --dir n --state Alive --tag a=b --json"},
       {"events", "events --dir n --since 0 --count -1"},
       {"help", "help keys rotate"},

@@ -183,11 +183,28 @@ constexpr std::pair<const char*, const char*> kPosts[] = {
     {"renew", ""},
     {"forget?name=n5", ""},
     {"sync?name=n5", "{}"},
+    {"event/raw?name=e&ttl_ms=5&quorum=true", "bytes"},
+    {"send?member=n2&name=m&timeout_ms=5", "bytes"},
+    {"state/set?key=a%2Fb+c", "bytes"},
+    {"state/change", R"({"set":{"a":"AAE="},"delete":["b"],"value_encoding":"base64"})"},
     {"tags", R"({"set":{"role":"web"},"delete":["port"]})"},
     {"query", R"({"name":"load","payload":"x","timeout_ms":5,"nodes":["n1"],"tags":{"role":["web"]},"acks":true})"},
     {"event", R"({"name":"deploy","payload":"AAE=","payload_encoding":"base64","ttl_ms":5,"quorum":true})"}};
-constexpr const char* kGets[] = {"members", "status", "events?since=0", "log?since=0",   "history", "metrics",
-                                 "peers",   "syncs",  "why?name=n1",    "audit?name=n1", "keys"};
+constexpr const char* kGets[] = {"members",
+                                 "status",
+                                 "events?since=0",
+                                 "log?since=0",
+                                 "history",
+                                 "metrics",
+                                 "peers",
+                                 "syncs",
+                                 "why?name=n1",
+                                 "audit?name=n1",
+                                 "keys",
+                                 "payloads",
+                                 "state?member=n1&prefix=a&watch=true",
+                                 "state/get?member=n1&key=a",
+                                 "payload?root=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"};
 
 void make_requests() {
   for (const auto& [path, body] : kPosts) {
@@ -197,7 +214,8 @@ void make_requests() {
                                    std::to_string(std::string_view(body).size()) + "\r\n\r\n" + body);
   }
   for (const char* path : kGets) {
-    const std::string word = std::string(path).substr(0, std::string(path).find('?'));
+    std::string word = std::string(path).substr(0, std::string(path).find('?'));
+    std::replace(word.begin(), word.end(), '/', '_');
     save("admin/get_" + word, "GET /v1/" + std::string(path) + " HTTP/1.1\r\nHost: x\r\n\r\n");
   }
   // Deeper than the parser may follow: one call a level would use up the stack.

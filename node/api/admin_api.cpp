@@ -2,6 +2,7 @@
 
 #include "base/names.h"
 #include "base/text.h"
+#include "node/api/data_routes.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
@@ -11,19 +12,21 @@
 #include "node/io/store/first_release.h"
 #include "wire/event_names.h"
 
+#include <algorithm>
 #include <charconv>
 #include <vector>
 
 namespace quorumor {
 namespace {
 
-// --- parameters ---
+using route::accept_if;
+using route::accepted;
+using route::Context;
+using route::Input;
+using route::RawInput;
+using route::Reply;
 
-// A parser that takes only the body rejects every query. The parsers here take the query as well.
-struct Input {
-  std::string_view query;
-  std::string_view body;
-};
+// --- parameters ---
 
 Fallible<void> ignore_body(std::string_view /*body*/) { return success(); }
 
@@ -69,43 +72,7 @@ Fallible<EnableOrder> parse_enable(const Input& in) {
 
 // --- handlers ---
 
-using Later = std::function<void(const AdminAnswer&)>;
-// A failure with `usage` becomes the status 400, any other 409.
-using Reply = Fallible<AdminAnswer>;
-
-struct Context {
-  RuntimeAdmin& admin;
-  Runtime& runtime;
-  const NodeCore& core;
-  const Later& later;
-};
-
 AdminAnswer ok(std::string json) { return {200, std::move(json)}; }
-AdminAnswer accepted(unsigned status = 202) { return {status, R"({"accepted":true})"}; }
-
-AdminAnswer to_answer(Reply reply) {
-  if (reply) return std::move(reply).value();
-  return admin_error(reply.error().usage ? 400 : 409, reply.error().message);
-}
-
-Reply accept_if(const Fallible<void>& done, unsigned status = 202) {
-  if (!done) return done.error();
-  return accepted(status);
-}
-
-// For an operation that waits for the disk. Its answer is deferred, unless it ends before `begin` returns.
-AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Completion)>& begin) {
-  const auto returned = std::make_shared<std::optional<AdminAnswer>>();
-  begin([returned, later = c.later](const Fallible<void>& result) {
-    if (!*returned) {
-      *returned = to_answer(accept_if(result));
-    } else if (later) {
-      later(to_answer(accept_if(result)));
-    }
-  });
-  if (!*returned) *returned = AdminAnswer{.is_deferred = true};
-  return **returned;
-}
 
 Reply members(const Context& c) {
   MembersJson out(c.runtime.now());
@@ -143,22 +110,6 @@ std::string array_of(const LineRing& lines) {
 Reply history(const Context& c) {
   const LogRing* const log = c.admin.program().log;
   return ok("{\"events\":" + array_of(c.admin.events()) + ",\"log\":" + (log == nullptr ? "[]" : array_of(*log)) + "}");
-}
-
-Fallible<Explanation> explain(const Context& c, const std::string& member) {
-  std::vector<NodeId> namesakes;
-  c.core.for_each_member([&](const MemberView& m) {
-    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
-    if (is_live && m.name == member) namesakes.push_back(m.id);
-  });
-  if (namesakes.size() > 1) {
-    return fail(std::to_string(namesakes.size()) + " live members are called " + member + "; give an id, such as " +
-                to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
-  }
-  if (auto e = c.core.explain(c.runtime.now(), member)) return std::move(*e);
-  std::vector<std::string> names;
-  c.core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });
-  return fail(no_such_member(member, names));
 }
 
 Reply why(const Context& c, const std::string& member) {
@@ -210,20 +161,6 @@ Reply change_tags(const Context& c, const TagChanges& changes) {
     return fail("tag " + key + ": a key with ':' needs protocol-2; rename it, or " + kEnableProtocol2);
   }
   return when_done(c, [&](Runtime::Completion done) { c.runtime.change_tags(changes, std::move(done)); });
-}
-
-Reply send_event(const Context& c, const EventOrder& order) {
-  const EventPolicy policy = order.needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
-  return accept_if(c.runtime.broadcast(order.name, order.payload, order.ttl, policy));
-}
-
-Reply send_query(const Context& c, const Question& question) {
-  const auto lines = std::make_shared<AnswerLines>();
-  BOOST_OUTCOME_TRYV(c.runtime.ask(question, [&admin = c.admin, lines](const QueryNews& news) {
-    lines->add(news);
-    admin.on_lines();
-  }));
-  return AdminAnswer{.follow = 1, .lines = lines.get(), .kept = lines};
 }
 
 // The endorsements come first, because the order's signature may need them. They stay if the order is refused.
@@ -290,7 +227,9 @@ Reply list_commands(const Context& c);
 
 using Probe = AdminAnswer (*)(const RuntimeAdmin&);
 
-AdminAnswer metrics(const RuntimeAdmin& admin) { return {200, metrics_text(admin.view()), kMetricsContentType}; }
+AdminAnswer metrics(const RuntimeAdmin& admin) {
+  return {200, metrics_text(admin.view(), admin.data_gauges()), kMetricsContentType};
+}
 Reply v1_metrics(const Context& c) { return metrics(c.admin); }
 
 // The answer comes from the protocol's own thread, so it proves that the event loop runs.
@@ -313,9 +252,12 @@ struct AdminCommand {
       : method(its_method),
         path(std::move(its_path)),
         text(std::move(its_text)),
-        takes_query(std::is_invocable_v<Parse, Input>),
-        parse([parser, handler](const Input& in) {
-          if constexpr (std::is_invocable_v<Parse, Input>) {
+        is_raw(std::is_invocable_v<Parse, RawInput>),
+        takes_query(is_raw || std::is_invocable_v<Parse, Input>),
+        parse([parser, handler](const Input& in, [[maybe_unused]] const Payload& raw) {
+          if constexpr (std::is_invocable_v<Parse, RawInput>) {
+            return bind(parser(RawInput{in.query, raw ? raw : make_payload(std::string(in.body))}), handler);
+          } else if constexpr (std::is_invocable_v<Parse, Input>) {
             return bind(parser(in), handler);
           } else {
             return bind(parser(in.body), handler);
@@ -343,12 +285,50 @@ struct AdminCommand {
   std::string_view method;
   std::string path;
   std::string text;  // Markdown, for the reference
+  bool is_raw;
   bool takes_query;
   bool is_probe = false;
-  std::function<Fallible<Action>(const Input&)> parse;
+  std::function<Fallible<Action>(const Input&, const Payload& raw)> parse;
 };
 
-std::vector<AdminCommand> with_services(std::vector<AdminCommand> table) {
+std::vector<AdminCommand> data_commands() {
+  return {
+      {"POST", "/v1/event", parse_event, route::send_event,
+       R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
+       R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more than )"
+       R"(512 bytes, the answer has its `size` and `root`.)"},
+      {"POST", "/v1/event/raw", route::parse_raw_event, route::send_event,
+       "Sends the body, up to 16 MiB, as the payload of the event `?name=NAME`. Also takes `ttl_ms` and `quorum`."},
+      {"POST", "/v1/query", parse_question, route::send_query,
+       R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
+       R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true, "large_answers": false}`. Only `name` is )"
+       R"(required. Streams one line per answer (`member`, `status`, `payload`, `truncated`), then a summary )"
+       R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes.)"},
+      {"GET", "/v1/payloads", ignore_body, route::list_payloads,
+       "Returns an array of the large payloads that this node holds or fetches: `root`, `size`, `member`, `own`, and "
+       "the bytes `held` and `uploaded`."},
+      {"GET", "/v1/payload", route::parse_root, route::get_payload,
+       "Returns the bytes of the payload `?root=HEX`. Answers 404 unless this node holds all of it."},
+      {"POST", "/v1/send", route::parse_message, route::send_message,
+       "Sends the body, up to 16 MiB, to one member: `?member=NAME&name=NAME`, and perhaps `timeout_ms`. Answers 200 "
+       "when the member has acknowledged it, and 409 if it has not."},
+      {"GET", "/v1/state", route::parse_state_selection, route::read_state,
+       R"(Streams one line per key of member state: `member`, `id`, `key`, `value`, `value_encoding`. Takes `member` )"
+       R"(and `prefix`. With `watch=true`, the line `{"current": true}` follows, and then a line for each change. A )"
+       R"(deleted key has the `value` null.)"},
+      {"GET", "/v1/state/get", route::parse_member_key, route::get_state,
+       "Returns the bytes of the value `?member=NAME&key=KEY`. Answers 404 if there is none."},
+      {"POST", "/v1/state/set", route::parse_state_value, route::change_state,
+       "Sets this node's key `?key=KEY` to the body. Answers when the change is on disk."},
+      {"POST", "/v1/state/change", parse_state_changes, route::change_state,
+       R"(Changes several keys of this node, all or none. Body: `{"set": {"load": "0.3"}, "delete": ["old"], )"
+       R"("value_encoding": "text"}`. Answers when the change is on disk.)"},
+  };
+}
+
+// Adds the routes for application data, and the commands of services.
+std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
+  for (AdminCommand& command : data_commands()) table.push_back(std::move(command));
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCommand& command : service->commands) {
       const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {
@@ -365,7 +345,7 @@ std::vector<AdminCommand> with_services(std::vector<AdminCommand> table) {
 }
 
 const std::vector<AdminCommand>& commands() {
-  static const std::vector<AdminCommand> table = with_services({
+  static const std::vector<AdminCommand> table = completed({
       {"GET", "/v1/members", ignore_body, members,
        "Returns an array with one object per member, as this node sees it."},
       {"GET", "/v1/status", ignore_body, status, "Returns this node's state, tags, quorum, counters and problems."},
@@ -387,13 +367,6 @@ const std::vector<AdminCommand>& commands() {
        "409."},
       {"GET", "/v1/history", ignore_body, history,
        "Returns the entries that the event and log streams still hold, as the arrays `events` and `log`."},
-      {"POST", "/v1/event", parse_event, send_event,
-       R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
-       R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`.)"},
-      {"POST", "/v1/query", parse_question, send_query,
-       R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
-       R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true}`. Only `name` is required. Streams one line per )"
-       R"(answer (`member`, `status`, `payload`, `truncated`), then a summary (`asked`, `answered`, `no_answer`).)"},
       {"GET", "/v1/why", parse_member, why,
        "Explains the state of the member `?name=NAME` (a name or an id). Answers 404 for an unknown member."},
       {"GET", "/v1/audit", parse_member, audit,
@@ -449,6 +422,12 @@ std::string service_path(std::string_view service, std::string_view command) {
 
 AdminAnswer admin_error(unsigned status, std::string_view message) { return {status, error_json(message)}; }
 
+bool takes_raw_body(std::string_view method, std::string_view target) {
+  const std::string_view path = target.substr(0, target.find('?'));
+  return std::any_of(commands().begin(), commands().end(),
+                     [&](const AdminCommand& row) { return row.is_raw && row.method == method && row.path == path; });
+}
+
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {
   const std::size_t mark = request.target.find('?');
   const bool has_query = mark != std::string_view::npos;
@@ -463,10 +442,10 @@ Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request
       return out;
     }
     if (has_query && !command.takes_query) return admin_error(400, "this path takes no query");
-    auto parsed = command.parse({has_query ? request.target.substr(mark + 1) : "", request.body});
+    auto parsed = command.parse({has_query ? request.target.substr(mark + 1) : "", request.body}, request.raw);
     if (!parsed) return admin_error(400, parsed.error().message);
     return AdminAction([action = std::move(parsed).value(), later = request.later](RuntimeAdmin& admin) {
-      return to_answer(action({admin, admin.runtime(), admin.runtime().core(), later}));
+      return route::to_answer(action({admin, admin.runtime(), admin.runtime().core(), later}));
     });
   }
   std::vector<std::string> paths;

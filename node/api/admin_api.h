@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "node/api/line_queue.h"
 #include "node/api/log_ring.h"
 
 #include <cstdint>
@@ -24,11 +25,13 @@ struct AdminAnswer {
   unsigned status = 200;
   std::string body{};  // of content_type
   std::string_view content_type = "application/json";
-  std::string_view allow{};                // 405: the method that this path supports
-  std::optional<std::uint64_t> follow{};   // instead of a body: stream lines from this sequence number on
-  const LineRing* lines = nullptr;         // with follow: of which ring
-  std::shared_ptr<const LineRing> kept{};  // the same, if nobody else owns it
-  bool is_deferred = false;                // the request waits for the disk: send nothing yet
+  std::string_view allow{};               // 405: the method that this path supports
+  std::optional<std::uint64_t> follow{};  // instead of a body: stream lines from this sequence number on
+  const LineRing* lines = nullptr;        // with follow: of which ring
+  std::shared_ptr<LineQueue> queue{};     // instead of a body: stream these lines
+  Payload raw{};                          // instead of a body: exactly these bytes, without a final newline
+  bool is_deferred = false;               // the request waits: send nothing yet
+  bool ends_by_itself = false;  // with is_deferred: the wait has its own timeout, so AdminLimits::disk does not apply
 };
 AdminAnswer admin_error(unsigned status, std::string_view message);
 
@@ -41,7 +44,11 @@ struct AdminRequest {
   std::string_view body;
   std::function<void(const AdminAnswer&)> later = {};  // gets the answer that follows one with `is_deferred`
   Entrance entrance = Entrance::admin_socket;
+  Payload raw{};  // if not null, it owns `body`, and the route shares it instead of copying
 };
+
+// True for the routes whose body is a payload and not JSON. The transport asks before it reads the body.
+bool takes_raw_body(std::string_view method, std::string_view target);
 
 // A command with its parsed parameters. The error is the answer to a bad request: 400, 404 or 405.
 using AdminAction = std::function<AdminAnswer(RuntimeAdmin& admin)>;

@@ -8,6 +8,7 @@
 
 #include "base/failure.h"
 #include "node/api/admin_api.h"
+#include "wire/limits.h"
 
 #include <boost/asio/io_context.hpp>
 
@@ -19,6 +20,7 @@ namespace quorumor {
 
 struct AdminLimits {
   std::size_t body = 64 * 1024;
+  std::size_t raw_body = limits::kLargePayload;  // of the routes whose body is a payload (takes_raw_body)
   std::size_t header = 8 * 1024;
   std::size_t connections = 16;
   std::size_t refused = 4;                 // so many above that get a 503; any further are closed at once

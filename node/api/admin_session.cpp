@@ -7,6 +7,7 @@
 #include <boost/beast/http/read.hpp>
 
 #include <cstdio>
+#include <limits>
 #include <utility>
 
 namespace quorumor {
@@ -19,6 +20,7 @@ namespace http = boost::beast::http;
 // a broken pipe; but not for ever.
 constexpr std::size_t kDrainMax = 1024 * 1024;
 constexpr std::chrono::milliseconds kDrainTime{1000};
+constexpr std::size_t kRawRead = 64 * 1024;  // bytes of a raw body in one read
 constexpr std::string_view kLastChunk = "0\r\n\r\n";
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
@@ -36,13 +38,18 @@ const char* phrase(unsigned status) noexcept {
   }
 }
 
+std::string_view view_of(boost::beast::string_view text) noexcept { return {text.data(), text.size()}; }
+
+// Without the bytes of a raw answer.
 std::string render(const AdminAnswer& answer, bool keep_alive) {
+  const std::size_t length = answer.raw ? answer.raw->size() : answer.body.size() + 1;
   std::string out = "HTTP/1.1 " + std::to_string(answer.status) + ' ' + phrase(answer.status) +
                     "\r\nContent-Type: " + std::string(answer.content_type) +
-                    "\r\nContent-Length: " + std::to_string(answer.body.size() + 1) + "\r\n";
+                    "\r\nContent-Length: " + std::to_string(length) + "\r\n";
   if (!answer.allow.empty()) out.append("Allow: ").append(answer.allow).append("\r\n");
   if (!keep_alive) out += "Connection: close\r\n";
-  out.append("\r\n").append(answer.body).append("\n");
+  out += "\r\n";
+  if (!answer.raw) out.append(answer.body).append("\n");
   return out;
 }
 
@@ -82,7 +89,7 @@ void AdminSession::close() {
 void AdminSession::read_request() {
   parser_.emplace();
   parser_->header_limit(static_cast<std::uint32_t>(shared_->limits.header));
-  parser_->body_limit(shared_->limits.body);
+  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // until the header has named the route
   arm(shared_->limits.idle);
   http::async_read_header(socket_, buffer_, *parser_,
                           [self = shared_from_this()](Error error, std::size_t) { self->on_header(error); });
@@ -92,6 +99,15 @@ void AdminSession::on_header(Error error) {
   if (closed_) return;
   if (error) return refuse(error);
   if (refused_) return respond(admin_error(503, "too many connections to the admin socket"), false);
+  is_raw_ = takes_raw_body(view_of(parser_->get().method_string()), view_of(parser_->get().target()));
+  const std::size_t most = is_raw_ ? shared_->limits.raw_body : shared_->limits.body;
+  const std::uint64_t length = parser_->content_length().value_or(0);
+  if (length > most) return refuse(http::error::body_limit);
+  parser_->body_limit(most);  // for a chunked body
+  if (is_raw_ && (length > kRawRead || parser_->chunked())) {
+    buffer_.max_size(kRawRead);
+    buffer_.reserve(kRawRead);
+  }
   if (parser_->get()[http::field::expect] != "100-continue") return read_body();
   asio::async_write(socket_, asio::buffer(kContinue), [self = shared_from_this()](Error failed, std::size_t) {
     if (failed) return self->close();
@@ -108,24 +124,37 @@ void AdminSession::read_body() {
 void AdminSession::on_request(Error error) {
   if (closed_) return;
   if (error) return refuse(error);
-  const auto& request = parser_->get();
+  auto& request = parser_->get();
   writing_ = true;  // so to speak: an end that the request itself brings about must not cut its answer
-  const auto view = [](auto text) { return std::string_view(text.data(), text.size()); };
   const auto later = [weak = weak_from_this()](const AdminAnswer& deferred) {
     if (const auto self = weak.lock()) self->respond_deferred(deferred);
   };
-  const AdminAnswer answer =
-      shared_->handler({view(request.method_string()), view(request.target()), request.body(), later});
+  AdminRequest parsed{view_of(request.method_string()), view_of(request.target()), request.body(), later};
+  if (is_raw_) {
+    if (parser_->chunked()) request.body().shrink_to_fit();  // the node may hold it for long
+    parsed.raw = make_payload(std::move(request.body()));
+    parsed.body = *parsed.raw;
+  }
+  const AdminAnswer answer = shared_->handler(parsed);
   if (closed_) return;
-  if (answer.is_deferred) return defer();
-  if (!answer.follow) return respond(answer, request.keep_alive() && shared_->limits.keeps_alive && !finishing_);
+  if (answer.is_deferred) return defer(answer.ends_by_itself);
+  if (!answer.follow && !answer.queue) {
+    return respond(answer, request.keep_alive() && shared_->limits.keeps_alive && !finishing_);
+  }
   if (request.version() < 11) return respond(admin_error(400, "events are streamed in HTTP/1.1 only"), false);
-  kept_ = answer.kept;
-  follow(*answer.lines, *answer.follow);
+  follow(answer);
 }
 
-void AdminSession::defer() {
+void AdminSession::defer(bool ends_by_itself) {
   deferred_ = true;
+  if (ends_by_itself) {
+    deadline_.expires_at(asio::steady_timer::time_point::max());
+    // The wait may be long, so a client that hangs up must free its connection.
+    return socket_.async_receive(asio::buffer(scratch_), Socket::message_peek,
+                                 [self = shared_from_this()](Error error, std::size_t) {
+                                   if (error && self->deferred_) self->close();
+                                 });
+  }
   deadline_.expires_after(shared_->limits.disk);
   deadline_.async_wait([self = shared_from_this()](Error error) {
     if (error || self->closed_ || self->deadline_.expiry() > asio::steady_timer::clock_type::now()) return;
@@ -141,7 +170,8 @@ void AdminSession::respond_deferred(const AdminAnswer& answer) {
 
 void AdminSession::refuse(Error error) {
   if (error == http::error::body_limit) {
-    const std::string most = std::to_string(shared_->limits.body / 1024) + " KiB";
+    const std::size_t kib = (is_raw_ ? shared_->limits.raw_body : shared_->limits.body) / 1024;
+    const std::string most = kib < 1024 ? std::to_string(kib) + " KiB" : std::to_string(kib / 1024) + " MiB";
     return respond(admin_error(413, "the body is larger than " + most), false);
   }
   const bool is_http_error = error.category() == make_error_code(http::error::bad_method).category();
@@ -152,9 +182,12 @@ void AdminSession::refuse(Error error) {
 
 void AdminSession::respond(const AdminAnswer& answer, bool keep_alive) {
   out_ = render(answer, keep_alive);
+  raw_out_ = answer.raw;
   writing_ = true;
   arm(shared_->limits.idle);
-  asio::async_write(socket_, asio::buffer(out_), [self = shared_from_this(), keep_alive](Error error, std::size_t) {
+  const Bytes raw = bytes_of(raw_out_);
+  const std::array<asio::const_buffer, 2> parts{asio::buffer(out_), asio::buffer(raw.data(), raw.size())};
+  asio::async_write(socket_, parts, [self = shared_from_this(), keep_alive](Error error, std::size_t) {
     if (error) return self->close();
     self->on_responded(keep_alive);
   });
@@ -164,6 +197,7 @@ void AdminSession::on_responded(bool keep_alive) {
   if (closed_) return;
   writing_ = false;
   std::string().swap(out_);  // a members list of ten thousand must not stay with an idle connection
+  raw_out_.reset();
   if (finishing_) return close();
   if (keep_alive) return read_request();
   Error ignored;
@@ -182,10 +216,11 @@ void AdminSession::drain() {
 
 // --- following events ------------------------------------------------------------------------------------------------
 
-void AdminSession::follow(const LineRing& lines, std::uint64_t from) {
+void AdminSession::follow(const AdminAnswer& answer) {
   following_ = true;
-  lines_ = &lines;
-  next_ = from;
+  lines_ = answer.lines;
+  next_ = answer.follow.value_or(0);
+  queue_ = answer.queue;
   deadline_.cancel();  // an open stream may be silent for as long as nothing happens
   out_ =
       "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n"
@@ -203,20 +238,32 @@ void AdminSession::watch() {
   });
 }
 
-void AdminSession::append_chunk(std::string_view line) {
+void AdminSession::append_chunk(std::string_view text, std::string_view end) {
   char size[24];
-  std::snprintf(size, sizeof size, "%zx\r\n", line.size() + 1);
-  out_.append(size).append(line).append("\n\r\n");
+  std::snprintf(size, sizeof size, "%zx\r\n", text.size() + end.size());
+  out_.append(size).append(text).append(end).append("\r\n");
 }
 
 void AdminSession::on_ring_grown() {
   if (!following_ || closed_ || last_) return;
   if (!writing_) return pump();
-  // What is being written is stuck and the ring has moved past this reader: it has this long to take the last line.
-  if (next_ < lines_->oldest() && !std::exchange(overtaken_, true)) arm(shared_->limits.idle);
+  // What is being written is stuck and this reader has lost lines: it has this long to take the last line.
+  const bool has_lost = queue_ ? queue_->has_overflowed() : next_ < lines_->oldest();
+  if (has_lost && !std::exchange(overtaken_, true)) arm(shared_->limits.idle);
 }
 
 void AdminSession::pump() {
+  queue_ ? pump_queue() : pump_ring();
+  if (last_) out_ += kLastChunk;
+  if (!out_.empty()) write_out();
+}
+
+void AdminSession::pump_queue() {
+  if (!queue_->is_empty()) append_chunk(queue_->take(shared_->limits.batch), {});
+  last_ = (finishing_ || queue_->is_over()) && queue_->is_empty();
+}
+
+void AdminSession::pump_ring() {
   const LineRing& lines = *lines_;
   if (next_ < lines.oldest()) {
     const std::string newest = std::to_string(lines.oldest() - 1);
@@ -225,10 +272,8 @@ void AdminSession::pump() {
     last_ = true;
   } else {
     while (next_ <= lines.newest() && out_.size() < shared_->limits.batch) append_chunk(lines.line(next_++));
-    last_ = (finishing_ || lines.is_over()) && next_ > lines.newest();
+    last_ = finishing_ && next_ > lines.newest();
   }
-  if (last_) out_ += kLastChunk;
-  if (!out_.empty()) write_out();
 }
 
 void AdminSession::write_out() {

@@ -49,19 +49,21 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   void on_header(Error error);
   void read_body();
   void on_request(Error error);
-  void defer();
+  void defer(bool ends_by_itself);
   void respond_deferred(const AdminAnswer& answer);
   void refuse(Error error);
   void respond(const AdminAnswer& answer, bool keep_alive);
   void on_responded(bool keep_alive);
   void drain();
 
-  void follow(const LineRing& lines, std::uint64_t from);
+  void follow(const AdminAnswer& answer);
   void watch();
   void pump();
+  void pump_ring();
+  void pump_queue();
   void write_out();
   void on_written(Error error);
-  void append_chunk(std::string_view line);
+  void append_chunk(std::string_view text, std::string_view end = "\n");
 
   Socket socket_;
   std::shared_ptr<AdminShared> shared_;
@@ -69,20 +71,22 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   bool refused_;
   bool closed_ = false;
   bool finishing_ = false;
-  bool deferred_ = false;  // the request waits for the disk
+  bool deferred_ = false;  // the request waits for its answer
 
-  boost::beast::flat_buffer buffer_;  // bounded by the header limit
+  boost::beast::flat_buffer buffer_;  // bounded by the header limit, or by the size of one read of a raw body
   std::optional<Request> parser_;
-  std::string out_;  // the bytes being written
+  bool is_raw_ = false;  // the request's body is a payload
+  std::string out_;      // the bytes being written
+  Payload raw_out_;      // written after out_
   std::size_t drained_ = 0;
 
   bool following_ = false;
   bool writing_ = false;
-  bool last_ = false;                // the final chunk is in out_
-  bool overtaken_ = false;           // the ring moved past next_ while a write was blocked
-  const LineRing* lines_ = nullptr;  // what a follower reads
-  std::shared_ptr<const LineRing> kept_;
-  std::uint64_t next_ = 0;  // its next line
+  bool last_ = false;                 // the final chunk is in out_
+  bool overtaken_ = false;            // the follower lost lines while a write was blocked
+  const LineRing* lines_ = nullptr;   // what a follower reads
+  std::uint64_t next_ = 0;            // its next line
+  std::shared_ptr<LineQueue> queue_;  // instead of lines_
   std::array<char, 512> scratch_{};
 };
 

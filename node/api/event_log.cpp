@@ -19,7 +19,24 @@ api::UserEvent user_event_of(const Event& event) {
                      .ttl_ms = event.ttl.count(),
                      .mode = event.needs_quorum ? "quorum" : "signed"};
   if (event.kind == Event::Kind::query) out.mode = "query";
+  if (event.kind == Event::Kind::message) out.mode = "message";
   if (event.needs_quorum) out.signers = event.signers;
+  if (!event.large) return out;
+  out.payload_encoding = "omitted";
+  out.size = event.large->size();
+  out.root = to_hex(event.manifest.root);
+  return out;
+}
+
+// Values are the application's, and a change may have thousands of keys.
+api::ChangedKeys changed_keys_of(const Event& event) {
+  constexpr std::size_t kNamed = 8;
+  api::ChangedKeys out;
+  for (const StateChange& change : event.changes) {
+    if (out.set.size() + out.deleted.size() == kNamed) break;
+    (change.value ? out.set : out.deleted).push_back(change.key);
+  }
+  out.more = event.changes.size() - out.set.size() - out.deleted.size();
   return out;
 }
 
@@ -47,8 +64,17 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
                      .reason = only_if(!reason.empty(), reason)};
   if (event.endpoint.family != Endpoint::Family::none) out.endpoint = event.endpoint.to_string();
   if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
-  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query) out.user_event = user_event_of(event);
+  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == Event::Kind::message) {
+    out.user_event = user_event_of(event);
+  }
+  if (event.kind == Event::Kind::state_changed) out.state = changed_keys_of(event);
   return api::json_text(out);
+}
+
+std::string changed_keys_text(const api::ChangedKeys& keys) {
+  std::string out = keys.set.empty() ? "" : "set " + comma_list(keys.set);
+  if (!keys.deleted.empty()) out += (out.empty() ? "deleted " : "; deleted ") + comma_list(keys.deleted);
+  return keys.more == 0 ? out : out + "; " + std::to_string(keys.more) + " more";
 }
 
 std::string renewal_advice(const Subject& self) {
@@ -117,14 +143,19 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
 namespace {
 
 // The payload is the application's: it may be secret, and it is not for logs.
+std::string payload_summary(const Event& event) {
+  const std::size_t size = event.data().size();
+  return " (" + std::to_string(size) + (size == 1 ? " byte" : " bytes") +
+         (event.large ? ", root " + to_hex(event.manifest.root) : "") + ")";
+}
+
 Sentence sentence_of_user_event(const Event& event, const std::string& member) {
   std::string by = member;
   if (event.needs_quorum) {
     by = std::to_string(event.signers.size()) + " members";
     for (std::size_t i = 0; i < event.signers.size(); ++i) by += (i == 0 ? ": " : ", ") + event.signers[i];
   }
-  return {LogLevel::info, "event " + event.topic + " of " + by + " (" + std::to_string(event.payload.size()) +
-                              (event.payload.size() == 1 ? " byte)" : " bytes)")};
+  return {LogLevel::info, "event " + event.topic + " of " + by + payload_summary(event)};
 }
 
 std::string fault_of_peer(Refusal refusal) {
@@ -221,8 +252,10 @@ Sentence describe(const Event& event, const Subject& self) {
       return {LogLevel::info, "left the cluster" + why};
     case Event::Kind::user_event: return sentence_of_user_event(event, member);
     case Event::Kind::query: return {LogLevel::info, "query " + event.topic + " of " + member};
-    case Event::Kind::message: return {LogLevel::info, "message " + event.topic + " from " + member};
-    case Event::Kind::state_changed: return {LogLevel::debug, member + " has changed its state"};
+    case Event::Kind::message:
+      return {LogLevel::info, "message " + event.topic + " from " + member + payload_summary(event)};
+    case Event::Kind::state_changed:
+      return {LogLevel::debug, member + " has changed its state: " + changed_keys_text(changed_keys_of(event))};
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};

@@ -1,6 +1,7 @@
 // How a node reports changes: a ring of JSON lines for readers of /v1/events, and one sentence per change for a log.
 #pragma once
 
+#include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
 #include "node/io/runtime/event_name.h"
 
@@ -11,11 +12,16 @@ namespace quorumor {
 // One line, without the newline.
 std::string event_json(std::uint64_t sequence, WallTime at, const Event& event);
 
+// "set a, b; deleted c; 3 more"
+std::string changed_keys_text(const api::ChangedKeys& keys);
+
 class EventRing final : public LineRing {
  public:
+  static constexpr std::size_t kBurst = 20'000;  // kBurstTime at the highest event rate
+
   using LineRing::LineRing;
   // Returns the event's sequence number.
-  std::uint64_t add(WallTime at, const Event& event) { return put(event_json(newest() + 1, at, event)); }
+  std::uint64_t add(WallTime at, const Event& event) { return put(at, event_json(newest() + 1, at, event)); }
 };
 
 struct Sentence {

@@ -19,7 +19,10 @@ namespace {
 
 using HttpTcp = boost::asio::ip::tcp;
 
-constexpr AdminLimits kHttpLimits{.body = 1024, .idle = std::chrono::seconds{5}, .keeps_alive = false};
+constexpr AdminLimits kHttpLimits{.body = 1024,
+                                  .raw_body = 1024,
+                                  .idle = std::chrono::seconds{5},
+                                  .keeps_alive = false};
 constexpr std::chrono::milliseconds kHttpAcceptRetry{100};
 constexpr std::chrono::milliseconds kAnswerReuse{100};
 constexpr std::string_view kAnyHost = "0.0.0.0";

@@ -17,8 +17,8 @@ const char* to_string(LogLevel level) noexcept {
 
 void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string_view message,
                   std::string_view member) {
-  put(api::json_text(api::LogLine{api::U64(newest() + 1), to_text_ms(at), to_string(level), std::string(key),
-                                  std::string(message), api::only_if(!member.empty(), std::string(member))}));
+  put(at, api::json_text(api::LogLine{api::U64(newest() + 1), to_text_ms(at), to_string(level), std::string(key),
+                                      std::string(message), api::only_if(!member.empty(), std::string(member))}));
 }
 
 }  // namespace quorumor

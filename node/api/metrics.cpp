@@ -43,6 +43,16 @@ void add_families(Text& out, const std::string& prefix, const CounterList& count
   }
 }
 
+void add_counters(Text& out, const StatusView& view) {
+  add_families(out, "", list_counters(view.stats.counters));
+  add_families(out, "driver_", list_counters(view.driver));
+  add_families(out, "handler_", list_counters(view.handlers));
+  out.counter("over_budget", "Requests of members refused by rate limits, by channel.");
+  for (const Budget& budget : declared_budgets()) {
+    out.labelled("channel", budget.name, view.stats.over_budget[static_cast<std::size_t>(budget.channel)]);
+  }
+}
+
 void add_network(Text& out, const NetworkView& network) {
   out.single("hidden", "1 if members cannot reach this node directly, so that it uses relays.",
              network.is_hidden ? 1 : 0);
@@ -53,17 +63,17 @@ void add_network(Text& out, const NetworkView& network) {
   out.single("relay_clients", "Members that use this node as a relay.", network.relays_for);
 }
 
+void add_data(Text& out, const DataGauges& data) {
+  out.single("payloads", "Large payloads that this node holds or fetches.", data.payloads);
+  out.single("payload_bytes", "Bytes of large payloads that this node holds.", data.payload_bytes);
+  out.single("state_keys", "Keys in the state of all members, counted at most once a second.", data.state_keys);
+}
+
 }  // namespace
 
-std::string metrics_text(const StatusView& view) {
+std::string metrics_text(const StatusView& view, const DataGauges& data) {
   Text out;
-  add_families(out, "", list_counters(view.stats.counters));
-  add_families(out, "driver_", list_counters(view.driver));
-  add_families(out, "handler_", list_counters(view.handlers));
-  out.counter("over_budget", "Requests of members refused by rate limits, by channel.");
-  for (const Budget& budget : declared_budgets()) {
-    out.labelled("channel", budget.name, view.stats.over_budget[static_cast<std::size_t>(budget.channel)]);
-  }
+  add_counters(out, view);
   out.gauge("members", "Members by state, this node included, without those that have lapsed.");
   for (std::size_t i = 1; i < view.stats.by_state.size(); ++i) {  // all but unknown
     const auto state = static_cast<MemberState>(i);
@@ -105,6 +115,7 @@ std::string metrics_text(const StatusView& view) {
              view.stats.view);
   out.single("address_conflicts", "Pairs of members that claim one address.", view.stats.address_conflicts.size());
   add_network(out, view.stats.network);
+  add_data(out, data);
   out.single("key_memory_unlocked_bytes", "Memory for keys that the kernel did not lock: it may be written to swap.",
              view.secret_memory.unlocked);
   out.single("revocations", "Revocations held.", view.stats.revocations);

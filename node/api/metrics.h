@@ -8,7 +8,13 @@ namespace quorumor {
 
 inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
+struct DataGauges {
+  std::size_t payloads = 0;
+  std::size_t payload_bytes = 0;
+  std::size_t state_keys = 0;
+};
+
 // Without a final newline, like every answer of the admin API.
-std::string metrics_text(const StatusView& view);
+std::string metrics_text(const StatusView& view, const DataGauges& data = {});
 
 }  // namespace quorumor

@@ -29,6 +29,7 @@ Fallible<std::unique_ptr<RuntimeAdmin>> RuntimeAdmin::start(boost::asio::io_cont
 Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   using Kind = Event::Kind;
   events_.add(at, event);
+  state_readers_.on_event(event);
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
@@ -51,6 +52,22 @@ void RuntimeAdmin::join(std::vector<std::string> endpoints) {
 AdminAnswer RuntimeAdmin::answer(const AdminRequest& request) {
   const auto action = parse_admin_request(request);
   return action ? action.value()(*this) : action.error();
+}
+
+DataGauges RuntimeAdmin::data_gauges() const {
+  // Counting visits every key, and anybody may ask for the metrics on the port of --http.
+  constexpr Duration kRecount = 1s;
+  if (runtime_.now() >= state_count_due_) {
+    state_count_due_ = runtime_.now() + kRecount;
+    state_keys_ = 0;
+    for (const StateView& state : runtime_.core().states({}, {})) state_keys_ += state.values.size();
+  }
+  DataGauges out{.state_keys = state_keys_};
+  for (const PayloadView& payload : runtime_.core().payloads()) {
+    ++out.payloads;
+    out.payload_bytes += payload.held;
+  }
+  return out;
 }
 
 StatusView RuntimeAdmin::view() const {

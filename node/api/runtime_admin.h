@@ -8,7 +8,9 @@
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
+#include "node/api/metrics.h"
 #include "node/api/seed_news.h"
+#include "node/api/state_readers.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/runtime.h"
 
@@ -41,11 +43,13 @@ class RuntimeAdmin {
   const std::vector<std::string>& seeds() const noexcept { return join_; }  // at most kSeedsMax
 
   AdminAnswer answer(const AdminRequest& request);
-  // For the handlers in admin_api.cpp.
+  // For the handlers of routes.
   Runtime& runtime() noexcept { return runtime_; }
   const Program& program() const noexcept { return program_; }
   const EventRing& events() const noexcept { return events_; }
+  StateReaders& state_readers() noexcept { return state_readers_; }
   StatusView view() const;
+  DataGauges data_gauges() const;
 
   // Shutdown, in this order: stop_accepting; close the runtime, which releases the directory; finish, which closes open
   // connections within a second and calls `done` on the loop. So when a command's stream ends, it may start the next
@@ -60,7 +64,10 @@ class RuntimeAdmin {
   std::string directory_;
   std::vector<std::string> join_;
   Program program_;
-  EventRing events_{LineRing::kCapacity, numbers_from(Clock::wall_now())};
+  EventRing events_{LineRing::kCapacity, numbers_from(Clock::wall_now()), EventRing::kBurst};
+  StateReaders state_readers_;
+  mutable std::size_t state_keys_ = 0;
+  mutable Instant state_count_due_{};
   SeedNews seed_news_;
   std::optional<ClockWarning> clock_;
   std::unique_ptr<AdminServer> server_;

@@ -111,14 +111,14 @@ std::string syncs_json(const std::deque<SyncReport>& syncs, Instant now) {
   return api::json_text(out);
 }
 
-void AnswerLines::add(const QueryNews& news) {
+void add_answer(LineQueue& lines, const QueryNews& news) {
   if (news.is_over) {
-    end();
-    put(api::json_text(api::QueryEnd{news.asked, news.asked - news.missing.size(), news.missing}));
-    return;
+    lines.add(api::json_text(api::QueryEnd{news.asked, news.asked - news.missing.size(), news.missing}));
+    return lines.end();
   }
-  const auto [payload, encoding] = encode_payload(news.payload);
-  put(api::json_text(api::QueryAnswer{news.member, status_word(news.status), payload, encoding, news.is_truncated}));
+  const char* const encoding = payload_encoding(news.data());
+  lines.add(api::json_text(api::QueryAnswer{news.member, status_word(news.status), "", encoding, news.is_truncated}),
+            "payload", news.large ? news.large : make_payload(news.data()), encoding);
 }
 
 }  // namespace quorumor

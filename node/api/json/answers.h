@@ -5,6 +5,7 @@
 #include "crypto/primitives/secret_memory.h"
 #include "membership/parts/stats.h"
 #include "node/api/json/objects.h"
+#include "node/api/line_queue.h"
 #include "node/api/log_ring.h"
 #include "node/core/core.h"
 #include "node/core/explanation.h"
@@ -122,11 +123,7 @@ KeysReport keys_report(const NodeCore& core, WallTime now);
 std::string keys_json(const KeysReport& report);
 std::string rotated_json(Epoch epoch);
 
-// The answers to one query; ends with the query. Holds every line: each member says `working`, and answers, once.
-class AnswerLines final : public LineRing {
- public:
-  AnswerLines() : LineRing(2 * (kLinksMax + 1) + 1) {}
-  void add(const QueryNews& news);
-};
+// Adds the line for an answer to a query, or ends the queue with the query's summary.
+void add_answer(LineQueue& lines, const QueryNews& news);
 
 }  // namespace quorumor

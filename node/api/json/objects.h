@@ -161,14 +161,19 @@ QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 
 // --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
 
-// A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum" or "query".
+// A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum", "query" or
+// "message". A large payload has the encoding "omitted", and its `size` and `root` instead.
 QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_encoding), (U64, sequence), (Text, sent),
-                     (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers));
+                     (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers), (Omittable<Count>, size),
+                     (Omittable<Text>, root));
+// The first keys of a change, and how many `more` it has.
+QUORUMOR_JSON_OBJECT(ChangedKeys, (Texts, set), (Texts, deleted), (Count, more));
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 // Every key is always there, so that scripts need not ask which event has which.
 QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
                      (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
-                     (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event));
+                     (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event),
+                     (optional<ChangedKeys>, state));
 QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.
@@ -177,6 +182,20 @@ QUORUMOR_JSON_OBJECT(History, (vector<boost::json::value>, events), (vector<boos
 QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
                      (bool, truncated));
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
+
+// --- large payloads and member state ---
+
+// The answer to an event. Only a large payload has `size` and `root`.
+QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root));
+// `held`: bytes that this node has verified. `uploaded`: bytes that at least one other member has got.
+QUORUMOR_JSON_OBJECT(HeldPayload, (Text, root), (Count, size), (Text, member), (bool, own), (Count, held),
+                     (Count, uploaded));
+using HeldPayloads = vector<Received<HeldPayload>>;
+// `value` and its encoding are null if the key is deleted.
+QUORUMOR_JSON_OBJECT(StateLine, (Text, member), (Text, id), (Text, key), (optional<Text>, value),
+                     (optional<Text>, value_encoding));
+// In a watch, the line between the current keys and their changes.
+QUORUMOR_JSON_OBJECT(StateCurrent, (bool, current));
 
 // --- GET /v1/commands, and the commands of services ---
 
@@ -190,8 +209,10 @@ QUORUMOR_JSON_OBJECT(EventBody, (Omittable<Text>, name), (Omittable<Text>, paylo
                      (Omittable<Text>, payload_encoding), (Omittable<Integer>, ttl_ms), (Omittable<bool>, quorum));
 QUORUMOR_JSON_OBJECT(QueryBody, (Omittable<Text>, name), (Omittable<Text>, payload),
                      (Omittable<Text>, payload_encoding), (Omittable<Integer>, timeout_ms), (Omittable<Texts>, nodes),
-                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks));
+                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks), (Omittable<bool>, large_answers));
 QUORUMOR_JSON_OBJECT(TagsBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_));
+QUORUMOR_JSON_OBJECT(StateBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_),
+                     (Omittable<Text>, value_encoding));
 QUORUMOR_JSON_OBJECT(OrderBody, (Omittable<Text>, record), (Omittable<boost::json::value>, endorsements));
 // The values are written as in a configuration file.
 QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, beta), (Omittable<Text>, epsilon),

@@ -56,17 +56,22 @@ Fallible<Body> parse_body(std::string_view body, const std::string& unknown_key,
   return out;
 }
 
-// Reads the name and the payload, which events and queries have in common.
-template <class Body, class Out>
-Fallible<void> read_message(const Body& body, Out& out) {
-  out.name = body.name.value_or("");
-  if (out.name.empty()) return misuse(std::string("\"name\" is missing: the event's name, ") + kEventNameRule);
-  const std::string payload = body.payload.value_or(""), encoding = body.payload_encoding.value_or("text");
-  if (encoding != "text" && encoding != "base64") return misuse("\"payload_encoding\" must be \"text\" or \"base64\"");
-  auto bytes = encoding == "text" ? to_vector(as_bytes(payload)) : decode_base64(payload);
-  if (!bytes) return misuse("\"payload\" is not base64 (RFC 4648, padded)");
-  out.payload = std::move(*bytes);
-  return success();
+// Decodes the text of the field `field`, whose encoding is in the field of that name with "_encoding".
+Fallible<ByteVector> decode_field(const std::string& field, const std::string& text,
+                                  const Omittable<api::Text>& encoding) {
+  if (encoding.value_or("text") == "text") return to_vector(as_bytes(text));
+  if (*encoding != "base64") return misuse('"' + field + R"(_encoding" must be "text" or "base64")");
+  auto bytes = decode_base64(text);
+  if (!bytes) return misuse('"' + field + "\" is not base64 (RFC 4648, padded)");
+  return std::move(*bytes);
+}
+
+// Reads the name and returns the payload, which events and queries have in common.
+template <class Body>
+Fallible<ByteVector> read_message(const Body& body, std::string& name) {
+  name = body.name.value_or("");
+  if (name.empty()) return misuse(std::string("\"name\" is missing: the event's name, ") + kEventNameRule);
+  return decode_field("payload", body.payload.value_or(""), body.payload_encoding);
 }
 
 bool is_ttl(std::chrono::milliseconds time) { return time >= kEventTtlMin && time <= kEventTtlMax; }
@@ -107,7 +112,8 @@ Fallible<EventOrder> parse_event(std::string_view body) {
       R"(unknown key in the body; known are "name", "payload", "payload_encoding", "ttl_ms" and "quorum")";
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::EventBody>(body, unknown));
   EventOrder out;
-  BOOST_OUTCOME_TRYV(read_message(given, out));
+  BOOST_OUTCOME_TRY(const ByteVector payload, read_message(given, out.name));
+  out.payload = make_payload(Bytes(payload));
   if (given.ttl_ms) out.ttl = std::chrono::milliseconds(*given.ttl_ms);
   if (!is_ttl(out.ttl)) return misuse(std::string("\"ttl_ms\" ") + kTtlRule);
   out.needs_quorum = given.quorum.value_or(false);
@@ -115,7 +121,7 @@ Fallible<EventOrder> parse_event(std::string_view body) {
 }
 
 std::string event_order_json(const EventOrder& order) {
-  const auto [payload, encoding] = encode_payload(order.payload);
+  const auto [payload, encoding] = encode_payload(bytes_of(order.payload));
   api::EventBody out{order.name, payload, encoding, order.ttl.count()};
   if (order.needs_quorum) out.quorum = true;
   return api::json_text(out);
@@ -123,21 +129,40 @@ std::string event_order_json(const EventOrder& order) {
 
 Fallible<Question> parse_question(std::string_view body) {
   const char* const unknown =
-      "unknown key in the body; known are name, payload, payload_encoding, timeout_ms, nodes, tags, acks";
+      "unknown key in the body; known are name, payload, payload_encoding, timeout_ms, nodes, tags, acks, "
+      "large_answers";
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::QueryBody>(body, unknown));
   Question out;
   out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
   for (std::string& name : out.of.names) name = member_name_from(name);
   if (given.timeout_ms) out.timeout = std::chrono::milliseconds(*given.timeout_ms);
   if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
-  BOOST_OUTCOME_TRYV(read_message(given, out));
+  BOOST_OUTCOME_TRY(out.payload, read_message(given, out.name));
+  out.wants_large_answers = given.large_answers.value_or(false);
   return out;
 }
 
 std::string question_json(const Question& question) {
   const auto [payload, encoding] = encode_payload(question.payload);
-  return api::json_text(api::QueryBody{question.name, payload, encoding, question.timeout.count(), question.of.names,
-                                       question.of.tags, question.of.wants_acks});
+  api::QueryBody out{
+      question.name,         payload, encoding, question.timeout.count(), question.of.names, question.of.tags,
+      question.of.wants_acks};
+  if (question.wants_large_answers) out.large_answers = true;
+  return api::json_text(out);
+}
+
+Fallible<std::vector<StateChange>> parse_state_changes(std::string_view body) {
+  const char* const form = R"(the body must be {"set": {"KEY": "VALUE", ...}, "delete": ["KEY", ...]}, or one of the )"
+                           R"(two, and perhaps "value_encoding")";
+  BOOST_OUTCOME_TRY(const auto given, parse_body<api::StateBody>(body, form, form));
+  if (!given.set && !given.delete_) return misuse(form);
+  std::map<std::string, Payload> values;
+  for (const std::string& key : given.delete_.value_or(api::Texts{})) values[key] = nullptr;
+  for (const auto& [key, text] : given.set.value_or(api::TextMap{})) {
+    BOOST_OUTCOME_TRY(const ByteVector value, decode_field("value", text, given.value_encoding));
+    if (!values.emplace(key, make_payload(Bytes(value))).second) return misuse("a key is both set and deleted");
+  }
+  return api::list_of(values, [](const auto& entry) { return StateChange{entry.first, entry.second}; });
 }
 
 Fallible<TagChanges> parse_tag_changes(std::string_view body) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/failure.h"
+#include "membership/parts/output.h"
 #include "node/io/runtime/own_tags.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
@@ -28,7 +29,7 @@ Fallible<std::vector<std::string>> parse_join(std::string_view body);
 inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
 struct EventOrder {
   std::string name;
-  ByteVector payload;  // of any size: the sending code checks it
+  Payload payload;  // never null; of any size: the sending code checks it
   std::chrono::milliseconds ttl = kEventTtlDefault;
   bool needs_quorum = false;
 };
@@ -37,6 +38,8 @@ std::string event_order_json(const EventOrder& order);
 
 Fallible<Question> parse_question(std::string_view body);
 std::string question_json(const Question& question);
+
+Fallible<std::vector<StateChange>> parse_state_changes(std::string_view body);
 
 Fallible<TagChanges> parse_tag_changes(std::string_view body);
 std::string tag_changes_json(const TagChanges& changes);

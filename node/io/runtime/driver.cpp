@@ -14,9 +14,9 @@ Failure to_failure(BroadcastError error, std::string_view name, std::size_t payl
                 kEnableProtocol2);
   }
   std::string text = to_string(error);
-  if (error == BroadcastError::too_large) text += "; this one has " + std::to_string(payload);
-  const bool usage =
-      error == BroadcastError::bad_name || error == BroadcastError::too_large || error == BroadcastError::bad_ttl;
+  const bool is_about_size = error == BroadcastError::too_large || error == BroadcastError::needs_protocol_2;
+  if (is_about_size) text += "; this one has " + std::to_string(payload);
+  const bool usage = is_about_size || error == BroadcastError::bad_name || error == BroadcastError::bad_ttl;
   return {std::move(text), usage};
 }
 

@@ -120,6 +120,28 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "/v1/audit?name=n!1", "", 400, ""},
       {"POST", "/v1/event", "", 400, ""},
       {"POST", "/v1/event", R"({"payload":"x"})", 400, ""},
+      {"POST", "/v1/event/raw?name=e&ttl_ms=5&quorum=false", "{", 202, ""},
+      {"POST", "/v1/event/raw", "x", 400, ""},
+      {"POST", "/v1/event/raw?name=%ff", "x", 400, ""},
+      {"POST", "/v1/event/raw?name=e&ttl_ms=0", "x", 400, ""},
+      {"POST", "/v1/event/raw?name=e&quorum=1", "x", 400, ""},
+      {"POST", "/v1/query", R"({"name":"q","large_answers":1})", 400, ""},
+      {"GET", "/v1/payloads", "", 200, ""},
+      {"GET", "/v1/payload?root=ab", "", 400, ""},
+      {"GET", "/v1/payload?root=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", "", 404, ""},
+      {"POST", "/v1/send?member=n5&name=m", "", 404, ""},
+      {"POST", "/v1/send?member=n1", "", 400, ""},
+      {"POST", "/v1/send?member=n!&name=m", "", 400, ""},
+      {"POST", "/v1/send?member=n1&name=m&timeout_ms=3600001", "", 400, ""},
+      {"GET", "/v1/state?member=n5", "", 404, ""},
+      {"GET", "/v1/state?member=", "", 400, ""},
+      {"GET", "/v1/state?watch=yes", "", 400, ""},
+      {"GET", "/v1/state/get?member=n1&key=%ff", "", 404, ""},
+      {"GET", "/v1/state/get?member=n1", "", 400, ""},
+      {"POST", "/v1/state/set?key=", "v", 400, ""},
+      {"POST", "/v1/state/change", "{}", 400, ""},
+      {"POST", "/v1/state/change", R"({"set":{"a":"1"},"delete":["a"]})", 400, ""},
+      {"POST", "/v1/state/change", R"({"set":{"a":"1"},"value_encoding":"base64"})", 400, ""},
   };
   boost::asio::io_context loop{1};
   AdminNode node(loop, 1);
@@ -223,13 +245,17 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
   CHECK(asked.topic == question.name);
   CHECK(asked.ttl == question.timeout);
   CHECK(!asked.wants_acks);
-  REQUIRE(out.follow == 1);
-  REQUIRE(test::run_until(loop, [&] { return out.lines->is_over(); }));
-  CHECK(boost::json::parse(out.lines->line(1)).at("payload") == "short");
-  CHECK(out.lines->line(2) == R"({"asked":1,"answered":1,"no_answer":[]})");
+  REQUIRE(out.queue);
+  REQUIRE(test::run_until(loop, [&] { return out.queue->is_over(); }));
+  CHECK(out.queue->take(1000) ==
+        R"({"member":"n1","status":"answered","payload":"short","payload_encoding":"text","truncated":false})"
+        "\n"
+        R"({"asked":1,"answered":1,"no_answer":[]})"
+        "\n");
   question.of.tags = {{"role", {"db"}}};
-  CHECK(node.ask("POST", "/v1/query", question_json(question)).lines->line(1) ==
-        R"({"asked":0,"answered":0,"no_answer":[]})");
+  CHECK(node.ask("POST", "/v1/query", question_json(question)).queue->take(1000) ==
+        R"({"asked":0,"answered":0,"no_answer":[]})"
+        "\n");
 }
 
 TEST_CASE("where a stream begins") {

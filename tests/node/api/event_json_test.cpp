@@ -11,12 +11,12 @@ TEST_CASE("an order comes back as it was given") {
   for (const std::string_view payload : {"v1.2 \"x\""sv, "\0\xff"sv, ""sv}) {
     EventOrder order;
     order.name = "deploy";
-    order.payload = to_vector(as_bytes(payload));
+    order.payload = make_payload(std::string(payload));
     order.ttl = std::chrono::milliseconds{1500};
     const auto back = parse_event(event_order_json(order));
     REQUIRE(back.has_value());
     CHECK(back.value().name == order.name);
-    CHECK(back.value().payload == order.payload);
+    CHECK(*back.value().payload == *order.payload);
     CHECK(back.value().ttl == order.ttl);
   }
   CHECK(parse_event(R"({"name":"e"})").value().ttl == kEventTtlDefault);

@@ -41,7 +41,8 @@ TEST_CASE("an event about a member") {
   CHECK(json::parse(event_json(7, kAt, event)) == json::parse(R"({
     "seq": "7", "time": "2024-02-29T12:00:00.042Z", "event": "dead", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
-    "endpoint": null, "reason": "no answer, accused by n1", "cause": null, "user_event": null})"));
+    "endpoint": null, "reason": "no answer, accused by n1", "cause": null, "user_event": null,
+    "state": null})"));
 }
 
 TEST_CASE("a death names those that accused, in JSON, in the log and in a line") {
@@ -62,7 +63,8 @@ TEST_CASE("an event about an address") {
   CHECK(json::parse(event_json(1, kAt, refusal(Refusal::expired))) == json::parse(R"({
     "seq": "1", "time": "2024-02-29T12:00:00.042Z", "event": "join_refused", "member": null, "id": null,
     "generation": null, "incarnation": null, "endpoint": "127.0.0.1:7001", "reason": "expired",
-    "cause": null, "user_event": null})"));
+    "cause": null, "user_event": null,
+    "state": null})"));
 }
 
 TEST_CASE("an application's event has its payload in JSON, and not in the log") {
@@ -76,6 +78,7 @@ TEST_CASE("an application's event has its payload in JSON, and not in the log") 
     "seq": "3", "time": "2024-02-29T12:00:00.042Z", "event": "user_event", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
     "endpoint": null, "reason": null, "cause": null,
+    "state": null,
     "user_event": {"name": "deploy", "payload": "secret", "payload_encoding": "text", "sequence": "9",
     "sent": "2024-02-29T12:00:00.042Z", "ttl_ms": 5000, "mode": "signed"}})"));
   CHECK(describe(event, kSelf).text == "event deploy of member n3 (6 bytes)");
@@ -246,4 +249,37 @@ TEST_CASE("where a reader goes on") {
     CAPTURE(c.since);
     CHECK(ring.next_after(c.since) == c.next);
   }
+}
+
+TEST_CASE("a large payload appears as its size and root, and a change of state as its first keys") {
+  Event event = member_event(Event::Kind::message);
+  event.topic = "model";
+  event.large = make_payload(std::string(100'000, 'x'));
+  event.manifest.root.fill(std::byte{0xab});
+  const std::string line = event_json(1, kAt, event), root = to_hex(event.manifest.root);
+  CHECK(line.size() < 1000);
+  const json::value user = json::parse(line).at("user_event");
+  CHECK(user.at("mode") == "message");
+  CHECK(user.at("payload_encoding") == "omitted");
+  CHECK(user.at("size") == 100'000);
+  CHECK(user.at("root") == root.c_str());
+  CHECK(describe(event, {}).text == "message model from member n3 (100000 bytes, root " + root + ")");
+
+  event = member_event(Event::Kind::state_changed);
+  for (char key = 'a'; key <= 'j'; ++key) {
+    event.changes.push_back({{key}, key == 'b' ? nullptr : make_payload(std::string("secret"))});
+  }
+  CHECK(event_json(1, kAt, event).find("secret") == std::string::npos);
+  CHECK(json::parse(event_json(1, kAt, event)).at("state") ==
+        json::parse(R"({"set": ["a", "c", "d", "e", "f", "g", "h"], "deleted": ["b"], "more": 2})"));
+  CHECK(describe(event, {}).text == "member n3 has changed its state: set a, c, d, e, f, g, h; deleted b; 2 more");
+}
+
+TEST_CASE("a ring grows for a burst, up to its limit, and shrinks after it") {
+  EventRing ring(3, 0, 10);
+  for (int i = 0; i < 12; ++i) ring.add(kAt, member_event(Event::Kind::member_alive));
+  CHECK(ring.oldest() == 3);
+  CHECK(json::parse(ring.line(3)).at("seq") == "3");
+  ring.add(kAt + LineRing::kBurstTime + 1ms, member_event(Event::Kind::member_alive));
+  CHECK(ring.oldest() == 11);
 }

@@ -27,18 +27,21 @@ struct FakeHandler {
       if (mark == std::string_view::npos) return {.follow = events.newest() + 1, .lines = &events};
       return {.follow = events.next_after(std::stoull(std::string(target.substr(mark + 1)))), .lines = &events};
     }
+    if (target.starts_with("/v1/payload?")) return {.raw = body ? body : make_payload(std::string("a\0b", 3))};
+    if (target.starts_with("/v1/state?") && queue) return {.queue = queue};
     if (request.method == "GET") return {200, R"({"joined":true})"};
     if (refuses) return admin_error(409, "the node refuses");
     if (target == "/v1/query") {
-      const auto lines = std::make_shared<AnswerLines>();
+      const auto lines = std::make_shared<LineQueue>(1024);
       QueryNews end;
       end.is_over = true;
-      lines->add(end);
-      return {.follow = 1, .lines = lines.get(), .kept = lines};
+      add_answer(*lines, end);
+      return {.queue = lines};
     }
-    if (is_disk_slow) {
+    body = request.raw;
+    if (const bool is_message = target.starts_with("/v1/send"); is_disk_slow || is_message) {
       waiting.push_back(request.later);
-      return {.is_deferred = true};
+      return {.is_deferred = true, .ends_by_itself = is_message};
     }
     if (target == "/v1/join") joined = parse_join(request.body).value();
     if (target == "/v1/leave") {
@@ -51,8 +54,10 @@ struct FakeHandler {
   std::string members_json = "[]";
   bool refuses = false;                                          // every POST
   bool is_disk_slow = false;                                     // every POST is deferred
-  std::vector<std::function<void(const AdminAnswer&)>> waiting;  // for the slow disk
+  std::vector<std::function<void(const AdminAnswer&)>> waiting;  // for the slow disk, or a message's receipt
   std::vector<std::string> joined;
+  Payload body;                      // of the last POST, if it was raw; GET /v1/payload returns it
+  std::shared_ptr<LineQueue> queue;  // for GET /v1/state?...
   int leaves = 0;
   std::function<void()> on_leave;
 };

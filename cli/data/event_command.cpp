@@ -1,0 +1,193 @@
+// `event` sends an event and follows the upload of a large payload. `payloads` shows the payloads of a node.
+#include "cli/client/asking.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/table.h"
+#include "cli/data/payload_io.h"
+#include "node/api/json/requests.h"
+#include "node/api/url_query.h"
+#include "wire/event_names.h"
+#include "wire/limits.h"
+
+#include <charconv>
+#include <cstdio>
+#include <thread>
+
+namespace quorumor {
+namespace {
+
+struct EventFlags {
+  std::string dir, name, ttl = "60s", timeout = "30s";
+  PayloadSource payload;
+  bool json = false, needs_quorum = false, shows_progress = false, no_wait = false;
+};
+
+struct PayloadsFlags {
+  std::string dir, root;
+  bool json = false;
+};
+
+// As every other time on this command line; a number alone is seconds, as it always was here.
+Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
+  const auto with_unit = parse_duration(text);
+  double seconds = 0;
+  const char* const end = text.data() + text.size();
+  const auto [last, error] = std::from_chars(text.data(), end, seconds);
+  const bool is_number = error == std::errc{} && last == end;
+  if (with_unit && *with_unit >= 1ms && *with_unit <= 1h)
+    return std::chrono::floor<std::chrono::milliseconds>(*with_unit);
+  if (is_number && seconds >= 0.001 && seconds <= 3600.0) {  // nan is neither
+    return std::chrono::milliseconds{static_cast<std::int64_t>(seconds * 1000)};
+  }
+  return misuse("--ttl '" + text + "' is not a time from 1ms to 1h (3600 seconds), such as 30s");
+}
+
+// A small event takes the route that older agents have too.
+Fallible<std::string> post_event(const std::string& dir, const EventOrder& order) {
+  if (order.payload->size() <= limits::kEventPayload)
+    return ask_agent(dir, "POST", "/v1/event", event_order_json(order));
+  const UrlQuery query{{"name", order.name},
+                       {"ttl_ms", std::to_string(order.ttl.count())},
+                       {"quorum", order.needs_quorum ? "true" : ""}};
+  return ask_agent(dir, "POST", "/v1/event/raw" + url_query_text(query), *order.payload);
+}
+
+Fallible<api::HeldPayloads> ask_payloads(const std::string& dir) {
+  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, "GET", "/v1/payloads"));
+  return read_answer<api::HeldPayloads>(answer);
+}
+
+std::string percent_of(std::size_t part, std::size_t whole) {
+  return std::to_string(100 * part / std::max<std::size_t>(whole, 1)) + "%";
+}
+
+// On standard error: one line that a terminal redraws, otherwise a line for each step.
+class UploadProgress {
+ public:
+  explicit UploadProgress(bool is_wanted) : is_on_(is_wanted || is_terminal_) {}
+  UploadProgress(const UploadProgress&) = delete;
+  UploadProgress& operator=(const UploadProgress&) = delete;
+  ~UploadProgress() {
+    if (is_terminal_ && !shown_.empty()) std::fputs("\n", stderr);
+  }
+
+  void show(std::size_t uploaded, std::size_t size) {
+    std::string line =
+        "Uploaded " + format_bytes(uploaded) + " of " + format_bytes(size) + " (" + percent_of(uploaded, size) + ")";
+    if (!is_on_ || line == shown_) return;
+    std::fprintf(stderr, is_terminal_ ? "\r%s\x1b[K" : "%s\n", line.c_str());
+    shown_ = std::move(line);
+  }
+
+ private:
+  bool is_terminal_ = ::isatty(STDERR_FILENO) != 0;
+  bool is_on_;
+  std::string shown_;
+};
+
+Fallible<bool> is_alone(const std::string& dir) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
+  const std::size_t live = api::value_at(status.counts, "alive") + api::value_at(status.counts, "suspect");
+  return live <= status.failed.alive + 1;
+}
+
+// Returns when other members hold every byte.
+Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
+  using Steady = std::chrono::steady_clock;
+  constexpr std::chrono::milliseconds kFirstPause{5}, kLongestPause{200};
+  const Duration timeout = parse_duration(o.timeout).value_or(Duration{});
+  UploadProgress progress(o.shows_progress);
+  std::size_t uploaded = 0;
+  auto until = Steady::now() + timeout;
+  for (auto pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+    BOOST_OUTCOME_TRY(const auto all, ask_payloads(o.dir));
+    const auto own =
+        std::find_if(all.begin(), all.end(), [&](const api::HeldPayload& one) { return one.root == root; });
+    if (own == all.end()) return fail("the event expired before members had fetched its payload; use a longer --ttl");
+    progress.show(own->uploaded, own->size);
+    if (own->uploaded >= own->size) return success();
+    if (std::exchange(uploaded, own->uploaded) < own->uploaded) until = Steady::now() + timeout;
+    if (Steady::now() >= until) {
+      return fail("the event is sent, but its upload has stood at " + percent_of(uploaded, own->size) + " for " +
+                  o.timeout +
+                  "; members can fetch it until the TTL ends; check `quorumor reachability` and the TCP port");
+    }
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+Fallible<int> send_event(const EventFlags& o) {
+  BOOST_OUTCOME_TRYV(check_sendable_name(o.name));
+  BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
+  BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
+  BOOST_OUTCOME_TRY(const std::string answer,
+                    post_event(o.dir, {o.name, make_payload(std::move(payload)), ttl, o.needs_quorum}));
+  BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
+  boost::json::object out = api::to_object(sent);
+  // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
+  if (o.needs_quorum) {
+    return print_answer(o.json, "Signed: every member gets it once, as soon as enough members have signed the same.\n",
+                        out);
+  }
+  const std::string done = "Sent: every member that is reached within the TTL gets it once.\n";
+  if (!sent.root) return print_answer(o.json, done, out);
+  BOOST_OUTCOME_TRY(const bool has_no_receiver, is_alone(o.dir));
+  const bool waits = !o.no_wait && !has_no_receiver;
+  if (waits) {
+    BOOST_OUTCOME_TRYV(wait_for_upload(o, *sent.root));
+  }
+  out["uploaded"] = waits;
+  const char* const where =
+      waits ? "Other members hold the whole payload.\n" : "Members fetch the payload from this node.\n";
+  return print_answer(o.json, done + where, out);
+}
+
+Fallible<int> show_payloads(const PayloadsFlags& o) {
+  if (!o.root.empty()) {
+    if (o.json) return misuse("--get prints the payload itself; leave out --json");
+    BOOST_OUTCOME_TRY(const auto bytes, ask_agent(o.dir, "GET", "/v1/payload" + url_query_text({{"root", o.root}})));
+    return print_payload(bytes);
+  }
+  BOOST_OUTCOME_TRY(const auto all, ask_payloads(o.dir));
+  if (o.json) return print_all(api::json_text(all) + "\n");
+  const auto row_of = [](const api::HeldPayload& one) {
+    return Row{text(one.root), text(one.member) + (one.own ? "*" : ""), format_bytes(one.size),
+               percent_of(one.held, one.size), one.own ? percent_of(one.uploaded, one.size) : "-"};
+  };
+  if (all.empty()) return print_all("This node holds no large payloads.\n");
+  return print_all(render_table({"ROOT", "FROM", "SIZE", "HELD", "UPLOADED"}, api::list_of(all, row_of)));
+}
+
+}  // namespace
+
+void add_event_command(CLI::App& app, Chosen& chosen) {
+  const auto o = add_question<EventFlags>(app, chosen, "event", "Send an event to all members", send_event);
+  auto* c = app.get_subcommand("event");
+  c->add_option("NAME", o->name, kEventNameRule)->required();
+  add_payload_source(c, o->payload, "PAYLOAD", "At most 16 MiB; optional");
+  c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
+  c->add_flag("--quorum", o->needs_quorum,
+              "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
+              "of fewer than four)");
+  c->add_flag("--progress", o->shows_progress, "Show the upload's progress even if standard error is no terminal");
+  c->add_option("--timeout", o->timeout, "Exit 1 if the upload makes no progress for this long")
+      ->capture_default_str()
+      ->check(duration_between(1ms, 1h));
+  c->add_flag("--no-wait", o->no_wait, "Do not wait for the upload");
+  c->footer(
+      "Members fetch a payload of more than 512 bytes in chunks. The command waits until they hold all of it,\n"
+      "unless this node is alone or --quorum is given.\n"
+      "Members see it with `quorumor events`. Put '--' before a payload that begins with '-':\n"
+      "  quorumor event --dir n1 -- deploy --force");
+}
+
+void add_payloads_command(CLI::App& app, Chosen& chosen) {
+  const auto o = add_question<PayloadsFlags>(app, chosen, "payloads",
+                                             "List the large payloads that this node holds or fetches", show_payloads);
+  auto* c = app.get_subcommand("payloads");
+  c->add_option("--get", o->root, "Print the payload with this root instead");
+  c->footer(
+      "HELD is the part that this node has verified. UPLOADED is the part of an own payload (*) that others have.");
+}
+
+}  // namespace quorumor

@@ -1,0 +1,106 @@
+// Raw bodies, long waits and streams for one reader on the admin socket.
+#include "admin_world.h"
+
+#include "node/api/state_readers.h"
+#include "node/api/url_query.h"
+
+namespace quorumor::admin_test {
+namespace {
+
+TEST_CASE("any bytes pass through a URL's query") {
+  std::string all;
+  for (int byte = 0; byte < 256; ++byte) all += static_cast<char>(byte);
+  const std::string text = url_query_text({{"a", all}, {"b", ""}, {"c", "x.y"}});
+  CHECK(text.ends_with("&c=x.y"));
+  CHECK(parse_url_query(text.substr(1), {"a", "c"}).value() == UrlQuery{{"a", all}, {"c", "x.y"}});
+  CHECK(parse_url_query("a=x+y%2F=", {"a"}).value().at("a") == "x y/=");
+  for (const char* wrong : {"a", "b=1", "a=1&a=2", "a=%", "a=%4", "a=%4g", "&a=1"}) {
+    CAPTURE(wrong);
+    CHECK(!parse_url_query(wrong, {"a"}));
+  }
+}
+
+TEST_CASE("a raw body may be large, and comes back exactly") {
+  World world;
+  Client client(world);
+  std::string body(300'000, '\0');
+  for (std::size_t i = 0; i < body.size(); ++i) body[i] = static_cast<char>(i % 251);
+  CHECK(client.ask(post("/v1/event/raw?name=e", body)).status() == 202);
+  auto back = client.ask(get("/v1/payload?root=" + std::string(64, 'a')));
+  CHECK((back.body() == body));
+  CHECK(client.ask(post("/v1/event", body)).status() == 413);  // the same connection, a route for JSON
+}
+
+TEST_CASE("a raw body over the limit is refused before it is sent") {
+  const std::string start = "POST /v1/event/raw?name=e HTTP/1.1\r\n";
+  for (const std::string& request : {start + "Content-Length: 16777217\r\nExpect: 100-continue\r\n\r\n",
+                                     start + "Transfer-Encoding: chunked\r\n\r\n1000001\r\n"}) {
+    World world;
+    Client client(world);
+    CHECK(client.ask(request).status() == 413);
+    CHECK(client.received.find("larger than 16 MiB") != std::string::npos);
+  }
+  World world;
+  CHECK(Client(world).ask("PUT /v1/event/raw HTTP/1.1\r\nContent-Length: 65537\r\n\r\n").status() == 413);
+}
+
+TEST_CASE("a message may wait longer than a write, and a sender that hangs up frees its connection") {
+  World world({.disk = 1ms});
+  Client client(world);
+  client.send(post("/v1/send?member=n2&name=m", "x"));
+  REQUIRE(world.turn_until([&] { return world.handler.waiting.size() == 1; }));
+  world.loop.run_for(20ms);
+  world.handler.waiting[0]({200, "{}"});
+  CHECK(client.answer().status() == 200);
+  client.send(post("/v1/send?member=n2&name=m", "y"));
+  REQUIRE(world.turn_until([&] { return world.handler.waiting.size() == 2; }));
+  client.hang_up();
+  CHECK(world.turn_until([&] { return world.server->connections() == 0; }));
+}
+
+TEST_CASE("a watcher gets the current keys, and then the changes that it has selected") {
+  World world;
+  StateReaders readers;
+  const Payload one = make_payload(std::string("1"));
+  world.handler.queue = readers.open({"n1", "a/", true}, {{.member = "n1", .values = {{"a/old", one}}}});
+  Client client(world);
+  client.send(get("/v1/state?watch=true"));
+  REQUIRE(client.wait_for("current"));
+  Event change = some_event();
+  change.kind = Event::Kind::state_changed;
+  change.changes = {{"a/new", make_payload(std::string("\xff"))}, {"a/old", nullptr}, {"b", one}};
+  readers.on_event(change);
+  change.name = "n2";
+  readers.on_event(change);
+  world.server->finish([] {});
+  REQUIRE(client.wait_closed());
+  const std::string first = R"({"member":"n1","id":")" + to_hex(NodeId{}),
+                    later = R"({"member":"n1","id":")" + to_hex(change.id);
+  CHECK(body_of(client.received) == first +
+                                        R"(","key":"a/old","value":"1","value_encoding":"text"})"
+                                        "\n"
+                                        R"({"current":true})"
+                                        "\n" +
+                                        later +
+                                        R"(","key":"a/new","value":"/w==","value_encoding":"base64"})"
+                                        "\n" +
+                                        later +
+                                        R"(","key":"a/old","value":null,"value_encoding":null})"
+                                        "\n");
+}
+
+TEST_CASE("a watcher that does not read is cut off, however large the state was at its start") {
+  StateReaders readers;
+  const Payload large = make_payload(std::string(StateReaders::kBacklog * 2 / 3, '\0'));
+  const auto lines = readers.open({.is_watch = true}, {{.values = {{"a", large}, {"b", large}}}});
+  Event change = some_event();
+  change.kind = Event::Kind::state_changed;
+  change.changes = {{"a", large}};
+  readers.on_event(change);
+  CHECK_FALSE(lines->is_over());
+  readers.on_event(change);
+  CHECK(lines->has_overflowed());
+}
+
+}  // namespace
+}  // namespace quorumor::admin_test
