@@ -282,7 +282,7 @@ class BadInput(WithPlace):
     def test_an_event_that_cannot_be_sent(self):
         p = self.place
         event = [PROGRAM, "event", "--dir", p.path("n1")]
-        self.fails([*event, "deploy", "x" * 600], 2, "600", "512")
+        self.fails([*event, "deploy", "--file", "/dev/zero"], 2, "/dev/zero", "16 MiB")
         self.fails([*event, "De ploy"], 2, "De ploy")
         self.fails([*event, "deploy", "--ttl", "4000"], 2, "--ttl", "3600")
         self.fails([*event, "deploy", "--tl", "3"], 2, "--tl", "--ttl")

@@ -180,6 +180,14 @@ class Namespaces:
         for other in others:
             self._nft(other, f"add rule inet loss in ip saddr {self.host(name)} meta l4proto udp drop")
 
+    def limit_uplink(self, name, bits_per_second):
+        self._run(name, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", f"{bits_per_second}bit",
+                  "burst", "16k", "latency", "50ms")
+
+    def received_bytes(self, name):
+        """With all headers."""
+        return json.loads(self._run(name, "ip", "-j", "-s", "link", "show", "eth0"))[0]["stats64"]["rx"]["bytes"]
+
     def heal(self, names):
         self.lose(0, names)
 

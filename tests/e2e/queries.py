@@ -72,10 +72,8 @@ def check_answers(place):
     assert (code, lines) == (0, ["1 of 1 answered", "n2: its handler has failed: no disk"]), (code, lines)
     code, lines, _ = query(place, "n1", "long", "--json")
     answers = [json.loads(line) for line in lines]
-    assert sorted(len(a["payload"]) for a in answers if a.get("status") == "answered") == [900] * 4, lines
-    assert all(a["truncated"] == (a["status"] == "answered") for a in answers if "status" in a), lines
-    code, lines, _ = query(place, "n1", "long", "--node", "n2")
-    assert (code, lines[0]) == (0, "  [truncated: an answer carries at most 900 bytes]"), (code, lines)
+    assert [a["payload"] for a in answers if a.get("status") == "answered"] == ["x" * 100_000] * 4
+    assert not any(a.get("truncated") for a in answers)
     print("ok    handlers answer, and a query ends with the last answer")
 
 
