@@ -15,6 +15,7 @@
 #include "pki/files/sealed_file.h"
 #include "pki/pasted_request.h"
 #include "services/revocation/verdict_file.h"
+#include "services/state/state_image.h"
 
 #include <boost/json/array.hpp>
 
@@ -169,6 +170,22 @@ std::optional<json::object> decoded_generation(Bytes bytes) {
   return out;
 }
 
+std::optional<json::object> decoded_state(Bytes bytes) {
+  const auto image = decode_state_file(cluster_named_in(bytes), bytes);
+  if (!image) return std::nullopt;
+  json::array keys;
+  for (const auto& entry : image->entries()) {
+    json::object one{{"key", text_or_hex(as_bytes(entry->key))}, {"version", std::to_string(entry->version)}};
+    one["value"] = entry->value ? json::value(json::string(text_or_hex(bytes_of(entry->value)))) : json::value();
+    keys.push_back(std::move(one));
+  }
+  json::object out;
+  out["format"] = "member state";
+  out["cluster"] = to_hex(cluster_named_in(bytes));
+  out["keys"] = std::move(keys);
+  return out;
+}
+
 json::object death_json(const Certificate::Death& death) {
   json::object out;
   out["announcement"] = record_value(RumorKind::announcement, death.announcement);
@@ -226,6 +243,7 @@ const FileFormat* format_of(Bytes file) noexcept {
       {"QSNAP", "a snapshot", decoded_snapshot},
       {"QVERD", "a file of verdicts", decoded_verdicts},
       {"QGENR", "a generation", decoded_generation},
+      {"QSTAT1", "a member's state", decoded_state},
       {"QCERT", "a certificate", decoded_certificate},
   };
   for (const FileFormat& format : kFormats) {

@@ -1,12 +1,15 @@
 // Datagrams, the messages inside them, and streams.
 #include "cli/inspect/decoded.h"
 #include "membership/table/precedence.h"
+#include "node/core/services.h"
+#include "services/state/state_wire.h"
 #include "wire/frame.h"
 #include "wire/refusal_name.h"
 #include "wire/stream.h"
 
 #include <boost/json/array.hpp>
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
@@ -22,7 +25,41 @@ constexpr std::array<const char*, kMessageKinds> kDecodedMessages = {"ping",    
 constexpr std::array<const char*, kStreamKinds> kDecodedStreams = {"hello",  "ring", "rumors", "done",
                                                                    "belief", "tree", "over"};
 
+// The name of the service that has this kind of message or rumor.
+template <class HasKind>
+std::string service_with(const HasKind& has_kind) {
+  const auto services = declared_services();
+  const auto found = std::find_if(services.begin(), services.end(), has_kind);
+  return std::string(found == services.end() ? "unknown" : (*found)->name);
+}
+
+json::object service_rumor_json(const Rumor& rumor) {
+  json::object out;
+  out["rumor"] = service_with([&](const ServiceDeclaration* service) {
+    return std::find(service->rumors.begin(), service->rumors.end(), rumor.kind) != service->rumors.end();
+  });
+  const bool is_head = rumor.kind == kStateRumor && rumor.record.size() == StateHead::kRecordSize;
+  const auto head = is_head ? decode_state_head(rumor.record.first(StateHead::kContentSize)) : std::nullopt;
+  if (head) {
+    out["owner"] = to_hex(head->owner);
+    out["generation"] = std::to_string(head->generation.value);
+    out["version"] = std::to_string(head->version);
+    out["size"] = head->size;
+    out["root"] = to_hex(head->root);
+  } else {
+    out["undecodable"] = to_hex(rumor.record);
+  }
+  out["payload"] = text_or_hex(rumor.payload);
+  return out;
+}
+
+void add_manifest(json::object& out, Bytes bytes) {
+  const auto manifest = decode_manifest(bytes);
+  if (manifest) out["manifest"] = json::object{{"size", manifest->size}, {"root", to_hex(manifest->root)}};
+}
+
 json::object rumor_json(const Rumor& rumor) {
+  if (is_service_kind(rumor.kind)) return service_rumor_json(rumor);
   json::object out;
   out["rumor"] = rumor_name(rumor.kind);
   if (auto fields = decoded_record(rumor.kind, rumor.content())) {
@@ -31,6 +68,7 @@ json::object rumor_json(const Rumor& rumor) {
     out["undecodable"] = to_hex(rumor.record);
   }
   if (rumor.kind == RumorKind::event) out["payload"] = text_or_hex(rumor.payload);
+  if (out.contains("large")) add_manifest(out, rumor.payload);
   return out;
 }
 
@@ -81,11 +119,16 @@ void add_own_fields(json::object& out, const Message& m) {
       out["receipt"] = m.is_receipt;
       out["answer"] = text_or_hex(m.answer);
       out["truncated"] = m.is_truncated;
+      add_manifest(out, m.manifest);
       break;
     default: break;
   }
   if (!is_service_kind(m.kind)) return;
   out["kind"] = static_cast<int>(m.kind);
+  out["service"] = service_with([&](const ServiceDeclaration* service) {
+    const auto is_it = [&](const MessageRule& rule) { return rule.kind == m.kind; };
+    return std::any_of(service->messages.begin(), service->messages.end(), is_it);
+  });
   out["payload"] = text_or_hex(m.payload);
 }
 

@@ -152,6 +152,7 @@ json::object decoded_fields(const EventHeader& e) {
   out["quorum"] = e.policy == EventPolicy::corroborated;
   out["query"] = e.policy == EventPolicy::question;
   out["name"] = e.name;
+  if (e.is_large) out["large"] = true;
   out["payload_size"] = e.payload_size;
   out["payload_digest"] = to_hex(e.payload_digest);
   return out;
