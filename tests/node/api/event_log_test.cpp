@@ -280,6 +280,6 @@ TEST_CASE("a ring grows for a burst, up to its limit, and shrinks after it") {
   for (int i = 0; i < 12; ++i) ring.add(kAt, member_event(Event::Kind::member_alive));
   CHECK(ring.oldest() == 3);
   CHECK(json::parse(ring.line(3)).at("seq") == "3");
-  ring.add(kAt + LineRing::kBurstTime + 1ms, member_event(Event::Kind::member_alive));
+  ring.add(kAt + 11s, member_event(Event::Kind::member_alive));
   CHECK(ring.oldest() == 11);
 }
