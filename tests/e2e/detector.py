@@ -13,7 +13,8 @@ Scenarios:
                    unreachable
     hiccup         one stops for 2 s: nobody is called dead or unreachable
     loss           a fifth of all packets is lost (--loss) for a minute (--seconds): no living member is called dead
-    partition      3 and 2 members cannot reach each other for 20 s (--seconds): all alive again soon after
+    partition      3 and 2 members cannot reach each other for 20 s (--seconds), or until each side suspects the other:
+                   all alive again soon after
     crash-in-loss  kill -9 of one while a fifth of all packets is lost: dead everywhere, nobody else is
     all            every one of them, several at a time, and a table in the end
     long           the same with 20 rounds of crashes (3 with preset wan) and ten minutes of loss
@@ -44,6 +45,10 @@ FORMING = 20  # seconds for a member that was killed to be back everywhere
 PAUSE = 12    # seconds; longer than a lan suspicion with the probe that raised it
 RETURN = 5    # seconds from SIGCONT until every table says alive everywhere
 HEAL = 30     # seconds from a healed partition: in each period each dead member is pinged with probability 1/10
+# Periods until the two suspect all three. Only a failed cycle probe starts a suspicion. The relays on the other side are
+# silent too, so local health stretches each such probe to as much as 8 periods, and the next may start one period
+# later. The order is shuffled in each round, so a member may get the fifth such probe, after two answered ones.
+MINORITY_SUSPECTS = 50
 CRASH_IN_LOSS = 20  # seconds from kill -9 under loss until the last survivor says dead
 # After the event of interest, how long nothing may go wrong: longer than a lan suspicion, of which a late one is made.
 SETTLE = 8
@@ -198,18 +203,27 @@ def loss(world, options):
              str(sum(len(world.reports(n, begun, ("dead",))) for n in names)), "0")]
 
 
+def unsuspected(world, readers, others):
+    """Describes each of the others that a reader does not list as suspect, dead or unreachable."""
+    states = ((reader, name, world.states(reader)[name]["state"]) for reader in readers for name in others)
+    return ", ".join(f"{reader} lists {name} as {state}" for reader, name, state in states
+                     if state not in ("suspect", "dead", "unreachable"))
+
+
 def partition(world, options):
     names = world.form()
     sides = names[:3], names[3:]
     world.network.cut(*sides)
     begun = time.monotonic()
-    time.sleep(options.seconds or 20)
-    for side, other in (sides, sides[::-1]):
+    seconds = options.seconds or 20
+    time.sleep(seconds)
+    for (side, other), limit in ((sides, 0), (sides[::-1], MINORITY_SUSPECTS * PERIOD[options.preset] - seconds)):
+        try:
+            world.until(lambda: not unsuspected(world, side, other), max(limit, 0), "suspicions")
+        except TooLate:
+            world.complain(f"after {time.monotonic() - begun:.0f} s of partition: {unsuspected(world, side, other)}")
+    for side in sides:
         world.nobody(side, begun, ("dead", "unreachable"), side)
-        for reader in side:
-            states = {n: world.states(reader)[n]["state"] for n in other}
-            if not set(states.values()) <= {"suspect", "dead", "unreachable"}:
-                world.complain(f"{reader}, cut off from {', '.join(other)}, holds them {states}")
     kinds = sorted({world.states(n)[o]["state"] for n in sides[0] for o in sides[1]}), sorted(
         {world.states(n)[o]["state"] for n in sides[1] for o in sides[0]})
     world.network.heal(names)
