@@ -75,7 +75,7 @@ class Punching(internet.ClusterTest):
         cluster.launch_behind("b-r3", internet.SYMMETRIC, "b4")
         cluster.settle()
         for asker, name, direct in (("b1", "b2", "direct"), ("b3", "b1", "punched")):
-            # The traffic of the join may have opened a path.
+            # Earlier traffic may have opened a path. Its lease ends at most 7.5 s after that traffic.
             agents.wait(lambda: cluster.states(name)[asker]["path"] == "relayed", 20)
             end = time.monotonic() + 45  # a pair makes one attempt in 30 s
             while self.path_under_traffic(asker, name) != direct:

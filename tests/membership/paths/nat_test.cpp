@@ -143,3 +143,19 @@ TEST_CASE("a member that becomes public replaces the last relay") {
   site.world.run_for(45s);
   CHECK(site.relays_of(b) == std::vector{a});
 }
+
+// Until the newcomer has claimed that it is hidden, a neighbor that lacks relays may ask it to be one.
+TEST_CASE("a node that finds itself hidden keeps no clients, and reaches its neighbor through a relay") {
+  for (unsigned step = 0; step < 20; ++step) {
+    CAPTURE(step);
+    Site site(1, 1 + step);
+    const auto router = site.router();
+    const auto first = site.add(router);
+    site.world.run_for(step * 50ms);
+    const auto second = site.add(router);
+    site.settle(15s);
+    CHECK(site.world.peek(first).stats().network.relays_for == 0);
+    CHECK(site.world.peek(second).stats().network.relays_for == 0);
+    CHECK(site.path(second, first) == PathKind::relayed);
+  }
+}
