@@ -1,10 +1,13 @@
 """Serf and quorumor side by side, in one run: what scripts/compare prints.
 
-    compare.py PATH_TO_QUORUMOR [MEMBERS...]        10 and 100 members unless given
+    compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
+
+The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, ends.
 
 Both clusters run at the same time, and each figure of one is taken together with the other's, or in turns with it: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
 """
+import argparse
 import os
 import statistics
 import subprocess
@@ -23,7 +26,8 @@ EVENTS = 1000         # at most
 EVENTS_HEARD = 300    # arrivals a second in each cluster: more with a hundred members would keep two cores busy
 EVENTS_FOR = 90       # seconds at most
 QUERIES = 5
-ROUNDS = 3    # of kills and of leaves
+MASS_START = 20       # seconds at most
+ROUNDS = 3    # of mass starts, of kills and of leaves
 
 
 class Table:
@@ -83,8 +87,14 @@ class Costs:
                         for (_, b), (_, a), cluster in zip(self.before, after, self.clusters)))
 
 
+def measure_mass_start(table, clusters):
+    """The systems take turns, because each uses all processors."""
+    took = zip(*([cluster.mass_start(MASS_START) for cluster in clusters] for _ in range(ROUNDS)))
+    table.add(f"mass start: all see all, s, median of {ROUNDS}, cut off at {MASS_START}", 2,
+              *map(statistics.median, took))
+
+
 def measure_idle(table, clusters):
-    time.sleep(SETTLE)
     costs = Costs(clusters)
     time.sleep(IDLE)
     costs.add_to(table, "idle")
@@ -138,6 +148,12 @@ def measure_events(table, clusters):
     table.add(f"{count} events: deliveries that are missing", 0, *(lost for _, lost in found))
 
 
+def measure_rotation(table, clusters):
+    rotations = list(zip(*(c.rotate() for c in clusters)))
+    table.add("rotation: all have the new key, s", 2, *rotations[0])
+    table.add("rotation: none takes the old key, s", 2, *rotations[1])
+
+
 def measure_ends(table, clusters):
     """The same happens to a member of each cluster at one moment."""
     for kind, what, act in (("left", "leave: known to all, s, median", lambda c, n: c.leave(n)),
@@ -155,44 +171,67 @@ def measure_ends(table, clusters):
         table.add(what, 2, *map(statistics.median, took))
 
 
-def compare(program, network, count, folder):
+# The parts that need formed clusters, in the order in which they run.
+FORMED = {"idle": measure_idle, "events": measure_events, "queries": measure_queries, "rotation": measure_rotation,
+          "ends": measure_ends}
+PARTS = ["start", *FORMED]
+
+
+def compare(program, network, count, folder, parts):
     table = Table()
     clusters = []
     try:
         for make in (lambda: Serf(network, count, folder), lambda: Quorumor(network, count, program)):
             clusters.append(make())
+        if "start" in parts:
+            measure_mass_start(table, clusters)
         table.add("join: all see all after the last start, s", 2, *(c.form() for c in clusters))
-        for cluster in clusters:
-            cluster.prepare()
-        measure_idle(table, clusters)
-        measure_events(table, clusters)
-        measure_queries(table, clusters)
-        rotations = list(zip(*(c.rotate() for c in clusters)))
-        table.add("rotation: all have the new key, s", 2, *rotations[0])
-        table.add("rotation: none takes the old key, s", 2, *rotations[1])
-        measure_ends(table, clusters)
+        if chosen := [measure for part, measure in FORMED.items() if part in parts]:
+            for cluster in clusters:
+                cluster.prepare()
+            time.sleep(SETTLE)
+            for measure in chosen:
+                measure(table, clusters)
     finally:
         for cluster in clusters:
             cluster.close()
     return table.text(count)
 
 
+def refuse(text: str) -> None:
+    print(f"quorumor compare: {text}", file=sys.stderr)
+    sys.exit(2)
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="scripts/compare")
+    parser.add_argument("program", type=os.path.abspath, help=argparse.SUPPRESS)
+    parser.add_argument("members", nargs="*", default=["10", "100"], help="cluster sizes (default: 10 100)")
+    parser.add_argument("--only", metavar="PART,...", type=lambda text: text.split(","), default=PARTS,
+                        help="measure only these parts: " + ", ".join(PARTS))
+    options = parser.parse_intermixed_args()
+    for word in options.members:
+        if not word.isdecimal() or not 8 <= int(word) <= 150:  # six members end before the run does
+            refuse(f"'{word}' is no number of members from 8 to 150")
+    for part in options.only:
+        if part not in PARTS:
+            refuse(f"'{part}' is not a part; choose from {', '.join(PARTS)}")
+    return options
+
+
 def main():
     end_well_on_signals()
-    program = os.path.abspath(sys.argv[1])
-    wrong = [word for word in sys.argv[2:] if not word.isdigit() or not 8 <= int(word) <= 150]
-    if wrong:  # six members end before the run does
-        print(f"quorumor compare: '{wrong[0]}' is no number of members from 8 to 150", file=sys.stderr)
-        sys.exit(2)
+    options = parse()
+    program = options.program
     version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True, check=True)
     print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted, both at the same time")
-    for count in [int(word) for word in sys.argv[2:]] or [10, 100]:
+    for count in map(int, options.members):
         print(f"== {count} members of each", file=sys.stderr, flush=True)
         begun = time.monotonic()
         network = Namespaces()  # before the first thread
         watchdog = Watchdog()
         with tempfile.TemporaryDirectory(prefix="quorumor-compare-") as folder:
-            text = compare(program, network, count, folder)
+            text = compare(program, network, count, folder, options.only)
         print(f"\n{text}\nin {time.monotonic() - begun:.0f} s; {watchdog.verdict()}", flush=True)
 
 

@@ -5,6 +5,8 @@ import bisect
 import json
 import os
 import selectors
+import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -14,6 +16,8 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e"))
 from agents import AdminConnection, Place, describe, die_with_parent, wait  # noqa: E402
 from serf_rpc import SerfRpc  # noqa: E402
+
+HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
 
 
 class Lines(threading.Thread):
@@ -28,12 +32,12 @@ class Lines(threading.Thread):
     def follow(self, source, file):
         os.set_blocking(file.fileno(), False)
         self.said[source] = []
-        self.selector.register(file, selectors.EVENT_READ, [source, file, b""])
+        self.selector.register(file, selectors.EVENT_READ, [self.said[source], file, b""])
 
     def run(self):
         while True:
             for key, _ in self.selector.select(0.1):  # sources are added meanwhile
-                source, file, rest = key.data
+                said, file, rest = key.data
                 try:
                     data = os.read(file.fileno(), 1 << 20)
                 except OSError:
@@ -43,7 +47,7 @@ class Lines(threading.Thread):
                     continue
                 moment = time.monotonic()
                 *lines, key.data[2] = (rest + data).split(b"\n")
-                self.said[source].extend((moment, line) for line in lines)
+                said.extend((moment, line) for line in lines)
 
 
 def until(condition, seconds, what=None):
@@ -78,12 +82,37 @@ class Cluster:
     def form(self):
         """Returns the seconds from the last start until every member has seen every other."""
         self.launch(self.names[0])
+        self.listen()
         for name in self.names[1:]:
             self.launch(name)
+        return self.until_all_see_all(time.monotonic(), 120)
+
+    def mass_start(self, limit: float) -> float:
+        """Starts the seed, then all others at one moment, and stops them all again. Returns the seconds from that
+        moment until every member has seen every other, or `limit` if that takes longer."""
+        self.launch(self.names[0])
+        for name in self.names[1:]:
+            self.launch(name, HOLD)
+            os.waitid(os.P_PID, self.agents[name].pid, os.WSTOPPED)
+        self.listen()
         started = time.monotonic()
-        until(lambda: all(self.count_seen(name) >= len(self.names) - 1 for name in self.names), 120)
+        for name in self.names[1:]:
+            self.agents[name].send_signal(signal.SIGCONT)
+        try:
+            took: float = min(limit, self.until_all_see_all(started, limit))
+        except AssertionError:
+            took = limit
+        self.stop()
+        print(f"   {self.system}: mass start {'cut off ' if took == limit else ''}after {took:.2f} s", file=sys.stderr)
+        return took
+
+    def listen(self) -> None:
+        """Starts to collect the agents' lines, unless `launch` does that."""
+
+    def until_all_see_all(self, started, limit):
         pairs = [(reader, about) for reader in self.names for about in self.names if reader != about]
-        until(lambda: all(self.seen(reader, "alive", about) for reader, about in pairs), 120)
+        until(lambda: all(self.count_seen(name) >= len(self.names) - 1 for name in self.names)
+              and all(self.seen(reader, "alive", about) for reader, about in pairs), limit, "all to see all")
         return max(0.0, max(self.seen(reader, "alive", about) for reader, about in pairs) - started)
 
     def count_seen(self, reader):
@@ -101,9 +130,15 @@ class Cluster:
               f"every other agent to report {about} as {kind}")
         return max(self.seen(n, kind, about, since) for n in others) - since
 
-    def close(self):
+    def stop(self) -> None:
         for process in self.agents.values():  # all of them first: they may keep the machine busy
             process.kill()
+        for process in self.agents.values():
+            process.wait()
+        self.lines.said.clear()
+
+    def close(self):
+        self.stop()
 
     def forget(self, name):
         self.names.remove(name)
@@ -124,13 +159,13 @@ class Serf(Cluster):
     def needle(self, kind, about):
         return self.KINDS[kind].format(about).encode()
 
-    def launch(self, name):
+    def launch(self, name, wrapper=()):
         keyring = os.path.join(self.folder, name + ".keyring")
         with open(keyring, "w", encoding="utf-8") as file:
             json.dump([self.key], file)
         os.chmod(keyring, 0o600)
         host = self.host(name)
-        words = ["serf", "agent", f"-node={name}", f"-bind={host}:7946", f"-rpc-addr={host}:7373",
+        words = [*wrapper, "serf", "agent", f"-node={name}", f"-bind={host}:7946", f"-rpc-addr={host}:7373",
                  f"-keyring-file={keyring}"]
         if name != self.names[0]:
             words.append(f"-join={self.host(self.names[0])}:7946")
@@ -179,11 +214,6 @@ class Serf(Cluster):
     def leave(self, name):
         self.rpc[name].call("leave")
 
-    def close(self):
-        super().close()
-        for process in self.agents.values():
-            process.wait()
-
 
 class Quorumor(Cluster):
     system = "quorumor"
@@ -194,36 +224,47 @@ class Quorumor(Cluster):
         self.place.bind_words = lambda name: ["--bind", self.place.address(name)]
         self.place.address = lambda name: f"{self.host(name)}:7947"
         self.agents = self.place.agents
+        self.follower: threading.Thread | None = None
         self.place.authority()
         with open(self.place.path("agent.toml"), "w", encoding="utf-8") as file:
             file.write("[bootstrap]\nepoch_interval_min = '1s'\n")  # it is rotated soon after its start
         for name in self.names:
             self.place.node(name, roles=["keymaster"] if name == self.names[0] else [])
+            shutil.copytree(self.place.path(name), self.place.path(name + ".new"))
 
     def needle(self, kind, about):
         if kind == "event":
             return f'"user_event":{{"name":"{about}"'.encode()
         return f'"event":"{kind}","member":"{about}"'.encode()
 
-    def launch(self, name):
+    def launch(self, name, wrapper=()):
+        """Always as a new node, without the members or keys of an earlier run."""
         first = name == self.names[0]
+        shutil.rmtree(self.place.path(name))
+        shutil.copytree(self.place.path(name + ".new"), self.place.path(name))
+        self.place.agent_words = lambda *given: [*wrapper, *Place.agent_words(self.place, *given)]
         self.place.start(name, join=[] if first else [self.names[0]], bootstrap=first,
                          more=["--config", self.place.path("agent.toml")] if first else [],
                          preexec=self.network.enter(self.system))
         if first:
             wait(lambda: self.place.ask(name, "status"), 20)
 
-    def form(self):
-        """An agent's events are kept and told with the time at which they happened here only if it is heard from the start."""
-        follower = threading.Thread(target=self._follow_all, daemon=True)
-        follower.start()
-        return super().form()
+    def listen(self) -> None:
+        """An event gets the time of its arrival here, so each agent is followed as soon as its socket exists."""
+        for name in self.names:
+            self.lines.said[name] = []
+        self.follower = threading.Thread(target=self._follow_all, daemon=True)
+        self.follower.start()
+
+    def stop(self) -> None:
+        follower, self.follower = self.follower, None
+        if follower:
+            follower.join()
+        super().stop()
 
     def _follow_all(self):
-        for name in list(self.names):
-            self.lines.said.setdefault(name, [])
         waiting = list(self.names)
-        while waiting:
+        while waiting and self.follower:
             for name in list(waiting):
                 if self._follow(name):
                     waiting.remove(name)
@@ -265,11 +306,16 @@ class Quorumor(Cluster):
         raise OSError("quorumor's query has no end")
 
     def rotate(self):
+        """Seconds until every member has the new key, and until every member has retired the old one."""
         begun = time.monotonic()
         first = self.names[0]
         done = json.loads(self.place.run("keys", "rotate", "--json", "--dir", self.place.path(first)))
-        wait(lambda: int(self.place.ask(first, "keys")["retired_floor"]) >= int(done["retired_through"]), 120)
-        return done["seconds"], time.monotonic() - begun
+        until(lambda: all(self.seen(name, "epoch_retired", first, begun) for name in self.names), 120,
+              "every member to retire the old key")
+        for name in self.names:
+            if int(self.place.ask(name, "keys")["retired_floor"]) < int(done["retired_through"]):
+                raise OSError(f"{name} reported a retirement, but still uses epoch {done['retired_through']}")
+        return done["seconds"], max(self.seen(name, "epoch_retired", first, begun) for name in self.names) - begun
 
     def leave(self, name):
         self.connect(name).request("POST", "/v1/leave", "")
