@@ -116,7 +116,7 @@ class Rotation {
   }
 
   // Whatever is older than this rotation's epoch and not yet retired. Each member retires it by itself, once enough
-  // others have answered under the new key: in a large cluster that takes half a minute, and needs nobody who waits.
+  // others have answered under the new key. The command does not wait for that.
   Fallible<void> retire() {
     const std::uint64_t through = out_.epoch.value() - 1;
     out_.retired_through = api::U64(through);

@@ -95,3 +95,24 @@ TEST_CASE("a newcomer and 200 members meet each other within seconds, under loss
     CHECK(pairs.met == pairs.all);
   }
 }
+
+TEST_CASE("members that have met send each other no introduction in their first round of probes") {
+  sim::World world(44);
+  for (std::size_t i = 0; i < 30; ++i) {
+    auto s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
+    s.config = Config::lan();
+    world.start(world.add(std::move(s)), i == 0);
+    world.run_for(50ms);
+  }
+  const auto introductions = [&] {
+    std::uint64_t sum = 0;
+    for (std::size_t i = 0; i < world.size(); ++i) sum += world.peek(i).stats().counters.introductions_out;
+    return sum;
+  };
+  world.run_for(3s);
+  const std::uint64_t before = introductions();
+  world.run_for(30s);
+  // Of 900 probes. A pair that has met only in a sync has not exchanged an ack yet.
+  CHECK(introductions() - before <= 2 * world.size());
+  CHECK(world.count(Event::Kind::member_suspect) == 0);
+}

@@ -1,0 +1,48 @@
+// A held retirement makes a node probe for the acks that it needs (services/keys/retirement_probes.h).
+#include "support/labs/rotation_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+Config lan_by_command() {
+  Config config = Config::lan();
+  config.rotate_interval = 0s;
+  return config;
+}
+
+std::uint64_t pings_of(const Stats& stats) {
+  return stats.counters.messages_out[static_cast<std::size_t>(MessageKind::ping)];
+}
+
+}  // namespace
+
+TEST_CASE("all of 70 members obey a retirement within 2 s, for about 32 probes each") {
+  RotationLab lab(31, 70, 1, lan_by_command());
+  lab.world.run_for(5s);
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
+  const std::uint64_t before = lab.sum(pings_of);
+  REQUIRE_FALSE(lab.retire(0, 1));
+  CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 2s));
+  lab.world.run_for(2s);
+  CHECK(lab.sum(pings_of) - before <= lab.n * (Epochs::kAckersMost + 8));
+  CHECK(lab.sum([](const Stats& s) { return dropped(s, DropReason::over_limit); }) == 0);
+  CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
+}
+
+TEST_CASE("a node that cannot get the acks for a retirement probes each member once, and does not obey") {
+  RotationLab lab(32, 10, 1, lan_by_command());
+  lab.world.run_for(5s);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a == 0) == (b == 0); });
+  REQUIRE_FALSE(lab.rotate(0));
+  REQUIRE_FALSE(lab.retire(0, 1));
+  const auto& core = CoreAccess::impl(lab.world.peek(0));
+  lab.world.run_for(250ms);
+  for (std::size_t i = 1; i < lab.n; ++i) CHECK(core.probes.is_running(lab.world.id(i), ProbeKind::check));
+  CHECK_FALSE(core.retirement_probes.next_deadline());
+  lab.world.run_for(5s);
+  CHECK_FALSE(core.retirement_probes.next_deadline());
+  CHECK(lab.world.peek(0).ring().retired_floor() == Epoch{});
+}
