@@ -51,7 +51,9 @@ Fallible<void> OwnState::change(std::span<const StateChange> changes) {
 
 void OwnState::on_written(bool on_disk) {
   std::optional<StateImage> next = std::exchange(written_, std::nullopt);
-  if (!next || !on_disk) return;
+  if (!next) return;
+  // A failed write may have replaced the file all the same. The driver repeats this write until the disk works again.
+  if (!on_disk) return s_.out.push(Persist{kFile.slot, false, encode_state_file(s_.cluster, image_)});
   store_.report(*s_.self, next->last(), image_.changes_to(*next));
   image_ = std::move(*next);
   has_state_ = true;

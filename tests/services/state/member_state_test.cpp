@@ -152,6 +152,7 @@ TEST_CASE("a node that has lost its file replaces its old state") {
 
 TEST_CASE("a change that cannot be written is neither shown nor sent") {
   StateLab lab(3);
+  lab.world.set_keep_snapshots(false);
   lab.set(0, "k", "stored");
   lab.world.set_disk_fault(0, sim::Disk::Fault::fail);
   lab.set(0, "k", "lost");
@@ -159,6 +160,9 @@ TEST_CASE("a change that cannot be written is neither shown nor sent") {
   CHECK(lab.all_see(0, {{"k", "stored"}}));
   CHECK(lab.count(0, "state_heads_signed") == 1);
   lab.world.set_disk_fault(0, sim::Disk::Fault::none);
+  const std::uint64_t writes = lab.world.disk(0).version();
+  CHECK(lab.within(15s, [&] { return lab.world.disk(0).version() > writes; }));
+  CHECK(*decode_state_file(lab.world.cluster(), lab.world.disk(0).file(OwnState::kFile.slot))->find("k") == "stored");
   lab.set(0, "next", "1");
   CHECK(lab.within(1s, [&] { return lab.all_see(0, {{"k", "stored"}, {"next", "1"}}); }));
   CHECK(lab.parts(1).counters.conflicts == 0);
