@@ -48,7 +48,7 @@ struct TreeLab {
   }
   // After this the links form a tree.
   void shape() {
-    for (int i = 0; i < 4; ++i) send(0, 1100ms);
+    for (Index from = 0; from < 4; ++from) send(from, 1100ms);
     world.clear_events();
   }
   std::size_t delivered() const { return world.count(Event::Kind::user_event); }
