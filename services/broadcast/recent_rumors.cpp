@@ -6,6 +6,7 @@ RecentRumors::Entry& RecentRumors::add(Entry entry) {
   if (size() == kMost) drop_oldest();
   entry.position = end();
   ids_.emplace(entry.id, entry.position);
+  newest_[{entry.origin, entry.kind}] = entry.position;
   return entries_.emplace_back(std::move(entry));
 }
 
@@ -15,6 +16,7 @@ RecentRumors::Entry* RecentRumors::find(RumorId id) noexcept {
 }
 
 void RecentRumors::withdraw(const NodeId& origin, RumorKind kind) {
+  if (newest_.erase({origin, kind}) == 0) return;
   for (Entry& entry : entries_) {
     if (entry.origin != origin || entry.kind != kind) continue;
     entry.record = {};
@@ -35,7 +37,10 @@ void RecentRumors::expire(Instant now) {
 }
 
 void RecentRumors::drop_oldest() {
-  ids_.erase(entries_.front().id);
+  const Entry& oldest = entries_.front();
+  const auto newest = newest_.find({oldest.origin, oldest.kind});
+  if (newest != newest_.end() && newest->second == oldest.position) newest_.erase(newest);
+  ids_.erase(oldest.id);
   entries_.pop_front();
   ++begin_;
 }

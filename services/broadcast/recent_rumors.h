@@ -56,6 +56,7 @@ class RecentRumors {
 
   boost::container::deque<Entry> entries_;  // unlike std::deque, it allocates nothing while empty
   std::map<RumorId, Position> ids_;
+  std::map<std::pair<NodeId, RumorKind>, Position> newest_;  // lets a repeated `withdraw` return at once
   Position begin_ = 0;
 };
 

@@ -8,13 +8,10 @@ namespace quorumor {
 namespace {
 
 constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
-constexpr Budget kTreeBudgets[] = {
-    {kGraftChannel, "grafts", budgets::always<Tree::kGrafts>},
-    // (placeholders)
-};
+constexpr Budget kTreeBudgets[] = {{kGraftChannel, "grafts", budgets::always<Tree::kGrafts>}};
 
-// Half of what the receiver allows.
-Rate link_pace(const Crowd& crowd) { return {100 + crowd.more_events() / 2, 1s, 100 + crowd.more_events()}; }
+// Two fifths of the receiver's frame budget, and a frame for each further event of a raised rate.
+Rate link_pace(const Crowd& crowd) { return {80 + crowd.more_events(), 1s, 100 + crowd.more_events()}; }
 
 }  // namespace
 
@@ -112,8 +109,8 @@ void Tree::on_push(Member& sender, const Message& message) {
   for (const Rumor& rumor : message.rumors) {
     const RumorId id = rumor_id(rumor);
     RecentRumors::Entry* const entry = recent_.find(id);
-    if (entry == nullptr) {  // not accepted, and another copy would not be
-      for (Neighbour& other : neighbours_.all()) other.offers.erase(id);
+    if (entry == nullptr) {  // not accepted; a copy from another link may be
+      if (link != nullptr) link->offers.erase(id);
       continue;
     }
     const bool is_first = entry->position >= call_begin_;

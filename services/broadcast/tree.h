@@ -9,7 +9,7 @@
 // * Nothing but a knock goes to an address that is not validated. Pushes wait for the validation.
 //
 // What a neighbour can cost: kOffersMost ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
-// are paced at half of its budget, so probes always have room.
+// are paced well below its budget, so probes always have room.
 //
 // An attacker can still: delay a rumor by an exchange of ids and a few graft timeouts at each hop.
 #pragma once

@@ -42,7 +42,7 @@ constexpr Rate event_backlog(const Crowd& c) {
           static_cast<std::uint32_t>(std::min(in_an_hour, std::int64_t{4608} * backlog_scale(c)))};
 }
 // Events that syncs send to one peer: enough for the backlogs of four busy origins at once.
-inline constexpr Rate kEventsSynced{256, 1s, 16'384};
+constexpr Rate events_synced(const Crowd& c) { return {256 * backlog_scale(c), 1s, 16'384 * backlog_scale(c)}; }
 
 static_assert(own_events({}).burst() < events({}).burst(), "an honest origin stays below what others take");
 

@@ -61,7 +61,8 @@ void EventSequencer::tell_ready() {
     ++kept;
   }
   held_.erase(kept, held_.end());
-  while (held_.size() > kMost) tell_one_out_of_turn();
+  const std::size_t most = kMost * (2 * budgets::backlog_scale(s_.quotas.crowd()) - 1);
+  while (held_.size() > most) tell_one_out_of_turn();
 }
 
 void EventSequencer::tell_one_out_of_turn() {

@@ -10,7 +10,8 @@
 //   that a joiner hears may wait in vain for earlier ones that ended long ago.
 // * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
 // again.
-// * Bound: kMost events. When more wait, the first event of the origin with the most waiting events is delivered out of
+// * Bound: kMost events, or more at a raised event rate. When more wait, the first event of the origin with the most
+// waiting events is delivered out of
 //   turn: an origin that omits sequences delays and reorders only its own events.
 #pragma once
 
@@ -24,7 +25,7 @@ class EventSequencer {
   static constexpr std::size_t kMost = 256;
   static constexpr Duration kPatience = 2s;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsQuotas>;
 
   EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, EventGate& gate)
       : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum) {}

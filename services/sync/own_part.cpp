@@ -223,7 +223,7 @@ void OwnPart::sum_up() {
   std::vector<std::uint64_t>& held = comparison_.peer_events;
   std::sort(held.begin(), held.end());
   for (const EventKey& key : store_.keys()) {
-    if (events_.size() == budgets::kEventsSynced.burst()) break;
+    if (events_.size() == budgets::events_synced(s_.quotas.crowd()).burst()) break;
     const std::uint64_t digest = comparison_.event_digest(store_.find(key)->record);
     if (!std::binary_search(held.begin(), held.end(), digest)) events_.push_back(key);
   }
@@ -303,7 +303,8 @@ void OwnPart::add_events(StreamMessage& chunk, std::size_t size) {
     events_.pop_back();
     const EventStore::Held* const event = store_.find(key);
     if (event == nullptr) continue;
-    if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::kEventsSynced)) return events_.clear();
+    if (peer != nullptr && !events_sent_.own(*peer).take(s_.now, budgets::events_synced(s_.quotas.crowd())))
+      return events_.clear();
     const Member* const origin = s_.table.find(key.origin);
     if (origins_.insert(key.origin).second && (origin == nullptr || !origin->is_live())) {
       add({RumorKind::credential, store_.origin(key.origin)->credential->record, {}});

@@ -27,9 +27,9 @@ struct Comparison {
 class OwnPart {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, ReadsVerdicts,
-                                ReadsForeign, ReadsProvisional, ReadsSoftware>;
+                                ReadsForeign, ReadsProvisional, ReadsSoftware, ReadsQuotas>;
 
-  // `events_sent` holds budgets::kEventsSynced for each peer. Requires: the references outlive this object.
+  // `events_sent` holds budgets::events_synced for each peer. Requires: the references outlive this object.
   OwnPart(const Needs& needs, const EventStore& store, PerMember<Gcra>& events_sent, Comparison& comparison,
           const NodeId& peer)
       : s_(needs), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}

@@ -102,7 +102,7 @@ class Sessions final : public StreamProber, private ConnectionUser {
   std::map<StreamId, std::unique_ptr<Session>> sessions_;  // outbound from the dial, inbound from the client's hello
   StreamMessage message_;
   SessionLog log_;
-  PerMember<Gcra> events_sent_{s_.table};  // budgets::kEventsSynced
+  PerMember<Gcra> events_sent_{s_.table};  // budgets::events_synced
 };
 
 }  // namespace quorumor
