@@ -179,7 +179,7 @@ class Reply {
   // To test your callback, pass a function that records the answer. Its `member` is empty.
   explicit Reply(std::function<void(Answer)> send) : send_(std::move(send)) {}
 
-  // A payload is cut to the asker's limit (QueryOptions::large_answers).
+  // A payload over the asker's limit (QueryOptions::large_answers) is cut to 900 bytes.
   void answer(std::string payload) const { send_({.member = {}, .payload = std::move(payload)}); }
   void fail(std::string payload = {}) const { send_({.member = {}, .payload = std::move(payload), .failed = true}); }
   void decline() const { send_({}); }  // this node does not answer queries of this name
@@ -220,7 +220,7 @@ struct Callbacks {
   // seconds at most. If it arrives after them, its sequence shows that. An event of more than 512 bytes is withheld,
   // and on_notice gets a `note`: use on_payload for those.
   std::function<void(const UserEvent&)> on_event{};
-  // A member asks (`Node::query`, `quorumor query`). The result is the answer, cut to the asker's limit. An empty
+  // A member asks (`Node::query`, `quorumor query`). The result is the answer, limited as for a Reply. An empty
   // optional says that this node does not answer queries of this name. Any member can ask anything.
   std::function<std::optional<std::string>(const UserEvent&)> on_query{};
   // Replaces on_event, and gets events of every size. The Payload is never null.
