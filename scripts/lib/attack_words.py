@@ -1,14 +1,15 @@
 """What docs/ATTACKS.md says beside figures and descriptions: families of attacks, names of figures, opening and end."""
 
 # Figures that say by themselves that an attack has reached its aim, and those that may if a scenario expects them high.
-HARMS = ["false_deaths", "undetected", "isolated", "adversary_successes"]
+HARMS = ["false_deaths", "undetected", "isolated", "adversary_successes", "payloads_corrupt", "states_split"]
 AIMED = [*HARMS, "suspicions", "suspect_share", "full_detection_s", "join_s", "event_missed_share",
          "byzantine_partners", "byzantine_drawn"]
 
 # What an attack may be after beside deaths and suspicions; of several that a scenario tests, the first here is shown.
-AIMS = ["adversary_successes", "full_detection_s", "informed_s", "join_s", "isolated", "messages_worst",
-        "signature_checks", "bytes_sent", "convicted", "byzantine_drawn", "event_missed_share", "byzantine_partners",
-        "unreached", "hidden_members", "third_party_bytes", "amplification"]
+AIMS = ["adversary_successes", "payloads_corrupt", "states_split", "payload_delivery_s", "full_detection_s", "informed_s",
+        "join_s", "isolated", "messages_worst", "signature_checks", "bytes_sent", "convicted", "byzantine_drawn",
+        "event_missed_share", "byzantine_partners", "unreached", "hidden_members", "third_party_bytes", "amplification",
+        "event_delivery_s"]
 
 # The panels of the plot.
 PLOTTED = ["false-accuser", "accusation-flooder", "all-floods", "victim-accuser", "quorum-holds", "quorum-holds-pause",
@@ -44,6 +45,13 @@ LABELS = {
     "hidden_members": "members that use relays",
     "amplification": "bytes to a third party per forged byte",
     "third_party_bytes": "bytes/s to a third party",
+    "event_extra_copies": "extra copies of an event per member",
+    "payload_delivery_s": "until a payload is everywhere",
+    "payload_received_ratio": "bytes received per byte of payload",
+    "payloads_corrupt": "wrong payloads delivered",
+    "payloads_incomplete": "incomplete payloads at all members",
+    "state_delivery_s": "until a change of state is everywhere",
+    "states_split": "members with two states at the end",
     "violations": "broken promises",
     "settle_s": "until all agree after the attack",
 }
@@ -65,6 +73,10 @@ FAMILIES = [
       "keymaster-chooser", "keymaster-thrasher"]),
     ("Attacks on hidden members", "The attacker aims at members behind NAT, or at their relays.",
      ["relay-dropper", "relay-cheater", "relay-delayer", "address-liar", "carry-flooder", "address-namer", "path-racer"]),
+    ("Attacks on application data", "Liars attack the broadcast tree, large payloads or member state. Here, SWIM + Lifeguard "
+     "has the\nsame services without ids and grafts, chunk timeouts, chunk proofs and the tie-break between states.",
+     ["silent-parent", "slow-parent", "id-flooder", "graft-flooder", "chunk-staller", "chunk-forger", "chunk-withholder",
+      "state-equivocator"]),
     ("Outsiders", "The attacker has no credential, but may be on the path or have a stolen epoch key.",
      ["garbage", "replayer", "spoofer", "epoch-thief", "handshake-flooder", "path-dropper", "path-delayer",
       "path-reflector"]),

@@ -1,7 +1,7 @@
 // Members that lie about addresses: those at which they see others, or their own. Each lie names another third party,
 // so that the figures `amplification` and `third_party_bytes` show the worst one.
 #include "sim/adversary/families.h"
-#include "sim/adversary/own_frames.h"
+#include "sim/cast/own_frames.h"
 
 #include <algorithm>
 #include <array>

@@ -53,6 +53,7 @@ struct Behaviour {
   std::unique_ptr<Adversary> (*make)(const AdversaryPart& part, AdversaryContext context) = nullptr;
   bool drawn_apart = false;  // the swarm does not draw it among all behaviours
   bool needs_nat = false;    // it has an effect only where members are hidden
+  bool needs_data = false;   // it has an effect only with protocol 2, while members send application data
 };
 std::span<const Behaviour> behaviours() noexcept;
 const Behaviour* find_behaviour(std::string_view name) noexcept;

@@ -34,6 +34,10 @@ constexpr Behaviour behind_nat(Behaviour b) {
   b.needs_nat = true;
   return drawn_apart(b);
 }
+constexpr Behaviour on_data(Behaviour b) {
+  b.needs_data = true;
+  return drawn_apart(b);
+}
 
 constexpr Behaviour kBehaviours[] = {
     // --- accusers ---
@@ -164,6 +168,28 @@ constexpr Behaviour kBehaviours[] = {
         "path-racer", "delivers copies of `share` of the targets' datagrams (or of all) first, from another address",
         "a relay keeps a client's address while it answers; the 3:1 amplification limit", "target, share",
         make_path_racer))),
+    // --- application data ---
+    on_data(insider("silent-parent", "announces events in the broadcast tree, and never sends them",
+                    "ids from the other neighbours, and grafts", "", make_silent_parent)),
+    on_data(insider("slow-parent", "sends events along the broadcast tree `delay` late",
+                    "ids from the other neighbours, and grafts", "delay", make_slow_parent)),
+    on_data(insider("id-flooder", "announces 100 events per datagram that do not exist",
+                    "limits on the ids and the grafts of each link", "target, rate", make_id_flooder)),
+    on_data(insider("graft-flooder", "keeps requesting the 100 newest events",
+                    "a budget of grafts for each peer; a link gets an event three times at most", "target, rate",
+                    make_graft_flooder)),
+    on_data(insider("chunk-staller", "offers every chunk of a large payload, and never sends one",
+                    "a timeout for each request; a late peer holds up no further chunk", "", make_chunk_staller)),
+    on_data(insider("chunk-forger", "changes one byte in each chunk that it sends",
+                    "a Merkle proof for each chunk; a wrong one bans its sender for that payload", "",
+                    make_chunk_forger)),
+    on_data(insider("chunk-withholder",
+                    "broadcasts a payload of `count` (3) chunks every `delay`, and withholds the last chunk",
+                    "only whole payloads are delivered; each origin has its own share of downloads and memory",
+                    "count, delay", make_chunk_withholder)),
+    on_data(insider("state-equivocator",
+                    "signs two states under one version every `delay`, and sends each to half of the members",
+                    "all members keep the head with the greater hash; anti-entropy", "delay", make_state_equivocator)),
 };
 
 }  // namespace

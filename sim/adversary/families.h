@@ -15,6 +15,9 @@ Maker make_equivocator, make_incarnation_inflator, make_generation_inflator;   /
 Maker make_proof_forger;                                                       // proofs.cpp
 Maker make_frame_flooder, make_rumor_flooder, make_accusation_flooder;         // flooders.cpp
 Maker make_hint_flooder, make_relay_flooder, make_event_flooder;
+Maker make_silent_parent, make_slow_parent, make_id_flooder, make_graft_flooder;   // tree_liars.cpp
+Maker make_chunk_staller, make_chunk_forger, make_chunk_withholder;                // payload_liars.cpp
+Maker make_state_equivocator;                                                      // state_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp

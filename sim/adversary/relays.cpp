@@ -2,8 +2,8 @@
 // They do the same to indirect probes, which would otherwise reach a client by the relay's own path. Frames that a
 // relay splits into parts, or passes on in a stream, are not affected.
 #include "sim/adversary/families.h"
-#include "sim/adversary/own_frames.h"
 #include "sim/cast/inspect.h"
+#include "sim/cast/own_frames.h"
 
 #include <algorithm>
 #include <variant>

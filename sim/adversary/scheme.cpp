@@ -51,6 +51,12 @@ std::vector<Scheme::Index> Scheme::draw_audience(Index but, Index and_but) {
   return out;
 }
 
+bool Scheme::is_due() {
+  if (context_.world.now() < due_at_) return false;
+  due_at_ = context_.world.now() + part_.delay;
+  return true;
+}
+
 void Scheme::meddle(Index liar, World::Meddler meddler) {
   World& world = context_.world;
   const std::uint64_t handle = world.add_meddler(liar, std::move(meddler));

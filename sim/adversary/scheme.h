@@ -49,6 +49,7 @@ class Scheme : public Adversary {
   std::size_t draw_below(std::size_t n) { return static_cast<std::size_t>(context_.rng.below(n)); }
   // At most `kAudience` running members, without these two.
   std::vector<Index> draw_audience(Index but, Index and_but);
+  bool is_due();  // true at the first call, and then once in each `delay`
   void count(std::uint64_t n = 1) noexcept { acts_ += n; }
   // `undo` runs in stop(), also when the scheme is being destroyed, so it must not use the scheme.
   void on_stop(std::function<void()> undo) { undo_.push_back(std::move(undo)); }
@@ -66,7 +67,7 @@ class Scheme : public Adversary {
   std::vector<std::uint64_t> prepared_;      // the last boot of each liar that was prepared
   std::vector<Index> victims_;
   std::vector<std::function<void()>> undo_;
-  Instant began_;
+  Instant began_, due_at_;
   std::uint64_t given_ = 0;  // acts of each since then
   std::uint64_t acts_ = 0;
   bool on_ = false;

@@ -10,6 +10,11 @@ Audience::Audience(const Stage& stage) : stage_(stage) {
   world.set_tap(
       [this](World::Index from, const Transmit& t) { each([&](Watcher& w) { w.on_datagram(stage_, from, t); }); });
   world.set_request_tap([this](World::Index from) { each([&](Watcher& w) { w.on_stream_request(stage_, from); }); });
+  world.set_stream_tap([this](World::Index to, const StreamEvent& event) {
+    if (event.kind == StreamEvent::Kind::data) each([&](Watcher& w) { w.on_stream_data(stage_, to, event.data); });
+  });
+  world.set_message_listener(
+      [this](World::Index, const MessageNews& news) { each([&](Watcher& w) { w.on_message_end(stage_, news); }); });
   world.set_delivery([this](World::Index from, World::Index to, Bytes datagram) {
     each([&](Watcher& w) { w.on_delivery(stage_, from, to, datagram); });
   });
@@ -23,6 +28,8 @@ Audience::~Audience() {
   world.set_listener(nullptr);
   world.set_tap(nullptr);
   world.set_request_tap(nullptr);
+  world.set_stream_tap(nullptr);
+  world.set_message_listener(nullptr);
   world.set_delivery(nullptr);
   world.set_delivered(nullptr);
 }
@@ -33,6 +40,10 @@ void Audience::tell_phase(Phase phase) {
 
 void Audience::tell_action(const std::string& what, World::Index node) {
   each([&](Watcher& w) { w.on_action(stage_, what, node); });
+}
+
+void Audience::tell_message(const SentMessage& message) {
+  each([&](Watcher& w) { w.on_message(stage_, message); });
 }
 
 void Audience::run_for(Duration duration) {

@@ -21,6 +21,7 @@ class Audience {
   void add(Watcher& watcher) { watchers_.push_back(&watcher); }
   void tell_phase(Phase phase);
   void tell_action(const std::string& what, World::Index node);
+  void tell_message(const SentMessage& message);
   // Advances the world, and tells the watchers of each whole virtual second (counted from the stage's beginning).
   void run_for(Duration duration);
 

@@ -25,6 +25,13 @@ enum class Phase : std::uint8_t {
   over
 };
 
+// A direct message that a core has taken.
+struct SentMessage {
+  World::Index from = 0, to = 0;
+  std::uint64_t ticket = 0;  // unique in the run
+  Duration timeout{};
+};
+
 class Watcher {
  public:
   virtual ~Watcher() = default;
@@ -32,6 +39,9 @@ class Watcher {
   virtual void on_event(const Stage&, const Recorded&) {}                            // what a node tells its operator
   virtual void on_datagram(const Stage&, World::Index /*from*/, const Transmit&) {}  // sent, perhaps lost later
   virtual void on_stream_request(const Stage&, World::Index /*from*/) {}
+  virtual void on_stream_data(const Stage&, World::Index /*to*/, Bytes) {}  // before the core has it
+  virtual void on_message(const Stage&, const SentMessage&) {}              // before any output of that call
+  virtual void on_message_end(const Stage&, const MessageNews&) {}
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

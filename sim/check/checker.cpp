@@ -26,6 +26,10 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage&) {
   out.push_back(drawn_checker(shared));
   out.push_back(agreed_checker(shared));
   out.push_back(delivered_once_checker(shared));
+  out.push_back(data_intact_checker(shared));
+  out.push_back(messages_once_checker(shared));
+  out.push_back(states_signed_checker(shared));
+  out.push_back(states_agree_checker(shared));
   out.push_back(announce_checker(shared));
   out.push_back(malformed_checker(shared));
   out.push_back(heard_is_alive_checker(shared));

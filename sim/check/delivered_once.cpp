@@ -6,7 +6,8 @@
 //
 // At least once: after the heal, when membership has settled, every honest member gets a due event within `patience`.
 // An event is due while its TTL runs by every member's clock, its origin is honest and not revoked, and a holder runs.
-// A holder is a process that has delivered the event, or its origin with an intact disk.
+// A holder is a process that has delivered the event, or its origin with an intact disk. A large payload is not on
+// disk.
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -38,6 +39,7 @@ class DeliveredOnce final : public Checker {
     if (sent_.size() == kEventsMost && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
     sent.at = event.sent_at;
+    sent.is_large = event.large != nullptr;
     const auto [first, is_new] = sent.deliveries.try_emplace(r.node, now);
     if (!is_new) check_repeat(stage, r, first->second);
     first->second = now;
@@ -79,6 +81,7 @@ class DeliveredOnce final : public Checker {
   };
   struct Sent {
     WallTime at;
+    bool is_large = false;
     std::map<World::Index, Delivery> deliveries;  // the last at each node
   };
   struct Node {
@@ -133,7 +136,8 @@ class DeliveredOnce final : public Checker {
     return std::any_of(sent.deliveries.begin(), sent.deliveries.end(), [&](const auto& entry) {
       const auto& [node, delivery] = entry;
       if (!is_member(stage, node) || delivery.held_until <= stage.world.now()) return false;
-      return delivery.boot == stage.world.boot(node) || (node == origin && is_on_disk(stage, node, delivery));
+      return delivery.boot == stage.world.boot(node) ||
+             (node == origin && !sent.is_large && is_on_disk(stage, node, delivery));
     });
   }
 

@@ -2,6 +2,7 @@
 // allow for the members that there are. Probed at: kSample members each second in turn, all at the end.
 #include "sim/check/memory_bound.h"
 
+#include "sim/check/data_memory.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -105,6 +106,7 @@ std::size_t memory_of(const World& world, World::Index node) {
   out += impl.event_store.bytes() + impl.event_store.size() * kEvent + impl.event_store.origins() * kOrigin;
   out += impl.deliveries.origins() * kOrigin + impl.deliveries.ranges() * kRange;
   out += impl.quorum_events.bytes();
+  out += data_memory_of(s);
   return out;
 }
 
@@ -119,7 +121,8 @@ std::size_t memory_bound_of(const World& world, World::Index node) {
          RumorQueue::kQueuedMax * (limits::kDatagram + limits::kEventPayload + kQueued) +
          Pen::kHeldMax * (sizeof(Pen::Waiting) + limits::kDatagram) + Links::memory_bound(members, members) +
          s.config.streams_max * kSession + events * (EventSnapshot::kRecordMax + limits::kEventPayload + kEvent) +
-         origins * (2 * kOrigin + EventSnapshot::kRangesOfOrigin * kRange) + QuorumEvents::bytes_most();
+         origins * (2 * kOrigin + EventSnapshot::kRangesOfOrigin * kRange) + QuorumEvents::bytes_most() +
+         data_memory_bound_of(s);
 }
 
 std::string find_overflow(const World& world, World::Index node) {
@@ -150,6 +153,7 @@ std::string find_overflow(const World& world, World::Index node) {
   check("open quorum statements", impl.quorum_events.statements(), impl.event_store.size());
   check("queries", impl.queries.open(), Queries::kOpenMost);
   check("answers on their way", impl.queries.sending(), Queries::kSendingMost);
+  check_data_limits(s, check);
   for (const auto& m : s.table.all()) {
     const EventStore::Origin* const origin = impl.event_store.origin(m->id());
     check("live events of one member", origin != nullptr ? origin->events.size() : 0, EventStore::kOfOrigin);

@@ -78,7 +78,7 @@ int keys() {
     std::printf("  %-20s %s. %s\n", std::string(key.name).c_str(), key.range().c_str(), std::string(key.doc).c_str());
   }
   std::puts(
-      "\n[expect] (protocol \"quorumor\") and [expect_undefended] (any other)\n"
+      "\n[expect] (protocol \"quorumor\" with all defenses) and [expect_undefended] (otherwise)\n"
       "  FIGURE               a bound in quotes: \"= 0\", \"<= 3\", \"1.4..1.8\". `quorumor-sim list --figures` lists "
       "the\n"
       "                       figures; a name with a dot needs quotes: \"first_detection_s.p99\" = \"< 12\"\n"

@@ -130,7 +130,7 @@ namespace {
 std::vector<std::string> expected_figures(const ResultSet& results) {
   std::vector<std::string> out;
   for (const Point& point : results.points) {
-    const bool defended = point.scenario.cluster.protocol == Protocol::quorumor;
+    const bool defended = point.scenario.cluster.is_defended();
     for (const Expectation& e : defended ? point.scenario.expect : point.scenario.expect_undefended) {
       if (std::find(out.begin(), out.end(), e.figure) == out.end()) out.push_back(e.figure);
     }

@@ -1,7 +1,8 @@
 // How an application's events spread: from the origin's own delivery, which is the moment of its broadcast, to the
 // members that were due: honest, not revoked, and running from then on to the end. A delivery that has not come is
 // missed only once rumors have had the time to reach everybody: one of shortly before the end is neither. Of the
-// measured time; kEventsMost are followed.
+// measured time; kEventsMost are followed. Copies are counted by opening the datagrams that arrive.
+#include "sim/cast/own_frames.h"
 #include "sim/measure/parts.h"
 
 #include <bit>
@@ -27,6 +28,9 @@ class UserEvents final : public Measure {
       Told& told = told_[key];
       told.at = r.at;
       told.arrived.assign(stage.cast.size(), Instant::max());
+      told.has_record.assign(stage.cast.size(), false);
+      told.has_record[r.node] = true;
+      told.is_large = r.event.large != nullptr;
       told.due = count_readers(stage.cast) - 1;
       return;
     }
@@ -36,14 +40,25 @@ class UserEvents final : public Measure {
     Instant& arrived = told.arrived[r.node];
     if (arrived != Instant::max()) return;
     arrived = r.at;
+    told.has_record[r.node] = true;
     if (++told.count * 2 >= told.due && !told.half) told.half = r.at;
   }
 
+  void on_delivery(const Stage& stage, World::Index from, World::Index to, Bytes datagram) override {
+    if (told_.empty() || from == World::kNobody || !stage.world.is_running(from) || !stage.cast.is_honest(to)) return;
+    const Message* const message = frame_.open_message(stage.world, from, to, datagram);
+    if (message == nullptr) return;
+    for (const Rumor& rumor : message->rumors) {
+      if (rumor.kind == RumorKind::event) count_copy(stage, to, rumor);
+    }
+  }
+
   void report(const Stage& stage, RunResult& out) override {
-    std::vector<double> all, half;
-    std::uint64_t due = 0, missed = 0;
+    std::vector<double> all, half, large;
+    std::uint64_t due = 0, missed = 0, readers = 0;
     const Instant told_all_before = stage.world.now() - time_to_reach_all(stage);
     for (const auto& [key, told] : told_) {
+      readers += told.due;
       Instant last = told.at;
       bool complete = true;
       for (World::Index reader = 0; reader < told.arrived.size(); ++reader) {
@@ -63,10 +78,14 @@ class UserEvents final : public Measure {
         ++missed;
       }
       if (complete) all.push_back(seconds_of(last - told.at));
+      if (complete && told.is_large) large.push_back(all.back());
       if (told.half) half.push_back(seconds_of(*told.half - told.at));
     }
     put_samples(out, "event_delivery_s", std::move(all));
     put_samples(out, "event_first_half_s", std::move(half));
+    put_samples(out, "payload_delivery_s", std::move(large));
+    if (readers > 0)
+      out.figures["event_extra_copies"] = static_cast<double>(extra_copies_) / static_cast<double>(readers);
     if (due > 0) out.figures["event_missed_share"] = static_cast<double>(missed) / static_cast<double>(due);
   }
 
@@ -78,15 +97,30 @@ class UserEvents final : public Measure {
     const auto rounds = static_cast<int>(10 * std::bit_width(stage.cast.size()));
     return rounds * stage.scenario.cluster.config.gossip_interval;
   }
+
+  void count_copy(const Stage& stage, World::Index reader, const Rumor& rumor) {
+    const auto event = decode_event(rumor.content());
+    if (!event) return;
+    const World::Index origin = stage.world.find(event.value().origin).value_or(World::kNobody);
+    const auto found = told_.find({origin, event.value().generation, event.value().sequence});
+    if (found == told_.end() || reader >= found->second.has_record.size()) return;
+    if (found->second.has_record[reader]) ++extra_copies_;
+    found->second.has_record[reader] = true;
+  }
+
   struct Told {
     Instant at;
+    bool is_large = false;
     std::size_t due = 0, count = 0;
     std::optional<Instant> half;
     std::vector<Instant> arrived;  // by member
+    std::vector<bool> has_record;  // by member; it may still wait for an earlier event or for the payload
   };
 
   Phase phase_ = Phase::warm_up;
   std::map<Key, Told> told_;
+  OwnFrame frame_;
+  std::uint64_t extra_copies_ = 0;
 };
 
 }  // namespace

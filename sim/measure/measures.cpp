@@ -12,6 +12,8 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage&) {
   out.push_back(failures_measure());
   out.push_back(convictions_measure());
   out.push_back(events_measure());
+  out.push_back(transfers_measure());
+  out.push_back(member_state_measure());
   out.push_back(joins_measure());
   out.push_back(informed_measure());
   out.push_back(partners_measure());

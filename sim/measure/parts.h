@@ -6,16 +6,18 @@
 namespace quorumor::sim {
 
 std::unique_ptr<Measure> failures_measure();
-std::unique_ptr<Measure> states_measure();       // each reader's view of each subject, time lines, heat maps
-std::unique_ptr<Measure> detection_measure();    // from a crash until all members know of it
-std::unique_ptr<Measure> convictions_measure();  // members evicted by a proof
-std::unique_ptr<Measure> events_measure();       // user events
-std::unique_ptr<Measure> joins_measure();        // starts, convergence, cluster sizes seen, settling
-std::unique_ptr<Measure> informed_measure();     // how long newcomers take to know everybody
-std::unique_ptr<Measure> load_measure();         // datagrams and bytes
-std::unique_ptr<Measure> paths_measure();        // hidden members, and traffic to third parties
-std::unique_ptr<Measure> partners_measure();     // which partners honest members choose, and isolated members
-std::unique_ptr<Measure> costs_measure();        // counters, signatures, memory
+std::unique_ptr<Measure> states_measure();        // each reader's view of each subject, time lines, heat maps
+std::unique_ptr<Measure> detection_measure();     // from a crash until all members know of it
+std::unique_ptr<Measure> convictions_measure();   // members evicted by a proof
+std::unique_ptr<Measure> events_measure();        // user events
+std::unique_ptr<Measure> transfers_measure();     // large payloads and direct messages
+std::unique_ptr<Measure> member_state_measure();  // changes of member state
+std::unique_ptr<Measure> joins_measure();         // starts, convergence, cluster sizes seen, settling
+std::unique_ptr<Measure> informed_measure();      // how long newcomers take to know everybody
+std::unique_ptr<Measure> load_measure();          // datagrams and bytes
+std::unique_ptr<Measure> paths_measure();         // hidden members, and traffic to third parties
+std::unique_ptr<Measure> partners_measure();      // which partners honest members choose, and isolated members
+std::unique_ptr<Measure> costs_measure();         // counters, signatures, memory
 
 // With up to this many members, each pair is followed; with more, figures that need this are absent.
 inline constexpr std::size_t kPairsMembersMost = 2000;

@@ -54,6 +54,8 @@ void Run::perform(const Action& action) {
     case What::renumber: on_renumber(action); break;
     case What::close: on_close(action); break;
     case What::reach: on_reach(action); break;
+    case What::message: on_message_sent(action); break;
+    case What::state: on_state_changed(action); break;
   }
   // The end of the measured time is no part of it.
   const Duration next = world_.now() - stage_.began + action.every.value_or(scenario_.duration);
@@ -193,17 +195,6 @@ void Run::on_skew(const Action& action) {
       world_.set_wall_offset_now(i, Duration::zero());
       note(kClockBack, i);
     });
-  }
-}
-
-void Run::on_event_sent(const Action& action) {
-  const auto ttl =
-      std::clamp(std::chrono::ceil<std::chrono::milliseconds>(action.lasts.value_or(60s)), kEventTtlMin, kEventTtlMax);
-  for (const Index i : pick(action.who, world_, cast_, Eligible::running, rng_)) {
-    if (!world_.is_running(i) || cast_[i].paused) continue;
-    note("event", i);
-    world_.broadcast(i, "sim", std::string(action.size, 'x'), ttl);
-    if (action.agrees) world_.broadcast(i, "agree", "", 60s, true);
   }
 }
 

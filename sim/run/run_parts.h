@@ -62,7 +62,6 @@ class Run : private Watcher {
   void on_links(const Action& action);
   void on_mend();
   void on_skew(const Action& action);
-  void on_event_sent(const Action& action);
   void on_epochs(const Action& action);
   void on_revoke(const Action& action);
   void on_renew(const Action& action);
@@ -77,6 +76,12 @@ class Run : private Watcher {
   void mark(const std::string& what);  // on the time line, for no node
   NetworkModel::Links links_of(const Action& action);
   void later(Duration after, std::function<void()> what);
+
+  // data_actions.cpp
+  std::vector<Index> pick_senders(const Action& action);
+  void on_event_sent(const Action& action);
+  void on_message_sent(const Action& action);
+  void on_state_changed(const Action& action);
 
   // network_actions.cpp
   void on_roam(const Action& action);
@@ -122,6 +127,7 @@ class Run : private Watcher {
   std::map<Index, Duration> falls_last_;        // how long each fallen member stays down
   std::set<Index> links_touched_;               // whose links an action has cut or degraded
   std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
+  std::uint64_t data_serial_ = 0;               // of the last TestData
   std::size_t reach_pairs_ = 0;
   std::vector<double> reached_, first_reached_;  // seconds
   double cpu_begin_ = 0;

@@ -44,6 +44,12 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   if (scenario_.cluster.protocol != Protocol::quorumor && !scenario_.nats.empty()) {
     std::erase_if(checkers_, [](const auto& checker) { return checker->promise() == "no-reflection"; });
   }
+  // Likewise, `payloads_corrupt` and `states_split` show what liars achieve without the defenses of application data.
+  if (!scenario_.cluster.is_defended() && !scenario_.adversaries.empty()) {
+    std::erase_if(checkers_, [](const auto& checker) {
+      return checker->promise() == "data-intact" || checker->promise() == "states-agree";
+    });
+  }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   for (const auto& m : measures_) audience_.add(*m);
@@ -195,8 +201,7 @@ RunResult run_scenario(const Scenario& scenario, std::uint64_t seed, const RunOp
                                                                    : Run(scenario, seed, options).go();
   out.seed = seed;
   out.measured_seconds = std::chrono::duration<double>(scenario.duration).count();
-  const bool defended = scenario.cluster.protocol == Protocol::quorumor;
-  judge_expectations(defended ? scenario.expect : scenario.expect_undefended, out);
+  judge_expectations(scenario.cluster.is_defended() ? scenario.expect : scenario.expect_undefended, out);
   if (!options.time_lines && out.passed()) {  // a run that went wrong is looked at
     out.seconds = {};
     out.worst = out.end = {};

@@ -125,6 +125,12 @@ void Run::ablate(Index i) {
     s.without.proofs = s.without.relay_tests = s.without.path_challenges = true;
     s.without.relay_shares = s.without.offer_limits = s.without.witnesses = true;
   }
+  const bool is_quorumor = scenario_.cluster.protocol == Protocol::quorumor;
+  const DataDefenses& defenses = scenario_.cluster.data_defenses;
+  s.without.lazy_repair = !is_quorumor || !defenses.lazy_repair;
+  s.without.chunk_timeouts = !is_quorumor || !defenses.chunk_timeouts;
+  s.without.chunk_proofs = !is_quorumor || !defenses.chunk_proofs;
+  s.without.state_tie_break = !is_quorumor || !defenses.state_tie_break;
   if (scenario_.cluster.links_active != 0) s.links.set_active_max(scenario_.cluster.links_active);
 }
 
@@ -141,6 +147,7 @@ void Run::form() {
   world_.set_shared_secret(c.shared_secret);
   world_.set_keep_snapshots(c.nodes <= 200);
   world_.network().set_everywhere(scenario_.network);
+  if (scenario_.uplink_kbit) world_.set_uplink(*scenario_.uplink_kbit * 1000);
   for (const ZoneLink& z : scenario_.zone_links) {
     world_.network().set_between(z.from, z.to, z.profile);
     world_.network().set_between(z.to, z.from, z.profile);

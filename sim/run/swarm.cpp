@@ -320,6 +320,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_forgetting(seed, s);
   draw_backlog(seed, s);
   draw_networks(seed, s);
+  draw_application_data(seed, s);
   return s;
 }
 

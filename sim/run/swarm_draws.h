@@ -17,5 +17,7 @@ void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
 // In a third of the scenarios: NAT, closed ports, a small MTU, and changes of addresses. Only with protocol 2.
 void draw_networks(std::uint64_t seed, Scenario& scenario);
+// In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
+void draw_application_data(std::uint64_t seed, Scenario& scenario);
 
 }  // namespace quorumor::sim

@@ -50,6 +50,25 @@ constexpr Figure kFigures[] = {
     {"event_first_half_s", "s", true,
      "from the broadcast of a user event to its delivery at half of the honest running members"},
     {"event_missed_share", "", false, "share of the due deliveries that did not happen"},
+    {"event_extra_copies", "", false,
+     "copies of an event that arrive in datagrams at an honest member that has it already, per event and member; the "
+     "first event counts too, and frames that a relay carries do not"},
+    // Large payloads, direct messages and member state.
+    {"payload_delivery_s", "s", true,
+     "from the broadcast of an event of more than 512 bytes to its delivery at the last honest running member"},
+    {"payload_received_ratio", "", true,
+     "bytes that a member received on streams since the first large payload, per byte of the large payloads that it "
+     "got; one sample per honest member"},
+    {"payloads_corrupt", "", false, "deliveries of a large event or a message with wrong bytes at honest members"},
+    {"payloads_incomplete", "", false,
+     "payloads that honest members have begun to receive and still lack a part of, at the end of the measured time"},
+    {"message_acknowledged_s", "s", true, "from sending a direct message to its acknowledgment at the sender"},
+    {"messages_unacknowledged", "", false, "direct messages of honest members that were not acknowledged"},
+    {"state_delivery_s", "s", true,
+     "from a change of an honest member's state until every honest running member has it, or a later one"},
+    {"state_missed_share", "", false, "share of the due deliveries of such changes that did not happen"},
+    {"states_split", "", false,
+     "members of which honest members hold different states at the end of the measured time"},
     // Joining.
     {"join_all_s", "s", false,
      "from the first start until every running member is Alive everywhere; only if the cluster does not start formed"},

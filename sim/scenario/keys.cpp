@@ -18,10 +18,11 @@ constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "stag
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 23> kActions = {"crash", "restart", "leave",     "pause",   "block", "join",
-                                                       "churn", "cut",     "flip-flop", "degrade", "mend",  "skew",
-                                                       "event", "rotate",  "retire",    "revoke",  "renew", "fall",
-                                                       "disk",  "roam",    "renumber",  "close",   "reach"};
+constexpr std::array<std::string_view, 25> kActions = {"crash",    "restart", "leave", "pause",     "block",
+                                                       "join",     "churn",   "cut",   "flip-flop", "degrade",
+                                                       "mend",     "skew",    "event", "rotate",    "retire",
+                                                       "revoke",   "renew",   "fall",  "disk",      "roam",
+                                                       "renumber", "close",   "reach", "message",   "state"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
 constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
@@ -159,6 +160,18 @@ constexpr ScenarioKey kCluster[] = {
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.lifeguard.suspicion); }},
     {"cluster", "lifeguard_buddy", "true or false", "The Buddy System; only with protocol \"swim+lifeguard\".",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.lifeguard.buddy); }},
+    {"cluster", "lazy_repair", "true or false",
+     "Whether the broadcast tree repairs itself with ids and grafts. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.lazy_repair); }},
+    {"cluster", "chunk_timeouts", "true or false",
+     "Whether a request for a chunk times out. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.chunk_timeouts); }},
+    {"cluster", "chunk_proofs", "true or false",
+     "Whether chunks are verified against the signed root. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.chunk_proofs); }},
+    {"cluster", "state_tie_break", "true or false",
+     "Whether members agree on one of two states that have the same version. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.state_tie_break); }},
     {"cluster", "start", "a word",
      "\"formed\" (all members know each other already), \"together\" (n0 bootstraps, all others join it at once) or "
      "\"staggered\" (members start one after another).",
@@ -221,6 +234,13 @@ constexpr ScenarioKey kCluster[] = {
      [](Scenario& s, unsigned, V v) { return read_duration(v, 1ms, kLong, s.cluster.t_cleanup); }},
 };
 
+constexpr ScenarioKey kNetworkKeys[] = {
+    {"network", "uplink_kbit", "a number",
+     "Kilobits per second that all streams of one machine share when they send (default: no limit). Datagrams and "
+     "receiving have no limit.",
+     [](Scenario& s, unsigned, V v) { return number(v, 8, kAnyNumber, s.uplink_kbit); }},
+};
+
 constexpr ScenarioKey kZones[] = {
     {"zone_link", "from", "a number", "A zone, from 0. The settings of the link apply in both directions.",
      [](Scenario& s, unsigned i, V v) { return number(v, 0, 63, s.zone_links[i - 1].from); }},
@@ -263,7 +283,7 @@ constexpr ScenarioKey kActionKeys[] = {
      "on), \"join\", \"churn\", \"cut\", \"flip-flop\", \"degrade\", \"mend\", \"skew\", \"event\", \"rotate\", "
      "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call), \"disk\" "
      "(a disk fails), \"roam\" (a new address), \"renumber\" (a new address of the member's router), \"close\" (ports "
-     "close) or \"reach\" (measures reached_s).",
+     "close), \"reach\" (measures reached_s), \"message\" (a direct message) or \"state\" (a change of member state).",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",
      [](Scenario& s, unsigned i, V v) { return read_duration(v, kNoTime, kLong, action(s, i).at); }},
@@ -276,22 +296,28 @@ constexpr ScenarioKey kActionKeys[] = {
     {"action", "peers", "members",
      "The other side of a cut, flip-flop or degradation (default: all other members). For a join: the seeds (default: "
      "joins_by honest members that run). For a renewal: the members that pass the new credentials on before their "
-     "owners have them. For `reach`: the members that ping `who` (default: all others).",
+     "owners have them. For `reach`: the members that ping `who` (default: all others). For a message: its recipients "
+     "(default: one random member).",
      [](Scenario& s, unsigned i, V v) { return read_picks(v, action(s, i).peers); }},
     {"action", "for", "a duration",
      "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed port lasts, "
      "or a churned "
      "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never). "
-     "For an event: its TTL (default: 60 s; at most 1 h).",
+     "For an event: its TTL (default: 60 s; at most 1 h). For a message: its timeout (default: 10 s; at most 1 h).",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).one_way); }},
     {"action", "wipe", "true or false", "Restart without keyring, snapshot and generation.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).wipe); }},
-    {"action", "count", "a number", "How many new members join.",
+    {"action", "count", "a number",
+     "How many new members join. For `state`: the number of keys, of which each change draws one (1).",
      [](Scenario& s, unsigned i, V v) { return number(v, 1, 10'000, action(s, i).count); }},
-    {"action", "size", "a number", "Size of an event's payload, in bytes.",
-     [](Scenario& s, unsigned i, V v) { return number(v, 0, 512, action(s, i).size); }},
+    {"action", "size", "a number",
+     "Bytes of an event's or a message's payload, or of a value of `state` (16). At most 16 MiB; an event of more than "
+     "512 needs protocol 2.",
+     [](Scenario& s, unsigned i, V v) { return number(v, 0, limits::kLargePayload, action(s, i).size); }},
+    {"action", "delete", "true or false", "`state` deletes the key instead of setting it.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).deletes); }},
     {"action", "offset", "a duration",
      "How far a skewed wall clock is ahead or, with `behind`, behind; at most 20 years. \"0s\" corrects the clock "
      "again.",
@@ -363,6 +389,7 @@ std::vector<ScenarioKey> all_keys() {
   const auto add = [&](const auto& keys) { out.insert(out.end(), std::begin(keys), std::end(keys)); };
   add(kCluster);
   add(profile_keys<network>("network"));
+  add(kNetworkKeys);
   add(kZones);
   add(profile_keys<zone_link>("zone_link"));
   add(kNatKeys);

@@ -31,6 +31,15 @@ struct Lifeguard {
   friend bool operator==(const Lifeguard&, const Lifeguard&) = default;
 };
 
+// The defenses of application data (membership/parts/ablation.h). Only protocol quorumor has them.
+struct DataDefenses {
+  bool lazy_repair = true;
+  bool chunk_timeouts = true;
+  bool chunk_proofs = true;
+  bool state_tie_break = true;
+  friend bool operator==(const DataDefenses&, const DataDefenses&) = default;
+};
+
 // A choice of members, resolved when it is used, among the members that exist then.
 //   "all"  "none"  "n3"  "n1..n5, n9"  "25%"  "7 random"  "4 observers of n3" (the best-ranked under the newest epoch)
 //   "3 relays of n3" (those that it names then)
@@ -61,6 +70,7 @@ struct ClusterPart {
   std::size_t nodes = 20;
   Protocol protocol = Protocol::quorumor;
   Lifeguard lifeguard;
+  DataDefenses data_defenses;
   Config config = by_command({});  // a preset, with the scenario's own changes
   ClusterParameters parameters;    // beta, epsilon, suite; `defense` follows from the protocol
   Start start = Start::formed;
@@ -73,6 +83,8 @@ struct ClusterPart {
   std::size_t links_active = 0;               // how many peers' keys each holds at once; 0: as many as there are
   Duration t_fail = std::chrono::seconds(5);  // heartbeat
   Duration t_cleanup = std::chrono::seconds(10);
+
+  bool is_defended() const noexcept { return protocol == Protocol::quorumor && data_defenses == DataDefenses{}; }
 };
 
 struct ZoneLink {
@@ -133,7 +145,9 @@ struct Action {
     roam,       // `who` get new addresses: behind new routers of kind `nat`, or else where they are
     renumber,   // the routers of `who` get new public addresses
     close,      // `ports` of `who` close, for `lasts` or to the end
-    reach       // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
+    reach,      // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
+    message,    // each of `who` sends a direct message to each of `peers` (default: one random member)
+    state       // each of `who` sets or deletes one of `count` keys of its state
   };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
@@ -143,9 +157,9 @@ struct Action {
   std::optional<Duration> lasts;
   std::optional<Duration> offset;                                             // skew; zero: the right time again
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
-  bool one_way = false, wipe = false, behind = false;
-  std::size_t count = 0;  // join
-  std::size_t size = 16;  // event: bytes of payload
+  bool one_way = false, wipe = false, behind = false, deletes = false;
+  std::size_t count = 0;  // join: members; state: keys
+  std::size_t size = 16;  // event, message, state: bytes of the payload or value
   bool agrees = false;    // event: `who` sign one that needs a quorum as well; for the swarm
   LinkProfile profile;    // degrade
   Fall fall;              // fall; its `outputs` is drawn
@@ -192,15 +206,16 @@ struct Scenario {
   Duration warm_up = std::chrono::seconds(5);
   Duration duration = std::chrono::seconds(60);
   ClusterPart cluster;
-  LinkProfile network;  // everywhere
+  LinkProfile network;                       // everywhere
+  std::optional<std::uint64_t> uplink_kbit;  // per second, for the streams of each machine
   std::vector<ZoneLink> zone_links;
   std::vector<NatPart> nats;
   std::vector<PortsPart> ports;
   std::vector<Action> actions;
   std::vector<AdversaryPart> adversaries;
   CheckPart check;
-  std::vector<Expectation> expect;             // protocol quorumor
-  std::vector<Expectation> expect_undefended;  // any other protocol
+  std::vector<Expectation> expect;             // if cluster.is_defended()
+  std::vector<Expectation> expect_undefended;  // otherwise
 };
 
 }  // namespace quorumor::sim

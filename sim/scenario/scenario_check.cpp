@@ -52,10 +52,12 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   }
   check_picks(a.who, members, where, out);
   check_picks(a.peers, members, where, out);
-  const bool takes_peers = a.what == What::join || a.what == What::renew || a.what == What::reach;
+  const bool takes_peers =
+      a.what == What::join || a.what == What::renew || a.what == What::reach || a.what == What::message;
   if (!takes_links(a.what) && ((a.peers.kind != Picks::Kind::none && !takes_peers) || a.one_way)) {
     out.push_back(
-        where + ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew and reach");
+        where +
+        ": `peers` and `one_way` belong to cut, flip-flop and degrade; `peers` also to join, renew, reach and message");
   }
   const bool halts = a.what == What::pause || a.what == What::block;
   if ((halts || a.what == What::churn) && !a.lasts) out.push_back(where + ": `for` is missing");
@@ -76,8 +78,15 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
     out.push_back(where + (a.what == What::close ? ": give block_udp = true or close_tcp = true"
                                                  : ": `block_udp` and `close_tcp` belong to close, or to [[ports]]"));
   }
-  if (a.lasts && (a.what == What::roam || a.what == What::renumber || a.what == What::reach)) {
+  if (a.lasts && (a.what == What::roam || a.what == What::renumber || a.what == What::reach || a.what == What::state)) {
     out.push_back(where + ": it does not end, so remove `for`");
+  }
+  if (a.deletes && a.what != What::state) out.push_back(where + ": `delete` belongs to state");
+  const bool is_large_event = a.what == What::event && a.size > limits::kEventPayload;
+  if ((is_large_event || a.what == What::message || a.what == What::state) &&
+      (s.cluster.parameters.features & kProtocol2) == 0) {
+    out.push_back(where + (is_large_event ? ": more than 512 bytes need" : ": it needs") +
+                  " protocol 2; set wire_protocol = 2 in [cluster]");
   }
   if (a.what == What::skew && !a.offset) out.push_back(where + ": `offset` is missing");
   if (a.what == What::degrade && a.profile == LinkProfile{}) {

@@ -11,6 +11,7 @@ quorumor_test(sim_adversary MEMO
     keymaster_adversary_test.cpp lying_seed_test.cpp outsider_test.cpp quiet_adversary_test.cpp
   LINKS quorumor_sim_adversary)
 quorumor_test(sim_networks MEMO SOURCES networks_test.cpp LINKS quorumor_sim_run)
+quorumor_test(sim_data MEMO SOURCES data_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_memo SOURCES memo_test.cpp LINKS quorumor_sim_world quorumor_sim_memo LABELS slow)
 
 # The program itself, as people call it. What runs for long under a sanitizer carries the label `release`.

@@ -22,6 +22,20 @@ struct AdversaryLab {
     world.clear_events();
   }
 
+  // Six members of protocol 2, of which n2 sends a large event every second.
+  struct WithData {};
+  explicit AdversaryLab(WithData) : world(1), cast(0) {
+    ClusterParameters parameters;
+    parameters.features = kProtocol2;
+    world.set_parameters(parameters);
+    sim::start_formed(world, 6, Config{});
+    world.run_for(2s);
+    for (int i = 0; i < 5; ++i) {
+      world.call_at(world.now() + i * 1s + 100ms,
+                    [this, i] { world.broadcast(2, "data", std::string(8 * limits::kChunk, static_cast<char>(i))); });
+    }
+  }
+
   // Three public members, and three behind NAT.
   struct Hidden {};
   explicit AdversaryLab(Hidden) : world(1), cast(0) {

@@ -23,7 +23,9 @@ TEST_CASE("behaviours have names of their own, and say what they are") {
 // Each begins, acts while members restart, join and crash, and leaves a cluster that heals.
 TEST_CASE("every behaviour acts, ends, and is the same again with the same seed") {
   const auto run = [](const sim::Behaviour& b) {
-    AdversaryLab lab = b.needs_nat ? AdversaryLab(AdversaryLab::Hidden{}) : AdversaryLab(6, true, 5);
+    AdversaryLab lab = b.needs_nat    ? AdversaryLab(AdversaryLab::Hidden{})
+                       : b.needs_data ? AdversaryLab(AdversaryLab::WithData{})
+                                      : AdversaryLab(6, true, 5);
     auto setting = b.insider ? by({0, 1}, {}, 20) : by({}, {}, 20);
     if (b.needs_nat && b.insider) setting.liars = {0, 1, 4};  // two relays and a hidden member
     if (b.needs_target) setting.targets = {5};

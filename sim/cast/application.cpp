@@ -1,0 +1,67 @@
+#include "sim/cast/application.h"
+
+#include "sim/cast/inspect.h"
+
+#include <charconv>
+
+namespace quorumor::sim {
+namespace {
+
+constexpr std::string_view kDataPrefix = "data-";
+
+}  // namespace
+
+std::optional<TestData> TestData::parse(std::string_view name) {
+  if (!name.starts_with(kDataPrefix)) return std::nullopt;
+  TestData out;
+  const char* const end = name.data() + name.size();
+  const char* const dash = std::from_chars(name.data() + kDataPrefix.size(), end, out.serial).ptr;
+  if (dash != end) std::from_chars(dash + 1, end, out.size);
+  if (out.size > limits::kLargePayload || out.name() != name) return std::nullopt;
+  return out;
+}
+
+std::string TestData::name() const {
+  return std::string(kDataPrefix) + std::to_string(serial) + "-" + std::to_string(size);
+}
+
+std::string TestData::bytes() const {
+  ByteArray<32> seed{};
+  store_le(seed.data(), serial);
+  std::string out(size, '\0');
+  Drbg(seed, "test data").fill(std::as_writable_bytes(std::span(out)));
+  return out;
+}
+
+bool is_corrupt(const Event& event) {
+  const auto data = TestData::parse(event.topic);
+  return data && as_text(event.data()) != data->bytes();
+}
+
+HeldState held_state(const World& world, World::Index reader, World::Index owner) {
+  const std::vector<StateView> views = world.peek(reader).states(to_hex(world.id(owner)), "");
+  if (views.empty()) return {};
+  std::string all;
+  for (const auto& [key, value] : views.front().values) {
+    all += std::to_string(key.size()) + ":" + key + std::to_string(value->size()) + ":" + *value;
+  }
+  return {views.front().generation, views.front().version, event_payload_digest(as_bytes(all))};
+}
+
+std::optional<std::pair<World::Index, World::Index>> find_split_state(const Stage& stage, World::Index owner) {
+  const World& world = stage.world;
+  const auto is_joined = [&](World::Index i) { return world.is_running(i) && look_into(world, i).joined; };
+  const bool is_gone = !is_joined(owner) || stage.cast[owner].revoked;
+  std::optional<std::pair<World::Index, Digest>> first;
+  for (World::Index step = 0; step < stage.cast.size(); ++step) {
+    const World::Index reader = (owner + step) % stage.cast.size();
+    if (!stage.cast.is_reader(reader) || !is_joined(reader) || (is_gone && reader == owner)) continue;
+    const HeldState held = held_state(world, reader, owner);
+    if (is_gone && held.is_empty()) continue;
+    if (!first) first = {reader, held.content};
+    if (held.content != first->second) return std::pair{first->first, reader};
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorumor::sim

@@ -1,0 +1,112 @@
+// The promises of member state.
+//
+// states-signed: an honest member holds only a state that its honest owner has reported to its own application, and
+// within one process it never goes back to an older version, unless it has forgotten or evicted the owner in between.
+//
+// states-agree: after the heal, when membership has settled, honest members hold the same state of each member within
+// `patience`, even if that member lies (find_split_state).
+#include "sim/cast/application.h"
+#include "sim/check/parts.h"
+
+#include <map>
+#include <set>
+
+namespace quorumor::sim {
+namespace {
+
+class StatesSigned final : public Checker {
+ public:
+  explicit StatesSigned(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "states-signed"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    const Event::Kind kind = r.event.kind;
+    const bool is_dropped = kind == Event::Kind::member_forgotten || kind == Event::Kind::member_evicted;
+    if (kind != Event::Kind::state_changed && !is_dropped) return;
+    const auto owner = stage.world.find(r.event.id);
+    if (!owner || !stage.cast.is_honest(r.node)) return;
+    const Holder holder{r.node, stage.world.boot(r.node), *owner};
+    if (is_dropped) newest_.erase(holder);
+    const HeldState held = held_state(stage.world, r.node, *owner);
+    if (held.is_empty()) return;
+    if (r.node == *owner) had_.emplace(*owner, held.content);
+    if (stage.cast.is_honest(*owner) && !had_.contains({*owner, held.content})) {
+      report(stage, r.node, *owner, " holds a state that it never got from ");
+    }
+    const Version version{held.generation, held.version};
+    if (version < std::exchange(newest_[holder], version))
+      report(stage, r.node, *owner, " goes back to an older state of ");
+  }
+
+ private:
+  using Holder = std::tuple<World::Index, std::uint64_t, World::Index>;  // a reader, its boot, and an owner
+  using Version = std::pair<Generation, std::uint64_t>;
+
+  void report(const Stage& stage, World::Index reader, World::Index owner, const char* what) {
+    violated(stage, name_of(stage, reader) + what + name_of(stage, owner), shared_->trace.window(stage, reader, owner));
+  }
+
+  SharedPtr shared_;
+  std::set<std::pair<World::Index, Digest>> had_;
+  std::map<Holder, Version> newest_;
+};
+
+class StatesAgree final : public Checker {
+ public:
+  explicit StatesAgree(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "states-agree"; }
+
+  void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != Event::Kind::state_changed) return;
+    if (const auto owner = stage.world.find(r.event.id)) owners_.insert(*owner);
+  }
+
+  void on_second(const Stage& stage) override {
+    if (phase_ != Phase::healed || has_given_up_) return;
+    const auto split = find_split(stage);
+    waited_ = split && is_settled(stage) ? waited_ + 1s : Duration{};
+    if (!split || waited_ < patience(stage)) return;
+    has_given_up_ = true;
+    violated(stage,
+             name_of(stage, split->readers.first) + " and " + name_of(stage, split->readers.second) +
+                 " hold different states of " + name_of(stage, split->owner),
+             shared_->trace.window(stage, split->readers.second, split->owner));
+  }
+
+  bool is_waiting(const Stage& stage) const override { return !has_given_up_ && find_split(stage).has_value(); }
+
+ private:
+  struct Split {
+    World::Index owner = 0;
+    std::pair<World::Index, World::Index> readers{};
+  };
+
+  static Duration patience(const Stage& stage) { return 75s + 15 * stage.scenario.cluster.config.probe_interval; }
+
+  std::optional<Split> find_split(const Stage& stage) const {
+    for (const World::Index owner : owners_) {
+      if (const auto readers = find_split_state(stage, owner)) return Split{owner, *readers};
+    }
+    return std::nullopt;
+  }
+
+  SharedPtr shared_;
+  Phase phase_ = Phase::warm_up;
+  std::set<World::Index> owners_;
+  Duration waited_{};
+  bool has_given_up_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Checker> states_signed_checker(SharedPtr shared) {
+  return std::make_unique<StatesSigned>(std::move(shared));
+}
+
+std::unique_ptr<Checker> states_agree_checker(SharedPtr shared) {
+  return std::make_unique<StatesAgree>(std::move(shared));
+}
+
+}  // namespace quorumor::sim

@@ -1,0 +1,90 @@
+// A direct message between honest members is delivered at most once, only at its recipient, and under its sender's id.
+// If the sender is told that it was delivered, it was. The sender is told of its end exactly once, unless its process
+// ends first.
+#include "sim/cast/application.h"
+#include "sim/check/parts.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumor::sim {
+namespace {
+
+class MessagesOnce final : public Checker {
+ public:
+  explicit MessagesOnce(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "messages-once"; }
+
+  void on_phase(const Stage& stage, Phase phase) override {
+    if (phase == Phase::healed) healed_at_ = stage.world.now();
+  }
+
+  void on_message(const Stage& stage, const SentMessage& message) override {
+    if (stage.cast.is_honest(message.from)) followed_[message.ticket] = {message, stage.world.boot(message.from)};
+  }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != Event::Kind::message || !stage.cast.is_honest(r.node)) return;
+    const auto found = followed_.find(TestData::parse(r.event.topic).value_or(TestData{}).serial);
+    if (found == followed_.end()) return;
+    Followed& f = found->second;
+    if (r.node != f.sent.to) report(stage, f, "is delivered at " + name_of(stage, r.node));
+    if (r.event.id != stage.world.id(f.sent.from)) report(stage, f, "is delivered under another sender");
+    if (std::exchange(f.is_delivered, true)) report(stage, f, "is delivered a second time");
+  }
+
+  void on_message_end(const Stage& stage, const MessageNews& news) override {
+    const auto found = followed_.find(news.ticket);
+    if (found == followed_.end()) return;
+    Followed& f = found->second;
+    if (std::exchange(f.has_ended, true)) report(stage, f, "ends a second time");
+    if (news.result == MessageNews::Result::delivered && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
+      report(stage, f, "is acknowledged, but was not delivered");
+    }
+  }
+
+  void on_second(const Stage& stage) override {
+    if (!healed_at_) return;
+    for (auto& [ticket, f] : followed_) {
+      if (!is_open(stage, f) || stage.world.now() < *healed_at_ + f.sent.timeout + kTransferTime) continue;
+      f.has_ended = true;
+      report(stage, f, "never ends");
+    }
+  }
+
+  bool is_waiting(const Stage& stage) const override {
+    return std::ranges::any_of(followed_, [&](const auto& entry) { return is_open(stage, entry.second); });
+  }
+
+ private:
+  static constexpr Duration kTransferTime = 60s;  // progress restarts a message's timeout
+
+  struct Followed {
+    SentMessage sent{};
+    std::uint64_t boot = 0;  // of the sender
+    bool is_delivered = false, has_ended = false;
+  };
+
+  static bool is_open(const Stage& stage, const Followed& f) {
+    return !f.has_ended && stage.cast.is_reader(f.sent.from) && stage.world.boot(f.sent.from) == f.boot;
+  }
+
+  void report(const Stage& stage, const Followed& f, const std::string& what) {
+    violated(stage,
+             "message " + std::to_string(f.sent.ticket) + " from " + name_of(stage, f.sent.from) + " to " +
+                 name_of(stage, f.sent.to) + " " + what,
+             shared_->trace.window(stage, f.sent.from, f.sent.to));
+  }
+
+  SharedPtr shared_;
+  std::optional<Instant> healed_at_;
+  std::map<std::uint64_t, Followed> followed_;  // by ticket
+};
+
+}  // namespace
+
+std::unique_ptr<Checker> messages_once_checker(SharedPtr shared) {
+  return std::make_unique<MessagesOnce>(std::move(shared));
+}
+
+}  // namespace quorumor::sim
