@@ -8,6 +8,7 @@ set(fuzz_targets
   "message|quorumor_wire"
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
+  "payloads|quorumor_services_messages"
   "records|quorumor_defense_proof|quorumor_services_events"
   "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
   "files|quorumor_cli_offline"

@@ -3,7 +3,8 @@
 //  * A message is one datagram, which is repeated until a final receipt comes or the timeout ends. Messages are not
 //    ordered.
 //  * A payload of more than limits::kEventPayload bytes travels as a manifest, and the receiver fetches it privately.
-//    Until then its receipts count the chunks that it has, and each increase restarts the timeout.
+//    Until then its receipts count the chunks that it has, and each increase restarts the timeout of all
+//    large messages to that member, which may wait for each other.
 //  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
 //    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
@@ -34,8 +35,8 @@ class Messages final : public Service {
   static constexpr Duration kAgain = 200ms, kAgainMost = 2s;  // the pause between repetitions doubles
   static constexpr Duration kFetchFor = 10s;                  // after the last datagram of a large message
   static constexpr Duration kKeptFor = 60s;                   // a delivered large message, for clients of the API
-  static constexpr Rate kPace{75, 1s, 128};                   // datagrams to one member, without receipts
-  static constexpr Rate kBudget{160, 1s, 320};                // datagrams from one member, with receipts
+  static constexpr Rate kPace{40, 1s, 128};                   // datagrams to one member, without receipts
+  static constexpr Rate kBudget{90, 1s, 320};                 // datagrams from one member, with receipts
   static constexpr Rate kKnocks{1, 1s, 8};
 
   static constexpr ServiceCounter kCounters[] = {
@@ -57,7 +58,7 @@ class Messages final : public Service {
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsAddresses, UsesTable, ReadsContacts,
-                                ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
+                                ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   struct Open {
     std::uint64_t ticket = 0;
@@ -93,6 +94,7 @@ class Messages final : public Service {
   std::optional<MessageNews::Result> advance(const LetterId& id, Open& message);
   void transmit(Member& to, const LetterId& id, Open& message);
   void on_receipt(const Member& from, const Letter& receipt);
+  void on_progress(const NodeId& to);
   OpenMap::iterator finish(OpenMap::iterator message, MessageNews::Result result);
   void report(std::uint64_t ticket, MessageNews::Result result);
 

@@ -1,4 +1,5 @@
 // The sending side of direct messages. messages.h has the rules.
+#include "membership/parts/cluster_features.h"
 #include "membership/parts/paths.h"
 #include "services/messages/messages.h"
 #include "services/payloads/content.h"
@@ -65,6 +66,7 @@ Fallible<Member*> Messages::find_receiver(const std::string& name) {
   }
   if (found == nullptr) return fail("there is no member '" + name + "'; see `quorumor members`");
   if (found == s_.self) return found;
+  if (admits_protocol_1(s_)) return fail(std::string("messages need protocol-2; ") + kEnableProtocol2);
   if (has_ended(*found)) return fail(name + " is not running as a member; see `quorumor why " + name + "`");
   if (is_old(*found)) return fail(name + " speaks only protocol 1, which has no messages; upgrade it");
   return found;
@@ -142,6 +144,7 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
   const auto found = open_.find(receipt.id);
   if (found == open_.end() || found->second.to != from.id()) return;
   Open& message = found->second;
+  if (message.manifest && receipt.status == Letter::Status::delivered) on_progress(message.to);
   switch (receipt.status) {
     case Letter::Status::delivered: finish(found, MessageNews::Result::delivered); return;
     case Letter::Status::refused: finish(found, MessageNews::Result::refused); return;
@@ -155,7 +158,13 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
   }
   if (message.manifest && receipt.chunks > message.chunks && receipt.chunks <= chunk_count(message.manifest->size)) {
     message.chunks = receipt.chunks;
-    message.until = s_.now + message.timeout;
+    on_progress(message.to);
+  }
+}
+
+void Messages::on_progress(const NodeId& to) {
+  for (auto& [id, message] : open_) {
+    if (message.manifest && message.to == to) message.until = s_.now + message.timeout;
   }
 }
 

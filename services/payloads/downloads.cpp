@@ -83,6 +83,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   }
   Request request = peer.requests.front();
   peer.requests.erase(peer.requests.begin());
+  const bool was_reserved = request.reserves;
   unreserve(request);
   Holding* const holding = holding_of(request.key);
   if (holding == nullptr) return request_from(from);
@@ -96,7 +97,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
     partner.has_spoken = false;
     partner.is_banned = partner.is_banned || is_chunk;
     if (is_chunk) ++counters_["chunks_wrong"];
-    return request_from_all();
+    return was_reserved ? request_from_all() : request_from(from);
   }
   timeout_.on_response(s_.now - request.at);
   if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
@@ -111,10 +112,9 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   if (!key.sender) announce(key, holding);
   if (!holding.content.is_complete()) return plan_retry(holding, kRetryLeast);
   ++counters_["payloads_fetched"];
-  completed_.emplace_back(key.manifest, holding.content.whole());
+  completed_.emplace_back(key, holding.content.whole());
   downloads_.erase(key);
-  memory_.on_complete(key);
-  follow_memory();
+  memory_.on_arrival(s_.now, key);
 }
 
 }  // namespace quorumor

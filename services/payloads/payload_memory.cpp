@@ -51,7 +51,7 @@ PayloadMemory::Claim& PayloadMemory::add_claim(Instant now, const PayloadKey& ke
 void PayloadMemory::start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
   Entry& entry = entries_.at(key);
   Claim& claim = entry.claims.at(owner);
-  if (entry.admitted == 0) entry.progress_at = now;
+  if (entry.admitted == 0) entry.idle_at = now + kStalledAfter;
   unlink(key, owner, claim);
   claim.is_admitted = true;
   claim.is_pinned = claim.is_pinned || is_pinned;
@@ -75,7 +75,7 @@ bool PayloadMemory::hold(Instant now, const PayloadKey& key, const NodeId& owner
   Claim& claim = add_claim(now, key, owner);
   claim.until = std::max(claim.until, until);
   start(now, key, owner, is_pinned);
-  on_complete(key);
+  complete(key, now);
   return true;
 }
 
@@ -89,16 +89,32 @@ void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner
   ++evictions_;
 }
 
+void PayloadMemory::on_arrival(Instant now, const PayloadKey& key) {
+  complete(key, key.sender ? now : now + kSharedFor);
+  entries_.at(key).is_untold = true;
+}
+
+void PayloadMemory::on_told(const PayloadKey& key) {
+  if (const auto found = entries_.find(key); found != entries_.end()) found->second.is_untold = false;
+}
+
 // Waiting claims end, so that they do not fetch the payload again after an eviction.
-void PayloadMemory::on_complete(const PayloadKey& key) {
+void PayloadMemory::complete(const PayloadKey& key, Instant idle_at) {
   Entry& entry = entries_.at(key);
   if (std::exchange(entry.is_complete, true)) return;
+  entry.idle_at = idle_at;
   std::erase_if(entry.claims, [&](const auto& item) {
     const Claim& claim = item.second;
     accounts_[item.first].downloads.erase(claim.number);
     if (!claim.is_admitted) unlink(key, item.first, claim);
     return !claim.is_admitted;
   });
+}
+
+void PayloadMemory::end_leases(const NodeId& owner) {
+  for (auto& [key, entry] : entries_) {
+    if (const auto claim = entry.claims.find(owner); claim != entry.claims.end()) claim->second.until = Instant::min();
+  }
 }
 
 void PayloadMemory::expire(Instant now) {
@@ -125,10 +141,7 @@ void PayloadMemory::admit(Instant now) {
   }
 }
 
-bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const {
-  const Entry& entry = entries_.at(key);
-  return entry.is_complete || now >= entry.progress_at + kStalledAfter;
-}
+bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const { return now >= entries_.at(key).idle_at; }
 
 void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   ++evictions_;
@@ -144,14 +157,17 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
 
 bool PayloadMemory::make_slot(Instant now, const NodeId& owner) {
   const Claims& downloads = accounts_.at(owner).downloads;
-  for (;;) {
-    std::size_t bytes = 0;
-    for (const auto& [number, key] : downloads) bytes += key.manifest.size;
-    if (downloads.size() < kDownloadsMost && bytes <= limits::kLargePayload) return true;
-    const auto stalled = std::ranges::find_if(downloads, [&](const auto& d) { return is_idle(now, d.second); });
-    if (stalled == downloads.end()) return false;
-    evict(now, stalled->second, owner);
+  const auto is_stalled = [&](const auto& download) { return is_idle(now, download.second); };
+  std::size_t running = 0, bytes = 0;
+  for (const auto& download : downloads) {
+    if (is_stalled(download)) continue;
+    ++running;
+    bytes += download.second.manifest.size;
   }
+  if (running >= kDownloadsMost || bytes > limits::kLargePayload) return false;
+  static_assert(kIncompleteMost >= kDownloadsMost, "so one of them is stalled");
+  if (downloads.size() >= kIncompleteMost) evict(now, std::ranges::find_if(downloads, is_stalled)->second, owner);
+  return true;
 }
 
 bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned) {
@@ -165,10 +181,12 @@ bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& 
     for (const auto& [id, account] : accounts_) {
       const std::size_t use = id == owner && !is_pinned ? own_use : account.used;
       if (use <= most) continue;
-      const auto is_other = [&](const auto& claim) { return claim.second != key; };
-      const auto is_unused = [&](const auto& claim) { return is_other(claim) && is_idle(now, claim.second); };
+      const auto may_go = [&](const auto& claim) {
+        return claim.second != key && !entries_.at(claim.second).is_untold;
+      };
+      const auto is_unused = [&](const auto& claim) { return may_go(claim) && is_idle(now, claim.second); };
       auto found = std::ranges::find_if(account.admitted, is_unused);
-      if (found == account.admitted.end() && use > own_use) found = std::ranges::find_if(account.admitted, is_other);
+      if (found == account.admitted.end() && use > own_use) found = std::ranges::find_if(account.admitted, may_go);
       if (found == account.admitted.end()) continue;
       victim = &found->second;
       victim_owner = id;

@@ -9,8 +9,10 @@
 //  * Eviction: the victim is the oldest complete or stalled payload of the member that uses the most memory. A running
 //    download is a victim only if its member uses more than the new payload's member will. Without a victim, the new
 //    download waits.
-//  * A member has at most kDownloadsMost downloads, and starts none while they exceed limits::kLargePayload. Its
-//    stalled downloads give way to its waiting ones.
+//  * A payload that has just arrived is not evicted before its listeners have it. A public one then counts as running
+//    for kSharedFor, so that the neighbours can finish.
+//  * A member has at most kDownloadsMost running downloads, and starts none while they exceed limits::kLargePayload.
+//    Stalled ones keep their chunks, unless the member has kIncompleteMost downloads and another waits.
 //  * An evicted download loses its chunks and waits again, twice as long each time.
 //  * At most kWaitingMost claims wait. Beyond that, the member with the most loses its last one.
 //
@@ -44,9 +46,10 @@ struct PayloadKey {
 class PayloadMemory {
  public:
   static constexpr std::size_t kCostLeast = 32 * 1024;  // covers the bookkeeping, and bounds the number of claims
-  static constexpr std::size_t kDownloadsMost = 8;
+  static constexpr std::size_t kDownloadsMost = 8, kIncompleteMost = 32;
   static constexpr std::size_t kWaitingMost = 4096;
   static constexpr Duration kStalledAfter = 5s;  // without a new chunk
+  static constexpr Duration kSharedFor = 2s;
 
   explicit PayloadMemory(std::size_t limit) noexcept : limit_(limit) {}
 
@@ -56,9 +59,13 @@ class PayloadMemory {
   // Adds a claim of a payload that is not complete, or extends it.
   void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until);
   void drop(const PayloadKey& key, const NodeId& owner);
+  // The next `expire` drops all claims of this member.
+  void end_leases(const NodeId& owner);
   // These two require a resident payload.
-  void on_progress(Instant now, const PayloadKey& key) { entries_.at(key).progress_at = now; }
-  void on_complete(const PayloadKey& key);
+  void on_progress(Instant now, const PayloadKey& key) { entries_.at(key).idle_at = now + kStalledAfter; }
+  void on_arrival(Instant now, const PayloadKey& key);
+  // The listeners have the payload that has arrived.
+  void on_told(const PayloadKey& key);
 
   void expire(Instant now);
   // Starts the waiting downloads that have room.
@@ -87,8 +94,8 @@ class PayloadMemory {
   struct Entry {
     std::map<NodeId, Claim> claims;
     std::size_t admitted = 0;
-    Instant progress_at;
-    bool is_complete = false;
+    Instant idle_at;  // from then on it is complete or stalled
+    bool is_complete = false, is_untold = false;
   };
   using Claims = std::map<std::uint64_t, PayloadKey>;  // by number
   struct Account {
@@ -103,6 +110,7 @@ class PayloadMemory {
   void link(const PayloadKey& key, const NodeId& owner, const Claim& claim);
   void unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim);
   void start(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
+  void complete(const PayloadKey& key, Instant idle_at);
   void evict(Instant now, PayloadKey key, NodeId owner);
   bool is_idle(Instant now, const PayloadKey& key) const;
   bool make_slot(Instant now, const NodeId& owner);

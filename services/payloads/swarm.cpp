@@ -31,7 +31,7 @@ std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Leas
   Holding& holding = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
   if (!holding.content.is_complete()) holding.content = std::move(content);
   downloads_.erase(key);
-  if (was_wanted) completed_.emplace_back(key.manifest, payload);
+  if (was_wanted) completed_.emplace_back(key, payload);
   holding.is_own = true;
   if (lease.peer) {
     std::erase_if(holding.recipients, [&](const auto& entry) {
@@ -63,9 +63,12 @@ Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
   return payload;
 }
 
-// Peers may have dropped the payload at the end of an earlier lease, and need it again.
+// Peers may have dropped the payload at the end of an earlier lease or for lack of memory, and need it again.
 void PayloadSwarm::renew(Holding& holding) {
   for (auto& [id, partner] : holding.partners) partner.chunks_left = allowance(holding);
+  for (auto& [ids, recipient] : holding.recipients)
+    recipient.chunks_left = std::max(recipient.chunks_left, allowance(holding));
+  holding.renew_at = s_.now + kRenewAfter;
 }
 
 void PayloadSwarm::release(const Digest& root, const NodeId& peer) {
@@ -77,6 +80,10 @@ void PayloadSwarm::release(const Digest& root, const NodeId& peer) {
     if (std::ranges::none_of(recipients, is_own)) memory_.drop(it->first, self);
   }
   follow_memory();
+}
+
+void PayloadSwarm::on_member(const Member& member) {
+  if (member.state == MemberState::evicted) memory_.end_leases(member.id());
 }
 
 // Starts the downloads that have room, and frees the payloads that have lost it.
@@ -186,11 +193,17 @@ SendResult PayloadSwarm::send(const Member& to, const PayloadMessage& message) {
 
 Reading PayloadSwarm::on_channel_message(const Member& from, Bytes bytes) {
   const auto message = decode_payload_message(bytes);
+  Peer& peer = peers_[from.id()];
+  const bool is_transfer =
+      message && (message->type == PayloadMessage::Type::request || message->type == PayloadMessage::Type::chunk);
+  if (!is_transfer && !peer.offers.take(s_.now, kOffers)) {
+    peer.resume_at = s_.now + kTellPause;
+    return Reading::paused;
+  }
   if (!message) return Reading::taken;
   if (message->type == PayloadMessage::Type::have) {
     on_have(from, *message);
   } else if (message->type == PayloadMessage::Type::request) {
-    Peer& peer = peers_[from.id()];
     if (peer.pending.size() < RequestWindow::kMost) peer.pending.push_back(*message);
     serve(from, peer);
   } else {
@@ -240,17 +253,34 @@ void PayloadSwarm::plan_retry(Holding& holding, Duration pause) {
 void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
   plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, kRetryMost));
   begin(key, holding);
-  if (key.sender) return;
+  const Member* const owner = s_.table.find(memory_.owner_of(key));
+  if (key.sender || owner == nullptr || !strangers_.own(*owner).take(s_.now, kStrangers)) return;
   const auto fits = [this](const Member& m) { return is_peer(s_, m); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
-  const Member* const owner = s_.table.find(memory_.owner_of(key));
-  if (owner != nullptr && s_.public_rng.below(s_.live + 1) <= kOwnerCallers) invite(key, holding, *owner);
+  if (s_.public_rng.below(s_.live + 1) <= kOwnerCallers) invite(key, holding, *owner);
 }
 
 void PayloadSwarm::tell_listeners() {
-  for (const auto& [manifest, payload] : std::exchange(completed_, {})) {
-    for (const Listener& listener : listeners_) listener(manifest, payload);
+  if (completed_.empty()) return;
+  for (const auto& [key, payload] : std::exchange(completed_, {})) {
+    for (const Listener& listener : listeners_) listener(key.manifest, payload);
+    memory_.on_told(key);
   }
+  follow_memory();
+}
+
+void PayloadSwarm::watch(const NodeId& id, Peer& peer) {
+  if (peer.resume_at && s_.now >= *peer.resume_at) {
+    peer.resume_at.reset();
+    s_.services.channels().resume(id, kPayloadChannel);
+  }
+  const auto due = timeout_at(peer);
+  if (!due || s_.now < *due) return;
+  ++counters_["chunks_late"];
+  if (const Member* const member = s_.table.find(id)) is_late_.own(*member) = true;
+  peer.window.on_timeout();
+  for (Request& request : peer.requests) unreserve(request);
+  has_freed_chunks_ = true;
 }
 
 void PayloadSwarm::on_timer() {
@@ -259,15 +289,7 @@ void PayloadSwarm::on_timer() {
     memory_.expire(s_.now);
     follow_memory();
   }
-  for (auto& [id, peer] : peers_) {
-    const auto due = timeout_at(peer);
-    if (!due || s_.now < *due) continue;
-    ++counters_["chunks_late"];
-    if (const Member* const member = s_.table.find(id)) is_late_.own(*member) = true;
-    peer.window.on_timeout();
-    for (Request& request : peer.requests) unreserve(request);
-    has_freed_chunks_ = true;
-  }
+  for (auto& [id, peer] : peers_) watch(id, peer);
   if (std::exchange(has_freed_chunks_, false)) request_from_all();
   if (retry_at_ && s_.now >= *retry_at_) {
     retry_at_.reset();
@@ -291,7 +313,10 @@ std::optional<Instant> PayloadSwarm::next_deadline() const {
   std::optional<Instant> next = tell_at_;
   keep_earlier(next, retry_at_);
   if (!memory_.empty()) keep_earlier(next, sweep_at_);
-  for (const auto& [id, peer] : peers_) keep_earlier(next, timeout_at(peer));
+  for (const auto& [id, peer] : peers_) {
+    keep_earlier(next, timeout_at(peer));
+    keep_earlier(next, peer.resume_at);
+  }
   return next;
 }
 

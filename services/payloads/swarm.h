@@ -11,15 +11,17 @@
 //    request does not keep this node from asking others. So an offer that is never served costs one timeout.
 //  * A wrong chunk bans its sender for that payload.
 //  * A download without progress invites the neighbours again, one random member, and sometimes the owner. The pause
-//    between such retries is a quarter of the time without progress. The chunks stay when a connection breaks.
+//    between such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the
+//    rate kStrangers at most. The chunks stay when a connection breaks.
 //
 // Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
 // `decline` as for an unknown payload.
 //
-// A peer gets each payload kCopiesMost times at most for each lease. payload_memory.h bounds the memory.
+// A peer gets each payload kCopiesMost times at most for each lease and each kRenewAfter. Its offers are read at the
+// rate kOffers. payload_memory.h bounds the memory.
 //
 // An attacker can still: delay a download by one timeout for each identity that is a neighbour; download every public
-// payload twice with each identity; and, as an origin, keep its own share of memory and the links busy.
+// payload twice a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
 #include "membership/streams/channels.h"
@@ -42,6 +44,9 @@ class PayloadSwarm final : public Payloads {
   static constexpr std::size_t kEarlyMost = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
   static constexpr std::size_t kCopiesMost = 2;
+  static constexpr Duration kRenewAfter = 60s;
+  static constexpr Rate kStrangers{1, 15s, 8};
+  static constexpr Rate kOffers{2500, 1s, 2500};   // and other messages that carry or request no chunk
   static constexpr std::size_t kOwnerCallers = 4;  // members that dial the owner in one round, if all are stalled
 
   static constexpr ServiceCounter kCounters[] = {
@@ -73,6 +78,8 @@ class PayloadSwarm final : public Payloads {
   Reading on_channel_message(const Member& from, Bytes bytes) override;
   void on_channel_room(const Member& member) override;
   void on_channel_closed(const NodeId& id) override;
+  void on_member(const Member& member) override;
+  void on_erase(const Member& member) override { memory_.end_leases(member.id()); }
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -99,7 +106,7 @@ class PayloadSwarm final : public Payloads {
     std::map<std::pair<NodeId, NodeId>, Recipient> recipients{};  // by peer and owner
     ChunkSet reserved{};                                          // requested of a peer that is not late
     ChunkSet uploaded{};
-    Instant progress_at{}, retry_at{};
+    Instant progress_at{}, retry_at{}, renew_at{};
     bool is_own = false;
   };
   struct Request {
@@ -115,8 +122,10 @@ class PayloadSwarm final : public Payloads {
     std::vector<PayloadMessage> early;    // its `have` for unknown payloads, oldest first
     std::set<PayloadKey> untold;
     RequestWindow window;
-    PayloadKey asked_last;  // downloads take turns
-    bool is_full = false;   // until on_channel_room
+    Gcra offers;
+    std::optional<Instant> resume_at;  // its channel is paused
+    PayloadKey asked_last;             // downloads take turns
+    bool is_full = false;              // until on_channel_room
   };
 
   // Requests that were open when a connection broke are made again.
@@ -128,12 +137,13 @@ class PayloadSwarm final : public Payloads {
   Holding* holding_of(const PayloadKey& key);
   static Partner& partner_of(Holding& holding, const NodeId& id);
   PayloadView view_of(const PayloadKey& key, const Holding& holding) const;
-  static void renew(Holding& holding);
+  void renew(Holding& holding);
   void follow_memory();
   void begin(const PayloadKey& key, Holding& holding);
   void forget(const PayloadKey& key);
   void retry(const PayloadKey& key, Holding& holding);
   void plan_retry(Holding& holding, Duration pause);
+  void watch(const NodeId& id, Peer& peer);
   void tell_listeners();
   SendResult send(const Member& to, const PayloadMessage& message);
 
@@ -164,9 +174,10 @@ class PayloadSwarm final : public Payloads {
   std::map<PayloadKey, Holding*> downloads_;  // the incomplete ones
   std::map<NodeId, Peer> peers_;              // at most one for each channel connection
   PerMember<bool> is_late_{s_.table};         // outlives the connection
+  PerMember<Gcra> strangers_{s_.table};       // of owners
   RequestTimeout timeout_;
   std::vector<Listener> listeners_;
-  std::vector<std::pair<Manifest, Payload>> completed_;  // the listeners have not been told yet
+  std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
   Instant sweep_at_, told_at_;
   std::optional<Instant> tell_at_, retry_at_;
   bool has_freed_chunks_ = false;  // a closed connection had open requests

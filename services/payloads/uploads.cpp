@@ -72,6 +72,7 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
 std::pair<PayloadSwarm::Holding*, std::size_t*> PayloadSwarm::source_for(const NodeId& peer,
                                                                          const PayloadMessage& request) {
   if (Holding* const own = holding_of({request.manifest, s_.id()})) {
+    if (s_.now >= own->renew_at) renew(*own);
     for (auto it = own->recipients.lower_bound({peer, {}}); it != own->recipients.end() && it->first.first == peer;
          ++it) {
       if (s_.now < it->second.until && it->second.chunks_left > 0) return {own, &it->second.chunks_left};
@@ -79,6 +80,7 @@ std::pair<PayloadSwarm::Holding*, std::size_t*> PayloadSwarm::source_for(const N
   }
   Holding* const shared = holding_of({request.manifest});
   if (shared == nullptr || !shared->content.chunks().has(request.index)) return {};
+  if (s_.now >= shared->renew_at) renew(*shared);
   Partner& partner = partner_of(*shared, peer);
   if (partner.is_banned || partner.chunks_left == 0) return {};
   return {shared, &partner.chunks_left};

@@ -1,3 +1,3 @@
-foreach(folder admission broadcast events example joining keys renewal revocation state sync)
+foreach(folder admission broadcast events example joining keys messages payloads renewal revocation state sync)
   add_subdirectory(${folder})
 endforeach()

@@ -155,8 +155,8 @@ TEST_CASE("unknown rumors and wants are skipped, and the rest of the message sta
 TEST_CASE("a message of an unknown kind keeps its header and its rumors") {
   test::RawSegment raw;
   const std::size_t root = raw.add_root(7, 2);
-  raw.words[root] = 9;  // newest epoch
-  raw.words[root + 6] = std::uint64_t{kMessageKinds + 1} << 16;
+  raw.words[root] = 9;                                           // newest epoch
+  raw.words[root + 6] = std::uint64_t{kMessageKinds + 2} << 16;  // after a service's message and a large answer
   raw.add_bytes(root + 7, as_bytes("content of a later release"));
   raw.add_small_rumors(root + 8, 2);
   Message read;

@@ -177,7 +177,8 @@ inline bool same(const Message& a, const Message& b) {
          equal(a.sealed, b.sealed) && a.generation == b.generation && a.incarnation == b.incarnation &&
          std::equal(a.wants.begin(), a.wants.end(), b.wants.begin(), b.wants.end(), same_want) && a.epoch == b.epoch &&
          equal(a.epoch_key, b.epoch_key) && a.status == b.status && a.is_receipt == b.is_receipt &&
-         equal(a.answer, b.answer) && a.is_truncated == b.is_truncated && equal(a.payload, b.payload);
+         equal(a.answer, b.answer) && equal(a.manifest, b.manifest) && a.is_truncated == b.is_truncated &&
+         equal(a.payload, b.payload);
 }
 
 inline bool same(const Introduction& a, const Introduction& b) {

@@ -1,0 +1,39 @@
+// The decoders of the payload channel and of direct messages, over any bytes. The first byte chooses one. What a
+// decoder accepts must encode to the same bytes, and a chunk must pass its proof only if it is the right one.
+#include "input.h"
+#include "services/messages/letter.h"
+#include "services/payloads/payload_message.h"
+#include "target.h"
+
+using namespace quorumor;
+
+namespace {
+
+// The seeds have chunks of this payload.
+const PayloadContent& known_content() {
+  static const PayloadContent kContent(make_payload(std::string(2 * limits::kChunk + 5, 'a')));
+  return kContent;
+}
+
+void check_payload_message(Bytes input) {
+  const auto message = decode_payload_message(input);
+  if (!message) return;
+  QUORUMOR_ASSERT(equal(encode_payload_message(*message), input));
+  QUORUMOR_ASSERT(message->chunks.bytes(message->manifest.size) <= message->manifest.size);
+  if (message->type != PayloadMessage::Type::chunk) return;
+  const PayloadContent& known = known_content();
+  const bool is_right = message->manifest == known.manifest() && equal(message->bytes, known.chunk(message->index)) &&
+                        equal(message->proof, known.proof(message->index));
+  PayloadContent content(message->manifest);
+  QUORUMOR_ASSERT(content.verify(message->index, message->bytes, message->proof) == is_right);
+  if (!is_right) return;
+  content.store(message->index, message->bytes, message->proof);
+  QUORUMOR_ASSERT(equal(content.proof(message->index), message->proof));
+}
+
+}  // namespace
+
+FUZZ_TARGET(payloads) {
+  if (fuzz::choose(input, 2) == 0) return check_payload_message(input);
+  if (const auto letter = decode_letter(input)) QUORUMOR_ASSERT(equal(encode_letter(*letter), input));
+}

@@ -1,0 +1,1 @@
+quorumor_test(services_messages MEMO LINKS quorumor_test_labs)

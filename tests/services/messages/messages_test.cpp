@@ -1,0 +1,253 @@
+// Direct messages in simulated clusters.
+#include "services/messages/messages.h"
+#include "services/payloads/payload_lab.h"
+
+#include <set>
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+using Ending = MessageNews::Result;
+
+struct MessageLab : PayloadLab {
+  std::map<std::uint64_t, Ending> results;
+  std::uint64_t tickets = 0;
+
+  explicit MessageLab(std::size_t members, std::uint64_t seed = 1) : PayloadLab(members, seed) {
+    world.set_message_listener(
+        [this](Index, const MessageNews& news) { CHECK(results.emplace(news.ticket, news.result).second); });
+  }
+  // The failure's text; empty if the message was sent.
+  std::string post(Index from, std::string to, const Payload& payload, std::string name = "note",
+                   std::chrono::milliseconds timeout = 10s) {
+    std::string problem;
+    world.act(from, [&](NodeCore& core) -> std::span<const Output> {
+      const auto sent = core.send(world.now(), {tickets + 1, std::move(to), std::move(name), payload, timeout});
+      if (sent) return ++tickets, sent.value();
+      problem = sent.error().message;
+      return {};
+    });
+    return problem;
+  }
+  // True if all messages end in time, and the last one with this result.
+  bool ends(Ending result, Duration limit) {
+    return world.run_until([&] { return results.size() == tickets; }, limit) && results.at(tickets) == result;
+  }
+  std::multiset<std::string> inbox(Index node) const {
+    std::multiset<std::string> all;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.node == node && r.event.kind == Event::Kind::message) all.emplace(as_text(r.event.data()));
+    }
+    return all;
+  }
+  void forge(Index from, Index to, const Letter& letter) {
+    sim::with_core(world, from, [&](auto& core) {
+      const ByteVector bytes = encode_letter(letter);
+      Message& message = core.sender.blank(kLetterMessage);
+      message.payload = bytes;
+      CHECK(core.sender.send(member(to, from), message, Sender::bare()));
+    });
+    world.run_for(50ms);
+  }
+};
+
+Payload text(std::string bytes) { return make_payload(std::move(bytes)); }
+bool mentions(const std::string& line, const char* words) { return line.find(words) != std::string::npos; }
+
+}  // namespace
+
+TEST_CASE("a message of each size reaches one member, or this node itself") {
+  MessageLab lab(3);
+  for (const std::size_t size : {0U, 512U, 513U, 100'000U}) {
+    for (const Site::Index to : {1U, 0U}) {
+      CAPTURE(size);
+      CAPTURE(to);
+      lab.world.clear_events();
+      const Payload payload = sample_payload(size);
+      REQUIRE(lab.post(0, size == 0 ? to_hex(lab.world.id(to)) : "n" + std::to_string(to), payload) == "");
+      REQUIRE(lab.ends(Ending::delivered, 1s));
+      REQUIRE(lab.world.events().size() == 1);
+      const Event& event = lab.world.events().front().event;
+      CHECK(lab.inbox(to).count(*payload) == 1);
+      CHECK(event.name == "n0");
+      CHECK(event.topic == "note");
+      CHECK((event.large != nullptr) == (size > 512));
+      CHECK(lab.has(to, event.manifest) == (size > 512));
+    }
+  }
+  CHECK(lab.swarm(2).views().empty());
+  CHECK(lab.swarm(0).has_room(limits::kLargePayload));  // its leases have ended
+}
+
+TEST_CASE("each message is delivered once under loss and duplication, in both directions at full pace") {
+  MessageLab lab(3);
+  lab.world.set_loss(200'000);
+  lab.world.set_duplication(200'000);
+  std::multiset<std::string> sent;
+  for (int round = 0; round < 2; ++round) {
+    for (std::size_t i = 0; i < Messages::kSlots; ++i) {
+      const Payload payload = text(std::to_string(lab.tickets) + std::string(i % 16 == 0 ? 600 : 0, '.'));
+      sent.insert(*payload);
+      REQUIRE(lab.post(0, "n1", payload, "note", 60s) == "");
+      REQUIRE(lab.post(1, "n0", payload, "note", 60s) == "");
+    }
+    CHECK(mentions(lab.post(0, "n1", {}), "wait until"));
+    REQUIRE(lab.ends(Ending::delivered, 60s));
+  }
+  CHECK(lab.inbox(0) == sent);
+  CHECK(lab.inbox(1) == sent);
+  CHECK(lab.sum("direct_messages_failed") == 0);
+  for (const Site::Index i : {0U, 1U}) CHECK(dropped(lab.world.peek(i).stats(), DropReason::over_limit) == 0);
+}
+
+TEST_CASE("a delayed copy is not delivered after its slot is used again") {
+  MessageLab lab(2);
+  Letter first{.id = {lab.state(0).generation, 1}, .receiver = lab.state(1).generation, .name = "note"};
+  Letter second = first;
+  second.id.number = 2;
+  for (const Letter& letter : {first, first, second, first, second}) lab.forge(0, 1, letter);
+  CHECK(lab.inbox(1).size() == 2);
+}
+
+TEST_CASE("a letter with a reserved name, or of or for another generation, is not delivered") {
+  MessageLab lab(2);
+  const Generation own = lab.state(0).generation, theirs = lab.state(1).generation;
+  lab.forge(0, 1, {.id = {own, 1}, .receiver = theirs, .name = kClonedName});
+  lab.forge(0, 1, {.id = {own, 2}, .receiver = Generation{theirs.value - 1}, .name = "note"});
+  lab.forge(0, 1, {.id = {Generation{own.value + 1}, 3}, .receiver = theirs, .name = "note"});
+  CHECK(lab.world.events().empty());
+}
+
+TEST_CASE("a restart of the receiver ends an open message, and a restart of the sender loses no later one") {
+  MessageLab lab(3);
+  lab.world.set_loss(1, 0, sim::World::kAll);
+  REQUIRE(lab.post(0, "n1", text("once"), "note", 60s) == "");
+  lab.world.run_for(1s);
+  lab.world.restart(1);
+  lab.world.clear_link_losses();
+  CHECK(lab.ends(Ending::gone, 10s));
+  CHECK(lab.inbox(1).size() == 1);
+
+  for (std::size_t i = 1; i <= 2; ++i) {
+    REQUIRE(lab.post(2, "n0", text("again")) == "");
+    CHECK(lab.ends(Ending::delivered, 5s));
+    CHECK(lab.inbox(0).size() == i);
+    lab.world.restart(2);
+    lab.world.run_for(3s);
+  }
+}
+
+TEST_CASE("a message times out without receipts, but not while its transfer makes progress") {
+  MessageLab lab(3);
+  lab.world.set_uplink(2'000'000);
+  const Instant began = lab.world.now();
+  REQUIRE(lab.post(0, "n1", sample_payload(kMiB), "note", 1s) == "");
+  CHECK(lab.ends(Ending::delivered, 10s));
+  CHECK(lab.world.now() - began > 4s);
+  lab.world.set_pause(1, true);
+  REQUIRE(lab.post(0, "n1", sample_payload(kMiB, 'b'), "note", 1s) == "");
+  CHECK_FALSE(lab.ends(Ending::timed_out, 999ms));
+  CHECK(lab.ends(Ending::timed_out, 2ms));
+  CHECK(lab.swarm(0).views().empty());
+}
+
+TEST_CASE("one file goes to several members, and several times to one, and is held once") {
+  MessageLab lab(4);
+  const Payload payload = sample_payload(9 * kMiB);
+  for (const char* to : {"n1", "n2", "n3", "n3"}) REQUIRE(lab.post(0, to, payload) == "");
+  CHECK(lab.swarm(0).views().size() == 1);
+  CHECK(mentions(lab.post(0, "n1", sample_payload(9 * kMiB, 'b')), "payload_memory"));
+  CHECK(lab.ends(Ending::delivered, 60s));
+  CHECK(lab.sum("direct_messages_delivered") == 4);
+}
+
+TEST_CASE("a member that knows only the manifest of another's message cannot send it as its own") {
+  MessageLab lab(3);
+  const Payload payload = sample_payload(50'000);
+  lab.forge(2, 1,
+            {.type = Letter::Type::large,
+             .id = {lab.state(2).generation, 1},
+             .receiver = lab.state(1).generation,
+             .name = "note",
+             .manifest = PayloadContent(payload).manifest()});
+  REQUIRE(lab.post(0, "n1", payload) == "");
+  CHECK(lab.ends(Ending::delivered, 1s));
+  CHECK(lab.inbox(1).size() == 1);
+}
+
+TEST_CASE("a long message waits for the proof of its receiver's address") {
+  MessageLab lab(3);
+  lab.state(0).contacts.own(lab.member(1, 0)).proven.reset();
+  lab.world.set_latency(1ms, 1ms);
+  REQUIRE(lab.post(0, "n1", sample_payload(512)) == "");
+  CHECK(lab.ends(Ending::delivered, 20ms));
+}
+
+TEST_CASE("hidden members exchange messages") {
+  MessageLab lab(3);
+  lab.hide(sim::NatKind::symmetric);
+  lab.hide(sim::NatKind::symmetric);
+  lab.settle();
+  for (const std::size_t size : {512U, 100'000U}) {
+    for (const auto& [from, to] : {std::pair(3U, "n4"), {0U, "n3"}, {4U, "n0"}}) {
+      REQUIRE(lab.post(from, to, sample_payload(size), std::string(64, 'n')) == "");
+      CHECK(lab.ends(Ending::delivered, 10s));
+    }
+  }
+}
+
+TEST_CASE("the receiver's rules refuse a message before its payload is fetched") {
+  MessageLab lab(2);
+  CoreAccess::impl(lab.world.core(1)).events.gate.rules = {{"deploy"}, {"spam*"}};
+  for (const char* name : {"Deploy", "spam.1"}) {
+    for (const std::size_t size : {10U, 50'000U}) {
+      REQUIRE(lab.post(0, "n1", sample_payload(size), name) == "");
+      CHECK(lab.ends(Ending::refused, 1s));
+    }
+  }
+  CHECK(lab.inbox(1).empty());
+  CHECK(lab.count(1, "chunks_received") == 0);
+  CHECK(lab.world.peek(1).events_refused() == 4);
+}
+
+TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
+  MessageLab lab(4);
+  lab.world.leave(3);
+  lab.world.add(spec("n1", {0}));
+  lab.world.start(4);
+  lab.world.run_for(3s);
+  Member& old = lab.member(2, 0);
+  Body body = decode_body(old.body->record).value();
+  body.protocol_max = 1;
+  old.body = HeldBody(to_vector(old.body->record), body);
+
+  CHECK(mentions(lab.post(0, "n9", {}), "no member 'n9'"));
+  CHECK(mentions(lab.post(0, "n\n", {}), "name or id"));
+  CHECK(mentions(lab.post(0, "n1", {}), "give the id"));
+  CHECK(mentions(lab.post(0, "n2", {}), "upgrade"));
+  CHECK(mentions(lab.post(0, "n3", {}), "not running"));
+  CHECK(mentions(lab.post(0, "n0", {}, "a b"), "letters"));
+  CHECK(mentions(lab.post(0, "n0", {}, "quorumor.x"), "another name"));
+  CHECK(mentions(lab.post(0, "n0", {}, "note", 0ms), "timeout"));
+  CHECK(mentions(lab.post(0, "n0", sample_payload(limits::kLargePayload + 1)), "16 MiB"));
+  CHECK(lab.tickets == 0);
+  CHECK(lab.results.empty());
+}
+
+TEST_CASE("a cluster of protocol 1 is told how to switch messages on") {
+  sim::World world(1);
+  form_cluster(world, 2);
+  const auto sent = world.core(0).send(world.now(), {1, "n1", "note"});
+  REQUIRE_FALSE(sent);
+  CHECK(mentions(sent.error().message, "enable protocol-2"));
+}
+
+TEST_CASE("large messages do not time out while they wait for each other") {
+  MessageLab lab(2);
+  lab.world.set_uplink(2'000'000);
+  for (char fill = 'a'; fill < 'k'; ++fill) REQUIRE(lab.post(0, "n1", sample_payload(100'000, fill), "note", 2s) == "");
+  CHECK(lab.ends(Ending::delivered, 10s));
+  CHECK(lab.inbox(1).size() == 10);
+}

@@ -1,0 +1,1 @@
+quorumor_test(services_payloads MEMO LINKS quorumor_test_labs)

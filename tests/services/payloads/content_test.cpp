@@ -1,0 +1,81 @@
+// Merkle proofs, the channel's messages, and the pacing of requests.
+#include "payload_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+using limits::kChunk;
+
+TEST_CASE("chunks are verified alone and in any order, and can be passed on") {
+  for (const std::size_t size : {std::size_t{1}, kChunk, kChunk + 1, 3 * kChunk, 65 * kChunk - 7}) {
+    CAPTURE(size);
+    const PayloadContent origin(sample_payload(size));
+    PayloadContent copy(origin.manifest());
+    for (std::size_t i = chunk_count(size); i-- > 0;) {
+      CHECK(copy.whole() == nullptr);
+      REQUIRE(copy.verify(i, origin.chunk(i), origin.proof(i)));
+      copy.store(i, origin.chunk(i), origin.proof(i));
+      CHECK(copy.proof(i) == origin.proof(i));
+      CHECK(copy.chunks().bytes(size) == size - i * kChunk);
+    }
+    REQUIRE(copy.whole());
+    CHECK(equal(bytes_of(copy.whole()), bytes_of(origin.whole())));
+  }
+}
+
+TEST_CASE("a chunk fails with other bytes, another proof, another index or another size") {
+  const PayloadContent origin(sample_payload(4 * kChunk));
+  ByteVector chunk = to_vector(origin.chunk(1)), proof = origin.proof(1);
+  CHECK(origin.verify(1, chunk, proof));
+  CHECK_FALSE(origin.verify(0, chunk, proof));
+  CHECK_FALSE(origin.verify(5, chunk, proof));
+  CHECK_FALSE(origin.verify(1, chunk, Bytes(proof).first(32)));
+  CHECK_FALSE(PayloadContent(Manifest{4 * kChunk - 1, origin.manifest().root}).verify(1, chunk, proof));
+  proof.back() ^= std::byte{1};
+  CHECK_FALSE(origin.verify(1, chunk, proof));
+  chunk.back() ^= std::byte{1};
+  CHECK_FALSE(origin.verify(1, chunk, origin.proof(1)));
+}
+
+TEST_CASE("the root of a payload is fixed") {
+  // Computed with Python's hashlib from the formulas in docs/protocol/payloads.md.
+  CHECK(to_hex(PayloadContent(make_payload(std::string(40'000, 'a'))).manifest().root) ==
+        "63848e8eb7689e01a17af5eb0f3f011b62d77842252ccb05e1d2f3d6002b64fa");
+}
+
+TEST_CASE("a payload message decodes only with its exact length, and with an index and bits inside the payload") {
+  using Type = PayloadMessage::Type;
+  const PayloadContent content(sample_payload(2 * kChunk + 5));
+  const Manifest& manifest = content.manifest();
+  const ByteVector proof = content.proof(2);
+  for (const PayloadMessage& message : {PayloadMessage{Type::have, manifest, ChunkSet::first(3), true},
+                                        PayloadMessage{Type::request, manifest, {}, false, 2},
+                                        PayloadMessage{Type::chunk, manifest, {}, false, 2, proof, content.chunk(2)},
+                                        PayloadMessage{Type::decline, manifest, {}, false, 1}}) {
+    ByteVector bytes = encode_payload_message(message);
+    const auto decoded = decode_payload_message(bytes);
+    REQUIRE(decoded);
+    CHECK(encode_payload_message(decoded.value_or(PayloadMessage{})) == bytes);
+    CHECK_FALSE(decode_payload_message(Bytes(bytes).first(bytes.size() - 1)));
+    bytes.emplace_back();
+    CHECK_FALSE(decode_payload_message(bytes));
+  }
+  CHECK_FALSE(decode_payload_message(encode_payload_message({Type::have, manifest, ChunkSet::first(4)})));
+  CHECK_FALSE(decode_payload_message(encode_payload_message({Type::request, manifest, {}, false, 3})));
+  CHECK_FALSE(decode_payload_message(encode_payload_message({Type{5}, manifest})));
+}
+
+TEST_CASE("the window of requests opens on a long link, and stays shut on a busy one") {
+  RequestWindow distant, busy;
+  for (int i = 0; i < 20; ++i) {
+    distant.on_response(100ms + 1ms * static_cast<int>(distant.size()));
+    busy.on_response(13ms * static_cast<int>(busy.size()));
+    CHECK(busy.size() <= 2);
+  }
+  CHECK(distant.size() == RequestWindow::kMost);
+}
+
+TEST_CASE("a few slow responses do not raise the timeout") {
+  RequestTimeout timeout;
+  for (int i = 0; i < 32; ++i) timeout.on_response(i % 8 == 0 ? 3s : 50ms);
+  CHECK(timeout.get() == RequestTimeout::kFactor * 50ms);
+}
