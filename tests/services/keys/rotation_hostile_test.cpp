@@ -199,6 +199,7 @@ TEST_CASE("an announcement of long ago, told again, is buried") {
     REQUIRE(lab.world.run_until([&] { return lab.all_hold(e + 1); }, 3s));
     REQUIRE_FALSE(lab.retire(0, e));
     REQUIRE(lab.world.run_until([&] { return lab.all_retired(e); }, 20s));
+    lab.world.run_for(1s);  // the minimum interval between two rotations
   }
   const std::uint64_t before = lab.refused(AnnouncementRefusal::buried);
   Rogue{lab, 1}.tell(old);
