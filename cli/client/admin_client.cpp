@@ -15,6 +15,7 @@
 namespace quorumor {
 namespace {
 
+constexpr std::string_view kAgentRefused = "the agent refused: ";
 constexpr std::chrono::seconds kPatience{5};
 constexpr std::chrono::seconds kDiskPatience{65};  // longer than AdminLimits::disk
 
@@ -135,7 +136,7 @@ Failure AdminClient::refusal() {
   if (response_.status() == 404 && error.starts_with("no such path")) {
     return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
   }
-  const std::string line = "the agent refused: " + error;
+  const std::string line = std::string(kAgentRefused) + error;
   return response_.status() == 400 || response_.status() == 413 ? misuse(line) : fail(line);
 }
 
@@ -182,8 +183,11 @@ Fallible<void> await_agent(const std::filesystem::path& node_directory, const st
                            std::string_view body) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(node_directory));
   client.wait_while_alive();
-  BOOST_OUTCOME_TRYV(client.request("POST", target, body));
-  return success();
+  const auto answer = client.request("POST", target, body);
+  if (answer) return success();
+  Failure failure = answer.error();  // the agent has tried, so this is no refusal
+  if (failure.message.starts_with(kAgentRefused)) failure.message.erase(0, kAgentRefused.size());
+  return failure;
 }
 
 }  // namespace quorumor

@@ -6,6 +6,7 @@
 #include "defense/certificate/certificate.h"
 #include "membership/table/snapshot.h"
 #include "node/io/store/helpers.h"
+#include "services/state/state_wire.h"
 #include "wire/messages/message_samples.h"
 
 #include <boost/json/serialize.hpp>
@@ -169,4 +170,18 @@ TEST_CASE("decode: text for people is aligned, indented, and harmless to a termi
   out["none"] = boost::json::array{};
   out["deep"] = boost::json::array{deep, deep};
   CHECK(decoded_text(out) == "format  x?[2J\nlist    a, b\nnone    none\ndeep\n  n  1\ndeep\n  n  1\n");
+}
+
+TEST_CASE("decode: the messages and rumors of services are named") {
+  const ByteVector head = join_record(encode_state_head({.serial = Serial{1}, .version = 7}), Signature{});
+  auto rng = test::test_rng("decoded services");
+  test::Storage storage;
+  Message m = test::random_message(kStateMessage, rng, storage);
+  m.rumors.push_back({kStateRumor, head, {}});
+  test::DatagramBuffer space;
+  const auto decoded = decoded_message(encode_message(m, space.bytes()));
+  REQUIRE(decoded.has_value());
+  CHECK(decoded->at("service") == "state");
+  CHECK(decoded->at("rumors").at(0).at("rumor") == "state");
+  CHECK(decoded->at("rumors").at(0).at("version") == "7");
 }

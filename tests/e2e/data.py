@@ -182,7 +182,7 @@ class Failures(unittest.TestCase):
         c = self.cluster(preset="wan").form(2)  # n1 is slow to notice
         c.kill("n2")
         self.fails(1, "has stood at 0% for 300ms", "event", "e", "x" * 600, "--timeout", "300ms")
-        self.fails(1, "n2 has not acknowledged", "send", "n2", "m", "--timeout", "300ms")
+        self.fails(1, "quorumor: n2 has not acknowledged", "send", "n2", "m", "--timeout", "300ms")
 
     def test_a_cluster_of_protocol_1(self):
         self.cluster().launch("n1", more=["--protocol", "1"])
