@@ -10,10 +10,11 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/connect_pair.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/write.hpp>
 
 using namespace quorumor;
-using Socket = AdminSession::Socket;
+using Socket = boost::asio::local::stream_protocol::socket;
 
 namespace {
 
