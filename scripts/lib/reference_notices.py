@@ -15,6 +15,8 @@ NOTICES = {
     "address_conflict": "Two members advertise the same address.",
     "user_event": "An event arrived.",
     "query": "A query arrived.",
+    "message": "A message to this node arrived.",
+    "state": "Keys of a member's state changed.",
     "undeliverable": "This node signed a quorum event, but too few others did, or it cannot act on a quorum.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",

@@ -33,7 +33,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", ".."))
 RUNBOOK = "docs/RECOVERY.md"
 ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md"]
-AT_FIVE = ["docs/ADMISSION.md", "docs/INVITATIONS.md",
+AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md",
            "docs/DEPLOYMENT.md", "docs/KEYS.md", "docs/EVENTS.md", "docs/MONITORING.md",
            "docs/TROUBLESHOOTING.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
