@@ -141,6 +141,7 @@ void HandlerRunner::Shared::release(Lane& lane) {
 void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   std::deque<Job> lost;
   forget(lane.running_number);
+  lane.state_runs.clear();
   for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
     forget(waiting.number);
     lost.push_back(waiting.to_job());
@@ -287,17 +288,24 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
 void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) {
   Event event = occasion.event;
-  const std::size_t most = event.kind == Event::Kind::query ? kWaitingBeforeQuery : kWaiting;
-  std::erase_if(takers, [&](const Lane* lane) { return lane->queue.size() >= most && !lane->has_run_for_key(event); });
+  if (event.kind == Event::Kind::state_changed) {  // needs no room: see lane.h; the core holds the value anyway
+    for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
+    return;
+  }
+  std::erase_if(takers, [&event](const Lane* lane) {
+    if (event.kind == Event::Kind::query) return lane->queue.size() >= kWaitingBeforeQuery;
+    return lane->queue.size() - lane->state_runs.size() >= kWaiting;
+  });
   if (takers.empty()) return;
-  if (!budget.has_room(event.large)) {
+  if (!budget.has_room(event.id, event.large)) {
     tell({HandlerReport::End::failed, "queue: " + occasion.name() + ":" + event.topic + " of " + event.name +
-                                          " is dropped, because waiting payloads would exceed " +
+                                          " is dropped, because that member's waiting payloads would exceed its share "
+                                          "of " +
                                           std::to_string(PayloadBudget::kBytesMost >> 20) +
                                           " MiB; make the handlers faster, or send less"});
     return takers.clear();
   }
-  event.large = budget.charge(event.large);
+  event.large = budget.charge(event.id, event.large);
   std::optional<std::uint64_t> number;
   if (journal && (event.kind == Event::Kind::user_event || event.kind == Event::Kind::message)) {
     std::vector<std::uint64_t> ids;
@@ -328,7 +336,7 @@ void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile st
   std::map<Payload, Payload> charged;  // several runs may share a payload
   for (auto& entry : stored.runs) {
     Payload& payload = entry.second.event.large;
-    if (!charged.contains(payload)) charged[payload] = shared_->budget.charge(payload);
+    if (!charged.contains(payload)) charged[payload] = shared_->budget.charge(entry.second.event.id, payload);
     payload = charged[payload];
   }
   shared_->lanes = stored_lanes(std::move(stored), own);

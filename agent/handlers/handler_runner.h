@@ -3,8 +3,9 @@
 // handlers, in the order of the configuration. Other events wait only for their own handler.
 //
 // Bounds: the member queue (member_queue.h), and kWaiting other events for each handler, about 1 KiB each, plus their
-// large payloads (payload_budget.h). Overflow is dropped and counted. Of a program's output the last kOutputKept bytes
-// are reported. A running program has a copy of its input, and a query's program collects up to 16 MiB of output.
+// large payloads (payload_budget.h). Overflow is dropped and counted. Runs for member state are bounded by the number
+// of keys instead (lane.h). Of a program's output the last kOutputKept bytes are reported. A running program has a copy
+// of its input, and a query's program collects up to 16 MiB of output.
 #pragma once
 
 #include "agent/handlers/event_journal.h"

@@ -14,11 +14,14 @@ std::string program_of(const Handler& handler) {
 // Gives the lane to `heir`, and returns a lane with the runs that the heir does not want.
 std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
   auto rest = std::make_shared<Lane>();
-  for (std::size_t left = lane.queue.size(); left > 0; --left) {
-    Lane::Waiting waiting = lane.take();
+  lane.state_runs.clear();
+  for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
     Lane& owner = heir.wants(waiting.event) ? lane : *rest;
     owner.add(std::move(waiting));
   }
+  std::erase_if(lane.keys_seen, [&heir](const Lane::StateKey& key) {
+    return !heir.wants(state_key_event({}, {key.second, nullptr}));  // no deletion would ever remove it
+  });
   if (lane.member_run && !heir.wants(lane.member_run->event, lane.member_run->vocabulary)) {
     rest->member_run = std::exchange(lane.member_run, std::nullopt);
   }
@@ -29,24 +32,29 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 
 }  // namespace
 
-bool Lane::has_run_for_key(const Event& event) const {
-  return event.kind == Event::Kind::state_changed && state_values.contains({event.id, event.topic});
-}
-
 void Lane::add(Waiting waiting) {
-  Event& event = waiting.event;
-  if (event.kind == Event::Kind::state_changed) {
-    const bool is_new = state_values.insert_or_assign({event.id, event.topic}, std::move(event.large)).second;
-    if (!is_new) return;
+  if (waiting.event.kind != Event::Kind::state_changed) return queue.push_back(std::move(waiting));
+  const auto [run, is_new] = state_runs.try_emplace({waiting.event.id, waiting.event.topic});
+  if (is_new) {
+    run->second = queue.insert(queue.end(), std::move(waiting));
+  } else if (waiting.event.large || keys_seen.contains(run->first)) {
+    *run->second = std::move(waiting);
+  } else {
+    queue.erase(run->second);
+    state_runs.erase(run);
   }
-  queue.push_back(std::move(waiting));
 }
 
 Lane::Waiting Lane::take() {
   Waiting out = std::move(queue.front());
   queue.pop_front();
-  if (out.event.kind == Event::Kind::state_changed) {
-    out.event.large = std::move(state_values.extract({out.event.id, out.event.topic}).mapped());
+  if (out.event.kind != Event::Kind::state_changed) return out;
+  const StateKey state_key{out.event.id, out.event.topic};
+  state_runs.erase(state_key);
+  if (out.event.large) {
+    keys_seen.insert(state_key);
+  } else {
+    keys_seen.erase(state_key);
   }
   return out;
 }

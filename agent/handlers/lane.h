@@ -6,7 +6,9 @@
 #include "agent/handlers/pending_file.h"
 #include "agent/handlers/query_answer.h"
 
-#include <deque>
+#include <list>
+#include <map>
+#include <set>
 
 namespace quorumor {
 
@@ -36,18 +38,20 @@ struct Lane {
   std::uint64_t id = 0;  // in the journal
   HandlerKey key;
   Handler handler;
-  std::deque<Waiting> queue;                    // events that are not about members
+  std::list<Waiting> queue;                     // events that are not about members
   std::optional<Occasion> member_run;           // its part of the current batch of member events
   std::optional<std::uint64_t> running_number;  // of the running program's event in the journal
   bool is_running = false;
   bool ran_member_last = false;  // member events and others take turns, so neither starves
 
-  // The newest value of each key of member state that has a run in `queue`. A key has one run at most, so a slow
-  // handler skips values, and still ends with the last one.
-  std::map<std::pair<NodeId, std::string>, Payload> state_values;
+  // A key of member state has at most one run in `queue`, with its newest value. So a slow handler skips values, and
+  // still ends with the last one. A key that comes and goes before the handler sees it loses its run, so the number of
+  // keys bounds these runs and none is ever dropped.
+  using StateKey = std::pair<NodeId, std::string>;
+  std::map<StateKey, std::list<Waiting>::iterator> state_runs;
+  std::set<StateKey> keys_seen;  // the handler's last run for these was a `set`, so it needs their `delete`
 
   bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
-  bool has_run_for_key(const Event& event) const;  // then `add` needs no room in the queue
   void add(Waiting waiting);
   Waiting take();  // requires: the queue is not empty
 };

@@ -1,6 +1,7 @@
 // Real programs: what they get, and that the worst of them cost the caller nothing.
 #include "agent/handlers/handler_runner.h"
 
+#include "agent/handlers/lane.h"
 #include "agent/handlers/payload_budget.h"
 #include "samples.h"
 
@@ -295,13 +296,54 @@ TEST_CASE("a large payload is the exact input, and a program need not read it") 
 TEST_CASE("large payloads wait within a budget, which their handlers share and give back") {
   Lab lab({shell("user", "sleep 1000"), shell("user:file", "sleep 1000")});
   const Event large = large_news("file", std::string(limits::kLargePayload, 'x'));
-  for (std::size_t bytes = 0; bytes < PayloadBudget::kBytesMost; bytes += large.large->size()) CHECK(lab.offer(large));
+  for (int i = 0; i < 4; ++i) CHECK(lab.offer(large));
   CHECK_FALSE(lab.offer(large_news("file", std::string(513, 'x'))));
   CHECK(lab.runner.counters().events_dropped == 2);
   CHECK(lab.reports.at(0).text.starts_with("queue: user:file of n2 is dropped"));
   CHECK(lab.offer(user_news("file", "small")));
   lab.runner.replace({shell("user:other", "true")});
   CHECK(lab.offer(large_news("other", *large.large)));
+}
+
+TEST_CASE("a sender gets half of the payload budget that the others leave free") {
+  Lab lab({shell("user", "sleep 1000")});
+  Event large = large_news("file", std::string(limits::kLargePayload, 'x'));
+  for (const int share : {4, 2, 1, 0}) {
+    large.id[0] = static_cast<std::byte>(share);
+    int taken = 0;
+    for (int i = 0; i < 8; ++i) taken += lab.offer(large) ? 1 : 0;
+    CHECK(taken == share);
+  }
+}
+
+TEST_CASE("runs for state are never dropped, and take no room from events") {
+  Lab lab({{{parse_trigger("state").value(), parse_trigger("user").value()}, {"/bin/sleep", "1000"}, 1h}});
+  const Event owner = member_news(Event::Kind::state_changed, "n2");
+  const Payload value = make_payload(std::string(PayloadBudget::kBytesMost / 1024, 'x'));
+  for (std::size_t i = 0; i < HandlerRunner::kWaiting + 2; ++i) {
+    lab.offer(state_key_event(owner, {std::to_string(i), value}));
+  }
+  CHECK(lab.offer(large_news("file", std::string(limits::kLargePayload, 'x'))));
+  CHECK(lab.runner.counters().events_dropped == 0);
+}
+
+TEST_CASE("a deletion cancels a waiting run only if the handler has not seen the key") {
+  Lanes lanes;
+  inherit_lanes(lanes, {shell("state", "true")});
+  Lane& lane = *lanes.at(0);
+  const auto set_and_delete = [&lane] {
+    lane.add({state_key_event({}, {"key", make_payload(std::string("2"))}), nullptr});
+    lane.add({state_key_event({}, {"key", nullptr}), nullptr});
+  };
+  lane.add({state_key_event({}, {"key", make_payload(std::string("1"))}), nullptr});
+  CHECK(lane.take().event.large);
+  inherit_lanes(lanes, {shell("state:k", "true")});
+  set_and_delete();
+  REQUIRE(lane.queue.size() == 1);
+  CHECK_FALSE(lane.take().event.large);
+  set_and_delete();
+  CHECK(lane.queue.empty());
+  CHECK(lane.state_runs.empty());
 }
 
 TEST_CASE("a slow state handler skips values and ends with the newest, also after a reload") {
@@ -318,6 +360,7 @@ TEST_CASE("a slow state handler skips values and ends with the newest, also afte
   while (lab.runner.counters().runs == 0) std::this_thread::yield();
   change(1, "a/first", "1");
   change(1, "a/gone", "1");
+  change(1, "a/older", nullptr);
   change(1, "b/unwanted", "1");
   change(2, "a/first", "");
   lab.runner.replace({shell("state:a/", line)});
@@ -327,6 +370,6 @@ TEST_CASE("a slow state handler skips values and ends with the newest, also afte
   lab.runner.finish(kPatience);
   std::string log;
   std::getline(std::ifstream(directory / "log"), log, '\0');
-  CHECK(log == "n1 set a/first 0\nn1 set a/first 2\nn1 delete a/gone\nn2 set a/first\n");
+  CHECK(log == "n1 set a/first 0\nn1 set a/first 2\nn1 delete a/older\nn2 set a/first\n");
   std::filesystem::remove_all(directory);
 }
