@@ -4,6 +4,7 @@
 #include "cli/client/embedded_node.h"
 #include "node/api/admin_socket.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
@@ -97,13 +98,21 @@ Fallible<void> AdminClient::send_all(std::string_view bytes) {
   return success();
 }
 
+// Any reaction shows that the agent's loop runs. A busy agent answers 503, or closes the connection at once.
+bool AdminClient::is_agent_alive() const {
+  auto probe = connect(directory_);
+  if (!probe || !probe.value().send_request("GET", "/healthz", {})) return false;
+  pollfd reaction{probe.value().socket_.get(), POLLIN, 0};
+  return poll(&reaction, 1, static_cast<int>(std::chrono::milliseconds{kPatience}.count())) != 0;
+}
+
 Fallible<void> AdminClient::receive() {
   char buffer[16 * 1024];
   for (;;) {
     const ssize_t n = recv(socket_.get(), buffer, sizeof buffer, 0);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
-      if (waits_while_alive_ && ask_agent(directory_, "GET", "/healthz")) continue;
+      if (waits_while_alive_ && is_agent_alive()) continue;
       return fail("the agent of " + directory_ + " does not answer; check whether its process is stopped");
     }
     if (n <= 0) return broken();

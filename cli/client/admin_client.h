@@ -25,7 +25,7 @@ class AdminClient {
   // stream.
   Fallible<std::optional<std::string>> next_line(std::chrono::seconds patience = std::chrono::seconds{0});
   void set_patience(std::chrono::seconds patience) const noexcept;
-  // From now on, waits for an answer for as long as the agent answers other requests.
+  // From now on, waits for an answer for as long as the agent reacts to other requests.
   void wait_while_alive() noexcept { waits_while_alive_ = true; }
 
  private:
@@ -34,6 +34,7 @@ class AdminClient {
   Fallible<void> send_all(std::string_view bytes);
   Fallible<void> receive();
   Fallible<void> receive_all();
+  bool is_agent_alive() const;
   Failure broken() const;
   Failure refusal();  // of usage if the agent says so
 

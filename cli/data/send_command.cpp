@@ -38,7 +38,8 @@ void add_send_command(CLI::App& app, Chosen& chosen) {
       ->capture_default_str()
       ->check(duration_between(1ms, 1h));
   c->footer(
-      "The command ends when the member has acknowledged the message. A handler for `message:NAME` gets it there.");
+      "The command ends when the member has acknowledged the message. A handler for `message:NAME` gets it there.\n"
+      "An agent takes 12 of these commands at once.");
 }
 
 }  // namespace quorumor

@@ -26,6 +26,8 @@ using route::Input;
 using route::RawInput;
 using route::Reply;
 
+constexpr const char* kSendPath = "/v1/send";
+
 // --- parameters ---
 
 Fallible<void> ignore_body(std::string_view /*body*/) { return success(); }
@@ -303,15 +305,17 @@ std::vector<AdminCommand> data_commands() {
        R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
        R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true, "large_answers": false}`. Only `name` is )"
        R"(required. Streams one line per answer (`member`, `status`, `payload`, `truncated`), then a summary )"
-       R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes.)"},
+       R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes. With it, )"
+       R"(an answer may have 16 MiB, and all large answers together 64 MiB.)"},
       {"GET", "/v1/payloads", ignore_body, route::list_payloads,
        "Returns an array of the large payloads that this node holds or fetches: `root`, `size`, `member`, `own`, and "
        "the bytes `held` and `uploaded`."},
       {"GET", "/v1/payload", route::parse_root, route::get_payload,
        "Returns the bytes of the payload `?root=HEX`. Answers 404 unless this node holds all of it."},
-      {"POST", "/v1/send", route::parse_message, route::send_message,
+      {"POST", kSendPath, route::parse_message, route::send_message,
        "Sends the body, up to 16 MiB, to one member: `?member=NAME&name=NAME`, and perhaps `timeout_ms`. Answers 200 "
-       "when the member has acknowledged it, and 409 if it has not."},
+       "when the member has acknowledged it, 409 if it has not, and 503 without sending it if 12 messages are "
+       "waiting."},
       {"GET", "/v1/state", route::parse_state_selection, route::read_state,
        R"(Streams one line per key of member state: `member`, `id`, `key`, `value`, `value_encoding`. Takes `member` )"
        R"(and `prefix`. With `watch=true`, the line `{"current": true}` follows, and then a line for each change. A )"
@@ -426,6 +430,10 @@ bool takes_raw_body(std::string_view method, std::string_view target) {
   const std::string_view path = target.substr(0, target.find('?'));
   return std::any_of(commands().begin(), commands().end(),
                      [&](const AdminCommand& row) { return row.is_raw && row.method == method && row.path == path; });
+}
+
+bool sends_message(std::string_view method, std::string_view target) {
+  return method == "POST" && target.substr(0, target.find('?')) == kSendPath;
 }
 
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {

@@ -49,6 +49,8 @@ struct AdminRequest {
 
 // True for the routes whose body is a payload and not JSON. The transport asks before it reads the body.
 bool takes_raw_body(std::string_view method, std::string_view target);
+// True for the route that sends a message. The transport limits those requests before any has an effect.
+bool sends_message(std::string_view method, std::string_view target);
 
 // A command with its parsed parameters. The error is the answer to a bad request: 400, 404 or 405.
 using AdminAction = std::function<AdminAnswer(RuntimeAdmin& admin)>;

@@ -23,6 +23,7 @@ struct AdminLimits {
   std::size_t raw_body = limits::kLargePayload;  // of the routes whose body is a payload (takes_raw_body)
   std::size_t header = 8 * 1024;
   std::size_t connections = 16;
+  std::size_t messages = 12;               // of `connections`, for POST /v1/send: it may wait for an hour
   std::size_t refused = 4;                 // so many above that get a 503; any further are closed at once
   std::chrono::milliseconds idle{10'000};  // to receive a request, to send an answer, to wait for the next
   std::chrono::milliseconds disk{60'000};  // for a request that waits for the disk; then it gets a 503

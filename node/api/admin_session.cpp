@@ -6,6 +6,7 @@
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/read.hpp>
 
+#include <algorithm>
 #include <cstdio>
 #include <limits>
 #include <utility>
@@ -99,7 +100,16 @@ void AdminSession::on_header(Error error) {
   if (closed_) return;
   if (error) return refuse(error);
   if (refused_) return respond(admin_error(503, "too many connections to the admin socket"), false);
-  is_raw_ = takes_raw_body(view_of(parser_->get().method_string()), view_of(parser_->get().target()));
+  const std::string_view method = view_of(parser_->get().method_string()), target = view_of(parser_->get().target());
+  if (sends_message(method, target)) {
+    if (!has_room_for_message()) {
+      const std::string text = "the message was not sent, because " + std::to_string(shared_->limits.messages) +
+                               " others wait for their acknowledgement; send fewer at once";
+      return respond(admin_error(503, text), false);
+    }
+    is_message_ = true;
+  }
+  is_raw_ = takes_raw_body(method, target);
   const std::size_t most = is_raw_ ? shared_->limits.raw_body : shared_->limits.body;
   const std::uint64_t length = parser_->content_length().value_or(0);
   if (length > most) return refuse(http::error::body_limit);
@@ -113,6 +123,12 @@ void AdminSession::on_header(Error error) {
     if (failed) return self->close();
     self->read_body();
   });
+}
+
+bool AdminSession::has_room_for_message() const {
+  const auto is_message = [](const auto& session) { return session->is_message_; };
+  return std::cmp_less(std::count_if(shared_->sessions.begin(), shared_->sessions.end(), is_message),
+                       shared_->limits.messages);
 }
 
 void AdminSession::read_body() {
@@ -149,11 +165,7 @@ void AdminSession::defer(bool ends_by_itself) {
   deferred_ = true;
   if (ends_by_itself) {
     deadline_.expires_at(asio::steady_timer::time_point::max());
-    // The wait may be long, so a client that hangs up must free its connection.
-    return socket_.async_receive(asio::buffer(scratch_), Socket::message_peek,
-                                 [self = shared_from_this()](Error error, std::size_t) {
-                                   if (error && self->deferred_) self->close();
-                                 });
+    return watch_for_hang_up();
   }
   deadline_.expires_after(shared_->limits.disk);
   deadline_.async_wait([self = shared_from_this()](Error error) {
@@ -161,6 +173,16 @@ void AdminSession::defer(bool ends_by_itself) {
     self->deferred_ = false;
     const char* const text = "the disk has not finished the write, which goes on in the background; check the disk";
     self->respond(admin_error(503, text), false);
+  });
+}
+
+// The wait may be long, so a client that hangs up must free its connection. A client that has only closed its sending
+// side (`nc -N`) still wants the answer. A read cannot tell the two apart, but only the first ends a wait for errors.
+void AdminSession::watch_for_hang_up() {
+  if (std::exchange(watches_for_hang_up_, true)) return;  // since an earlier request
+  socket_.async_wait(Socket::wait_error, [self = shared_from_this()](Error) {
+    self->watches_for_hang_up_ = false;
+    if (self->deferred_) self->close();
   });
 }
 
@@ -181,6 +203,7 @@ void AdminSession::refuse(Error error) {
 }
 
 void AdminSession::respond(const AdminAnswer& answer, bool keep_alive) {
+  is_message_ = false;
   out_ = render(answer, keep_alive);
   raw_out_ = answer.raw;
   writing_ = true;

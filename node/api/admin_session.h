@@ -47,9 +47,11 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   void arm(std::chrono::milliseconds time);
   void read_request();
   void on_header(Error error);
+  bool has_room_for_message() const;
   void read_body();
   void on_request(Error error);
   void defer(bool ends_by_itself);
+  void watch_for_hang_up();
   void respond_deferred(const AdminAnswer& answer);
   void refuse(Error error);
   void respond(const AdminAnswer& answer, bool keep_alive);
@@ -71,7 +73,9 @@ class AdminSession : public std::enable_shared_from_this<AdminSession> {
   bool refused_;
   bool closed_ = false;
   bool finishing_ = false;
-  bool deferred_ = false;  // the request waits for its answer
+  bool deferred_ = false;    // the request waits for its answer
+  bool is_message_ = false;  // the request counts toward AdminLimits::messages
+  bool watches_for_hang_up_ = false;
 
   boost::beast::flat_buffer buffer_;  // bounded by the header limit, or by the size of one read of a raw body
   std::optional<Request> parser_;

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -25,11 +26,11 @@ namespace {
 
 // A server on a thread of its own; the client under test blocks on this one.
 struct Served {
-  Served() {
+  explicit Served(const AdminLimits& limits = {}) {
     char name[] = "/tmp/quorumor-client-XXXXXX";
     REQUIRE(mkdtemp(name) != nullptr);
     directory = name;
-    auto started = AdminServer::start(loop, directory / "agent.sock", handler.with(ring));
+    auto started = AdminServer::start(loop, directory / "agent.sock", handler.with(ring), limits);
     REQUIRE(started);
     server = std::move(started).value();
     handler.on_leave = [this] {
@@ -88,6 +89,22 @@ TEST_CASE("the agent's refusal in its own words") {
   const auto large = ask_agent(served.directory, "POST", "/v1/join", std::string(500'000, ' '));
   REQUIRE(!large);
   CHECK(large.error().message.find("64 KiB") != std::string::npos);
+}
+
+TEST_CASE("a sender goes on waiting if the agent refuses or closes further connections") {
+  for (const std::size_t refused : {1U, 0U}) {
+    CAPTURE(refused);
+    Served served({.connections = 1, .refused = refused});
+    auto client = AdminClient::connect(served.directory);
+    REQUIRE(client);
+    client.value().set_patience(std::chrono::seconds{1});
+    client.value().wait_while_alive();
+    const auto receipt = std::make_shared<boost::asio::steady_timer>(served.loop, std::chrono::milliseconds{1500});
+    receipt->async_wait([&served, receipt](boost::system::error_code) {
+      for (const auto& answer : served.handler.waiting) answer({200, "{}"});
+    });
+    CHECK(client.value().request("POST", "/v1/send?member=n2&name=m", "x"));
+  }
 }
 
 TEST_CASE("following until the agent ends the stream") {

@@ -81,6 +81,7 @@ class Client {
     if (fd_ >= 0) close(fd_);
     fd_ = -1;
   }
+  void close_sending_side() const { REQUIRE(shutdown(fd_, SHUT_WR) == 0); }
   // Until all is sent or the server takes no more.
   void send(std::string_view bytes) {
     world_.turn_until([&] {

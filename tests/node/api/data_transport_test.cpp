@@ -58,6 +58,42 @@ TEST_CASE("a message may wait longer than a write, and a sender that hangs up fr
   CHECK(world.turn_until([&] { return world.server->connections() == 0; }));
 }
 
+TEST_CASE("a sender that closes only its sending side gets the answer, unless it hangs up later") {
+  World world;
+  Client stays(world), goes(world);
+  for (Client* client : {&stays, &goes}) {
+    const std::size_t before = world.handler.waiting.size();
+    client->send(post("/v1/send?member=n2&name=m", "x"));
+    client->close_sending_side();
+    REQUIRE(world.turn_until([&] { return world.handler.waiting.size() > before; }));
+  }
+  world.loop.run_for(20ms);
+  REQUIRE(world.server->connections() == 2);
+  goes.hang_up();
+  CHECK(world.turn_until([&] { return world.server->connections() == 1; }));
+  world.handler.waiting[0]({200, "{}"});
+  CHECK(stays.answer().status() == 200);
+}
+
+TEST_CASE("waiting messages leave connections for other requests") {
+  static_assert(AdminLimits{}.messages < AdminLimits{}.connections);
+  World world({.messages = 1});
+  const std::string message = post("/v1/send?member=n2&name=m", "x");
+  Client first(world), second(world), third(world);
+  first.send(message);
+  REQUIRE(world.turn_until([&] { return world.handler.waiting.size() == 1; }));
+  second.send(message);
+  REQUIRE(world.turn_until([&] { return second.receive(), second.closed || world.handler.waiting.size() > 1; }));
+  REQUIRE(world.handler.waiting.size() == 1);
+  CHECK(second.answer().status() == 503);
+  CHECK(second.received.find("the message was not sent") != std::string::npos);
+  CHECK(third.ask(get("/v1/status")).status() == 200);
+  world.handler.waiting[0]({200, "{}"});
+  CHECK(first.answer().status() == 200);
+  third.send(message);
+  CHECK(world.turn_until([&] { return world.handler.waiting.size() == 2; }));
+}
+
 TEST_CASE("a watcher gets the current keys, and then the changes that it has selected") {
   World world;
   StateReaders readers;
