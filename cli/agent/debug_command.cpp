@@ -38,8 +38,10 @@ std::string machine_text() {
 std::string lines_without_payloads(const std::vector<boost::json::value>& events) {
   std::string out;
   for (boost::json::value event : events) {
-    boost::json::value* const user = event.is_object() ? event.get_object().if_contains("user_event") : nullptr;
-    if (user != nullptr && user->is_object()) user->get_object().erase("payload");
+    for (const char* key : {"user_event", "message"}) {
+      boost::json::value* const sent = event.is_object() ? event.get_object().if_contains(key) : nullptr;
+      if (sent != nullptr && sent->is_object()) sent->get_object().erase("payload");
+    }
     out += boost::json::serialize(event) + "\n";
   }
   return out;

@@ -201,7 +201,7 @@ EventView view_event(std::string_view line) {
   for (const std::string& about : {text(event.member), text(event.endpoint)}) {
     if (about != "-") out += "  " + about;
   }
-  if (const auto& user = event.user_event) {
+  if (const auto& user = event.message ? event.message : event.user_event) {
     out += "  " + text(user->name) + "  " + payload_text(*user);
     if (user->signers) out += "  agreed by";
     for (const std::string& name : user->signers.value_or(api::Texts{})) out += " " + name;

@@ -18,7 +18,7 @@ namespace {
 struct QueryFlags {
   std::string dir, name, payload, timeout = "10s";
   std::vector<std::string> nodes, tags;
-  bool json = false, no_ack = false;
+  bool json = false, no_ack = false, short_answers = false;
 };
 
 // Members compare values, and evaluate nobody's expression (services/events/selection.h): the values that match are
@@ -45,6 +45,7 @@ Fallible<Question> question_of(const QueryFlags& o) {
   out.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*parse_duration(o.timeout));
   out.of.names = o.nodes;
   out.of.wants_acks = !o.no_ack;
+  out.wants_large_answers = !o.short_answers;
   if (o.tags.empty()) return out;
   BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
   for (const std::string& tag : o.tags) {
@@ -70,7 +71,7 @@ std::string answer_line(const api::QueryAnswer& answer) {
 
 // An older agent does not know large answers, and cuts them.
 Fallible<AdminClient> open_query(const std::string& dir, Question question) {
-  for (question.wants_large_answers = true;; question.wants_large_answers = false) {
+  for (;; question.wants_large_answers = false) {
     BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
     const auto opened = client.follow("/v1/query", "POST", question_json(question));
     if (opened) return client;
@@ -121,9 +122,11 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
       ->capture_default_str()
       ->check(duration_between(1ms, 1h));
   c->add_flag("--no-ack", o->no_ack, "Members without a handler do not acknowledge the query");
+  c->add_flag("--short-answers", o->short_answers, "Take only the first 900 bytes of each answer; the rest needs TCP");
   c->footer(
       "The command ends when all selected members have answered. Exit 1 if some do not.\n"
-      "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.");
+      "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.\n"
+      "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.");
 }
 
 }  // namespace quorumor

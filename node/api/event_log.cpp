@@ -64,9 +64,8 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
                      .reason = only_if(!reason.empty(), reason)};
   if (event.endpoint.family != Endpoint::Family::none) out.endpoint = event.endpoint.to_string();
   if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
-  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query || event.kind == Event::Kind::message) {
-    out.user_event = user_event_of(event);
-  }
+  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query) out.user_event = user_event_of(event);
+  if (event.kind == Event::Kind::message) out.message = user_event_of(event);
   if (event.kind == Event::Kind::state_changed) out.state = changed_keys_of(event);
   return api::json_text(out);
 }

@@ -5,10 +5,12 @@
 """
 import asyncio
 import base64
+import concurrent.futures
 import json
 import os
 import pty
 import random
+import signal
 import subprocess
 import sys
 import unittest
@@ -125,13 +127,24 @@ class Payloads(Case):
         for content in (b"", b"a\0b", noise(300_000)):
             self.assertEqual(c.ok("n1", "send", "n2", "note", "--file", self.file(content)), b"Delivered to n2.\n")
             self.assertTrue(self.handled("n2", "message") == content)
-        wait(lambda: len(c.told("n2", "note")) == 3, PATIENCE)
-        told = c.told("n2", "note")[-1][1]
+        wait(lambda: len(c.told("n2", "note", "message")) == 3, PATIENCE)
+        told = c.told("n2", "note", "message")[-1][1]
         self.assertEqual(told["mode"], "message")
         self.assertTrue(c.ok("n2", "payloads", "--get", told["root"]) == content)
-        self.assertEqual(c.told("n1", "note") + c.told("n3", "note"), [])
+        self.assertEqual(c.told("n1", "note", "message") + c.told("n3", "note", "message"), [])
+        self.assertEqual(c.told("n2", "note"), [])
         self.fails(1, "does not hold", "payloads", "--get", told["root"], at="n3")
         self.fails(1, "n2 refuses", "send", "n2", "spam")
+
+    def test_a_debug_bundle_has_no_payload_of_a_message(self):
+        c = self.c
+        c.ok("n1", "send", "n2", "password", "swordfish")
+        wait(lambda: c.told("n2", "password", "message"), PATIENCE)
+        c.ok("n2", "debug", "bundle", "--out", c.path("bundle"))
+        with open(c.path("bundle/events.ndjson"), encoding="utf-8") as events:
+            text = events.read()
+        self.assertIn("password", text)
+        self.assertNotIn("swordfish", text)
 
     def test_answers_arrive_whole_unless_the_client_is_older(self):
         c, content = self.c, noise(100_000)
@@ -141,6 +154,7 @@ class Payloads(Case):
         path = self.file(b"x" * 5000 + b"\nend\n")
         self.assertEqual(c.ok("n1", "query", "dump", path, "--node", "n2"),
                          b"n2: " + b"x" * 5000 + b"\n  end\n1 of 1 answered\n")
+        self.assertIn(b"n2: " + b"x" * 900 + b"\n  [truncated", c.ok("n1", "query", "dump", path, "--short-answers"))
         _, body = c.request("n1", "POST", "/v1/query", json.dumps({"name": "dump", "payload": path, "nodes": ["n2"]}))
         [cut] = [a for a in map(json.loads, body.splitlines()) if a.get("status") == "answered"]
         self.assertEqual((cut["payload"], cut["truncated"]), ("x" * 900, True))
@@ -183,6 +197,20 @@ class Failures(unittest.TestCase):
         c.kill("n2")
         self.fails(1, "has stood at 0% for 300ms", "event", "e", "x" * 600, "--timeout", "300ms")
         self.fails(1, "quorumor: n2 has not acknowledged", "send", "n2", "m", "--timeout", "300ms")
+
+    def test_many_senders_wait_for_a_stopped_member(self):
+        c = self.cluster(preset="wan").form(2)
+        c.agents["n2"].send_signal(signal.SIGSTOP)
+        try:
+            with concurrent.futures.ThreadPoolExecutor(13) as pool:
+                sends = [pool.submit(c.at, "n1", "send", "n2", "m", "--timeout", "30s") for _ in range(13)]
+                refused = next(concurrent.futures.as_completed(sends)).result()
+                c.ok("n1", "status")
+                c.agents["n2"].send_signal(signal.SIGCONT)
+        finally:
+            c.agents["n2"].send_signal(signal.SIGCONT)
+        self.assertIn(b"not sent, because 12 others wait", refused.stderr)
+        self.assertEqual(sorted(send.result().returncode for send in sends), [0] * 12 + [1])
 
     def test_a_cluster_of_protocol_1(self):
         self.cluster().launch("n1", more=["--protocol", "1"])

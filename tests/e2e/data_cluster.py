@@ -79,10 +79,9 @@ class DataCluster(Place):
     def counter(self, name, counter):
         return int(self.ask(name, "status")["counters"][counter])
 
-    def told(self, name, topic):
-        """The events and messages of this name that an agent has reported: (moment, its user_event)."""
-        return [(moment, e["user_event"]) for moment, e in self.readers[name].events
-                if e.get("user_event") and e["user_event"]["name"] == topic]
+    def told(self, name, topic, key="user_event"):
+        """The events (or with key="message" the messages) of this name that an agent has reported: (moment, event)."""
+        return [(moment, e[key]) for moment, e in self.readers[name].events if e.get(key) and e[key]["name"] == topic]
 
     def suspicions(self, since):
         """Reports of a suspicion or a failure at any agent."""

@@ -173,7 +173,7 @@ QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
                      (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
                      (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event),
-                     (optional<ChangedKeys>, state));
+                     (optional<UserEvent>, message), (optional<ChangedKeys>, state));
 QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.

@@ -42,7 +42,7 @@ TEST_CASE("an event about a member") {
     "seq": "7", "time": "2024-02-29T12:00:00.042Z", "event": "dead", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
     "endpoint": null, "reason": "no answer, accused by n1", "cause": null, "user_event": null,
-    "state": null})"));
+    "message": null, "state": null})"));
 }
 
 TEST_CASE("a death names those that accused, in JSON, in the log and in a line") {
@@ -64,7 +64,7 @@ TEST_CASE("an event about an address") {
     "seq": "1", "time": "2024-02-29T12:00:00.042Z", "event": "join_refused", "member": null, "id": null,
     "generation": null, "incarnation": null, "endpoint": "127.0.0.1:7001", "reason": "expired",
     "cause": null, "user_event": null,
-    "state": null})"));
+    "message": null, "state": null})"));
 }
 
 TEST_CASE("an application's event has its payload in JSON, and not in the log") {
@@ -78,7 +78,7 @@ TEST_CASE("an application's event has its payload in JSON, and not in the log") 
     "seq": "3", "time": "2024-02-29T12:00:00.042Z", "event": "user_event", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
     "endpoint": null, "reason": null, "cause": null,
-    "state": null,
+    "message": null, "state": null,
     "user_event": {"name": "deploy", "payload": "secret", "payload_encoding": "text", "sequence": "9",
     "sent": "2024-02-29T12:00:00.042Z", "ttl_ms": 5000, "mode": "signed"}})"));
   CHECK(describe(event, kSelf).text == "event deploy of member n3 (6 bytes)");
@@ -258,7 +258,9 @@ TEST_CASE("a large payload appears as its size and root, and a change of state a
   event.manifest.root.fill(std::byte{0xab});
   const std::string line = event_json(1, kAt, event), root = to_hex(event.manifest.root);
   CHECK(line.size() < 1000);
-  const json::value user = json::parse(line).at("user_event");
+  CHECK(json::parse(line).at("user_event").is_null());
+  CHECK(view_event(line).text.find("n3  model  ") != std::string::npos);
+  const json::value user = json::parse(line).at("message");
   CHECK(user.at("mode") == "message");
   CHECK(user.at("payload_encoding") == "omitted");
   CHECK(user.at("size") == 100'000);
