@@ -296,9 +296,11 @@ class Node {
   virtual void send_async(const std::string& member, const std::string& name, const Payload& payload,
                           const SendDone& done = {}, std::chrono::milliseconds timeout = std::chrono::seconds{10});
 
-  // Changes this node's state, which every member gets and which survives a restart. Throws Error if a key is invalid
-  // or the state would be too large: then nothing changes. Called from a callback, it makes the change after the
-  // callback has returned.
+  // Changes this node's state, which every member gets and which survives a restart. Returns when the change is on disk
+  // and `state` shows it. Throws Error if a key is invalid, the state would be too large, or the write fails: then
+  // nothing changes. Also throws if the write takes over 60 s or the node is closed meanwhile: then the change may
+  // still be stored. Called from a callback, it only checks the change and does not wait: on_state follows when the
+  // change is on disk, or an `error` notice if the write fails.
   virtual void change_state(const StateChanges& changes);
   void set_state(const std::string& key, std::string value) { change_state({{key, std::move(value)}}); }
   void delete_state(const std::string& key) { change_state({{key, std::nullopt}}); }

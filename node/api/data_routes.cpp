@@ -182,7 +182,10 @@ Fallible<std::vector<StateChange>> parse_state_value(const RawInput& in) {
 }
 
 Reply change_state(const Context& c, const std::vector<StateChange>& changes) {
-  return accept_if(c.runtime.change_state(changes), 200);
+  const auto begin = [&](const Runtime::Completion& done) {
+    if (const auto changed = c.runtime.change_state(changes, done); !changed) done(changed);
+  };
+  return when_done(c, begin, 200);
 }
 
 }  // namespace quorumor::route

@@ -66,7 +66,7 @@ void add_network(Text& out, const NetworkView& network) {
 void add_data(Text& out, const DataGauges& data) {
   out.single("payloads", "Large payloads that this node holds or fetches.", data.payloads);
   out.single("payload_bytes", "Bytes of large payloads that this node holds.", data.payload_bytes);
-  out.single("state_keys", "Keys in the state of all members, counted at most once a second.", data.state_keys);
+  out.single("state_keys", "Keys in the state of all members.", data.state_keys);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "node/api/admin_socket.h"
 #include "node/api/json/answers.h"
+#include "node/core/state_calls.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "quorumor/version.h"
@@ -55,14 +56,7 @@ AdminAnswer RuntimeAdmin::answer(const AdminRequest& request) {
 }
 
 DataGauges RuntimeAdmin::data_gauges() const {
-  // Counting visits every key, and anybody may ask for the metrics on the port of --http.
-  constexpr Duration kRecount = 1s;
-  if (runtime_.now() >= state_count_due_) {
-    state_count_due_ = runtime_.now() + kRecount;
-    state_keys_ = 0;
-    for (const StateView& state : runtime_.core().states({}, {})) state_keys_ += state.values.size();
-  }
-  DataGauges out{.state_keys = state_keys_};
+  DataGauges out{.state_keys = count_state_keys(runtime_.core())};
   for (const PayloadView& payload : runtime_.core().payloads()) {
     ++out.payloads;
     out.payload_bytes += payload.held;

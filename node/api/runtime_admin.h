@@ -66,8 +66,6 @@ class RuntimeAdmin {
   Program program_;
   EventRing events_{LineRing::kCapacity, numbers_from(Clock::wall_now()), EventRing::kBurst};
   StateReaders state_readers_;
-  mutable std::size_t state_keys_ = 0;
-  mutable Instant state_count_due_{};
   SeedNews seed_news_;
   std::optional<ClockWarning> clock_;
   std::unique_ptr<AdminServer> server_;

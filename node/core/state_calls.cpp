@@ -1,4 +1,6 @@
 // The core's calls for member state.
+#include "node/core/state_calls.h"
+
 #include "node/core/impl.h"
 #include "services/state/member_state.h"
 
@@ -16,6 +18,15 @@ std::vector<StateView> NodeCore::states(std::string_view member, std::string_vie
 
 Fallible<void> NodeCore::check_state(std::span<const StateChange> changes) const {
   return impl_->state.services.get<MemberStates>().check(changes);
+}
+
+OwnStateVersions own_state_versions(const NodeCore& core) {
+  const OwnState& own = CoreAccess::impl(core).state.services.get<MemberStates>().own();
+  return {own.image().last(), own.accepted().last()};
+}
+
+std::size_t count_state_keys(const NodeCore& core) {
+  return CoreAccess::impl(core).state.services.get<MemberStates>().keys();
 }
 
 }  // namespace quorumor

@@ -55,17 +55,8 @@ class Facade final : public Node {
       throw Error(std::string("a callback cannot wait for an acknowledgment; use send_async, or send from ") +
                   host_->outside_callbacks());
     }
-    struct Outcome {
-      Fallible<void> result = success();
-      std::atomic<bool> is_known = false;
-    };
-    const auto outcome = std::make_shared<Outcome>();
-    start_message({0, member, name, share(payload, "a message's"), timeout},
-                  [&host = *host_, outcome](Fallible<void> result) {
-                    outcome->result = std::move(result);
-                    outcome->is_known = true;
-                    host.wake();
-                  });
+    const auto outcome = std::make_shared<Awaited>();
+    start_message({0, member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
     // The driver ends every message, at the latest when the node closes.
     while (!outcome->is_known) host_->wait(1h, [&] { return outcome->is_known.load(); });
     if (!outcome->result) throw Error(outcome->result.error().message);
@@ -82,7 +73,14 @@ class Facade final : public Node {
 
   void change_state(const StateChanges& changes) override {
     std::vector<StateChange> converted = to_changes(changes);
-    submit([&] { return driver_.change_state(std::move(converted)); });
+    if (host_->is_in_callback()) return submit([&] { return driver_.change_state(std::move(converted)); });
+    const auto outcome = std::make_shared<Awaited>();
+    submit([&] { return driver_.change_state(std::move(converted), sink_into(outcome)); });
+    if (!outcome->is_known) host_->wait(kDiskWait, [&] { return outcome->is_known.load(); });
+    if (!outcome->is_known) {
+      throw Error("the disk has not finished the write, which goes on in the background; check the disk");
+    }
+    if (!outcome->result) throw Error(outcome->result.error().message);
   }
 
   std::optional<std::string> state(const std::string& member, const std::string& key) const override {
@@ -158,6 +156,21 @@ class Facade final : public Node {
   }
 
  private:
+  static constexpr Duration kDiskWait = 60s;  // as for a command (AdminLimits::disk)
+
+  // A result that the caller's thread waits for.
+  struct Awaited {
+    Fallible<void> result = success();
+    std::atomic<bool> is_known = false;
+  };
+  std::function<void(const Fallible<void>&)> sink_into(std::shared_ptr<Awaited> awaited) const {
+    return [&host = *host_, awaited = std::move(awaited)](const Fallible<void>& result) {
+      awaited->result = result;
+      awaited->is_known = true;
+      host.wake();
+    };
+  }
+
   template <class Get>
   std::invoke_result_t<Get> ask(const Get& get) const {
     std::optional<std::invoke_result_t<Get>> out;

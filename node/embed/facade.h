@@ -28,7 +28,8 @@ class Host : public std::enable_shared_from_this<Host> {
   // Lets the node run until `is_done` holds, `limit` has passed, or the node has ended. Not from a callback.
   virtual void wait(Duration limit, const std::function<bool()>& is_done) = 0;
   virtual void wake() {}  // the result of some `is_done` has changed
-  // Runs `work`, which calls the callback of this name. False if the host has caught an exception from it.
+  // Runs `work`, which calls the callback of this name, as a sink of the driver. False if the host has caught an
+  // exception from it.
   virtual bool guard(const char* callback, const Work& work) = 0;
   virtual void close() = 0;
 

@@ -146,7 +146,7 @@ void ThreadHost::wake() {
 bool ThreadHost::guard(const char* callback, const Work& work) {
   std::string line = std::string{callback} + " of this program has thrown: ";
   try {
-    work();
+    runtime_->run_as_sink(work);
     return true;
   } catch (const std::exception& e) {
     line += e.what();

@@ -60,6 +60,14 @@ std::vector<StateView> MemberStates::views(std::string_view member, std::string_
   return views;
 }
 
+std::size_t MemberStates::keys() const noexcept {
+  std::size_t count = own_.image().keys();
+  for (const auto& [owner, held] : store_.all()) {
+    if (owner != s_.id()) count += held.image.keys();
+  }
+  return count;
+}
+
 void MemberStates::on_start() { store_.report(*s_.self, own_.version(), StateImage{}.changes_to(own_.image())); }
 
 void MemberStates::on_written(bool on_disk) {

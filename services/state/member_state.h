@@ -31,6 +31,8 @@ class MemberStates final : public Service {
   Fallible<void> change(std::span<const StateChange> changes) { return own_.change(changes); }
   Fallible<void> check(std::span<const StateChange> changes) const;
   std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
+  std::size_t keys() const noexcept;  // of all members
+  const OwnState& own() const noexcept { return own_; }
   const StateStore& store() const noexcept { return store_; }
 
   IntakeResult on_rumor(RumorOffer& offer) override;

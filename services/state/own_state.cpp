@@ -14,7 +14,7 @@ OwnState::OwnState(const ServiceHost& host, StateStore& store)
 
 Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const {
   static_assert(kStateKeyMax == 255 && kStateKeysMax == 1024, "the messages below say so");
-  const StateImage& before = written_ ? *written_ : image_;
+  const StateImage& before = accepted();
   // A state that was stored under a higher setting may shrink in steps.
   const std::size_t allowed = std::max(state_max(s_.config), before.size());
   const auto too_large = [this](std::size_t size) {
@@ -43,21 +43,33 @@ Fallible<StateImage> OwnState::plan(std::span<const StateChange> changes) const 
 
 Fallible<void> OwnState::change(std::span<const StateChange> changes) {
   BOOST_OUTCOME_TRY(StateImage next, plan(changes));
-  if (next.last() == (written_ ? *written_ : image_).last()) return success();
-  s_.out.push(Persist{kFile.slot, true, encode_state_file(s_.cluster, next)});
-  written_ = std::move(next);
+  if (next.last() == accepted().last()) return success();
+  if (writing_) {
+    waiting_ = std::move(next);
+  } else {
+    write(std::move(next));
+  }
   return success();
 }
 
+void OwnState::write(StateImage image) {
+  s_.out.push(Persist{kFile.slot, false, encode_state_file(s_.cluster, image)});
+  writing_ = std::move(image);
+}
+
 void OwnState::on_written(bool on_disk) {
-  std::optional<StateImage> next = std::exchange(written_, std::nullopt);
-  if (!next) return;
-  // A failed write may have replaced the file all the same. The driver repeats this write until the disk works again.
-  if (!on_disk) return s_.out.push(Persist{kFile.slot, false, encode_state_file(s_.cluster, image_)});
-  store_.report(*s_.self, next->last(), image_.changes_to(*next));
-  image_ = std::move(*next);
-  has_state_ = true;
-  cost_ = budgets::state_head_cost(image_.delta_size(store_.holding(s_.id()).after));
+  std::optional<StateImage> written = std::exchange(writing_, std::nullopt);
+  std::optional<StateImage> next = std::exchange(waiting_, std::nullopt);
+  if (written && written->last() != image_.last()) {
+    // A failed write may have replaced the file all the same, so the old image is written again. If that fails too, the
+    // driver repeats it until the disk works.
+    if (!on_disk) return write(image_);
+    store_.report(*s_.self, written->last(), image_.changes_to(*written));
+    image_ = std::move(*written);
+    has_state_ = true;
+    cost_ = budgets::state_head_cost(image_.delta_size(store_.holding(s_.id()).after));
+  }
+  if (next) write(std::move(*next));
 }
 
 bool OwnState::needs_head() const noexcept {

@@ -1,6 +1,8 @@
 // This node's own state: changes it, stores it, and signs its heads.
 //
 //  * A change takes effect when it is on disk. If the write fails, nothing has changed and nothing is signed.
+//  * The driver writes in the background, one image at a time. Changes during a write share the next write. They build
+//    on the image being written, so they fail with it.
 //  * Versions only rise within a process, and each process has its own generation. So no version is signed twice.
 //  * Above the rate limit, changes wait and share the next head. A leaving node signs at once.
 //  * A new generation or serial needs a new head, whose delta is empty.
@@ -20,6 +22,8 @@ class OwnState {
   OwnState(const ServiceHost& host, StateStore& store);
 
   const StateImage& image() const noexcept { return image_; }
+  // With the changes that still wait for the disk.
+  const StateImage& accepted() const noexcept { return waiting_ ? *waiting_ : writing_ ? *writing_ : image_; }
   std::uint64_t version() const noexcept { return std::max(image_.last(), store_.rank(s_.id()).version); }
 
   // The image after the changes, or why they are refused.
@@ -38,6 +42,7 @@ class OwnState {
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
                       ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
+  void write(StateImage image);
   bool needs_head() const noexcept;
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 
@@ -46,7 +51,8 @@ class OwnState {
   const SelfClaim& claim_;
   StateStore& store_;
   StateImage image_;                   // as on disk
-  std::optional<StateImage> written_;  // while its write has no result
+  std::optional<StateImage> writing_;  // while its write has no result
+  std::optional<StateImage> waiting_;  // for the end of that write
   bool has_state_ = false;
   std::uint32_t cost_ = 1;  // of the next head
   Gcra heads_;

@@ -32,9 +32,7 @@ void SimulatedHost::wait(Duration limit, const std::function<bool()>& is_done) {
 }
 
 bool SimulatedHost::guard(const char* /*callback*/, const Work& work) {
-  in_sink_ = true;
-  const std::unique_ptr<bool, void (*)(bool*)> until_return(&in_sink_, [](bool* flag) { *flag = false; });
-  work();
+  run_as_sink(work);
   return true;
 }
 

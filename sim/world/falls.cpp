@@ -1,6 +1,7 @@
 // Processes that end in the middle of a call, and disks that fail: what becomes of outputs that do not all happen.
 #include "membership/state/renewal_file.h"
 #include "membership/table/member_log.h"
+#include "node/core/reported_files.h"
 #include "sim/world/world_parts.h"
 
 #include <algorithm>
@@ -57,7 +58,7 @@ bool World::persist(Index index, const Persist& p) {
   // A change of the member list comes behind what is owed of it; everything else replaces that.
   ByteVector bytes = is_member_change(p.bytes) ? owed : ByteVector{};
   bytes.insert(bytes.end(), p.bytes.begin(), p.bytes.end());
-  const bool done = node.disk.write(p.what, bytes, p.before_sending);
+  const bool done = node.disk.write(p.what, bytes, p.before_sending || is_reported_file(p.what));
   if (done) owed.clear();
   if (done && p.what == Persist::What::credential) {
     // As the daemon's state directory does: the newer credential takes the place of the bundle.

@@ -1,6 +1,7 @@
 #include "sim/world/world.h"
 
 #include "node/core/impl.h"
+#include "node/core/reported_files.h"
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
@@ -192,7 +193,7 @@ void World::carry_out(Index index, std::span<const Output> outputs) {
   for (const Output& output : falls ? outputs.first(*falls) : outputs) {
     if (const auto* p = std::get_if<Persist>(&output)) {
       const bool done = persist(index, *p);
-      if (p->before_sending) written.emplace_back(p->what, done);
+      if (p->before_sending || is_reported_file(p->what)) written.emplace_back(p->what, done);
       may_send = may_send && (done || !p->before_sending);
     } else if (const auto* e = std::get_if<Event>(&output)) {
       mix(static_cast<std::uint64_t>(e->kind) + 17 * index);

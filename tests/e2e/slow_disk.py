@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""On a slow disk, `tags --set` and `revoke` wait for their writes while the agent keeps running.
+"""On a slow disk, `tags --set`, `state set` and `revoke` wait for their writes while the agent keeps running.
 
     slow_disk.py PATH_TO_QUORUMOR
 
@@ -32,6 +32,10 @@ def status_during(place, *words):
     return status
 
 
+def stored_load(place):
+    return place.run("state", "get", "n1", "load", "--dir", place.path("n1"))
+
+
 def main():
     if not shutil.which("strace") or subprocess.run([*SLOW_DISK, "true"], capture_output=True, check=False).stderr:
         print("skip  strace is not installed (scripts/prepare --with-strace), or may not trace here")
@@ -49,6 +53,8 @@ def main():
 
     assert status_during(place, "tags", "--set", "load=high")["tags"] == {}
     assert place.ask("n1", "status")["tags"] == {"load": "high"}
+    status_during(place, "state", "set", "load", "7")
+    assert stored_load(place) == "7"
     status_during(place, "revoke", place.path("n2.revoked"))
 
     place.agents["n1"].kill()
@@ -59,6 +65,7 @@ def main():
     wait(lambda: place.ask("n1", "status"), 60)
     status = place.ask("n1", "status")
     assert (status["tags"], int(status["revocations"])) == ({"load": "high"}, 1), status
+    assert stored_load(place) == "7"
     print("ok    the agent answers while commands wait for the disk, and their changes survive a crash")
     return 0
 

@@ -1,7 +1,9 @@
 #include "node/io/runtime/driver.h"
 
+#include "node/core/state_calls.h"
 #include "wire/event_names.h"
 
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -87,20 +89,55 @@ void Driver::tell_sender(const MessageNews& news) {
   if (open) open.mapped().sink(result_of(news.result, open.mapped().member));
 }
 
-Fallible<void> Driver::change_state(std::vector<StateChange> changes) {
+Fallible<void> Driver::change_state(std::vector<StateChange> changes, StateSink sink) {
   if (closed_) return fail("this node has ended");
   if (in_sink_) {
     BOOST_OUTCOME_TRYV(core().check_state(changes));
-    post([this, changes = std::move(changes)] {
-      const auto changed = change_state(changes);
-      if (!changed) note("a change of the state has failed: " + changed.error().message);
+    post([this, changes = std::move(changes), sink = std::move(sink)] {
+      const auto changed = change_state(changes, sink);
+      if (changed) return;
+      if (sink) return sink(changed);
+      note("a change of the state has failed: " + changed.error().message);
     });
     return success();
   }
-  const auto error = attempt([&](NodeCore& core, Instant now) { return core.change_state(now, changes); });
+  if (sink && changes_.size() >= kOpenChangesMax) {
+    return fail("earlier changes of the state still wait for the disk; check the disk, then try again");
+  }
+  const auto error = attempt([&](NodeCore& core, Instant now) {
+    auto outputs = core.change_state(now, changes);
+    if (outputs && sink) changes_.push_back({own_state_versions(core).accepted, std::move(sink)});
+    return outputs;
+  });
   if (error) return *error;
-  if (const auto failure = write_failure()) return fail("the state was not changed: " + failure->message);
+  // The change may need no write, and a simulated disk has answered already.
+  tell_state_sinks(fail("the disk has refused the write"));
   return success();
+}
+
+void Driver::tell_state_sinks(const Fallible<void>& written) {
+  const OwnStateVersions versions = own_state_versions(core());
+  std::vector<OpenChange> ended;
+  for (OpenChange& change : std::exchange(changes_, {})) {
+    const bool is_open = change.version > versions.stored && change.version <= versions.accepted;
+    (is_open ? changes_ : ended).push_back(std::move(change));
+  }
+  run_as_sink([&] {
+    for (const OpenChange& change : ended) {
+      if (change.version <= versions.stored) {
+        change.sink(success());
+      } else {
+        change.sink(fail("the state was not changed: " + written.error().message));
+      }
+    }
+  });
+}
+
+void Driver::run_as_sink(FunctionRef<void()> work) {
+  const auto restore = [before = in_sink_](bool* flag) { *flag = before; };
+  const std::unique_ptr<bool, decltype(restore)> until_return(&in_sink_, restore);
+  in_sink_ = true;
+  work();
 }
 
 Fallible<void> Driver::ask(Question question, QuerySink sink) {
@@ -128,6 +165,9 @@ void Driver::mark_closed() {
   closed_ = true;
   queries_.clear();
   for (auto& [ticket, open] : std::exchange(messages_, {})) open.sink(fail("this node has ended"));
+  for (const OpenChange& change : std::exchange(changes_, {})) {
+    change.sink(fail("this node has ended during the write, so the change may or may not be stored"));
+  }
 }
 
 }  // namespace quorumor

@@ -13,6 +13,7 @@
 
 #include <functional>
 #include <map>
+#include <vector>
 
 namespace quorumor {
 
@@ -20,6 +21,7 @@ class Driver {
  public:
   using QuerySink = std::function<void(const QueryNews& news)>;
   using MessageSink = std::function<void(Fallible<void> delivered)>;
+  using StateSink = std::function<void(const Fallible<void>& stored)>;
 
   virtual ~Driver() = default;
 
@@ -37,8 +39,10 @@ class Driver {
   // Sends a message to one member. `sink` is called exactly once, perhaps before this function returns: with success
   // when the member has acknowledged the message, otherwise with one line that says why not.
   void send(DirectMessage message, MessageSink sink);
-  // Changes this node's state; see NodeCore.
-  Fallible<void> change_state(std::vector<StateChange> changes);
+  // Changes this node's state; see NodeCore. The change takes effect when it is on disk. If it is accepted, `sink` is
+  // called once with the result of the write, perhaps before this function returns. Without `sink`, a failure after
+  // that is only reported to the operator.
+  Fallible<void> change_state(std::vector<StateChange> changes, StateSink sink = {});
   // Sends a query. `sink` gets every answer and the query's end, perhaps before this function returns. It is destroyed
   // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
   Fallible<void> ask(Question question, QuerySink sink);
@@ -57,6 +61,8 @@ class Driver {
   virtual std::size_t open_streams() const = 0;
   virtual WallTime wall_now() const = 0;
   bool is_closed() const noexcept { return closed_; }
+  // Runs an application's code as a sink: its commands are deferred, so no other sink runs inside it.
+  void run_as_sink(FunctionRef<void()> work);
 
  protected:
   using Call = FunctionRef<std::span<const Output>(NodeCore& core, Instant now)>;
@@ -64,8 +70,6 @@ class Driver {
   // Calls the core and carries out its outputs. Requires: this node is not closed, and no sink runs.
   virtual void perform(const Call& call) = 0;
   virtual void note(const std::string& line) = 0;  // for the operator
-  // Why the last call into the core could not write its data to disk.
-  virtual std::optional<Failure> write_failure() const { return std::nullopt; }
 
   // Every call into the core goes through here. It does nothing after `mark_closed`.
   void call(const Call& make) {
@@ -85,6 +89,8 @@ class Driver {
   }
   void tell_asker(const QueryNews& news);
   void tell_sender(const MessageNews& news);
+  // Ends the changes of the state that a write has decided. `written`: the result that the core has just been given.
+  void tell_state_sinks(const Fallible<void>& written);
   void mark_closed();
 
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
@@ -97,6 +103,12 @@ class Driver {
     MessageSink sink;
   };
   std::map<std::uint64_t, OpenMessage> messages_;  // by ticket; the core limits their number
+  struct OpenChange {
+    std::uint64_t version;
+    StateSink sink;
+  };
+  static constexpr std::size_t kOpenChangesMax = 1024;
+  std::vector<OpenChange> changes_;  // of the state, which wait for the disk
   std::uint64_t next_ticket_ = 1;
 };
 

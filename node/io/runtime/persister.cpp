@@ -97,6 +97,7 @@ void Persister::queue(Persist::What what, Bytes bytes) {
   }
   slot.bytes.insert(slot.bytes.end(), bytes.begin(), bytes.end());
   slot.order = ++order_;
+  slot.is_reported = false;
   if (!slot.busy) begin(kind);
 }
 
@@ -141,13 +142,18 @@ void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible
   slot.busy = false;
   if (!result || slot.order <= order) note(kind, result);  // else a newer one has been written meanwhile, or will be
   tell_waiters(kind, order, result);
-  if (!result) return retry_later();
-  if (slot.order == order) {
+  if (slot.order != order) {  // newer content has replaced this write
+    if (slot.order != 0 && !slot.busy && !closed_) begin(kind);
+    return;
+  }
+  if (result) {
     wipe(slot.bytes);
     slot.bytes.clear();
     slot.order = 0;
+  } else {
+    retry_later();
   }
-  if (slot.order != 0 && !closed_) begin(kind);
+  if (!std::exchange(slot.is_reported, true) && report_ && !closed_) report_(static_cast<Persist::What>(kind), result);
 }
 
 void Persister::retry_later() {

@@ -1,6 +1,7 @@
 #include "node/io/runtime/runtime.h"
 
 #include "base/assert.h"
+#include "node/core/reported_files.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/given_renewals.h"
 #include "node/io/tls/streams.h"
@@ -94,6 +95,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
     });
   };
   persister_ = std::make_shared<Persister>(loop_, helper_, booted.directory, counters_, fail);
+  persister_->report_to([this](Persist::What what, const Fallible<void>& result) { on_queued_write(what, result); });
   tag_writer_ = std::make_shared<TagWriter>(loop_, helper_, tags_, [this] { tell_tags(); });
   resolver_ = std::make_shared<SeedResolver>(
       loop_,
@@ -192,6 +194,12 @@ void Runtime::carry_out_call(std::span<const Output> outputs, Written& written) 
   if (started_ && !closed_) watch_for_features();
 }
 
+void Runtime::on_queued_write(Persist::What what, const Fallible<void>& result) {
+  if (!is_reported_file(what)) return;
+  call([&](NodeCore& core, Instant now) { return core.on_written(now, what, result.has_value()); });
+  tell_state_sinks(result);
+}
+
 void Runtime::watch_for_features() {
   const Features held = core_->verdicts().features();
   const Features added = held & ~std::exchange(features_told_, held);
@@ -231,7 +239,7 @@ void Runtime::carry_out_one(const Transmit& transmit) {
 void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(request); }
 
 void Runtime::carry_out_one(const Event& event) {
-  if (!started_) return post([this, event] { carry_out_one(event); });
+  if (!started_) return post([this, event] { run_as_sink([&] { carry_out_one(event); }); });
   if (!on_event_ || closed_) return;
   // The core sees only that a stream closed.
   const auto* const dial = event.kind == Event::Kind::join_failed ? streams_->dial_failure(event.endpoint) : nullptr;

@@ -1,7 +1,7 @@
 // The event loop around a core: UDP sockets drained until EAGAIN, TLS streams, one timer, the state directory. It makes
 // no protocol decisions. Everything runs on the thread that runs the io_context, except blocking work (fsync of
-// snapshots, rings, verdicts and tags), which runs on one helper thread. A Persist with before_sending is written
-// synchronously; if the write fails, the node continues, but sends nothing more of that call. Verdicts are the
+// snapshots, rings, verdicts, tags and state), which runs on one helper thread. A Persist with before_sending is
+// written synchronously; if the write fails, the node continues, but sends nothing more of that call. Verdicts are the
 // exception: only the answer to the command waits for them (`when_verdicts_stored`).
 #pragma once
 
@@ -143,9 +143,9 @@ class Runtime final : public Driver {
   void carry_out_one(const QueryNews& news) { tell_asker(news); }
   void carry_out_one(const MessageNews& news) { tell_sender(news); }
   void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
+  void on_queued_write(Persist::What what, const Fallible<void>& result);
   void tell_tags();
   void note(const std::string& line) override;
-  std::optional<Failure> write_failure() const override { return write_failure_; }
   void tell_error(const std::string& line);
 
   void listen(Binding binding);  // roaming.cpp, as the next three

@@ -223,3 +223,57 @@ TEST_CASE("member state is set, watched, read and deleted") {
   CHECK(pair.b->state("n1", "load") == "1");
   CHECK_THROWS_AS(pair.b->set_state("late", ""), Error);
 }
+
+TEST_CASE("change_state returns when the change is stored, and throws if the write fails") {
+  Embedded e;
+  const auto node = e.start_first({});
+  const auto count_up = [&node](const std::string& key) {
+    for (int i = 0; i < 10; ++i) {
+      node->set_state(key, std::to_string(i));
+      if (node->state("n1", key) != std::to_string(i)) return false;
+    }
+    return true;
+  };
+  std::vector<std::future<bool>> writers;
+  for (const char* key : {"a", "b", "c"}) writers.push_back(std::async(std::launch::async, count_up, key));
+  for (auto& writer : writers) CHECK(writer.get());
+  node->set_state("a", "9");  // needs no write
+
+  const auto file = e.folder.path() / "n1" / "state";
+  REQUIRE(std::filesystem::remove(file));
+  std::filesystem::create_directories(file / "in the way");
+  CHECK_THROWS_WITH(node->set_state("a", "lost"), doctest::Contains("the state was not changed"));
+  CHECK(node->state("n1", "a") == "9");
+  std::filesystem::rename(file, e.folder.path() / "moved");
+  node->set_state("a", "stored");
+  CHECK(test::slurp(file).find("stored") != std::string::npos);
+}
+
+// A broadcast is delivered to its sender within the call, unless it is deferred.
+TEST_CASE("no callback runs inside a SendDone, or inside the first on_state after a restart") {
+  Embedded e;
+  std::promise<Node*> started;
+  const std::shared_future<Node*> self = started.get_future();
+  bool is_inside = false;
+  Inbox<bool> nested;
+  const auto broadcast = [&](const auto& /*news*/) {
+    is_inside = true;
+    self.get()->broadcast("inner", "");
+    is_inside = false;
+  };
+  const auto on_event = [&](const UserEvent& /*event*/) { nested.add(is_inside); };
+  std::unique_ptr<Node> node;
+  SUBCASE("SendDone") {
+    node = e.start_first({.on_event = on_event});
+    node->send_async("n9", "job", nullptr, broadcast);
+  }
+  SUBCASE("on_state") {
+    e.start_first({})->set_state("k", "v");
+    NodeOptions options;
+    options.directory = (e.folder.path() / "n1").string();
+    options.bind = {"127.0.0.1:0"};
+    node = Node::start(options, {.on_event = on_event, .on_state = broadcast});
+  }
+  started.set_value(node.get());
+  CHECK_FALSE(nested.next());
+}

@@ -1,6 +1,8 @@
 // Member state among honest members.
 #include "state_lab.h"
 
+#include "node/core/state_calls.h"
+
 using namespace quorumor;
 using test::set_to;
 using test::StateLab;
@@ -237,4 +239,58 @@ TEST_CASE("a cluster without state sends no summaries, and one with state few") 
   const std::uint64_t with_state = sent_in_a_minute();
   CHECK(with_state >= kProbes + 4 * 20 - 8);
   CHECK(with_state <= kProbes + 4 * 20 + 8);
+}
+
+TEST_CASE("changes wait for a slow disk, share the next write, and fail with the write before them") {
+  StateLab lab(3);
+  std::vector<StateImage> writes;
+  std::vector<Output> others;
+  lab.world.add_meddler(0, [&](NodeCore&, std::span<const Output> outputs) {
+    others.clear();
+    for (const Output& output : outputs) {
+      const auto* const persist = std::get_if<Persist>(&output);
+      if (persist == nullptr || persist->what != OwnState::kFile.slot) {
+        others.push_back(output);
+        continue;
+      }
+      CHECK_FALSE(persist->before_sending);
+      writes.push_back(decode_state_file(lab.world.cluster(), persist->bytes).value());
+    }
+    return std::span<const Output>(others);
+  });
+  const auto finish = [&](bool on_disk) {
+    lab.world.act(0, [&](NodeCore& core) { return core.on_written(lab.world.now(), OwnState::kFile.slot, on_disk); });
+    lab.world.run_for(1s);
+  };
+  for (const char* key : {"a", "b", "c"}) lab.set(0, key, "1");
+  lab.world.run_for(5s);
+  CHECK(writes.size() == 1);
+  CHECK(lab.all_see(0, {}));
+  CHECK(lab.count(0, "state_heads_signed") == 0);
+  finish(true);
+  CHECK(lab.all_see(0, {{"a", "1"}}));
+  REQUIRE(writes.size() == 2);
+  CHECK(writes[1].keys() == 3);
+
+  lab.set(0, "d", "1");
+  CHECK(own_state_versions(lab.world.peek(0)).accepted == 4);
+  finish(false);
+  CHECK(own_state_versions(lab.world.peek(0)).accepted == 1);
+  REQUIRE(writes.size() == 3);
+  CHECK(writes[2].root() == writes[0].root());
+  lab.set(0, "e", "1");
+  finish(false);  // of the old image, which the new change does not depend on
+  finish(true);
+  CHECK(writes.size() == 4);
+  CHECK(lab.all_see(0, {{"a", "1"}, {"e", "1"}}));
+  CHECK(lab.told(0, 0) == lab.seen(0, 0));
+}
+
+TEST_CASE("the count of keys has each member once, and no deleted key") {
+  StateLab lab(3);
+  lab.change(0, {set_to("a", "1"), set_to("b", "1"), set_to("c", "1")});
+  lab.set(1, "a", "1");
+  lab.change(0, {{"b"}});
+  lab.world.run_for(1s);
+  for (std::size_t i = 0; i < 3; ++i) CHECK(count_state_keys(lab.world.peek(i)) == 3);
 }
