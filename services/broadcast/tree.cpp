@@ -115,6 +115,7 @@ void Tree::on_push(Member& sender, const Message& message) {
     }
     const bool is_first = entry->position >= call_begin_;
     if (!is_first) ++counters_["tree_duplicates"];
+    has_duplicates_ = has_duplicates_ || !is_first;
     prunes = prunes || (!is_first && entry->prunes);
     if (link == nullptr) continue;
     entry->holders[link->slot] = true;
@@ -166,9 +167,11 @@ void Tree::prune(Member& member) {
   if (send(member, {TreeMessage::Kind::prune})) ++counters_["tree_prunes"];
 }
 
-void Tree::prune_duplicates(RumorId id) {
-  RecentRumors::Entry* const entry = recent_.find(id);
+void Tree::prune_if_decided() {
+  const auto chosen = choice_.decide(s_.now);
+  RecentRumors::Entry* const entry = chosen ? recent_.find(*chosen) : nullptr;
   if (entry == nullptr) return;
+  has_duplicates_ = false;
   entry->prunes = true;
   for (const Neighbour& link : neighbours_.all()) {
     if (entry->duplicates[link.slot]) prune(*link.member);
@@ -317,15 +320,16 @@ void Tree::announce() {
 
 void Tree::on_timer() {
   recent_.expire(s_.now);
-  if (const auto chosen = choice_.decide(s_.now)) prune_duplicates(*chosen);
   for (Neighbour& link : neighbours_.all()) {
     if (link.graft_at && *link.graft_at <= s_.now) graft(link);
   }
-  if (announce_at_ && *announce_at_ <= s_.now) announce();
 }
 
-// One frame carries all rumors that the call has brought.
+// One frame carries all rumors that the call has brought. Work that can wait is done here too, in a call that has
+// another cause: waking the process costs more than that work.
 void Tree::on_call_end() {
+  prune_if_decided();
+  if (announce_at_ && *announce_at_ <= s_.now) announce();
   call_begin_ = recent_.end();
   push_at_.reset();
   if (recent_.empty() || s_.silent) return;
@@ -333,8 +337,10 @@ void Tree::on_call_end() {
 }
 
 std::optional<Instant> Tree::next_deadline() const {
-  std::optional<Instant> earliest = choice_.next_deadline();
-  keep_earlier(earliest, announce_at_);
+  std::optional<Instant> earliest;
+  if (announce_at_) earliest = *announce_at_ + s_.config.gossip_interval;
+  // Without duplicates, the decision can wait: each duplicate comes in a call of its own.
+  if (has_duplicates_) keep_earlier(earliest, choice_.next_deadline());
   keep_earlier(earliest, push_at_);
   for (const Neighbour& link : neighbours_.all()) {
     if (!link.offers.empty()) keep_earlier(earliest, link.graft_at);

@@ -2,7 +2,8 @@
 //
 // * A new rumor is pushed at once on all eager links. New links are eager, so the first rumor floods.
 // * A duplicate makes its link lazy at both ends (prune), if prune_choice.h has chosen the rumor.
-// * Every gossip interval, the next link in turn gets the ids of the rumors that it is not known to have. Eager links
+// * Every one to two gossip intervals, the next link in turn gets the ids of the rumors that it is not known to have.
+// Eager links
 //   take part, so a lost push is noticed too.
 // * An announced rumor that has not come after three round trips is requested from that link, which becomes eager
 //   (graft). So a silent or slow parent is replaced. Other links wait for the result, unless that link is doubted.
@@ -63,7 +64,7 @@ class Tree final : public Broadcast {
   void on_ids(Member& sender, const TreeMessage& message);
   void on_graft(Member& sender, const TreeMessage& message);
   void prune(Member& member);
-  void prune_duplicates(RumorId id);
+  void prune_if_decided();
   void graft(Neighbour& link);
   bool is_requested(RumorId id) const;
 
@@ -85,6 +86,7 @@ class Tree final : public Broadcast {
   RecentRumors::Position call_begin_ = 0;  // later rumors have arrived in the present call
   Duration round_trip_{};                  // smoothed, over all members
   std::size_t turn_ = 0;                   // the link that gets ids next
+  bool has_duplicates_ = false;            // since the last decision of `choice_`
   std::optional<Instant> announce_at_, push_at_;
 };
 
