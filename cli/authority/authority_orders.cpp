@@ -154,7 +154,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   o = std::make_shared<VerdictOptions>();
   c->add_option("FEATURE", o->features,
                 "The features to switch on: protocol-2; after that event-rate-200, event-rate-1000 or event-rate-2000, "
-                "which allow all members together that many events a second")
+                "which allow all members together that many events a second; the highest rate counts")
       ->required();
   add_places(c, *o);
   c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");

@@ -66,7 +66,7 @@ std::string answer_line(const api::QueryAnswer& answer) {
   while (!said.empty() && said.back() == '\n') said.pop_back();
   std::string out = text(answer.member) + ": " + (answer.status == "failed" ? "its handler has failed: " : "");
   out += printable_lines(said, "\n  ") + "\n";
-  return answer.truncated ? out + "  [truncated: only the beginning of the answer has arrived]\n" : out;
+  return answer.truncated ? out + "  [truncated: the answer is too long, or the rest did not arrive in time]\n" : out;
 }
 
 // An older agent does not know large answers, and cuts them.

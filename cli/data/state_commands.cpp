@@ -31,6 +31,7 @@ Fallible<void> check_key_text(const std::string& key) {
 
 Fallible<int> set_state_key(const StateFlags& o) {
   BOOST_OUTCOME_TRYV(check_key_text(o.key));
+  if (o.key.find('=') != std::string::npos) return misuse("write `quorumor state set KEY VALUE`, without '='");
   if (!o.value.is_given()) return misuse("give VALUE or --file; `quorumor state delete` removes a key");
   BOOST_OUTCOME_TRY(const std::string value, read_payload(o.value));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
@@ -131,7 +132,7 @@ void add_state_commands(CLI::App& app, Chosen& chosen) {
   auto* c = group->get_subcommand("set");
   c->add_option("KEY", o->key, "Such as service/web")->required();
   add_payload_source(c, o->value, "VALUE", "Any bytes");
-  c->footer("The command ends when the change is on disk.");
+  c->footer("The command ends when the change is on disk. Put -- before a value that begins with a dash.");
 
   o = add_question<StateFlags>(*group, chosen, "get", "Print a member's value; exit 1 if it has none", get_state_key);
   c = group->get_subcommand("get");

@@ -32,7 +32,8 @@ const char* to_string(BroadcastError error) noexcept {
     case BroadcastError::needs_protocol_2:
       return "an event's payload is at most 512 bytes until `quorumor authority enable protocol-2` has run";
     case BroadcastError::payloads_full:
-      return "this node's live payloads use half of payload_memory; wait until some have expired, use shorter TTLs, or "
+      return "with this one, this node's live payloads would exceed half of payload_memory; wait until some have "
+             "expired, use shorter TTLs, or "
              "raise the setting";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
