@@ -36,7 +36,7 @@ class Messages final : public Service {
   static constexpr Duration kFetchFor = 10s;                  // after the last datagram of a large message
   static constexpr Duration kKeptFor = 60s;                   // a delivered large message, for clients of the API
   static constexpr Rate kPace{40, 1s, 128};                   // datagrams to one member, without receipts
-  static constexpr Rate kBudget{90, 1s, 320};                 // datagrams from one member, with receipts
+  static constexpr Rate kBudget{100, 1s, 320};                // datagrams from one member, with receipts
   static constexpr Rate kKnocks{1, 1s, 8};
 
   static constexpr ServiceCounter kCounters[] = {

@@ -187,8 +187,8 @@ TEST_CASE("what cannot be sent is an error that says why, and nothing happens") 
   const auto before = world.events().size();
   CHECK(world.broadcast(0, "a b", "x") == BroadcastError::bad_name);
   CHECK(world.broadcast(0, "", "x") == BroadcastError::bad_name);
-  CHECK(world.broadcast(0, "big", std::string(600, 'x')) == BroadcastError::too_large);
-  CHECK(world.broadcast(0, "big", std::string(513, 'x')) == BroadcastError::too_large);
+  CHECK(world.broadcast(0, "big", std::string(limits::kLargePayload + 1, 'x')) == BroadcastError::too_large);
+  CHECK(world.broadcast(0, "big", std::string(513, 'x')) == BroadcastError::needs_protocol_2);
   CHECK(world.broadcast(0, "long", "x", 3601s) == BroadcastError::bad_ttl);
   CHECK(world.broadcast(0, "short", "x", 0s) == BroadcastError::bad_ttl);
   const auto alone = world.add(spec("alone", {0}));
