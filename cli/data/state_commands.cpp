@@ -31,7 +31,11 @@ Fallible<void> check_key_text(const std::string& key) {
 
 Fallible<int> set_state_key(const StateFlags& o) {
   BOOST_OUTCOME_TRYV(check_key_text(o.key));
-  if (o.key.find('=') != std::string::npos) return misuse("write `quorumor state set KEY VALUE`, without '='");
+  const auto is_pair = [](const std::string& word) { return word.find('=') != std::string::npos; };
+  if (is_pair(o.key) && o.value.file.empty() && is_pair(o.value.argument.value_or("="))) {
+    return misuse(
+        "write `quorumor state set KEY VALUE`, one key at a time; for a key and a value with '=', use --file");
+  }
   if (!o.value.is_given()) return misuse("give VALUE or --file; `quorumor state delete` removes a key");
   BOOST_OUTCOME_TRY(const std::string value, read_payload(o.value));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));

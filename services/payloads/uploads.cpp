@@ -11,10 +11,8 @@ void PayloadSwarm::invite(const PayloadKey& key, Holding& holding, const Member&
   if (key.sender) {
     partner.offered = ChunkSet::first(chunk_count(key.manifest.size));
     request_from(member);
-  } else if (!partner.is_listening) {
-    tell(key, holding, member);
-  } else if (!partner.has_spoken && !holding.content.is_complete()) {
-    tell(key, holding, member);  // it may have dropped the first `have` before it knew the payload
+  } else if (!partner.is_listening || (!partner.has_spoken && !holding.content.is_complete())) {
+    tell(key, holding, member);  // a silent listener may have dropped the first `have` before it knew the payload
   }
 }
 

@@ -28,7 +28,12 @@ StateHolding StateStore::holding(const NodeId& owner) const noexcept {
 
 bool StateStore::is_compared(const NodeId& owner) const noexcept {
   const Member* const member = s_.table.find(owner);
-  return member != nullptr && !member->omitted;
+  if (member == nullptr || !member->omitted) return member != nullptr;
+  // A member's last change may be on its way when the member goes.
+  constexpr std::chrono::minutes kLastChangeFor{5};
+  const Held* const held = find(owner);
+  const WallTime now = s_.wall_now();
+  return held != nullptr && held->head.at > now - kLastChangeFor && held->head.at < now + kLastChangeFor;
 }
 
 IntakeResult StateStore::screen(const StateHead& head, const StateRank& rank, WantItem& missing) {

@@ -240,6 +240,7 @@ class Cluster(agents.Place):
     def rotate(self):
         keymaster = next(iter(self.agents))
         epoch = int(self.ask(keymaster, "status")["epoch"]) + 1
+        agents.wait(lambda: self.ask(keymaster, "keys")["rotation_allowed_in_ms"] == 0, 10)
         self.run("keys", "rotate", "--timeout", "40s", "--dir", self.path(keymaster))
         agents.wait(lambda: all(int(self.ask(name, "status")["epoch"]) == epoch for name in self.running()), 10)
 
