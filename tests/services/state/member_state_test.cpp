@@ -62,6 +62,7 @@ TEST_CASE("state needs protocol-2") {
 TEST_CASE("a change of a 60 KiB state costs about its own size") {
   StateLab lab(6);
   std::vector<StateChange> all;
+  all.reserve(60);
   for (int i = 0; i < 60; ++i) all.push_back(set_to("k" + std::to_string(i), std::string(1000, 'x')));
   lab.change(0, all);
   REQUIRE(lab.reaches_all(0, 1s));
