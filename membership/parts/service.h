@@ -141,7 +141,7 @@ class Service {
   virtual void on_timer() {}  // also called for the deadlines of others
   virtual std::optional<Instant> next_deadline() const { return std::nullopt; }
   virtual void on_call_end() {}  // the place to push a Persist that can wait
-  // The result of a write of the declared file with before_sending.
+  // The result of a write of the declared file (node/core/reported_files.h).
   virtual void on_written(bool /*on_disk*/) {}
 };
 

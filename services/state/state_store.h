@@ -41,7 +41,7 @@ class StateStore {
   const Held* find(const NodeId& owner) const noexcept;
   StateRank rank(const NodeId& owner) const noexcept;  // all zero if nothing is held
   StateHolding holding(const NodeId& owner) const noexcept;
-  // False for a member that not all nodes list any more. Anti-entropy leaves its state alone.
+  // False for a member that not all nodes list any more, unless it has just changed its state.
   bool is_compared(const NodeId& owner) const noexcept;
   std::optional<Instant> changed_at(std::size_t bucket) const noexcept { return changed_at_[bucket]; }
 

@@ -283,7 +283,8 @@ class State(Case):
         self.assertNotIn(b"\x1b", self.c.ok("n1", "state", "list", "escape"))
         master, terminal = pty.openpty()
         with open(master, "rb", buffering=0) as screen, open(terminal, "wb") as out:
-            subprocess.run([PROGRAM, "state", "get", "n1", "escape", "--dir", self.c.path("n1")], stdout=out, check=True)
+            subprocess.run([PROGRAM, "state", "get", "n1", "escape", "--dir", self.c.path("n1")],
+                           stdout=out, check=True)
             self.assertEqual(screen.readline(), b"a?[2Jb\r\n")
 
     def test_a_watch_has_the_current_keys_and_then_each_change(self):
@@ -298,7 +299,8 @@ class State(Case):
                 c.ok("n1", "state", "set", "other-prefix", "1")
                 change = json.dumps({"set": {"w/new": "2"}, "delete": ["w/old"]})
                 self.assertEqual(c.request("n1", "POST", "/v1/state/change", change)[0], 200)
-                self.assertEqual([watch.stdout.readline() for _ in range(2)], [b"n1  w/new = 2\n", b"n1  w/old deleted\n"])
+                self.assertEqual([watch.stdout.readline() for _ in range(2)],
+                                 [b"n1  w/new = 2\n", b"n1  w/old deleted\n"])
             finally:
                 watch.kill()
         history = c.request("n2", "GET", "/v1/history")[1]

@@ -93,7 +93,8 @@ def scaling(options, _network):
         grown = {name: (resident_kib(agent.pid, "VmHWM") - before[name]) / 1024 for name, agent in c.agents.items()}
         time.sleep(SETTLE)
         row(f"{kib} KiB to {len(c.names)} agents", f"{took:.3f} s, {took * 1024 / kib:.3f} s for each MiB")
-        row("  growth of peak memory", f"sender {grown.pop('n1'):.1f} MiB, receivers at most {max(grown.values()):.1f} MiB")
+        row("  growth of peak memory",
+            f"sender {grown.pop('n1'):.1f} MiB, receivers at most {max(grown.values()):.1f} MiB")
         row("  suspicions", c.suspicions(begun))
         c.close()
 

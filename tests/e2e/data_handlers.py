@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Handlers for member state, and large payloads that wait across a crash, with real agents: data_handlers.py QUORUMOR"""
+"""Handlers for member state, and large payloads that wait across a crash: data_handlers.py QUORUMOR"""
 import os
 import random
 import sys
