@@ -18,7 +18,9 @@ using Features = std::uint32_t;  // one bit for each feature; a released bit nev
 inline constexpr Features kProtocol2 = 1U << 0;
 // All members together may send this many events a second.
 inline constexpr Features kEventRate200 = 1U << 1, kEventRate1000 = 1U << 2, kEventRate2000 = 1U << 3;
-inline constexpr Features kSupportedFeatures = kProtocol2 | kEventRate200 | kEventRate1000 | kEventRate2000;
+// The members agree on a sequence of views (services/views/views.h).
+inline constexpr Features kViews = 1U << 4;
+inline constexpr Features kSupportedFeatures = kProtocol2 | kEventRate200 | kEventRate1000 | kEventRate2000 | kViews;
 
 inline constexpr std::uint32_t kEventRateDefault = 40;
 // The highest rate that is switched on.

@@ -16,6 +16,7 @@
 
 #include "base/result.h"
 #include "base/strong.h"
+#include "wire/notes.h"
 #include "wire/records.h"
 
 #include <boost/container/static_vector.hpp>
@@ -99,6 +100,7 @@ struct Message {
   std::uint8_t skipped = 0;  // decoded: rumors and wants of unknown kinds
 
   // For some kinds only; not touched for the others.
+  Notes notes;              // ping, ack
   NodeId peer{};            // relay: for whom; relayed: from whom; hint: the subject
   Bytes sealed;             // relay, relayed: a whole sealed datagram, longer than a short frame's overhead
   Generation generation;    // hint

@@ -63,6 +63,12 @@ bool read_kind(schema::Message::Reader from, Message& to) {
   switch (from.which()) {
     case schema::Message::PING: to.kind = MessageKind::ping; return true;
     case schema::Message::ACK: to.kind = MessageKind::ack; return true;
+    case schema::Message::PING_WITH_NOTES:
+      to.kind = MessageKind::ping;
+      return to.notes.assign(from_data(from.getPingWithNotes()));
+    case schema::Message::ACK_WITH_NOTES:
+      to.kind = MessageKind::ack;
+      return to.notes.assign(from_data(from.getAckWithNotes()));
     case schema::Message::NACK: to.kind = MessageKind::nack; return true;
     case schema::Message::RELAY: to.kind = MessageKind::relay; return read_relay(from.getRelay(), to);
     case schema::Message::RELAYED: to.kind = MessageKind::relayed; return read_relay(from.getRelayed(), to);

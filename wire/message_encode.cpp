@@ -45,8 +45,8 @@ void write_kind(const Message& from, schema::Message::Builder to) {
     return;
   }
   switch (from.kind) {
-    case MessageKind::ping: return to.setPing();
-    case MessageKind::ack: return to.setAck();
+    case MessageKind::ping: return from.notes.empty() ? to.setPing() : to.setPingWithNotes(to_data(from.notes.bytes()));
+    case MessageKind::ack: return from.notes.empty() ? to.setAck() : to.setAckWithNotes(to_data(from.notes.bytes()));
     case MessageKind::nack: return to.setNack();
     case MessageKind::relay: return write_relay(from, to.initRelay());
     case MessageKind::relayed: return write_relay(from, to.initRelayed());
@@ -75,7 +75,7 @@ std::size_t kind_size(const Message& message) noexcept {
   if (message.is_unknown) return 0;
   switch (message.kind) {
     case MessageKind::ping:
-    case MessageKind::ack:
+    case MessageKind::ack: return padded(message.notes.bytes().size());
     case MessageKind::nack: return 0;
     case MessageKind::relay:
     case MessageKind::relayed:

@@ -33,6 +33,8 @@ struct Message {
     answer @18 :Answer;          # to the query with this sequence
     service @20 :ServiceMessage; # protocol 2
     largeAnswer @21 :LargeAnswer; # protocol 2
+    pingWithNotes @22 :Data;     # protocol 2 (notes.h)
+    ackWithNotes @23 :Data;      # protocol 2
   }
   rumors @16 :List(Rumor);
   nextEvent @17 :UInt32;         # the low half of the sequence of the sender's next event; uses former padding

@@ -11,13 +11,13 @@ constexpr std::size_t kDomainBytes = 16;
 constexpr std::size_t kPrefixBytes = kDomainBytes + sizeof(ClusterId);
 
 // The signing domains, in the order of SignDomain. They never change: a change invalidates every signature.
-constexpr std::array<std::string_view, 19> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
+constexpr std::array<std::string_view, 21> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
                                                        "quorumor epoch",   "quorumor revoke",  "quorumor leave",
                                                        "quorumor event",   "quorumor session", "quorumor request",
                                                        "quorumor endorse", "quorumor certify", "quorumor intro",
                                                        "quorumor feature", "quorumor grant",   "quorumor apply",
                                                        "quorumor admit",   "quorumor deny",    "quorumor close",
-                                                       "quorumor state"};
+                                                       "quorumor state",   "quorumor vote",    "quorumor view"};
 
 constexpr bool domains_are_sound() noexcept {
   for (std::size_t i = 0; i < kDomains.size(); ++i) {
@@ -26,7 +26,7 @@ constexpr bool domains_are_sound() noexcept {
       if (kDomains[i] == kDomains[j]) return false;
     }
   }
-  return kDomains.size() == static_cast<std::size_t>(SignDomain::state) + 1;
+  return kDomains.size() == static_cast<std::size_t>(SignDomain::view_order) + 1;
 }
 static_assert(domains_are_sound(), "a domain of at most 16 characters for each purpose, all different");
 

@@ -35,7 +35,9 @@ enum class SignDomain : std::uint8_t {
   admission,
   denial,
   closure,
-  state
+  state,
+  view_vote,
+  view_order
 };
 
 // Longest content that is ever signed or verified (bytes); a longer one is refused, not hashed.

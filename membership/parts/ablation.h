@@ -18,6 +18,12 @@ struct Ablation {
   bool chunk_timeouts = false;     // without them, a chunk stays with the first member that was asked for it
   bool chunk_proofs = false;       // without them, a chunk is believed unchecked
   bool state_tie_break = false;    // without it, a node keeps the first of two states with one version
+  bool zone_preference = false;    // without it, traffic ignores zones
+  bool zone_repair = false;        // without it, only eager links and chosen fetchers carry data between zones
+  bool coordinate_bounds = false;  // without them, a node believes every coordinate, as in plain Vivaldi
+  bool forwarded_proofs = false;   // without them, a node believes a gateway about an event's origin and signers
+  bool proposer_rotation = false;  // without it, one voter proposes in every round of a view
+  bool removal_evidence = false;   // without it, a voter accepts any removal from the view
   // LocalHealth::fix switches off LHA-Probe.
 };
 

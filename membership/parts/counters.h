@@ -97,7 +97,9 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
   ONE(relays_replaced, "Relays that this node replaced because they failed its test.") \
   ONE(holes_punched, "Direct paths found to hidden members.") \
   ONE(tunnels_opened, "Streams that ran in frames because TCP could not connect.") \
-  ONE(datagrams_split, "Datagrams sent in parts because of a small MTU.")
+  ONE(datagrams_split, "Datagrams sent in parts because of a small MTU.") \
+  ONE(bytes_out_in_zone, "Bytes of datagrams and streams sent to members of this node's zone.") \
+  ONE(bytes_out_across_zones, "Bytes of datagrams and streams sent to members of other zones.")
 // clang-format on
 
 #define QUORUMOR_COUNTER_MEMBER(name, help) std::uint64_t name = 0;
@@ -105,7 +107,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
 
 struct Counters {
   QUORUMOR_COUNTERS(QUORUMOR_COUNTER_MEMBER, QUORUMOR_COUNTER_ARRAY)
-  std::array<std::uint64_t, 80> of_services{};  // the counters of all declared services, in their order
+  std::array<std::uint64_t, 128> of_services{};  // the counters of all declared services, in their order
 };
 
 // A service's counters by name: `++counters_["events_sent"]`. The compiler looks the name up in kTable, the service's

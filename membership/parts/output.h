@@ -20,6 +20,8 @@
 
 namespace quorumor {
 
+struct AgreedView;  // services/views/chain/view.h
+
 struct Transmit {
   Endpoint to;
   Bytes datagram;
@@ -113,7 +115,9 @@ struct Event {
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
     query,               // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
     message,             // from the member `id` (perhaps this node) to this node alone; delivered once
-    state_changed        // `changes` of the state of the member `id` (perhaps this node)
+    state_changed,       // `changes` of the state of the member `id` (perhaps this node)
+    view_changed,        // this node holds the new `view`, whose leader is the member `id`
+    view_alarm           // views have stopped, or a voter has contradicted itself; the reason says which
   } kind = Kind::joined;
   NodeId id{};
   std::string name;
@@ -137,6 +141,12 @@ struct Event {
   Manifest manifest{};
   // state_changed: sorted by key. When the member is forgotten or evicted, all its keys are deleted.
   std::vector<StateChange> changes{};
+  // user_event, query: the only zone whose members get it; empty for all.
+  std::string zone{};
+  // user_event, query: the pool of the origin, and the member that has forwarded it. Both are empty for this pool.
+  std::string origin_pool{}, gateway{};
+  // view_changed:
+  std::shared_ptr<const AgreedView> view{}, view_before{};  // `view_before`: null for this process's first view
 
   Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };
@@ -162,7 +172,8 @@ enum class BroadcastError : std::uint8_t {
   too_fast,          // above the rate allowed for one origin: others would drop the event (events.h)
   store_full,        // this node has as many live events as the others hold for it (event_store.h)
   needs_protocol_2,  // more than limits::kEventPayload, and the cluster admits members that would refuse it
-  payloads_full      // this node's live payloads use their share of payload_memory
+  payloads_full,     // this node's live payloads use their share of payload_memory
+  bad_zone           // not a zone's name, or the cluster admits members that would ignore it
 };
 const char* to_string(BroadcastError error) noexcept;  // one phrase for a person
 
@@ -172,7 +183,7 @@ struct Persist {
   ByteVector bytes;  // generation: 8 bytes little-endian; ring: a secret (Keyring::serialize); members: snapshot.h;
                      // verdicts: verdict_file.h; credential: renewal_file.h
 };
-inline constexpr std::size_t kPersistKinds = 9;  // the last four are for files that services declare
+inline constexpr std::size_t kPersistKinds = 12;  // the last seven are for files that services declare
 
 // What becomes of a query of this node: an answer, or its end. The end is the last of a query.
 struct QueryNews {
@@ -184,6 +195,7 @@ struct QueryNews {
   ByteVector payload;
   bool is_truncated = false;  // this is only the beginning of the member's answer
   Payload large{};            // an answer of more than limits::kAnswer bytes; `payload` is empty then
+  std::string pool{};         // of the member, if a gateway has forwarded the answer
   // The end.
   std::size_t asked = 0;             // members, this node included
   std::vector<std::string> missing;  // the names of those that have not answered in time, sorted

@@ -1,6 +1,7 @@
 #include "membership/spread/sender.h"
 
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/service.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/table/suspicion.h"
 
@@ -22,6 +23,7 @@ Message& Sender::blank(MessageKind kind, Sequence sequence) {
   blank_.sequence = sequence;
   blank_.event_summary = 0;
   blank_.payload = {};
+  blank_.notes.clear();
   blank_.rumors.clear();
   blank_.wants.clear();
   return blank_;
@@ -116,6 +118,14 @@ void Sender::add_reserved(const Member& to, Message& message, std::size_t budget
   message.rumors.insert(message.rumors.begin(), reserved);
 }
 
+// `most`: the size that the sealed message may have.
+void Sender::add_notes(const Member& to, Message& message, std::size_t most) const {
+  if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
+  if (!to.body || !has_all(to.body->features, kProtocol2)) return;
+  s_.services.tell(&Service::fill_notes, to, message.kind, message.notes);
+  if (limits::kShortOverhead + message_size(message) > most) message.notes.clear();
+}
+
 // Its size; 0 if it does not fit.
 std::size_t Sender::write_introduction(Member& to, const Keyring::Entry& entry, bool reply, MutableBytes out) {
   Introduction introduction;
@@ -160,6 +170,9 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
 
   const MutableBytes space = s_.out.datagram_space();
   fill_header(to, message);
+  message.notes.clear();
+  // An introduction needs the room.
+  if (is_valid && !options.introduce) add_notes(to, message, most_to(to, *address, false));
   const std::size_t bare = limits::kShortOverhead + message_size(message);
   const std::size_t with_introduction = most_to(to, *address, true);
   std::size_t used = 0;
@@ -245,6 +258,7 @@ Bytes Sender::seal_bare(Member& to, Message& message, MutableBytes out, bool wit
   const Links::Handle link = link_to(s_, to);
   if (link == Links::kNone) return {};
   fill_header(to, message);
+  message.notes.clear();
   // What cannot wait, also by this way: whoever believes an old claim of ours hears of the present one, and a member
   // that is accused of that.
   std::size_t most = kCarriedAccusationMost;

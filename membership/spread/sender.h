@@ -19,9 +19,10 @@ namespace quorumor {
 
 class Sender {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesPublicRng, ReadsRing,
-                                ReadsTable, UsesContacts, ReadsVerdicts, UsesQueue, ReadsAblation, UsesCounters,
-                                ReadsNextEvent, ReadsSilent, ReadsLive, UsesLinks, UsesOutputs, ReadsSoftware>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesPublicRng, ReadsRing, ReadsTable,
+                      UsesContacts, ReadsVerdicts, UsesQueue, ReadsAblation, UsesCounters, ReadsNextEvent, ReadsSilent,
+                      ReadsLive, UsesLinks, UsesOutputs, ReadsSoftware, ReadsServices>;
 
   explicit Sender(const Needs& needs) : s_(needs) {}
 
@@ -102,6 +103,7 @@ class Sender {
   const Keyring::Entry* entry_for(const Member& to) const noexcept;
   void fill_header(Member& to, Message& message);
   bool add_rumors(Member& to, Message& message, std::size_t budget, const Options& options);
+  void add_notes(const Member& to, Message& message, std::size_t most) const;
   void add_reserved(const Member& to, Message& message, std::size_t budget) const;
   bool is_narrow(const Member& to) const noexcept { return s_.reach.is_narrow || reach_of(to).is_narrow; }
   bool emit(const Member& to, const Endpoint& path, std::size_t size, bool may_split);

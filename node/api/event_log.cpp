@@ -255,6 +255,8 @@ Sentence describe(const Event& event, const Subject& self) {
       return {LogLevel::info, "message " + event.topic + " from " + member + payload_summary(event)};
     case Event::Kind::state_changed:
       return {LogLevel::debug, member + " has changed its state: " + changed_keys_text(changed_keys_of(event))};
+    case Event::Kind::view_changed: return {LogLevel::info, "new view, led by " + member + why};
+    case Event::Kind::view_alarm: return {LogLevel::warning, event.reason};
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};

@@ -353,16 +353,18 @@ Result<std::span<const Output>, BroadcastError> NodeCore::broadcast(Instant now,
 Result<std::span<const Output>, BroadcastError> NodeCore::broadcast_payload(Instant now, std::string_view name,
                                                                             const Payload& payload,
                                                                             std::chrono::milliseconds ttl,
-                                                                            EventPolicy policy) {
+                                                                            EventPolicy policy, std::string_view zone) {
   Impl& i = *impl_;
   i.begin(now);
-  if (const auto error = i.events.check(name, bytes_of(payload).size(), ttl, policy)) return *error;
+  if (const auto error = check_broadcast(name, bytes_of(payload).size(), ttl, policy, zone)) return *error;
   i.events.broadcast_payload(name, payload, ttl, policy);
   return i.end();
 }
 
 std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,
-                                                        std::chrono::milliseconds ttl, EventPolicy policy) const {
+                                                        std::chrono::milliseconds ttl, EventPolicy policy,
+                                                        std::string_view zone) const {
+  if (!zone.empty()) return BroadcastError::bad_zone;
   return impl_->events.check(name, payload, ttl, policy);
 }
 
@@ -707,6 +709,8 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::query: return {"query"};
     case Event::Kind::message: return {"message"};
     case Event::Kind::state_changed: return {"state"};
+    case Event::Kind::view_changed: return {"view"};
+    case Event::Kind::view_alarm: return {"view_alarm", "view-alarm"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
     case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};

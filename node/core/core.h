@@ -13,6 +13,7 @@
 #include "membership/parts/application_data.h"
 #include "membership/parts/authority_errors.h"
 #include "membership/parts/config.h"
+#include "membership/parts/foreign_pool.h"
 #include "membership/parts/output.h"
 #include "membership/parts/software.h"
 #include "membership/parts/stats.h"
@@ -79,6 +80,7 @@ struct CoreOptions {
   ByteArray<32> entropy{};             // all randomness comes from this
   EventRules event_rules;              // checked
   Software software{};
+  std::vector<ForeignPool> foreign_pools{};  // whose forwarded events this node accepts; at most kForeignPoolsMax
 };
 
 class NodeCore {
@@ -96,7 +98,7 @@ class NodeCore {
   std::optional<Instant> next_deadline() const;   // the only timer that a driver needs
   // The result of a Persist with before_sending. The driver reports each one, in order, after it has carried out the
   // outputs of that call and before any other call. Only then does this node send its own announcement or generation
-  // (output.h).
+  // (output.h). Queued writes of services' files are reported too (reported_files.h).
   std::span<const Output> on_written(Instant now, Persist::What what, bool on_disk);
   // The driver passes the wall clock at regular intervals; only differences of a second or more matter.
   void set_wall_clock(Instant now, WallTime wall);
@@ -138,11 +140,12 @@ class NodeCore {
   Result<std::span<const Output>, BroadcastError> broadcast(Instant now, std::string_view name, Bytes payload,
                                                             std::chrono::milliseconds ttl,
                                                             EventPolicy policy = EventPolicy::origin_signed);
-  // The same without a copy of a large payload.
+  // The same without a copy of a large payload. With `zone`, only the members of that zone deliver the event.
   Result<std::span<const Output>, BroadcastError> broadcast_payload(Instant now, std::string_view name,
                                                                     const Payload& payload,
                                                                     std::chrono::milliseconds ttl,
-                                                                    EventPolicy policy = EventPolicy::origin_signed);
+                                                                    EventPolicy policy = EventPolicy::origin_signed,
+                                                                    std::string_view zone = {});
   // Sends a message to one member's application (Event::message). MessageNews follows, perhaps in this very call. On
   // error nothing is sent; it has `usage` if no node could send the message.
   Fallible<std::span<const Output>> send(Instant now, const DirectMessage& message);
@@ -190,7 +193,8 @@ class NodeCore {
   // The error that broadcast would return, as of the last call.
   std::optional<BroadcastError> check_broadcast(std::string_view name, std::size_t payload,
                                                 std::chrono::milliseconds ttl,
-                                                EventPolicy policy = EventPolicy::origin_signed) const;
+                                                EventPolicy policy = EventPolicy::origin_signed,
+                                                std::string_view zone = {}) const;
   std::vector<PayloadView> payloads() const;
   Payload payload(const Digest& root) const;  // null unless this node holds all of it
   // The keys that begin with `prefix`, of each member that has one, sorted by name. `member`: only the members of this

@@ -35,6 +35,7 @@ const char* to_string(BroadcastError error) noexcept {
       return "with this one, this node's live payloads would exceed half of payload_memory; wait until some have "
              "expired, use shorter TTLs, or "
              "raise the setting";
+    case BroadcastError::bad_zone: return "--zone needs the name of a zone, and a cluster with protocol-2";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
   return "?";

@@ -24,6 +24,7 @@ struct Selection {
   std::vector<std::string> names;                        // none: whatever name
   std::map<std::string, std::vector<std::string>> tags;  // by key, the values that are asked
   bool wants_acks = true;
+  std::string zone{};  // empty: whatever zone
   bool operator==(const Selection&) const = default;
 };
 

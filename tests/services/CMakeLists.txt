@@ -1,3 +1,5 @@
-foreach(folder admission broadcast events example joining keys messages payloads renewal revocation state sync)
+file(GLOB lists CONFIGURE_DEPENDS */CMakeLists.txt)
+foreach(list IN LISTS lists)
+  get_filename_component(folder ${list} DIRECTORY)
   add_subdirectory(${folder})
 endforeach()

@@ -49,18 +49,18 @@ Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chro
 }
 
 Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                                         EventPolicy policy) {
+                                         EventPolicy policy, std::string_view zone) {
   const std::size_t size = bytes_of(payload).size();
   BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), name, policy));
-  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, size, ttl, policy);
+  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, size, ttl, policy, zone);
   if (!error && in_sink_) {
-    post([this, name = std::string(name), payload, ttl, policy] {
-      const auto sent = broadcast_payload(name, payload, ttl, policy);
+    post([this, name = std::string(name), payload, ttl, policy, zone = std::string(zone)] {
+      const auto sent = broadcast_payload(name, payload, ttl, policy, zone);
       if (!sent) note("event " + name + " was not sent: " + sent.error().message);
     });
   } else if (!error) {
-    error =
-        attempt([&](NodeCore& core, Instant now) { return core.broadcast_payload(now, name, payload, ttl, policy); });
+    error = attempt(
+        [&](NodeCore& core, Instant now) { return core.broadcast_payload(now, name, payload, ttl, policy, zone); });
   }
   if (error) return to_failure(*error, name, size);
   return success();

@@ -31,9 +31,9 @@ class Driver {
   // the cause is this node's state.
   Fallible<void> broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                            EventPolicy policy = EventPolicy::origin_signed);
-  // The same without a copy of a large payload.
+  // The same without a copy of a large payload. With `zone`, only the members of that zone deliver the event.
   Fallible<void> broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                                   EventPolicy policy = EventPolicy::origin_signed);
+                                   EventPolicy policy = EventPolicy::origin_signed, std::string_view zone = {});
   // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
   void answer(const Event& query, AnswerStatus status, Bytes payload = {});
   // Sends a message to one member. `sink` is called exactly once, perhaps before this function returns: with success

@@ -1,0 +1,20 @@
+// Another cluster whose events and queries gateways may forward into this one (docs/protocol/federation.md).
+#pragma once
+
+#include "crypto/primitives/sign.h"
+
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+inline constexpr std::size_t kForeignPoolsMax = 64;
+
+struct ForeignPool {
+  std::string name{};     // as this node's application sees it in Event::origin_pool
+  PublicKey authority{};  // its root authority
+  ClusterId cluster{};    // derived from the authority and the pool's label
+  std::size_t liars = 1;  // B: a forwarded quorum event needs more signers than this
+};
+
+}  // namespace quorumor
