@@ -7,6 +7,7 @@
 #include "defense/quorum/committee.h"
 
 #include "base/assert.h"
+#include "defense/quorum/voter_count.h"
 
 #include <algorithm>
 #include <bit>
@@ -92,6 +93,17 @@ class Tail {
 };
 
 }  // namespace
+
+VoterCount smallest_voter_count(std::size_t candidates, std::size_t liars, std::size_t least) {
+  QUORUMOR_ASSERT(least >= 1 && least <= candidates && 3 * liars < candidates);
+  const cpp_int scale = scale_of(1, 9);
+  Tail exceeded(candidates, liars, least);  // more than `tolerated` liars
+  for (VoterCount count{least, 0};; ++count.voters) {
+    for (; !exceeded.is_rare(scale); ++count.tolerated) exceeded.raise_k();
+    if (count.voters > 3 * count.tolerated) return count;  // at the latest when all are drawn
+    exceeded.draw_one_more();
+  }
+}
 
 Committee smallest_committee(const CommitteeProblem& p) {
   QUORUMOR_ASSERT(p.others >= 1 && 3 * p.liars <= p.others && p.members >= 1 && p.epsilon_exponent <= 18);

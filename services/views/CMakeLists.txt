@@ -1,2 +1,2 @@
 # Agreed views: one sequence of member lists.
-quorumor_room(services/views LINKS quorumor_services_events)
+quorumor_room(services/views LINKS quorumor_services_events quorumor_services_views_chain)

@@ -1,0 +1,93 @@
+// An agreed view: a numbered list of members, and the voters that decide the next one (docs/protocol/views.md).
+//
+// Everything here follows from the encoding, so all members that hold one digest find the same voters, leader and
+// owners.
+//
+//   version u8 = 1 | era u32 | count u32 | previous 32 | seed 32 | beta ppm u32 | liars u16 | next rank u64
+//   | member count u16 | {member | rank u64} ... (ascending by id) | retained count u16 | {id 16 | identity 32} ...
+//   member: id 16 | identity 32 | name str8 | zone str8 | role count u8 | role str8 ...
+#pragma once
+
+#include "base/codec.h"
+#include "crypto/identity/credential.h"
+
+#include <compare>
+#include <memory>
+
+namespace quorumor {
+
+inline constexpr std::size_t kViewMembersMax = 16'384;
+inline constexpr std::size_t kVotersLeast = 100;    // up to this many, all candidates vote
+inline constexpr std::uint32_t kEraMax = 1U << 20;  // keeps a token exact in a JSON number
+
+struct ViewNumber {
+  std::uint32_t era = 0;    // 1 from a bootstrap; only the authority raises it
+  std::uint32_t count = 0;  // from 1 in each era
+
+  // The fencing token. It has the order of the numbers.
+  std::uint64_t token() const noexcept { return std::uint64_t{era} << 32 | count; }
+  ViewNumber next() const noexcept { return {era, count + 1}; }
+  friend auto operator<=>(const ViewNumber&, const ViewNumber&) = default;
+};
+std::string to_string(const ViewNumber& number);  // "1.17"
+
+// What a member's credential says of it.
+struct ViewMember {
+  NodeId id{};
+  PublicKey identity{};
+  std::string name{}, zone{};
+  std::vector<std::string> roles{};
+  std::uint64_t rank = 0;  // in the order of entry; a member that returns gets a new one
+
+  static ViewMember of(const Credential& credential);
+  // True if all but the rank is equal.
+  bool is_same(const ViewMember& other) const noexcept;
+};
+
+struct ViewVoter {
+  NodeId id{};
+  PublicKey identity{};
+  friend bool operator==(const ViewVoter&, const ViewVoter&) = default;
+};
+
+struct AgreedView {
+  ViewNumber number{};
+  Digest previous{};  // the digest of the view before; zero for the first of an era
+  Digest seed{};      // from which the voters are drawn
+  std::uint32_t beta_ppm = 0;
+  std::size_t liars = 0;  // assumed among the members and the retained voters
+  std::uint64_t next_rank = 0;
+  std::vector<ViewMember> members{};  // at least one, ascending by id
+  // Members that were removed for silence, newest first. They keep their vote, so that 3 * liars + 1 candidates remain.
+  std::vector<ViewVoter> retained{};
+
+  // Derived by `seal_view`:
+  Digest digest{};
+  std::vector<ViewVoter> voters{};  // ascending by id; a vote names its voter by the index
+  std::size_t tolerated = 0;        // f: liars among the voters
+
+  std::size_t quorum() const noexcept { return (voters.size() + tolerated) / 2 + 1; }
+  const ViewMember* find(const NodeId& id) const noexcept;
+  std::optional<std::size_t> voter_index(const NodeId& id) const noexcept;
+};
+using ViewPtr = std::shared_ptr<const AgreedView>;  // null: no view
+
+// Derives the digest and the voters. Requires: the other fields satisfy what decode_view checks.
+ViewPtr seal_view(AgreedView view);
+// The first view of an era. Members rank in the order given, so the first one leads. Null if there is no member or
+// there are too many, if an id repeats, or if the era or beta is out of range.
+ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members);
+
+ByteVector encode_view(const AgreedView& view);
+// The digest of an encoding, to compare with a trusted one before decoding.
+Digest view_digest(Bytes encoded) noexcept;
+// Null unless the bytes are the exact encoding of a view.
+ViewPtr decode_view(Bytes encoded);
+
+// A member without its rank, for other layouts.
+inline constexpr std::size_t kViewMemberBytesLeast = 16 + 32 + 2 + 1 + 1;
+std::size_t view_member_size(const ViewMember& member) noexcept;
+void write_view_member(Writer& out, const ViewMember& member) noexcept;
+std::optional<ViewMember> read_view_member(Reader& in);
+
+}  // namespace quorumor
