@@ -2,6 +2,7 @@
 
 #include "base/names.h"
 #include "base/text.h"
+#include "node/api/admin_command.h"
 #include "node/api/data_routes.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
@@ -21,16 +22,15 @@ namespace {
 
 using route::accept_if;
 using route::accepted;
+using route::AdminCommand;
 using route::Context;
+using route::ignore_body;
 using route::Input;
-using route::RawInput;
 using route::Reply;
 
 constexpr const char* kSendPath = "/v1/send";
 
 // --- parameters ---
-
-Fallible<void> ignore_body(std::string_view /*body*/) { return success(); }
 
 // Empty: only new lines.
 using Since = std::optional<std::uint64_t>;
@@ -227,8 +227,6 @@ Reply list_commands(const Context& c);
 
 // --- probes: they get the node as const, and no parameter (docs/adr/0124) ---
 
-using Probe = AdminAnswer (*)(const RuntimeAdmin&);
-
 AdminAnswer metrics(const RuntimeAdmin& admin) {
   return {200, metrics_text(admin.view(), admin.data_gauges()), kMetricsContentType};
 }
@@ -245,53 +243,6 @@ AdminAnswer readiness(const RuntimeAdmin& admin) {
 }
 
 // --- the table ---
-
-struct AdminCommand {
-  using Action = std::function<Reply(const Context&)>;
-
-  template <class Parse, class Handle>
-  AdminCommand(std::string_view its_method, std::string its_path, Parse parser, Handle handler, std::string its_text)
-      : method(its_method),
-        path(std::move(its_path)),
-        text(std::move(its_text)),
-        is_raw(std::is_invocable_v<Parse, RawInput>),
-        takes_query(is_raw || std::is_invocable_v<Parse, Input>),
-        parse([parser, handler](const Input& in, [[maybe_unused]] const Payload& raw) {
-          if constexpr (std::is_invocable_v<Parse, RawInput>) {
-            return bind(parser(RawInput{in.query, raw ? raw : make_payload(std::string(in.body))}), handler);
-          } else if constexpr (std::is_invocable_v<Parse, Input>) {
-            return bind(parser(in), handler);
-          } else {
-            return bind(parser(in.body), handler);
-          }
-        }) {}
-
-  // The only way to put a route on the port of --http.
-  AdminCommand(std::string its_path, Probe probe, const std::string& its_text)
-      : AdminCommand(
-            "GET", std::move(its_path), ignore_body, [probe](const Context& c) -> Reply { return probe(c.admin); },
-            its_text + " Also served on the port of `--http`.") {
-    is_probe = true;
-  }
-
-  template <class T, class Handle>
-  static Fallible<Action> bind(Fallible<T> parsed, Handle handler) {
-    if (!parsed) return parsed.error();
-    if constexpr (std::is_void_v<T>) {
-      return Action(handler);
-    } else {
-      return Action([handler, value = std::move(parsed).value()](const Context& c) { return handler(c, value); });
-    }
-  }
-
-  std::string_view method;
-  std::string path;
-  std::string text;  // Markdown, for the reference
-  bool is_raw;
-  bool takes_query;
-  bool is_probe = false;
-  std::function<Fallible<Action>(const Input&, const Payload& raw)> parse;
-};
 
 std::vector<AdminCommand> data_commands() {
   return {
@@ -330,9 +281,10 @@ std::vector<AdminCommand> data_commands() {
   };
 }
 
-// Adds the routes for application data, and the commands of services.
+// Adds the rows of the other routes files, and the commands of services.
 std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
-  for (AdminCommand& command : data_commands()) table.push_back(std::move(command));
+  const auto add = [&table](std::vector<AdminCommand> rows) { std::ranges::move(rows, std::back_inserter(table)); };
+  add(data_commands());
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCommand& command : service->commands) {
       const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {
