@@ -4,6 +4,8 @@
 #include "node/api/expiry_watch.h"
 #include "node/core/services.h"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 namespace quorumor {
@@ -69,7 +71,48 @@ void add_data(Text& out, const DataGauges& data) {
   out.single("state_keys", "Keys in the state of all members.", data.state_keys);
 }
 
+std::string_view take_metrics_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(line.size() + 1, text.size()));
+  return line;
+}
+
 }  // namespace
+
+std::string label_metrics(std::string_view text, std::string_view pool) {
+  const std::string label = "{pool=\"" + std::string(pool) + "\"";
+  std::string out;
+  while (!text.empty()) {
+    std::string line(take_metrics_line(text));
+    if (const std::size_t end = line.find_first_of("{ "); !line.starts_with('#') && end != std::string::npos) {
+      line.replace(end, 1, label + (line[end] == '{' ? "," : "} "));
+    }
+    out += (out.empty() ? "" : "\n") + line;
+  }
+  return out;
+}
+
+std::string merge_metrics(const std::vector<std::string>& texts) {
+  std::vector<std::string> families;
+  std::map<std::string_view, std::size_t> places;  // by the line of help
+  for (std::string_view text : texts) {
+    std::size_t place = 0;
+    bool is_new = false;
+    while (!text.empty()) {
+      const std::string_view line = take_metrics_line(text);
+      if (line.starts_with("# HELP ") || families.empty()) {
+        place = places.try_emplace(line, families.size()).first->second;
+        is_new = place == families.size();
+        if (is_new) families.emplace_back();
+      }
+      if (is_new || !line.starts_with('#')) families[place].append(line).append("\n");
+    }
+  }
+  std::string out;
+  for (const std::string& family : families) out += family;
+  if (!out.empty()) out.pop_back();
+  return out;
+}
 
 std::string metrics_text(const StatusView& view, const DataGauges& data) {
   Text out;

@@ -16,5 +16,9 @@ struct DataGauges {
 
 // Without a final newline, like every answer of the admin API.
 std::string metrics_text(const StatusView& view, const DataGauges& data = {});
+// Adds the label `pool` to every series of a metrics_text. Requires: a valid name (base/names.h).
+std::string label_metrics(std::string_view text, std::string_view pool);
+// One text with the series of all these texts. The format allows each family only once, with its series together.
+std::string merge_metrics(const std::vector<std::string>& texts);
 
 }  // namespace quorumor

@@ -34,6 +34,9 @@ Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
+  if (std::string own_words = program_.reword ? program_.reword(event) : ""; !own_words.empty()) {
+    out.text = std::move(own_words);
+  }
   const bool is_about_seed =
       event.kind == Kind::join_refused || event.kind == Kind::seed_refused || event.kind == Kind::join_failed;
   if (is_about_seed && !seed_news_.is_news(event, at, out.text)) out.level = LogLevel::debug;
@@ -52,7 +55,10 @@ void RuntimeAdmin::join(std::vector<std::string> endpoints) {
 
 AdminAnswer RuntimeAdmin::answer(const AdminRequest& request) {
   const auto action = parse_admin_request(request);
-  return action ? action.value()(*this) : action.error();
+  AdminAnswer out = action ? action.value()(*this) : action.error();
+  if (!program_.pool.empty() && out.content_type == kMetricsContentType)
+    out.body = label_metrics(out.body, program_.pool);
+  return out;
 }
 
 DataGauges RuntimeAdmin::data_gauges() const {

@@ -25,6 +25,9 @@ class RuntimeAdmin {
     std::function<HandlerCounters()> handlers{};  // empty: the program has none
     const LogRing* log = nullptr;                 // outlives this object; nullptr: the program has none
     std::function<bool()> is_leaving{};           // empty: the program does not tell
+    std::string pool{};                           // labels every metric; empty: the program has no pools
+    // Replaces the sentence about an event, in the log and in the status of seeds, unless it returns an empty text.
+    std::function<std::string(const Event&)> reword{};
   };
 
   // Requires: the runtime outlives this object and has reported no event yet (the loop does not run). `directory`

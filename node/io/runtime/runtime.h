@@ -44,6 +44,8 @@ struct RuntimeOptions {
   EventRules events;
   Tags tags;              // under the changes that are kept in the directory (own_tags.h)
   std::string release{};  // stated to other members; empty: the library's version
+
+  std::vector<ForeignPool> foreign_pools{};  // at most kForeignPoolsMax; an entry for this node's cluster is ignored
 };
 
 // Fails unless this release supports all these features. `needed_by` is the subject of the message.
