@@ -1,0 +1,205 @@
+// One Tendermint decision (Buchman, Kwon, Milosevic: "The latest gossip on BFT consensus", arXiv 1807.04938,
+// algorithm 1) as a deterministic state machine. The caller authenticates messages, writes the disk and sends.
+//
+// Safety: with at most f liars, no two honest voters decide different values, whatever the network does, and an honest
+// voter judged the decided value kGood. Liveness: once a quorum of honest voters is connected, with delays well below
+// `timeout_max`, and they judge each other's candidates kGood, they decide.
+//
+// A round, where T = min(timeout + round * timeout_growth, timeout_max):
+//  1. The proposer proposes its valid value (the latest with a quorum of prevotes), or otherwise its candidate.
+//  2. A voter prevotes the proposal if its lock allows that, and the value is kGood or had a quorum of prevotes. It
+//     prevotes nil after 2 T, or at once if the proposer has failed.
+//  3. On a quorum of prevotes for a value, it locks and precommits the value. It precommits nil on a quorum of nil
+//     prevotes, or T after a quorum has prevoted anything or more than f voters have precommitted.
+//  4. A quorum of precommits for a value decides. The next round starts 3 T after a quorum has precommitted anything,
+//     or at once if the prevotes were nil as well. A voter skips to a round that more than f voters have reached.
+//
+// The paper assumes that every message reaches everyone. Here messages may be lost and memory is bounded:
+//  * A vote also shows that its voter has passed all earlier steps, so only the latest votes need to be repeated.
+//  * Only a voter's first vote in a step counts. A quorum that contains a liar's other vote arrives whole: prevotes
+//    through on_prevote_quorum, and precommits as a certificate that makes the caller drop this machine.
+//  * Votes are held for the previous, current and next round, and for each voter's highest round: at most 8 a voter.
+//    Proposals are held for the current and next round.
+//  * A voter is idle (no timer, no new vote) unless its caller has a change, it has a valid value, or more than f
+//    voters have voted in its round. If a change is withdrawn, the voters become idle again in the next round.
+//
+// Liars can still waste the rounds in which they propose, and can keep a voter that has voted repeating its votes.
+//
+// Use: pass messages to on_*, then call advance(). Also call advance() after construction, at next_timeout(), and
+// when an answer of the Host may have changed. on_vote and advance take O(voters).
+#pragma once
+
+#include "base/time.h"
+#include "crypto/primitives/hash.h"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace quorumor::agreement {
+
+using Voter = std::uint32_t;  // 0 .. voters - 1
+using Round = std::uint32_t;
+inline constexpr Round kLastRound = 0x7fff'ffff;  // messages of later rounds are dropped
+
+// Any two quorums share more than f voters, and therefore an honest one.
+constexpr std::uint32_t quorum_of(std::uint32_t voters, std::uint32_t liars) { return (voters + liars) / 2 + 1; }
+
+struct Settings {
+  std::uint32_t voters{};  // c
+  std::uint32_t liars{};   // f
+  std::uint32_t quorum{};  // quorum_of(c, f)
+  Voter self{};
+  Duration timeout{250ms};  // should cover a disk write and a message's delay
+  Duration timeout_growth{50ms};
+  Duration timeout_max{10s};
+};
+
+enum class Phase : std::uint8_t { kPrevote, kPrecommit };
+
+struct Vote {
+  Voter voter{};
+  Round round{};
+  Phase phase{};
+  std::optional<Digest> value{};  // nullopt is nil
+  bool operator==(const Vote&) const = default;
+};
+
+struct Proposal {
+  Round round{};
+  Digest value{};
+  std::optional<Round> valid_round{};  // an earlier round whose quorum of prevotes for `value` the proposal carries
+  bool operator==(const Proposal&) const = default;
+};
+
+// A value that a quorum voted for in a round.
+struct Backed {
+  Round round{};
+  Digest value{};
+  bool operator==(const Backed&) const = default;
+};
+
+// What a voter restarts from. The step follows from the rounds of the two votes.
+// With `valid`, the caller stores the value's content and its quorum of signed prevotes. Without them, a cluster that
+// restarts whole could neither propose the value again nor release its locks.
+struct Durable {
+  Round round{};
+  std::optional<Proposal> proposal{};  // this voter's latest; like the votes, it may be of an earlier round
+  std::optional<Vote> prevote{};
+  std::optional<Vote> precommit{};
+  std::optional<Backed> locked{};  // the latest value that this voter precommitted
+  std::optional<Backed> valid{};   // the latest known quorum of prevotes; never older than `locked`
+  bool operator==(const Durable&) const = default;
+};
+
+enum class Judgement : std::uint8_t {
+  kUnusable,  // the content is missing or malformed: this voter never votes for it while that lasts
+  kNotYet,    // well formed, but this voter lacks its own evidence; a quorum of prevotes replaces that
+  kGood,
+};
+
+// What the machine asks its caller, only during advance(). All answers except proposer() may change between calls.
+class Host {
+ public:
+  virtual ~Host() = default;
+  // The same at every voter. It must rotate through all voters.
+  virtual Voter proposer(Round round) const = 0;
+  // Only a hint that saves a timeout. It must not stay true for voters that are reachable.
+  virtual bool is_failed(Voter voter) const = 0;
+  virtual bool has_change() const = 0;
+  // The value that this voter would propose now, if any. Asked until it gives one, once it is this voter's turn.
+  virtual std::optional<Digest> candidate() = 0;
+  virtual Judgement judge(const Digest& value) = 0;
+};
+
+// To be done in the order of the fields. Nothing after `store` may leave the node until `store` is on disk, and until
+// every earlier `store` is on disk or replaced.
+struct Actions {
+  std::optional<Durable> store{};
+  // To all other voters. The machine has already counted them. They are new or, while nothing moves, repeated after
+  // T, 2 T, 4 T and then every 8 T. A repeated proposal may be skipped if its content or its quorum is gone.
+  std::optional<Proposal> proposal{};
+  std::vector<Vote> votes{};
+  // Set with a repetition: send the content and the prevotes of this value, for on_prevote_quorum. The proposers of
+  // this round and the next need them each time; the other voters may take turns.
+  std::optional<Backed> share{};
+  // These voters prevoted in a round that this idle voter has left. Send them state().precommit.
+  std::vector<Voter> behind{};
+  // Reported once; the machine then does nothing more. The caller must bring the precommits of this round and value
+  // to every voter that has not decided. The content may be missing here; an honest voter has stored it.
+  std::optional<Backed> decision{};
+};
+
+enum class Intake : std::uint8_t {
+  kHeld,           // keep the signed message while holds() says so
+  kIgnored,        // a duplicate, out of range, or of a round that is not held
+  kContradiction,  // its sender said something else in the same step; the first message stays
+};
+
+class Agreement {
+ public:
+  // Requires: self < voters, liars < quorum <= voters, positive timeouts. `stored` is the last Actions::store of this
+  // voter for this decision, if any.
+  explicit Agreement(const Settings& settings, const Durable& stored = {});
+
+  // Requires: the proposer of its round signed it, and the caller has verified the quorum of `valid_round`.
+  Intake on_proposal(const Proposal& proposal);
+  // Requires: its voter signed it. Pass duplicates too: they show who is behind.
+  Intake on_vote(const Vote& vote);
+  // Requires: the caller has verified a quorum of prevotes, and has the value's well-formed content.
+  // kHeld: it is now state().valid.
+  Intake on_prevote_quorum(const Backed& backed);
+
+  // When state().valid changes here, or a decision is reported, the quorum consists of votes that were kHeld and of
+  // this voter's own. So collect their signatures first, and only then discard what holds() no longer names.
+  Actions advance(Instant now, Host& host);
+  // As of the last advance(). nullopt: idle or decided.
+  std::optional<Instant> next_timeout() const;
+
+  const Durable& state() const { return state_; }
+  const std::optional<Backed>& decision() const { return decision_; }
+  bool holds(const Vote& vote) const;
+  // Whether a held proposal, the lock or the valid value names `value`. The caller keeps the content of these.
+  bool needs(const Digest& value) const;
+
+ private:
+  struct Timers {
+    std::optional<Instant> propose{};
+    std::optional<Instant> prevote{};
+    std::optional<Instant> precommit{};
+    std::optional<Instant> repeat{};
+  };
+
+  bool take_step(Instant now, Host& host, Actions& actions);
+  bool try_propose(Host& host, Actions& actions);
+  bool try_prevote(Instant now, Host& host, Actions& actions);
+  bool try_precommit(Instant now, Actions& actions);
+  bool try_next_round(Instant now, Actions& actions);
+  bool is_acceptable(const Proposal& proposal, Host& host) const;
+  bool is_active(const Host& host) const;
+  void start_timers(Instant now);
+  void repeat(Instant now, Actions& actions);
+  void enter(Round round, Actions& actions);
+  void cast(Round round, Phase phase, const std::optional<Digest>& value, Actions& actions);
+  void hold(const Vote& vote);
+  void prune(std::vector<Vote>& votes) const;
+  const Vote* find(Voter voter, Round round, Phase phase) const;
+  bool has_quorum(Round round, Phase phase, const std::optional<Digest>& value) const;
+  std::optional<Digest> value_with_prevote_quorum() const;
+  std::uint32_t count_reached(Phase phase) const;
+  Round round_of_honest_voter() const;
+  Duration timeout() const;
+
+  Settings settings_;
+  Durable state_;
+  Durable stored_;
+  std::vector<std::vector<Vote>> votes_;  // by voter, each sorted by round and phase
+  std::vector<Proposal> proposals_;
+  std::vector<Voter> behind_;
+  std::optional<Backed> decision_;
+  bool reported_ = false;
+  Timers timers_;
+  int repeats_ = 0;
+};
+
+}  // namespace quorumor::agreement
