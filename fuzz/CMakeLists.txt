@@ -13,6 +13,7 @@ set(fuzz_targets
   "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
   "files|quorumor_cli_offline"
   "state|quorumor_services_state"
+  "view_chain|quorumor_services_views_chain"
   "pending|quorumor_agent_handlers"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"

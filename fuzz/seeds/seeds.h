@@ -28,9 +28,10 @@ void make_insider_seeds();            // insider: datagrams
 void make_stream_seeds();             // insider: whole syncs, and what a session refuses
 void make_payload_seeds();            // payloads, and a large answer for message
 void make_tree_seeds();
-void make_state_seeds();     // state
-void make_path_seeds();      // paths
-void make_argument_seeds();  // arguments
-void make_refused_seeds();   // message, stream: whole, and wrong in one value
+void make_state_seeds();
+void make_view_chain_seeds();  // state
+void make_path_seeds();        // paths
+void make_argument_seeds();    // arguments
+void make_refused_seeds();     // message, stream: whole, and wrong in one value
 
 }  // namespace quorumor::fuzz

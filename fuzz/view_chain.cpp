@@ -1,0 +1,60 @@
+// The decoders of views, changes, steps, orders and chains, chosen by the first byte. Whatever one accepts must encode
+// to the same bytes. The last choice applies any change to any view: the result must keep the bounds on its voters.
+#include "services/views/chain/view_chain.h"
+#include "input.h"
+#include "target.h"
+
+using namespace quorumor;
+
+namespace {
+
+void check_voters(const AgreedView& view) {
+  QUORUMOR_ASSERT(view.voters.size() > 3 * view.tolerated && view.quorum() + view.tolerated <= view.voters.size());
+  QUORUMOR_ASSERT(2 * view.quorum() > view.voters.size() + view.tolerated);
+}
+
+void check_view(Bytes input) {
+  const ViewPtr view = decode_view(input);
+  if (!view) return;
+  QUORUMOR_ASSERT(equal(encode_view(*view), input));
+  check_voters(*view);
+}
+
+void check_step(Bytes input) {
+  if (const auto step = decode_view_step(input)) QUORUMOR_ASSERT(equal(encode_view_step(*step), input));
+}
+
+void check_order(Bytes input) {
+  if (const auto order = decode_view_order(input)) QUORUMOR_ASSERT(equal(encode_view_order(*order), input));
+}
+
+void check_chain(Bytes input) {
+  const auto chain = decode_view_chain(input);
+  if (!chain) return;
+  QUORUMOR_ASSERT(equal(encode_view_chain(*chain), input));
+  const auto checked = check_view_chain(*chain, PublicKey{});
+  QUORUMOR_ASSERT(!checked || (!checked.value().is_ordered && checked.value().vouchers.empty()));
+}
+
+// view bytes16 | change
+void check_change(Bytes input) {
+  Reader reader(input);
+  const ViewPtr before = decode_view(reader.bytes16());
+  const Bytes encoded = reader.raw(reader.left());
+  const auto change = decode_view_change(encoded);
+  if (!change) return;
+  QUORUMOR_ASSERT(equal(encode_view_change(*change), encoded));
+  const ViewPtr after = before ? apply_change(*before, *change) : nullptr;
+  if (!after) return;
+  const ViewPtr again = decode_view(encode_view(*after));
+  QUORUMOR_ASSERT(again && again->voters == after->voters);
+  check_voters(*after);
+}
+
+}  // namespace
+
+FUZZ_TARGET(view_chain) {
+  constexpr std::array kChecks{check_view, check_step, check_order, check_chain, check_change};
+  const std::size_t chosen = fuzz::choose(input, kChecks.size());
+  kChecks[chosen](input);
+}
