@@ -1,6 +1,7 @@
 #include "membership/detect/probe_cycle.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/zones.h"
 
 #include <algorithm>
 
@@ -41,17 +42,28 @@ void ProbeCycle::begin_period() {
   ask_for_parts();
   meet_those_heard_of();
   if (probes_.is_running(target_, ProbeKind::cycle)) return;
-  const auto target = transitions_.schedule().next(s_.secret_rng, [this](Member::Slot slot) {
-    const Member& m = s_.table.at(slot);
-    return &m != s_.self && m.is_live() && s_.sampler.probes(m) && (endpoint_of(s_, m) || is_nowhere(m));
-  });
-  if (!target) return;
-  Member& member = s_.table.at(*target);
+  Member* const target = next_target();
+  if (target == nullptr) return;
+  Member& member = *target;
   if (!endpoint_of(s_, member)) {  // what a probe would find
     return s_.effects.post(ProbeResult{ProbeKind::cycle, member.id(), member.core->core.at, false, true});
   }
   target_ = member.id();
   if (probes_.begin(member, ProbeKind::cycle)) ++s_.counters.probes;
+}
+
+// Members of other zones have no turn in the schedule once they are met: visits probe them (zones.h).
+Member* ProbeCycle::next_target() {
+  Zones& zones = s_.services.get<Zones>();
+  const auto fits = [this](const Member& m) {
+    return &m != s_.self && m.is_live() && s_.sampler.probes(m) && (endpoint_of(s_, m) || is_nowhere(m));
+  };
+  if (Member* const far = zones.next_visit([&](const Member& m) { return m.counts() && fits(m); })) return far;
+  const auto slot = transitions_.schedule().next(s_.secret_rng, [&](Member::Slot at) {
+    const Member& m = s_.table.at(at);
+    return (!m.met || zones.has_turn(m)) && fits(m);
+  });
+  return slot ? &s_.table.at(*slot) : nullptr;
 }
 
 // It was not heard for a longest window, and claims only addresses that nobody else can use, such as a loopback one, or

@@ -38,6 +38,7 @@ class ProbeCycle {
   static constexpr Duration kClaimPatience = 30s;  // for the claim of a newcomer whose credential is held
   static constexpr std::size_t kNewest = 64;
   void begin_period();
+  Member* next_target();
   bool is_nowhere(const Member& member) const;
   void meet_those_heard_of();
   void ping_a_lost_one();

@@ -1,7 +1,7 @@
 #include "membership/spread/gossiper.h"
 
-#include "membership/parts/sampler.h"
 #include "membership/spread/rumor_queue.h"
+#include "membership/spread/zones.h"
 
 #include <algorithm>
 
@@ -43,8 +43,7 @@ void Gossiper::on_timer() {
   if (was_quiet && s_.queue.hurried_bytes() == 0) return;
   const std::uint64_t before = s_.counters.gossip_bytes_out;
   const auto fits = [this](const Member& m) { return is_peer(s_, m); };
-  const std::size_t count = s_.config.gossip_fanout;
-  const auto peers = s_.sampler.draw_spread(s_.sampler.partners(count, fits), count, fits);
+  const auto peers = s_.services.get<Zones>().draw_gossip_partners(s_.config.gossip_fanout, fits);
   for (Member* const peer : peers) {
     if (!budget_.is_ready(s_.now)) break;
     const std::uint64_t sent = s_.counters.bytes_out;

@@ -1,5 +1,5 @@
 // Gossip in datagrams of its own, beside the probes: while rumors are queued, each tick sends some to a few random
-// members whose endpoints are proven. Without rumors there is no tick: an idle node sleeps between probes.
+// members (zones.h) with proven endpoints. Without rumors there is no tick: an idle node sleeps between probes.
 //
 // * A tick every gossip_interval. With a backlog, which is more than one tick can send once, every gossip_interval_min:
 //   otherwise a queue that a mass join filled would take minutes, and all members' views would lag by them.
@@ -37,7 +37,7 @@ class Gossiper {
   static constexpr std::size_t kFloodBacklog = 6;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, ReadsTable, ReadsContacts, UsesQueue,
-                                UsesCounters, ReadsLive, ReadsQuotas>;
+                                UsesCounters, ReadsLive, ReadsQuotas, ReadsServices>;
 
   Gossiper(const Needs& needs, Sender& sender) : s_(needs), sender_(sender), budget_(needs.config.gossip_bandwidth) {}
   void on_timer();

@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/service.h"
 #include "membership/spread/rumor_queue.h"
+#include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
@@ -226,6 +227,7 @@ bool Sender::emit(const Member& to, const Endpoint& path, std::size_t size, bool
   } else {
     s_.out.transmit(path, size);
     s_.contacts.own(to).sent_at = s_.now;
+    count_zone_bytes(s_, to.credential->credential.zone, size);
   }
   ++s_.counters.datagrams_out;
   s_.counters.bytes_out += size;

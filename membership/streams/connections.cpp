@@ -1,6 +1,7 @@
 #include "membership/streams/connections.h"
 
 #include "membership/parts/cluster_features.h"
+#include "membership/spread/zones.h"
 
 #include <algorithm>
 
@@ -26,7 +27,11 @@ Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may
 }
 
 void Connections::request(const StreamRequest& request) {
-  if (!tunneller_->take(request)) s_.out.request(request);
+  if (tunneller_->take(request)) return;  // its frames are counted as datagrams
+  s_.out.request(request);
+  const auto found = connections_.find(request.id);
+  if (found == connections_.end() || !found->second->is_open()) return;
+  count_zone_bytes(s_, found->second->peer.zone, request.bytes.size());
 }
 
 void Connections::on_stream(StreamId id, const StreamEvent& event) {

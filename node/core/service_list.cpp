@@ -1,4 +1,5 @@
 // The services of this program. Each may use the ones before it.
+#include "membership/spread/zones.h"
 #include "node/core/services.h"
 #include "services/admission/admissions.h"
 #include "services/broadcast/broadcast.h"
@@ -16,10 +17,10 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Revocations::kDeclaration,  &Broadcast::kDeclaration,   &Payloads::kDeclaration, &Events::kDeclaration,
-      &Queries::kDeclaration,      &Messages::kDeclaration,    &Renewals::kDeclaration, &Admissions::kDeclaration,
-      &MemberStates::kDeclaration, &Coordinates::kDeclaration, &Votes::kDeclaration,    &Views::kDeclaration,
-      &Federation::kDeclaration,
+      &Zones::kDeclaration,      &Revocations::kDeclaration,  &Broadcast::kDeclaration,   &Payloads::kDeclaration,
+      &Events::kDeclaration,     &Queries::kDeclaration,      &Messages::kDeclaration,    &Renewals::kDeclaration,
+      &Admissions::kDeclaration, &MemberStates::kDeclaration, &Coordinates::kDeclaration, &Votes::kDeclaration,
+      &Views::kDeclaration,      &Federation::kDeclaration,
   };
   return kServices;
 }

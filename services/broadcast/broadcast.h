@@ -29,7 +29,7 @@ class Broadcast : public Service {
   virtual void spread(const Rumor& rumor, const Source& source) = 0;
   // Stops passing on an origin's rumors of one kind.
   virtual void withdraw(const NodeId& origin, RumorKind kind) = 0;
-  // The live neighbours that this node has chosen itself. Liars cannot put themselves on this list.
+  // The live neighbours that this node has chosen in its zone. Liars cannot put themselves on this list.
   virtual boost::container::static_vector<Member*, kChosenMost> chosen() = 0;
 };
 

@@ -32,13 +32,14 @@ Neighbour& Neighbours::add(Member& member) {
 }
 
 // The least useful accepted link, if there are more than `kept`.
-const Neighbour* Neighbours::surplus(std::size_t kept) const noexcept {
+const Neighbour* Neighbours::surplus(std::size_t kept) const {
+  const auto use_of = [this](const Neighbour& link) { return std::pair(zones_.is_near(*link.member), link.useful_at); };
   const Neighbour* least = nullptr;
   std::size_t accepted = 0;
   for (const Neighbour& link : links_) {
     if (is_chosen(link)) continue;
     ++accepted;
-    if (least == nullptr || link.useful_at < least->useful_at) least = &link;
+    if (least == nullptr || use_of(link) < use_of(*least)) least = &link;
   }
   return accepted > kept ? least : nullptr;
 }
@@ -47,7 +48,7 @@ Neighbour* Neighbours::accept(Member& member, bool is_eager) {
   if (Neighbour* const link = find(member.id())) return link;
   if (!is_eligible(member)) return nullptr;
   if (const Neighbour* const least = surplus(kAcceptedMost - 1)) {
-    if (s_.now - least->useful_at < kUnused) return nullptr;
+    if (s_.now - least->useful_at < (zones_.is_near(*least->member) ? kUnused : kUnusedFar)) return nullptr;
     remove(*least->member);
   }
   Neighbour& link = add(member);
@@ -79,20 +80,23 @@ Neighbour& Neighbours::choose(Member& member) {
 }
 
 void Neighbours::refresh() {
-  if (!std::exchange(is_stale_, false)) return;
+  const bool has_new_zones = std::exchange(zones_version_, zones_.version()) != zones_.version();
+  if (!std::exchange(is_stale_, false) && !(has_new_zones && zones_.is_on())) return;
+  for (Neighbour& link : links_) link.is_drawn = link.is_drawn && zones_.is_near(*link.member);
+  const auto may_choose = [this](const Member& member) { return is_eligible(member) && zones_.is_near(member); };
   const NodeId own = s_.id();
   const auto place_in_ring = [&own](const Member& member) { return std::pair(member.id() < own, member.id()); };
   Member* next = nullptr;
   for (Member* const member : s_.table.all()) {
-    if (is_eligible(*member) && (next == nullptr || place_in_ring(*member) < place_in_ring(*next))) next = member;
+    if (may_choose(*member) && (next == nullptr || place_in_ring(*member) < place_in_ring(*next))) next = member;
   }
   successor_ = next;
   if (next != nullptr) choose(*next);
 
   const auto drawn = static_cast<std::size_t>(std::ranges::count_if(links_, &Neighbour::is_drawn));
-  const auto fits = [this](const Member& member) {
+  const auto fits = [&](const Member& member) {
     const Neighbour* const link = find(member.id());
-    return is_eligible(member) && (link == nullptr || (!is_chosen(*link) && link->knocks == 0));
+    return may_choose(member) && (link == nullptr || (!is_chosen(*link) && link->knocks == 0));
   };
   if (drawn < kDrawn) {
     for (Member* const member : s_.sampler.draw_spread(s_.table.all(), kDrawn - drawn, fits)) {

@@ -5,13 +5,15 @@
 // * It accepts kAcceptedMost members that send to it. When all places are taken, a newcomer replaces the link that has
 //   brought nothing new for longest, if that is more than kUnused.
 // * A link ends when its member is gone or failed.
+// * With zones, a node chooses only members of its own. A link to another zone serves only grafts. It is the first to
+//   make room, after kUnusedFar.
 //
 // An attacker can still: hold all accepted places. Members that have chosen this node then still push to it, and it
 // still grafts from them (tree.h).
 #pragma once
 
 #include "base/gcra.h"
-#include "membership/parts/needs.h"
+#include "membership/spread/zones.h"
 #include "services/broadcast/broadcast.h"
 #include "services/broadcast/recent_rumors.h"
 
@@ -46,12 +48,13 @@ class Neighbours {
  public:
   static constexpr std::size_t kDrawn = Broadcast::kChosenMost - 1;
   static constexpr std::size_t kAcceptedMost = 16;
-  static constexpr Duration kUnused = 60s;
+  static constexpr Duration kUnused = 60s, kUnusedFar = 2s;
   static constexpr std::size_t kBacklog = TreeMessage::kIdsMost;  // recent ids that a new link gets
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, UsesTable, ReadsVerdicts, UsesSampler>;
 
-  Neighbours(const Needs& needs, RecentRumors& recent) : s_(needs), recent_(recent) {}
+  Neighbours(const Needs& needs, const Zones& zones, RecentRumors& recent)
+      : s_(needs), zones_(zones), recent_(recent) {}
 
   // References are valid until a link is added or removed.
   std::vector<Neighbour>& all() noexcept { return links_; }
@@ -60,6 +63,7 @@ class Neighbours {
   // The member's link, created if there is room.
   Neighbour* accept(Member& member, bool is_eager);
   bool is_chosen(const Neighbour& link) const noexcept { return link.is_drawn || link.member == successor_; }
+  bool is_eligible(const Member& member) const noexcept;
 
   void on_member(const Member& member);
   void remove(const Member& member);
@@ -69,15 +73,16 @@ class Neighbours {
   void refresh();
 
  private:
-  bool is_eligible(const Member& member) const noexcept;
   Neighbour& choose(Member& member);
   Neighbour& add(Member& member);
-  const Neighbour* surplus(std::size_t kept) const noexcept;
+  const Neighbour* surplus(std::size_t kept) const;
 
   Needs s_;
+  const Zones& zones_;
   RecentRumors& recent_;
   std::vector<Neighbour> links_;
   const Member* successor_ = nullptr;
+  std::uint64_t zones_version_ = 0;
   bool is_stale_ = true;
 };
 

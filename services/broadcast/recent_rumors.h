@@ -28,6 +28,7 @@ class RecentRumors {
     ByteVector record{}, payload{};  // no record: it was withdrawn
     Instant arrived{};
     bool is_pushed = true;
+    bool is_own = false;  // this node takes it to the other zones (crossings.h)
     Position position = 0;
     bool prunes = false;  // a duplicate of it prunes its link (prune_choice.h)
     LinkSet holders{};    // have shown that they have it

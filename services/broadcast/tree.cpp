@@ -25,7 +25,9 @@ Tree::Tree(const ServiceHost& host)
     : s_(host),
       counters_(host.own_counters),
       sender_(host.sender),
-      neighbours_(host, recent_),
+      zones_(host.services.get<Zones>()),
+      neighbours_(host, zones_, recent_),
+      crossings_(host, zones_, neighbours_),
       choice_(host.config.probe_interval) {}
 
 bool Tree::is_on() const noexcept { return has_all(cluster_features(s_), kProtocol2); }
@@ -34,8 +36,10 @@ void Tree::spread(const Rumor& rumor, const Source& source) {
   const RumorId id = rumor_id(rumor);
   if (!is_on() || recent_.find(id) != nullptr) return;
   neighbours_.refresh();
-  RecentRumors::Entry& entry = recent_.add(
-      {id, source.origin, rumor.kind, to_vector(rumor.record), to_vector(rumor.payload), s_.now, source.is_pushed});
+  const bool is_own = source.from == nullptr;
+  if (is_own) crossings_.refresh(recent_.end());
+  RecentRumors::Entry& entry = recent_.add({id, source.origin, rumor.kind, to_vector(rumor.record),
+                                            to_vector(rumor.payload), s_.now, source.is_pushed, is_own});
   for (Neighbour& link : neighbours_.all()) {
     const NodeId& member = link.member->id();
     const bool has_offered = link.offers.erase(id) > 0;
@@ -62,7 +66,13 @@ boost::container::static_vector<Member*, Broadcast::kChosenMost> Tree::chosen() 
 
 void Tree::on_member(const Member& member) {
   neighbours_.on_member(member);
+  if (!neighbours_.is_eligible(member)) crossings_.remove(member);
   if (!recent_.empty()) keep_earlier(announce_at_, s_.now + s_.config.gossip_interval);
+}
+
+void Tree::on_erase(const Member& member) {
+  neighbours_.remove(member);
+  crossings_.remove(member);
 }
 
 // The new process has no links, and learns of this one by a push.
@@ -70,7 +80,8 @@ void Tree::on_restart(const Member& member) {
   if (Neighbour* const link = neighbours_.find(member.id())) link->is_eager = true;
 }
 
-void Tree::on_round_trip(const Member& /*member*/, Duration round_trip) {
+void Tree::on_round_trip(const Member& member, Duration round_trip) {
+  if (!zones_.is_near(member)) return;
   round_trip = std::min(round_trip, s_.config.probe_timeout);
   round_trip_ += (round_trip - round_trip_) / (round_trip_ == Duration::zero() ? 1 : 8);
 }
@@ -78,7 +89,52 @@ void Tree::on_round_trip(const Member& /*member*/, Duration round_trip) {
 // How long the tree may take to bring a rumor that a neighbour already has.
 Duration Tree::patience() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
 
+Duration Tree::patience(const Neighbour& link) const {
+  return std::max(patience(), 3 * zones_.round_trip(*link.member));
+}
+
+// --- ids across zones ---
+
+// The time in which this zone sends kNotes pings to others. A receiver must still remember the rumors that it has.
+Duration Tree::noted_for() const {
+  constexpr std::size_t kPeriods = kNotes * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast;
+  const Duration time =
+      s_.config.probe_interval * std::int64_t{kPeriods} / static_cast<std::int64_t>(zones_.size(zones_.own()));
+  return std::min(time, RecentRumors::kKept / 2);
+}
+
+void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
+  if (kind != MessageKind::ping || recent_.empty() || s_.without.zone_repair || zones_.is_near(to)) return;
+  const Instant oldest = s_.now - noted_for();
+  ByteArray<kNotedMost * sizeof(RumorId)> buffer;
+  Writer ids(buffer);
+  std::size_t count = 0;
+  for (auto at = recent_.end(); at > recent_.begin() && count < kNotedMost; --at) {
+    const RecentRumors::Entry& entry = recent_.at(at - 1);
+    if (entry.arrived < oldest) break;
+    if (entry.record.empty()) continue;
+    ids.u64(entry.id);
+    ++count;
+  }
+  if (count > 0 && notes.add(NoteTag::tree_ids, ids.finish())) counters_["tree_ids"] += count;
+}
+
+void Tree::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
+  if (message.kind != MessageKind::ping || message.notes.empty() || !is_on()) return;
+  Reader note(message.notes.find(NoteTag::tree_ids));
+  TreeMessage missing{TreeMessage::Kind::ids};
+  while (note.left() >= sizeof(RumorId) && missing.ids.size() < kNotedMost) {
+    if (const RumorId id = note.u64(); recent_.find(id) == nullptr) missing.ids.push_back(id);
+  }
+  on_ids(sender, missing);
+}
+
 // --- in ---
+
+// Pushes and knocks from another zone make no link.
+Neighbour* Tree::link_of(Member& sender) {
+  return zones_.is_near(sender) ? neighbours_.accept(sender, true) : neighbours_.find(sender.id());
+}
 
 MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Message& message) {
   const auto decoded = decode_tree_message(message.payload);
@@ -95,7 +151,7 @@ MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Messa
       if (Neighbour* const link = neighbours_.find(sender.id())) link->is_eager = false;
       break;
     case TreeMessage::Kind::knock:
-      neighbours_.accept(sender, true);
+      link_of(sender);
       send(sender, {TreeMessage::Kind::ids}, from);
       break;
   }
@@ -104,7 +160,7 @@ MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Messa
 
 // The frame's rumors have been offered to their services by now.
 void Tree::on_push(Member& sender, const Message& message) {
-  Neighbour* const link = neighbours_.accept(sender, true);
+  Neighbour* const link = link_of(sender);
   bool prunes = false;
   for (const Rumor& rumor : message.rumors) {
     const RumorId id = rumor_id(rumor);
@@ -138,8 +194,8 @@ void Tree::on_ids(Member& sender, const TreeMessage& message) {
       missing.ids.push_back(id);
     } else if (link->offers.size() < kOffersMost) {
       if (link->offers.empty()) link->graft_at.reset();
-      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience()});
-      keep_earlier(link->graft_at, std::max(s_.now + patience(), link->grafted_at + kGraftPause));
+      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience(*link)});
+      keep_earlier(link->graft_at, std::max(s_.now + patience(*link), link->grafted_at + kGraftPause));
     }
   }
   // Without a link nothing is remembered, so the request goes at once. It is no larger than the announcement.
@@ -163,6 +219,7 @@ void Tree::on_graft(Member& sender, const TreeMessage& message) {
 // --- the tree's shape ---
 
 void Tree::prune(Member& member) {
+  if (!zones_.is_near(member)) return;
   if (Neighbour* const link = neighbours_.find(member.id())) link->is_eager = false;
   if (send(member, {TreeMessage::Kind::prune})) ++counters_["tree_prunes"];
 }
@@ -198,10 +255,10 @@ void Tree::graft(Neighbour& link) {
         continue;
       }
       if (offer.tries == 0 && is_requested(at->first)) {
-        offer.due = s_.now + patience();
+        offer.due = s_.now + patience(link);
       } else if (request.ids.size() < request.ids.capacity()) {
         request.ids.push_back(at->first);
-        offer.due = s_.now + ++offer.tries * patience();
+        offer.due = s_.now + ++offer.tries * patience(link);
       }
     }
     keep_earlier(link.graft_at, std::max(offer.due, s_.now + kGraftPause));
@@ -229,7 +286,7 @@ std::size_t Tree::room_for(Neighbour& link) {
     if (s_.now >= link.knock_at) {
       send(*link.member, {TreeMessage::Kind::knock});
       link.knocks = std::min(link.knocks + 1, kKnocksMost + 1);
-      link.knock_at = s_.now + patience() * (1U << link.knocks);
+      link.knock_at = s_.now + patience(link) * (1U << link.knocks);
       if (link.knocks > kKnocksMost) neighbours_.draw_again(link);
     }
     keep_earlier(push_at_, link.knock_at);
@@ -244,7 +301,8 @@ std::size_t Tree::room_for(Neighbour& link) {
 
 // Moves the link's position to the next rumor to push.
 bool Tree::has_pushes(Neighbour& link) {
-  link.next_push = link.is_eager ? std::max(link.next_push, recent_.begin()) : recent_.end();
+  link.next_push =
+      link.is_eager && zones_.is_near(*link.member) ? std::max(link.next_push, recent_.begin()) : recent_.end();
   for (; link.next_push < recent_.end(); ++link.next_push) {
     const RecentRumors::Entry& entry = recent_.at(link.next_push);
     if (entry.is_pushed && entry.is_due_to(link.slot)) return true;
@@ -252,8 +310,22 @@ bool Tree::has_pushes(Neighbour& link) {
   return false;
 }
 
-// Requested rumors go first. A frame that cannot be sent is lost, as a datagram may be.
-void Tree::push(Neighbour& link) {
+bool Tree::has_pushes(Crossings::Crossing& crossing) {
+  Neighbour& link = crossing.link;
+  if (!link.is_drawn) return false;  // it has answered no knock
+  for (link.next_push = std::max(link.next_push, recent_.begin()); link.next_push < recent_.end(); ++link.next_push) {
+    const RecentRumors::Entry& entry = recent_.at(link.next_push);
+    if (!entry.is_own || !entry.is_pushed || entry.record.empty()) continue;
+    const Instant due = entry.arrived + crossing.copy * patience();
+    if (due > s_.now) keep_earlier(push_at_, due);
+    return due <= s_.now;
+  }
+  return false;
+}
+
+// `has_more` moves the link's position to the next rumor to push. Requested rumors go first. A frame that cannot be
+// sent is lost, as a datagram may be.
+void Tree::push(Neighbour& link, FunctionRef<bool()> has_more) {
   static constexpr ByteArray<1> kPush{static_cast<std::byte>(TreeMessage::Kind::push)};
   std::size_t answered = 0;
   const auto next = [&]() -> const RecentRumors::Entry* {
@@ -261,7 +333,7 @@ void Tree::push(Neighbour& link) {
       const RecentRumors::Entry* const entry = recent_.find(link.grafted[answered]);
       if (entry != nullptr && !entry->record.empty()) return entry;
     }
-    return has_pushes(link) ? &recent_.at(link.next_push) : nullptr;
+    return has_more() ? &recent_.at(link.next_push) : nullptr;
   };
   while (next() != nullptr) {
     const std::size_t room = room_for(link);
@@ -287,7 +359,7 @@ void Tree::push(Neighbour& link) {
 
 // Announces the rumors that the tree has had time to bring. False if nothing was sent.
 bool Tree::announce(Neighbour& link) {
-  link.next_id = std::max(link.next_id, recent_.begin());
+  link.next_id = zones_.is_near(*link.member) ? std::max(link.next_id, recent_.begin()) : recent_.end();
   for (bool has_sent = false;; has_sent = true) {
     TreeMessage message{TreeMessage::Kind::ids};
     RecentRumors::Position next = link.next_id;
@@ -333,7 +405,8 @@ void Tree::on_call_end() {
   call_begin_ = recent_.end();
   push_at_.reset();
   if (recent_.empty() || s_.silent) return;
-  for (Neighbour& link : neighbours_.all()) push(link);
+  for (Crossings::Crossing& crossing : crossings_.all()) push(crossing.link, [&] { return has_pushes(crossing); });
+  for (Neighbour& link : neighbours_.all()) push(link, [&] { return has_pushes(link); });
 }
 
 std::optional<Instant> Tree::next_deadline() const {

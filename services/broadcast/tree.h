@@ -3,11 +3,12 @@
 // * A new rumor is pushed at once on all eager links. New links are eager, so the first rumor floods.
 // * A duplicate makes its link lazy at both ends (prune), if prune_choice.h has chosen the rumor.
 // * Every one to two gossip intervals, the next link in turn gets the ids of the rumors that it is not known to have.
-// Eager links
-//   take part, so a lost push is noticed too.
+//   Eager links take part, so a lost push is noticed too.
 // * An announced rumor that has not come after three round trips is requested from that link, which becomes eager
 //   (graft). So a silent or slow parent is replaced. Other links wait for the result, unless that link is doubted.
 // * Nothing but a knock goes to an address that is not validated. Pushes wait for the validation.
+// * Each zone has its own tree, and an origin pushes to the other zones itself (crossings.h). Ids cross only in pings,
+//   so any two honest members of different zones can repair. Such a graft leaves the link lazy.
 //
 // What a neighbour can cost: kOffersMost ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
 // are paced well below its budget, so probes always have room.
@@ -16,7 +17,7 @@
 #pragma once
 
 #include "membership/spread/sender.h"
-#include "services/broadcast/neighbours.h"
+#include "services/broadcast/crossings.h"
 #include "services/broadcast/prune_choice.h"
 
 namespace quorumor {
@@ -36,6 +37,8 @@ class Tree final : public Broadcast {
   static constexpr Rate kGrafts{20, 1s, 60};                // that a member may send
   static constexpr unsigned kKnocksMost = 4;                // until another member is drawn
   static constexpr std::chrono::milliseconds kFresh{5000};  // only rumors that were signed this close to now may prune
+  static constexpr std::size_t kNotedMost = 12;             // ids in one ping
+  static constexpr std::size_t kNotes = 12;                 // pings that leave a zone with one id, on average
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
                                 ReadsVerdicts, UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
@@ -50,13 +53,16 @@ class Tree final : public Broadcast {
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_member(const Member& member) override;
   void on_restart(const Member& member) override;
-  void on_erase(const Member& member) override { neighbours_.remove(member); }
+  void on_erase(const Member& member) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_round_trip(const Member& member, Duration round_trip) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
   void on_call_end() override;
 
   const std::vector<Neighbour>& links() const noexcept { return neighbours_.all(); }
+  const Crossings& crossings() const noexcept { return crossings_; }
   const RecentRumors& recent() const noexcept { return recent_; }
 
  private:
@@ -68,23 +74,29 @@ class Tree final : public Broadcast {
   void graft(Neighbour& link);
   bool is_requested(RumorId id) const;
 
-  void push(Neighbour& link);
+  void push(Neighbour& link, FunctionRef<bool()> has_more);
   bool has_pushes(Neighbour& link);
+  bool has_pushes(Crossings::Crossing& crossing);
+  Neighbour* link_of(Member& sender);
+  Duration noted_for() const;
   void announce();
   bool announce(Neighbour& link);
   std::size_t room_for(Neighbour& link);
   bool send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at = std::nullopt);
   Duration patience() const noexcept;
+  Duration patience(const Neighbour& link) const;
 
   Needs s_;
   OwnCounters<kCounters> counters_;
   Sender& sender_;
+  const Zones& zones_;
   RecentRumors recent_;
   Neighbours neighbours_;
+  Crossings crossings_;
   PruneChoice choice_;
   PerMember<Gcra> strangers_{s_.table};    // paces grafts to members without a link
   RecentRumors::Position call_begin_ = 0;  // later rumors have arrived in the present call
-  Duration round_trip_{};                  // smoothed, over all members
+  Duration round_trip_{};                  // smoothed, over the members of this zone
   std::size_t turn_ = 0;                   // the link that gets ids next
   bool has_duplicates_ = false;            // since the last decision of `choice_`
   std::optional<Instant> announce_at_, push_at_;

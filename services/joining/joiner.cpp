@@ -1,6 +1,7 @@
 #include "services/joining/joiner.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/grafts.h"
@@ -282,10 +283,12 @@ std::optional<Instant> Joiner::sync_at() const {
 void Joiner::sync_with_somebody() {
   last_sync_ = s_.now;
   const SyncCause cause = needs_syncs() ? SyncCause::joined : SyncCause::digests;
-  Member* const whom = s_.sampler.draw_one(s_.table.all(), [this](const Member& m) {
+  const auto fits = [this](const Member& m) {
     const bool recently = synced_at_[m] && s_.now - *synced_at_[m] < s_.config.sync_interval;
     return is_peer(s_, m) && !recently && dial_address_of(s_, m);
-  });
+  };
+  Member* const whom = cause == SyncCause::joined ? s_.sampler.draw_one(s_.table.all(), fits)
+                                                  : s_.services.get<Zones>().draw_sync_partner(fits);
   if (whom == nullptr) return;
   synced_at_.own(*whom) = s_.now;
   sessions_.begin(*dial_address_of(s_, *whom), cause);

@@ -23,10 +23,10 @@ namespace quorumor {
 
 class Joiner {
  public:
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler, ReadsRing,
-                      UsesTable, ReadsContacts, UsesJoined, ReadsLeaving, ReadsSilent, ReadsLive, ReadsUnanswering,
-                      UsesCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts, UsesForeign, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
+                                ReadsRing, UsesTable, ReadsContacts, UsesJoined, ReadsLeaving, ReadsSilent, ReadsLive,
+                                ReadsUnanswering, UsesCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts,
+                                UsesForeign, UsesOutputs, ReadsServices>;
 
   Joiner(const Needs& needs, Sessions& sessions, ProbeCycle& probe_cycle, FrameIntake& frames, Anchors& anchors)
       : s_(needs), sessions_(sessions), probe_cycle_(probe_cycle), frames_(frames), anchors_(anchors) {}

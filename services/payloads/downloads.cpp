@@ -28,6 +28,9 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
   const auto partner = holding.partners.find(member.id());
   if (partner == holding.partners.end()) return false;
   ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
+  peer.is_far = !zones_.is_near(member);
+  peer.round_trip = zones_.round_trip(member);
+  if (peer.is_far && !key.sender) wanted = wanted & holding.may_cross;
   for (const Request& open : peer.requests) {
     if (open.key == key) wanted.remove(open.index);
   }
@@ -64,8 +67,9 @@ void PayloadSwarm::unreserve(Request& request) {
 
 std::optional<Instant> PayloadSwarm::timeout_at(const Peer& peer) const {
   if (s_.without.chunk_timeouts) return std::nullopt;
+  const Duration usual = (peer.is_far ? far_timeout_ : timeout_).get();
   for (const Request& request : peer.requests) {
-    if (request.reserves) return request.at + timeout_.get();
+    if (request.reserves) return request.at + std::max(usual, RequestTimeout::kFactor * peer.round_trip);
   }
   return std::nullopt;
 }
@@ -99,7 +103,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
     if (is_chunk) ++counters_["chunks_wrong"];
     return was_reserved ? request_from_all() : request_from(from);
   }
-  timeout_.on_response(s_.now - request.at);
+  (peer.is_far ? far_timeout_ : timeout_).on_response(s_.now - request.at);
   if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
   if (!holding->content.chunks().has(message.index)) on_chunk(request.key, *holding, message);
   request_from(from);

@@ -14,6 +14,7 @@ constexpr ServiceDeclaration Payloads::kDeclaration{.name = "payloads",
 PayloadSwarm::PayloadSwarm(const ServiceHost& host)
     : s_(host),
       counters_(host.own_counters),
+      zones_(host.services.get<Zones>()),
       broadcast_(host.services.get<Broadcast>()),
       memory_(static_cast<std::size_t>(kSettings[0].read(host.config))) {}
 
@@ -108,6 +109,7 @@ void PayloadSwarm::begin(const PayloadKey& key, Holding& holding) {
     if (const Member* const sender = s_.table.find(*key.sender)) invite(key, holding, *sender);
     return;
   }
+  plan_crossing(key, holding);
   for (auto& [id, peer] : peers_) {
     const auto early = std::ranges::find(peer.early, key.manifest, &PayloadMessage::manifest);
     const Member* const member = s_.table.find(id);
@@ -253,11 +255,17 @@ void PayloadSwarm::plan_retry(Holding& holding, Duration pause) {
 void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
   plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, kRetryMost));
   begin(key, holding);
+  if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
   const Member* const owner = s_.table.find(memory_.owner_of(key));
   if (key.sender || owner == nullptr || !strangers_.own(*owner).take(s_.now, kStrangers)) return;
-  const auto fits = [this](const Member& m) { return is_peer(s_, m); };
+  const bool may_cross = holding.timeouts > 0 && !holding.may_cross.empty();
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && (may_cross || zones_.is_near(m)); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
-  if (s_.public_rng.below(s_.live + 1) <= kOwnerCallers) invite(key, holding, *owner);
+  const bool calls_owner = s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
+  if (calls_owner && (may_cross || zones_.is_near(*owner))) invite(key, holding, *owner);
+  if (!may_cross || zones_.is_near(*owner)) return;
+  sources_.erase(zones_.of(*owner));  // it may be the cause
+  if (const Member* const source = source_in(zones_.of(*owner))) invite(key, holding, *source);
 }
 
 void PayloadSwarm::tell_listeners() {

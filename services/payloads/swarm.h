@@ -13,6 +13,8 @@
 //  * A download without progress invites the neighbours again, one random member, and sometimes the owner. The pause
 //    between such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the
 //    rate kStrangers at most. The chunks stay when a connection breaks.
+//  * Neighbours are in this node's zone. A node requests from other zones only the chunks that fetchers.h gives it, and
+//    invites one member of the owner's zone for them. Timeouts are at least four of the peer's round trips.
 //
 // Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
 // `decline` as for an unknown payload.
@@ -24,6 +26,7 @@
 // payload twice a minute with each identity; and, as an origin, keep its own share of memory and the links busy.
 #pragma once
 
+#include "membership/spread/zones.h"
 #include "membership/streams/channels.h"
 #include "services/broadcast/broadcast.h"
 #include "services/payloads/pacing.h"
@@ -48,6 +51,7 @@ class PayloadSwarm final : public Payloads {
   static constexpr Rate kStrangers{1, 15s, 8};
   static constexpr Rate kOffers{2500, 1s, 2500};   // and other messages that carry or request no chunk
   static constexpr std::size_t kOwnerCallers = 4;  // members that dial the owner in one round, if all are stalled
+  static constexpr int kCrossingRoundTrips = 8;
 
   static constexpr ServiceCounter kCounters[] = {
       {"payloads_fetched", "Large payloads that this node has downloaded completely."},
@@ -108,6 +112,8 @@ class PayloadSwarm final : public Payloads {
     ChunkSet uploaded{};
     Instant progress_at{}, retry_at{}, renew_at{};
     bool is_own = false;
+    ChunkSet may_cross{};      // may be requested from other zones
+    std::size_t timeouts = 0;  // the longest time without progress, in crossing timeouts
   };
   struct Request {
     PayloadKey key;
@@ -125,7 +131,9 @@ class PayloadSwarm final : public Payloads {
     Gcra offers;
     std::optional<Instant> resume_at;  // its channel is paused
     PayloadKey asked_last;             // downloads take turns
-    bool is_full = false;              // until on_channel_room
+    Duration round_trip{};             // zero without zones
+    bool is_far = false;
+    bool is_full = false;  // until on_channel_room
   };
 
   // Requests that were open when a connection broke are made again.
@@ -146,6 +154,11 @@ class PayloadSwarm final : public Payloads {
   void watch(const NodeId& id, Peer& peer);
   void tell_listeners();
   SendResult send(const Member& to, const PayloadMessage& message);
+
+  // across_zones.cpp
+  Duration crossing_timeout() const;
+  void plan_crossing(const PayloadKey& key, Holding& holding);
+  const Member* source_in(Zones::Id zone);
 
   // uploads.cpp
   void invite(const PayloadKey& key, Holding& holding, const Member& member);
@@ -168,6 +181,7 @@ class PayloadSwarm final : public Payloads {
 
   Needs s_;
   OwnCounters<kCounters> counters_;
+  const Zones& zones_;
   Broadcast& broadcast_;
   PayloadMemory memory_;
   std::map<PayloadKey, Holding> holdings_;    // the resident payloads
@@ -175,12 +189,13 @@ class PayloadSwarm final : public Payloads {
   std::map<NodeId, Peer> peers_;              // at most one for each channel connection
   PerMember<bool> is_late_{s_.table};         // outlives the connection
   PerMember<Gcra> strangers_{s_.table};       // of owners
-  RequestTimeout timeout_;
+  RequestTimeout timeout_, far_timeout_;
+  std::map<Zones::Id, NodeId> sources_;  // one for each zone at most
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
   Instant sweep_at_, told_at_;
   std::optional<Instant> tell_at_, retry_at_;
-  bool has_freed_chunks_ = false;  // a closed connection had open requests
+  bool has_freed_chunks_ = false;  // chunks may be requested that could not be before
 };
 
 }  // namespace quorumor
