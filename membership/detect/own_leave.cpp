@@ -22,13 +22,15 @@ void OwnLeave::on_ack(const Member& from) {
 void OwnLeave::on_timer() {
   if (!until_) return;
   const bool is_heard = acked_.size() >= std::min(kAcksEnough, s_.live - 1);
-  if (is_heard || s_.now >= *until_) {
+  const auto delays = [](const Services::Entry& entry) { return entry.service->delays_leave(); };
+  if ((is_heard && std::ranges::none_of(s_.services.all(), delays)) || s_.now >= *until_) {
     until_.reset();
     const char* const outcome = is_heard ? "acknowledged" : "not acknowledged in time";
     return s_.event(Event::Kind::left, *s_.self, s_.joined ? outcome : kLeftWithoutJoining);
   }
   if (s_.now < ping_at_) return;
   ping_at_ = s_.now + kPingAgain;
+  if (is_heard) return;
   const auto hearers = s_.sampler.draw(s_.table.all(), kAcksEnough, [this](const Member& m) {
     return &m != s_.self && m.is_live() && endpoint_of(s_, m);
   });

@@ -1,6 +1,6 @@
 // This node's own leave: its claim says that it leaves, and its process may end (Event::left) once three members, or
 // all, have acknowledged that claim, or leave_linger is over. Until then some members are pinged with the claim every
-// kPingAgain.
+// kPingAgain. Within leave_linger, a service may also delay the end (Service::delays_leave).
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -14,7 +14,7 @@ class OwnLeave {
   static constexpr Duration kPingAgain = 100ms;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, ReadsTable,
-                                ReadsContacts, ReadsJoined, UsesLeaving, ReadsLive, UsesOutputs>;
+                                ReadsContacts, ReadsJoined, UsesLeaving, ReadsLive, ReadsServices, UsesOutputs>;
 
   OwnLeave(const Needs& needs, SelfClaim& self, Probes& probes) : s_(needs), self_(self), probes_(probes) {}
 

@@ -140,6 +140,8 @@ class Service {
   virtual void on_start() {}
   virtual void on_ring() {}  // keys have changed
   virtual void on_gap() {}   // the process was paused
+  // True while the process should keep running after its leave. It ends after leave_linger all the same.
+  virtual bool delays_leave() const noexcept { return false; }
   virtual void on_effect(const Effect&) {}
   virtual void on_timer() {}  // also called for the deadlines of others
   virtual std::optional<Instant> next_deadline() const { return std::nullopt; }
