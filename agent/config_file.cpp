@@ -246,6 +246,9 @@ Result<EffectiveSettings, Problems> resolve_settings(const std::vector<GivenSett
     problems.push_back(out.origins["bootstrap.path_attacker"] +
                        ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
   }
+  if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
+    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2");
+  }
   check_together(file.empty() ? "" : file.front().file, out, unset, problems);
   check_addresses(out, unset, problems);
   if (!problems.empty()) return bounded(std::move(problems));

@@ -116,9 +116,12 @@ constexpr Setting kClusterSettings[] = {
     {kBootstrap, "protocol", Setting::Cluster::protocol,
      "The protocol version that every member must speak. 1 also admits nodes of release f2065456, until the authority "
      "switches on protocol-2."},
+    {kBootstrap, "views", Setting::Cluster::views,
+     "Whether the members agree on a sequence of views, for `quorumor view`, `leader` and `owners`. Needs protocol 2. "
+     "The authority can also switch views on later."},
 };
-// The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap).
-static_assert(std::size(kClusterSettings) + 1 == field_count<ClusterParameters>(),
+// The floor of the interval follows from epoch_interval_min (NodeCore::bootstrap), and the features have two entries.
+static_assert(std::size(kClusterSettings) == field_count<ClusterParameters>(),
               "a member of ClusterParameters has no entry in kClusterSettings");
 
 std::vector<Setting> make_all() {
@@ -198,6 +201,11 @@ const char* name_of(const TomlValue& value) {
   return value.text.c_str();
 }
 
+bool is_switch(Setting::Cluster member) {
+  using enum Setting::Cluster;
+  return member == defense || member == path_attacker || member == views;
+}
+
 std::string cluster_text(Setting::Cluster member, const ClusterParameters& p) {
   switch (member) {
     case Setting::Cluster::beta: return beta_text(p.beta_ppm);
@@ -206,6 +214,7 @@ std::string cluster_text(Setting::Cluster member, const ClusterParameters& p) {
     case Setting::Cluster::defense: return p.defense ? "true" : "false";
     case Setting::Cluster::path_attacker: return p.path_attacker ? "true" : "false";
     case Setting::Cluster::protocol: return has_all(p.features, kProtocol2) ? "2" : "1";
+    case Setting::Cluster::views: return has_all(p.features, kViews) ? "true" : "false";
     case Setting::Cluster::epoch_interval_min: break;
   }
   return toml_quote(to_text(std::chrono::seconds(p.min_interval_s)));
@@ -223,7 +232,7 @@ Kind Setting::kind() const noexcept {
   const auto* cluster = std::get_if<Cluster>(&member_);
   if (cluster == nullptr)
     return std::holds_alternative<std::string AgentSettings::*>(member_) ? Kind::text : Kind::texts;
-  if (*cluster == Cluster::defense || *cluster == Cluster::path_attacker) return Kind::flag;
+  if (is_switch(*cluster)) return Kind::flag;
   return *cluster == Cluster::suite || *cluster == Cluster::epoch_interval_min ? Kind::text : Kind::number;
 }
 
@@ -245,7 +254,7 @@ std::string Setting::takes() const {
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
   if (*cluster == Cluster::protocol) return "1 or 2";
   if (*cluster == Cluster::epsilon) return "a power of ten from 1e-2 to 1e-18";
-  if (*cluster == Cluster::defense || *cluster == Cluster::path_attacker) return "true or false";
+  if (is_switch(*cluster)) return "true or false";
   return "a duration from " + to_text(kEpochIntervalLeast) + " to " + to_text(kEpochIntervalMost);
 }
 
@@ -331,17 +340,17 @@ Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, con
   const Cluster member = std::get<Cluster>(member_);
   const bool is_number = member == Cluster::beta || member == Cluster::epsilon || member == Cluster::protocol;
   const bool is_unitless = member == Cluster::epoch_interval_min && value.kind == Kind::number;
-  const bool is_flag = member == Cluster::defense || member == Cluster::path_attacker;
-  const Kind kind = is_number ? Kind::number : is_flag ? Kind::flag : Kind::text;
+  const Kind kind = is_number ? Kind::number : is_switch(member) ? Kind::flag : Kind::text;
   if (value.kind != kind && !is_unitless) return what + ": " + *mistyped(value);
   if (member == Cluster::defense) out.defense = value.flag;
   if (member == Cluster::path_attacker) out.path_attacker = value.flag;
+  if (member == Cluster::views) out.features = (out.features & ~kViews) | (value.flag ? kViews : 0);
   if (member == Cluster::protocol) {
     const auto version = whole_number(value.text);
     if (!version || *version < limits::kVersionMin || *version > limits::kVersion) {
       return what + ": " + quoted(value.text) + " is not " + takes();
     }
-    out.features = initial_features(static_cast<unsigned>(*version));
+    out.features = initial_features(static_cast<unsigned>(*version)) | (out.features & kViews);
   }
   if (member == Cluster::beta) {
     const auto ppm = parse_beta(value.text, what);

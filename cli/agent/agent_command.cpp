@@ -43,6 +43,7 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   for (const auto& [key, text] : switches) {
     if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::flag, {}, text == "on", {}}));
   }
+  if (o.views) out.push_back(given_by_flag("bootstrap", "views", {TomlValue::Kind::flag, {}, true, {}}));
   return out;
 }
 
@@ -79,6 +80,9 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
   if (!o.protocol.empty() && !o.bootstrap) {
     return Problems{
         "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
+  }
+  if (o.views && !o.bootstrap) {
+    return Problems{"--views applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
   return load_settings(o.config, given_flags(o));
 }
@@ -120,6 +124,7 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
       ->check(CLI::IsMember({"on", "off"}));
   c->add_option("--protocol", o.protocol, "With --bootstrap: 2, or 1 to admit nodes of release f2065456 too (2)")
       ->check(not_empty);
+  c->add_flag("--views", o.views, "With --bootstrap: agree on views, for `quorumor view`, `leader` and `owners`");
   c->add_option("--passphrase-file", o.passphrase_file,
                 "File with the passphrase of a sealed identity and ring ('-': standard input)")
       ->check(not_empty);

@@ -10,7 +10,7 @@ namespace quorumor {
 struct AgentFlags {
   std::string config, dir, advertise;
   std::vector<std::string> bind, join;
-  bool bootstrap = false;
+  bool bootstrap = false, views = false;
   std::string preset, log, log_level, http, invitation, name;
   std::string beta, epsilon, suite, defense, path_attacker, protocol;
   std::string passphrase_file, passphrase_credential;

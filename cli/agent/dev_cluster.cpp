@@ -100,7 +100,8 @@ DevCluster::~DevCluster() {
   wait_all(kGrace);
 }
 
-Fallible<void> DevCluster::start(std::size_t index, const std::optional<std::string>& seed, const std::string& preset) {
+Fallible<void> DevCluster::start(std::size_t index, const std::optional<std::string>& seed, const std::string& preset,
+                                 bool views) {
   unset_setting_variables();  // they describe this machine's real agent: its seeds, ports and passphrase
   Node& node = nodes_[index];
   std::vector<std::string> words = {"quorumor", "agent",       "--dir",    node.directory.string(),
@@ -109,6 +110,7 @@ Fallible<void> DevCluster::start(std::size_t index, const std::optional<std::str
     words.insert(words.end(), {"--join", *seed});
   } else {
     words.emplace_back("--bootstrap");
+    if (views) words.emplace_back("--views");
   }
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());

@@ -35,7 +35,8 @@ class DevCluster {
 
   const std::vector<Node>& nodes() const noexcept { return nodes_; }
   // Starts this same program as `agent` on a free loopback port; the first node bootstraps if there is no `seed`.
-  Fallible<void> start(std::size_t node, const std::optional<std::string>& seed, const std::string& preset);
+  Fallible<void> start(std::size_t node, const std::optional<std::string>& seed, const std::string& preset,
+                       bool views = false);
   // Agents that have ended on their own since the last call.
   std::vector<Ended> reap();
   // Asks the agents to leave, shortly afterwards tells them to end, and shortly after that kills them.

@@ -28,6 +28,7 @@ struct DevOptions {
   int nodes = 3;
   std::string dir;
   std::string preset = "local";
+  bool views = false;
 };
 
 // Ctrl-C, SIGTERM or a closed terminal, waited for instead of handled: no code runs in a handler.
@@ -178,7 +179,7 @@ Fallible<int> dev(const DevOptions& o) {
   BOOST_OUTCOME_TRY(auto cluster, DevCluster::prepare(home->path(), o.nodes));
   say("Starting " + std::to_string(o.nodes) + (o.nodes == 1 ? " agent" : " agents") + " in " + home->path().string() +
       (home->is_temporary() ? " (removed at the end)\n" : " (kept)\n"));
-  BOOST_OUTCOME_TRYV(cluster.start(0, std::nullopt, o.preset));
+  BOOST_OUTCOME_TRYV(cluster.start(0, std::nullopt, o.preset, o.views));
   BOOST_OUTCOME_TRY(const auto seed, wait_for_first(cluster, interrupt));
   if (!seed) return 0;
   for (std::size_t i = 1; i < cluster.nodes().size(); ++i) {
@@ -202,6 +203,7 @@ void add_dev_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--preset", o->preset, "Timing: lan, wan or local")
       ->capture_default_str()
       ->check(CLI::IsMember({"lan", "wan", "local"}));
+  c->add_flag("--views", o->views, "Start the cluster with agreed views");
   run_with(c, o, chosen, dev);
 }
 
