@@ -1,0 +1,12 @@
+#include "services/federation/forward_rule.h"
+
+#include "services/events/event_rules.h"
+
+namespace quorumor {
+
+Fallible<void> check_forward_rule(const ForwardRule& rule) {
+  if (rule.from == rule.to) return misuse("`from` and `to` both name the pool '" + rule.from + "'; name two pools");
+  return check_event_rules({rule.events, rule.queries});
+}
+
+}  // namespace quorumor
