@@ -1,0 +1,1 @@
+quorumor_test(services_view_agreement LINKS quorumor_services_views_agreement)
