@@ -36,6 +36,14 @@ class Error : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+// Another cluster whose events and queries this node accepts when a gateway forwards them.
+struct AcceptedPool {
+  std::string name;       // what UserEvent::origin_pool will say: 1 to 64 of a-z, 0-9, '.', '_' and '-'
+  std::string authority;  // its authority's public key, 64 hex digits; `quorumor authority show` prints it
+  std::string label;      // its label, from the same command
+  std::size_t liars = 1;  // a quorum event from there needs more signers than this
+};
+
 struct NodeOptions {
   std::string directory;                 // the node's state directory
   std::vector<std::string> bind;         // HOST:PORT; port 0 picks a free one
@@ -58,6 +66,11 @@ struct NodeOptions {
   bool hyphenated_notices = false;
   // With `bootstrap`: the protocol version that every member must speak. 1 also admits nodes of release f2065456.
   unsigned protocol = 2;
+  // With `bootstrap`: the members agree on a sequence of views (Node::view). Needs protocol 2.
+  bool views = false;
+  // Exchange network coordinates. Without them, Node::round_trip knows only this node's own measurements.
+  bool coordinates = true;
+  std::vector<AcceptedPool> accepted_pools{};  // at most 64; an entry for this node's own cluster is ignored
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -109,6 +122,7 @@ struct MemberInfo {
 //   authority_endorsed foreign_chain chain_adopted address_conflict clock_warning   `reason` is text for an operator
 //   clone_alarm revoked                             this node sends nothing any more: close it
 //   leave_done         the leave is complete
+//   view_alarm         agreed views have stopped, or a voter has contradicted itself; `reason` says which
 // Kinds about this process, with a `reason` for an operator to read:
 //   note               information
 //   error              an operator must fix it: a file that cannot be written (this node tries again), or a callback
@@ -148,6 +162,10 @@ struct UserEvent {
   std::uint64_t sequence = 0;    // the event's number within that generation
   // For an event that needed a quorum: the names of the members that have signed it; `member` is one of them.
   std::vector<std::string> signers;
+  std::string zone{};  // the only zone that gets it; empty: all
+  // If it comes from another cluster: that cluster's AcceptedPool::name, and the name of the member that forwarded it.
+  // `member`, `id` and `signers` then belong to that cluster, so a member of this one may have the same name.
+  std::string origin_pool{}, gateway{};
 };
 
 // Whom a query asks: every live member, this node included, unless something is listed.
@@ -157,6 +175,7 @@ struct QueryOptions {
   // Only members that have, for each key, a tag with one of these values.
   std::map<std::string, std::vector<std::string>> tags{};
   bool large_answers = false;  // accept answers of up to 16 MiB instead of 900 bytes; needs protocol-2
+  std::string zone{};          // only members with this zone in their credential; needs protocol-2
 };
 
 struct Answer {
@@ -164,6 +183,7 @@ struct Answer {
   std::optional<std::string> payload{};  // see QueryOptions for its limit; empty: nothing there answers this query
   bool failed = false;                   // what should answer has failed; `payload` is what it said
   bool truncated = false;                // `payload` is only the beginning of the answer
+  std::string pool{};                    // the member's cluster, if a gateway has forwarded the answer
 };
 
 struct Answers {
@@ -207,6 +227,60 @@ struct PublishedState {
   std::map<std::string, std::string> values;
 };
 
+// The time for a datagram to go from one member to another and back.
+struct RoundTripInfo {
+  std::chrono::microseconds time{};
+  bool measured = false;  // by this node's own probes; otherwise it is estimated from network coordinates
+};
+
+struct NearMember {
+  MemberInfo member;
+  std::optional<RoundTripInfo> round_trip{};  // empty: no figure yet
+};
+
+// A member of an agreed view, as its credential describes it.
+struct ViewMemberInfo {
+  std::string id;
+  std::string name;
+  std::string zone;
+  std::vector<std::string> roles;
+  bool self = false;
+  bool voter = false;  // it votes on the next view
+};
+
+// An agreed view. All honest members that hold a view with this token hold the same one.
+struct ViewInfo {
+  // The fencing token: it rises with every view, also from one era to the next. Send it with each write, and let the
+  // store refuse a token that is lower than one it has seen.
+  std::uint64_t token = 0;
+  std::string number;                   // the same for people, as ERA.COUNT: "1.17"
+  std::vector<ViewMemberInfo> members;  // never empty; in order of entry, so the first one is the leader
+};
+
+// Limits a choice to members with this role and this zone in their credential. An empty text matches all.
+struct AmongOptions {
+  std::string role{}, zone{};
+};
+
+// A leader may be cut off, or replaced in a view that this node has not got yet. Only the token makes writes safe.
+struct LeaderInfo {
+  ViewMemberInfo member;
+  std::uint64_t token = 0;  // of the view in which it leads
+};
+
+struct OwnersInfo {
+  std::vector<ViewMemberInfo> members;  // the primary first; fewer than asked for if too few members match
+  std::uint64_t token = 0;              // of the view in which they own the key; 0: this node has no view
+};
+
+// Whether this node can expect further views, as far as its failure detector knows.
+struct QuorumInfo {
+  bool enabled = false;   // the cluster has agreed views
+  bool in_touch = false;  // this node reaches a quorum of the voters; if not, its view may be out of date
+  std::size_t voters = 0, voters_reachable = 0, voters_needed = 0;
+  std::string reason{};  // one line that says why there is no view or no quorum
+};
+
 // The result of Node::send_async: empty if the member has acknowledged the message, otherwise one line that says why
 // not.
 using SendDone = std::function<void(const std::optional<std::string>& failure)>;
@@ -233,6 +307,8 @@ struct Callbacks {
   std::function<void(const StateUpdate&)> on_state{};
   // Replaces on_query, for answers that take time. The asker waits for the Reply until the query's timeout.
   std::function<void(const UserEvent&, Reply)> on_question{};
+  // This node holds a new agreed view. Views may be skipped, but tokens only rise.
+  std::function<void(const ViewInfo&)> on_view{};
 };
 
 // You may derive from Node, for a test double. Methods that were added after the first release are not pure, so that
@@ -310,6 +386,30 @@ class Node {
   // The keys that begin with `prefix`, of each member that has one, sorted by name. A member that has failed or left
   // keeps its state until it is forgotten: check `members` before you use it.
   virtual std::vector<PublishedState> states(const std::string& prefix = {}) const;
+
+  // `broadcast` and `propose` for the members of one zone, which need not be this node's. They need protocol-2, and
+  // also throw Error if `zone` is empty.
+  virtual void broadcast_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
+                                 std::chrono::milliseconds ttl = std::chrono::seconds{60});
+  virtual void propose_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
+                               std::chrono::milliseconds ttl = std::chrono::seconds{60});
+
+  // These two send nothing. A member is given by its name or id, and an empty text means this node. They throw Error
+  // if there is no such member, or if several live members have the name. A member can lie about its own position.
+
+  // Empty if there is no figure yet, or if one of the two is dead, has left or is evicted.
+  virtual std::optional<RoundTripInfo> round_trip(const std::string& member, const std::string& other = {}) const;
+  // All of `members`: this one first, then the others by their distance from it, then those without a figure.
+  virtual std::vector<NearMember> nearest(const std::string& member = {}) const;
+
+  // Agreed views (NodeOptions::views). The results are empty until this node has a view; `quorum` says why.
+
+  virtual std::optional<ViewInfo> view() const;
+  // The matching member that has been in the view longest.
+  virtual std::optional<LeaderInfo> leader(const AmongOptions& among = {}) const;
+  // The members that own a key (any bytes), spread over zones. A new member takes only its share of the keys.
+  virtual OwnersInfo owners(const std::string& key, std::size_t replicas = 1, const AmongOptions& among = {}) const;
+  virtual QuorumInfo quorum() const;
 };
 
 inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
@@ -357,5 +457,37 @@ inline std::optional<std::string> Node::state(const std::string& /*member*/, con
 inline std::vector<PublishedState> Node::states(const std::string& /*prefix*/) const {
   throw Error("this subclass of Node does not override states");
 }
+
+inline void Node::broadcast_to_zone(const std::string& /*zone*/, const std::string& /*name*/,
+                                    const std::string& /*payload*/, std::chrono::milliseconds /*ttl*/) {
+  throw Error("this subclass of Node does not override broadcast_to_zone");
+}
+
+inline void Node::propose_to_zone(const std::string& /*zone*/, const std::string& /*name*/,
+                                  const std::string& /*payload*/, std::chrono::milliseconds /*ttl*/) {
+  throw Error("this subclass of Node does not override propose_to_zone");
+}
+
+inline std::optional<RoundTripInfo> Node::round_trip(const std::string& /*member*/,
+                                                     const std::string& /*other*/) const {
+  throw Error("this subclass of Node does not override round_trip");
+}
+
+inline std::vector<NearMember> Node::nearest(const std::string& /*member*/) const {
+  throw Error("this subclass of Node does not override nearest");
+}
+
+inline std::optional<ViewInfo> Node::view() const { throw Error("this subclass of Node does not override view"); }
+
+inline std::optional<LeaderInfo> Node::leader(const AmongOptions& /*among*/) const {
+  throw Error("this subclass of Node does not override leader");
+}
+
+inline OwnersInfo Node::owners(const std::string& /*key*/, std::size_t /*replicas*/,
+                               const AmongOptions& /*among*/) const {
+  throw Error("this subclass of Node does not override owners");
+}
+
+inline QuorumInfo Node::quorum() const { throw Error("this subclass of Node does not override quorum"); }
 
 }  // namespace quorumor

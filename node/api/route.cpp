@@ -1,5 +1,7 @@
 #include "node/api/route.h"
 
+#include "node/api/member_lookup.h"
+
 namespace quorumor::route {
 
 AdminAnswer accepted(unsigned status) { return {status, R"({"accepted":true})"}; }
@@ -28,19 +30,8 @@ AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Comple
 }
 
 Fallible<Explanation> explain(const Context& c, const std::string& member) {
-  std::vector<NodeId> namesakes;
-  c.core.for_each_member([&](const MemberView& m) {
-    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
-    if (is_live && m.name == member) namesakes.push_back(m.id);
-  });
-  if (namesakes.size() > 1) {
-    return fail(std::to_string(namesakes.size()) + " live members are called " + member + "; give an id, such as " +
-                to_hex(namesakes[0]) + " or " + to_hex(namesakes[1]));
-  }
-  if (auto e = c.core.explain(c.runtime.now(), member)) return std::move(*e);
-  std::vector<std::string> names;
-  c.core.for_each_member([&names](const MemberView& m) { names.emplace_back(m.name); });
-  return fail(no_such_member(member, names));
+  BOOST_OUTCOME_TRYV(find_member_id(c.core, member));
+  return *c.core.explain(c.runtime.now(), member);
 }
 
 }  // namespace quorumor::route

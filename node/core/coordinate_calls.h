@@ -15,7 +15,7 @@ struct RoundTripFigure {
 };
 
 // The best figure that this node has for a pair: its own measurement if it is one of the two, otherwise the estimate.
-// A member is at a measured distance of 0 from itself.
+// A member is at a measured distance of 0 from itself. Empty if one of the two is dead, has left or is evicted.
 std::optional<RoundTripFigure> round_trip_between(const NodeCore& core, const NodeId& a, const NodeId& b);
 
 struct Distance {

@@ -1,7 +1,10 @@
 #include "node/embed/facade.h"
 
+#include "node/api/member_lookup.h"
+#include "node/core/coordinate_calls.h"
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
+#include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
 
 #include <utility>
@@ -47,6 +50,16 @@ class Facade final : public Node {
 
   void propose_shared(const std::string& name, const Payload& payload, std::chrono::milliseconds ttl) override {
     submit([&] { return driver_.broadcast_payload(name, payload, ttl, EventPolicy::corroborated); });
+  }
+
+  void broadcast_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
+                         std::chrono::milliseconds ttl) override {
+    send_to_zone(zone, name, payload, ttl, EventPolicy::origin_signed);
+  }
+
+  void propose_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
+                       std::chrono::milliseconds ttl) override {
+    send_to_zone(zone, name, payload, ttl, EventPolicy::corroborated);
   }
 
   void send(const std::string& member, const std::string& name, const std::string& payload,
@@ -155,6 +168,32 @@ class Facade final : public Node {
     return out;
   }
 
+  std::optional<RoundTripInfo> round_trip(const std::string& member, const std::string& other) const override {
+    return ask([&] { return to_round_trip(round_trip_between(driver_.core(), id_of(member), id_of(other))); });
+  }
+
+  std::vector<NearMember> nearest(const std::string& member) const override {
+    return ask([&] { return nearest_to(driver_.core(), id_of(member)); });
+  }
+
+  // A view never changes, so these four work on the caller's thread.
+  std::optional<ViewInfo> view() const override {
+    const auto [status, self] = views();
+    return status.view ? std::optional(to_view(*status.view, self)) : std::nullopt;
+  }
+
+  std::optional<LeaderInfo> leader(const AmongOptions& among) const override {
+    const auto [status, self] = views();
+    return status.view ? to_leader(*status.view, self, among) : std::nullopt;
+  }
+
+  OwnersInfo owners(const std::string& key, std::size_t replicas, const AmongOptions& among) const override {
+    const auto [status, self] = views();
+    return status.view ? to_owners(*status.view, self, key, replicas, among) : OwnersInfo{};
+  }
+
+  QuorumInfo quorum() const override { return to_quorum(views().first); }
+
  private:
   static constexpr Duration kDiskWait = 60s;  // as for a command (AdminLimits::disk)
 
@@ -181,6 +220,26 @@ class Facade final : public Node {
   // Without `require`: these messages quote the program's own names, and no flags.
   void submit(const std::function<Fallible<void>()>& command) const {
     if (const auto sent = ask(command); !sent) throw Error(sent.error().message);
+  }
+
+  // The core would take an empty zone for all zones.
+  void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
+                    std::chrono::milliseconds ttl, EventPolicy policy) const {
+    if (zone.empty()) throw Error("the zone is empty; to reach all members, use broadcast or propose");
+    const Payload shared = share(payload, "an event's");
+    submit([&] { return driver_.broadcast_payload(name, shared, ttl, policy, zone); });
+  }
+
+  // Requires: called inside `ask`.
+  NodeId id_of(const std::string& member) const {
+    if (member.empty()) return driver_.core().id();
+    const auto found = find_member_id(driver_.core(), member);
+    if (!found) throw Error(found.error().message);
+    return found.value();
+  }
+
+  std::pair<ViewStatus, NodeId> views() const {
+    return ask([this] { return std::pair(view_status(driver_.core()), driver_.core().id()); });
   }
 
   // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.

@@ -2,6 +2,7 @@
 #include "node/embed/facade.h"
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
+#include "node/embed/told_views.h"
 
 #include <algorithm>
 
@@ -66,6 +67,10 @@ void Host::tell(const Event& event, WallTime at) {
       return;
     case Event::Kind::state_changed:
       if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
+      return;
+    case Event::Kind::view_changed:
+      if (!callbacks_->on_view) return;
+      guard("on_view", [&] { callbacks_->on_view(to_view(*event.view, driver().core().id())); });
       return;
     case Event::Kind::left:
       leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;

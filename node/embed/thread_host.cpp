@@ -1,15 +1,19 @@
 // Node::start: a host (facade.h) with a Runtime and one thread that runs its loop.
 //
 // The thread shares the host with the node, so a callback may destroy the node: the thread then ends by itself.
+#include "base/names.h"
 #include "base/rate_limiter.h"
+#include "base/text.h"
 #include "node/api/admin_socket.h"
 #include "node/api/runtime_admin.h"
 #include "node/embed/facade.h"
 #include "node/io/blocked_signals.h"
+#include "services/coordinates/coordinates.h"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <condition_variable>
 #include <future>
 #include <mutex>
@@ -20,6 +24,25 @@ namespace quorumor {
 namespace asio = boost::asio;
 
 namespace {
+
+std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accepted) {
+  if (accepted.size() > kForeignPoolsMax) {
+    throw Error("NodeOptions::accepted_pools has more than " + std::to_string(kForeignPoolsMax) + " entries");
+  }
+  std::vector<ForeignPool> out;
+  for (const AcceptedPool& pool : accepted) {
+    const std::string entry = "NodeOptions::accepted_pools, '" + one_line(pool.name) + "': ";
+    if (!is_valid_name(pool.name)) throw Error(entry + "the name must be 1 to 64 of a-z, 0-9, '.', '_' and '-'");
+    const auto authority = array_from_hex<sizeof(PublicKey)>(pool.authority);
+    if (!authority) throw Error(entry + "the authority must be 64 hex digits; `quorumor authority show` prints them");
+    if (!is_valid_label(pool.label)) throw Error(entry + "the label is invalid; `quorumor authority show` prints it");
+    const ClusterId cluster = make_cluster_id(*authority, pool.label);
+    const auto repeats = [&](const ForeignPool& other) { return other.name == pool.name || other.cluster == cluster; };
+    if (std::ranges::any_of(out, repeats)) throw Error(entry + "this name or cluster is listed twice; remove one");
+    out.push_back({pool.name, *authority, cluster, pool.liars});
+  }
+  return out;
+}
 
 RuntimeOptions to_runtime_options(const NodeOptions& options) {
   RuntimeOptions out;
@@ -33,13 +56,16 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
     throw Error("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
   }
-  out.parameters.features = initial_features(options.protocol);
+  if (options.views && options.protocol < 2) throw Error("NodeOptions::views needs NodeOptions::protocol 2");
+  out.parameters.features = initial_features(options.protocol) | (options.views ? kViews : 0);
+  out.foreign_pools = to_foreign_pools(options.accepted_pools);
   out.tags = options.tags;
   switch (options.preset) {
     case NodeOptions::Preset::lan: out.config = Config::lan(); break;
     case NodeOptions::Preset::wan: out.config = Config::wan(); break;
     case NodeOptions::Preset::local: out.config = Config::local(); break;
   }
+  Coordinates::kEnabled.write(out.config, options.coordinates ? 1 : 0);
   return out;
 }
 

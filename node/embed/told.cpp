@@ -76,6 +76,9 @@ UserEvent to_header(const Event& event) {
   out.generation = event.generation.value;
   out.sequence = event.sequence.value;
   out.signers = event.signers;
+  out.zone = event.zone;
+  out.origin_pool = event.origin_pool;
+  out.gateway = event.gateway;
   return out;
 }
 
@@ -113,6 +116,7 @@ Duration to_wait(std::chrono::milliseconds timeout) { return std::clamp<std::chr
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options) {
   Question out{0, name, to_vector(as_bytes(payload)), options.timeout, {options.names, options.tags, true}};
   out.wants_large_answers = options.large_answers;
+  out.of.zone = options.zone;
   return out;
 }
 
@@ -124,6 +128,7 @@ void add_news(const QueryNews& news, Answers& to) {
   if (news.status != AnswerStatus::received) answer.payload = as_text(news.data());
   answer.failed = news.status == AnswerStatus::failed;
   answer.truncated = news.is_truncated;
+  answer.pool = news.pool;
   to.answers.push_back(std::move(answer));
 }
 
@@ -132,6 +137,21 @@ std::vector<MemberInfo> members_of(const NodeCore& core) {
   core.for_each_member([&out](const MemberView& view) {
     if (view.state != MemberState::unknown) out.push_back(to_info(view));
   });
+  return out;
+}
+
+std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>& figure) {
+  if (!figure) return std::nullopt;
+  return RoundTripInfo{std::chrono::duration_cast<std::chrono::microseconds>(figure->time), figure->is_measured};
+}
+
+std::vector<NearMember> nearest_to(const NodeCore& core, const NodeId& from) {
+  std::map<NodeId, MemberInfo> members;
+  core.for_each_member([&members](const MemberView& view) { members.emplace(view.id, to_info(view)); });
+  std::vector<NearMember> out;
+  for (const Distance& distance : distances_from(core, from)) {
+    out.push_back({std::move(members[distance.id]), to_round_trip(distance.round_trip)});
+  }
   return out;
 }
 

@@ -1,6 +1,7 @@
 // Converts what the core and the driver report into the embedding library's types, which use only the standard library.
 #pragma once
 
+#include "node/core/coordinate_calls.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
 #include "quorumor/node.h"
@@ -18,6 +19,8 @@ Duration to_wait(std::chrono::milliseconds timeout);  // 0 to 1 h: `milliseconds
 Question to_question(const std::string& name, const std::string& payload, const QueryOptions& options);
 void add_news(const QueryNews& news, Answers& to);  // a member's last answer, or who is missing in the end
 std::vector<MemberInfo> members_of(const NodeCore& core);
+std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>& figure);
+std::vector<NearMember> nearest_to(const NodeCore& core, const NodeId& from);
 // Counters and gauges by name.
 std::map<std::string, std::uint64_t> to_map(const Stats& stats, const DriverCounters& driver, std::size_t streams,
                                             std::uint64_t callback_failures);

@@ -1,0 +1,15 @@
+// Converts agreed views into the embedding library's types. `self` is this node's id.
+#pragma once
+
+#include "node/core/view_calls.h"
+#include "quorumor/node.h"
+
+namespace quorumor {
+
+ViewInfo to_view(const AgreedView& view, const NodeId& self);
+std::optional<LeaderInfo> to_leader(const AgreedView& view, const NodeId& self, const AmongOptions& among);
+OwnersInfo to_owners(const AgreedView& view, const NodeId& self, const std::string& key, std::size_t replicas,
+                     const AmongOptions& among);
+QuorumInfo to_quorum(const ViewStatus& status);
+
+}  // namespace quorumor
