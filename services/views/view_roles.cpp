@@ -1,0 +1,43 @@
+#include "services/views/view_roles.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace quorumor {
+
+std::vector<std::uint32_t> proposer_order(const AgreedView& view) {
+  ByteArray<16> key{};
+  store_le<std::uint64_t>(key.data(), view.number.token());
+  std::vector<std::uint64_t> lots;
+  lots.reserve(view.voters.size());
+  for (const ViewVoter& voter : view.voters) lots.push_back(siphash(key, voter.id));
+  std::vector<std::uint32_t> order(view.voters.size());
+  std::iota(order.begin(), order.end(), 0U);
+  std::ranges::stable_sort(order, {}, [&](std::uint32_t voter) { return lots[voter]; });
+  return order;
+}
+
+std::vector<NodeId> members_to_notify(const AgreedView& before, const AgreedView& after, const NodeId& teller) {
+  constexpr std::size_t kServed = 16;
+  std::vector<NodeId> all;  // the voters, then the others
+  for (const ViewVoter& voter : before.voters) all.push_back(voter.id);
+  const std::size_t voters = all.size();
+  for (const ViewMember& member : after.members) {
+    if (!before.voter_index(member.id)) all.push_back(member.id);
+  }
+  for (const ViewMember& member : before.members) {
+    if (after.find(member.id) == nullptr && !before.voter_index(member.id)) all.push_back(member.id);
+  }
+  const auto own = static_cast<std::size_t>(std::ranges::find(all, teller) - all.begin());
+  const std::size_t served_by_voters = voters + voters * kServed;
+  std::vector<NodeId> notified;
+  for (std::size_t place = 0; place < all.size() && own < all.size(); ++place) {
+    const bool is_near = place < served_by_voters;
+    const std::size_t first = is_near ? (place + 1) % voters : voters + (place - served_by_voters) / kServed;
+    const std::size_t second = is_near ? (place + 2) % voters : first + 1;
+    if (place != own && (own == first || own == second)) notified.push_back(all[place]);
+  }
+  return notified;
+}
+
+}  // namespace quorumor
