@@ -40,6 +40,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_send_command(app, chosen);
   add_state_commands(app, chosen);
   add_payloads_command(app, chosen);
+  add_sites_command(app, chosen);
   add_join_command(app, chosen);
   add_sync_command(app, chosen);
   add_watch_commands(app, chosen);
@@ -90,7 +91,7 @@ void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
 void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
-      {"Work with members", {"members", "tags", "forget"}},
+      {"Work with members", {"members", "sites", "tags", "forget"}},
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads"}},

@@ -17,6 +17,7 @@ namespace {
 
 struct QueryFlags {
   std::string dir, name, payload, timeout = "10s";
+  std::optional<std::string> zone;
   std::vector<std::string> nodes, tags;
   bool json = false, no_ack = false, short_answers = false;
 };
@@ -46,6 +47,9 @@ Fallible<Question> question_of(const QueryFlags& o) {
   out.of.names = o.nodes;
   out.of.wants_acks = !o.no_ack;
   out.wants_large_answers = !o.short_answers;
+  if (o.zone) {
+    BOOST_OUTCOME_TRY(out.of.zone, parse_zone(*o.zone));
+  }
   if (o.tags.empty()) return out;
   BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
   for (const std::string& tag : o.tags) {
@@ -64,7 +68,8 @@ std::string answer_line(const api::QueryAnswer& answer) {
   if (answer.status != "answered" && answer.status != "failed") return {};
   std::string said = (answer.payload_encoding == "base64" ? "base64:" : "") + answer.payload;
   while (!said.empty() && said.back() == '\n') said.pop_back();
-  std::string out = text(answer.member) + ": " + (answer.status == "failed" ? "its handler has failed: " : "");
+  std::string out = (answer.pool ? text(*answer.pool) + "/" : "") + text(answer.member) + ": " +
+                    (answer.status == "failed" ? "its handler has failed: " : "");
   out += printable_lines(said, "\n  ") + "\n";
   return answer.truncated ? out + "  [truncated: the answer is too long, or the rest did not arrive in time]\n" : out;
 }
@@ -118,6 +123,8 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
       ->allow_extra_args(false);
   c->add_option("--tag", o->tags, "KEY=REGEX: ask only members whose tag matches as a whole; may repeat")
       ->allow_extra_args(false);
+  c->add_option_function<std::string>(
+      "--zone", [o](const std::string& zone) { o->zone = zone; }, "Ask only the members of this zone, in this pool");
   c->add_option("--timeout", o->timeout, "How long to wait for answers")
       ->capture_default_str()
       ->check(duration_between(1ms, 1h));
@@ -126,7 +133,8 @@ void add_query_command(CLI::App& app, Chosen& chosen) {
   c->footer(
       "The command ends when all selected members have answered. Exit 1 if some do not.\n"
       "A member answers with a handler for `query:NAME`; without one it only acknowledges the query.\n"
-      "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.");
+      "An answer may have 16 MiB, and all large answers together 64 MiB. Others are cut to 900 bytes.\n"
+      "If gateways forward the query, members of other pools answer too, as POOL/MEMBER, with at most 1 MiB each.");
 }
 
 }  // namespace quorumor

@@ -9,6 +9,7 @@
 #include "wire/event_names.h"
 #include "wire/limits.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <thread>
@@ -18,6 +19,7 @@ namespace {
 
 struct EventFlags {
   std::string dir, name, ttl = "60s", timeout = "30s";
+  std::optional<std::string> zone;
   PayloadSource payload;
   bool json = false, needs_quorum = false, shows_progress = false, no_wait = false;
 };
@@ -48,7 +50,8 @@ Fallible<std::string> post_event(const std::string& dir, const EventOrder& order
     return ask_agent(dir, "POST", "/v1/event", event_order_json(order));
   const UrlQuery query{{"name", order.name},
                        {"ttl_ms", std::to_string(order.ttl.count())},
-                       {"quorum", order.needs_quorum ? "true" : ""}};
+                       {"quorum", order.needs_quorum ? "true" : ""},
+                       {"zone", order.zone}};
   return ask_agent(dir, "POST", "/v1/event/raw" + url_query_text(query), *order.payload);
 }
 
@@ -85,7 +88,14 @@ class UploadProgress {
   std::string shown_;
 };
 
-Fallible<bool> is_alone(const std::string& dir) {
+Fallible<bool> is_alone(const std::string& dir, const std::string& zone) {
+  if (!zone.empty()) {
+    BOOST_OUTCOME_TRY(const auto members, ask_members(dir));
+    return std::ranges::none_of(members, [&](const api::Member& member) {
+      return member.zone == zone && !member.self && !member.failed &&
+             (member.state == "alive" || member.state == "suspect");
+    });
+  }
   BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
   const std::size_t live = api::value_at(status.counts, "alive") + api::value_at(status.counts, "suspect");
   return live <= status.failed.alive + 1;
@@ -119,19 +129,21 @@ Fallible<void> wait_for_upload(const EventFlags& o, const std::string& root) {
 Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRYV(check_sendable_name(o.name));
   BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
+  BOOST_OUTCOME_TRY(const std::string zone, o.zone ? parse_zone(*o.zone) : std::string());
   BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
   BOOST_OUTCOME_TRY(const std::string answer,
-                    post_event(o.dir, {o.name, make_payload(std::move(payload)), ttl, o.needs_quorum}));
+                    post_event(o.dir, {o.name, make_payload(std::move(payload)), ttl, o.needs_quorum, zone}));
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
   boost::json::object out = api::to_object(sent);
+  const std::string who = zone.empty() ? "every member" : "every member of the zone " + zone;
   // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
   if (o.needs_quorum) {
-    return print_answer(o.json, "Signed: every member gets it once, as soon as enough members have signed the same.\n",
+    return print_answer(o.json, "Signed: " + who + " gets it once, as soon as enough members have signed the same.\n",
                         out);
   }
-  const std::string done = "Sent: every member that is reached within the TTL gets it once.\n";
+  const std::string done = "Sent: " + who + " that is reached within the TTL gets it once.\n";
   if (!sent.root) return print_answer(o.json, done, out);
-  BOOST_OUTCOME_TRY(const bool has_no_receiver, is_alone(o.dir));
+  BOOST_OUTCOME_TRY(const bool has_no_receiver, is_alone(o.dir, zone));
   const bool waits = !o.no_wait && !has_no_receiver;
   if (waits) {
     BOOST_OUTCOME_TRYV(wait_for_upload(o, *sent.root));
@@ -169,6 +181,9 @@ void add_event_command(CLI::App& app, Chosen& chosen) {
   c->add_flag("--quorum", o->needs_quorum,
               "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
               "of fewer than four)");
+  c->add_option_function<std::string>(
+      "--zone", [o](const std::string& zone) { o->zone = zone; },
+      "Deliver only to the members of this zone, in this pool");
   c->add_flag("--progress", o->shows_progress, "Show the upload's progress even if standard error is no terminal");
   c->add_option("--timeout", o->timeout, "Exit 1 if the upload makes no progress for this long")
       ->capture_default_str()

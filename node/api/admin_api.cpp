@@ -9,6 +9,7 @@
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/runtime_admin.h"
+#include "node/api/site_routes.h"
 #include "node/core/services.h"
 #include "node/io/store/first_release.h"
 #include "wire/event_names.h"
@@ -249,15 +250,17 @@ std::vector<AdminCommand> data_commands() {
       {"POST", "/v1/event", parse_event, route::send_event,
        R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
        R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more than )"
-       R"(512 bytes, the answer has its `size` and `root`.)"},
+       R"(512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get the event.)"},
       {"POST", "/v1/event/raw", route::parse_raw_event, route::send_event,
-       "Sends the body, up to 16 MiB, as the payload of the event `?name=NAME`. Also takes `ttl_ms` and `quorum`."},
+       "Sends the body, up to 16 MiB, as the payload of the event `?name=NAME`. Also takes `ttl_ms`, `quorum` and "
+       "`zone`."},
       {"POST", "/v1/query", parse_question, route::send_query,
        R"(Sends a query. Body: `{"name": "load", "payload": "", "payload_encoding": "text", "timeout_ms": 10000, )"
        R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true, "large_answers": false}`. Only `name` is )"
        R"(required. Streams one line per answer (`member`, `status`, `payload`, `truncated`), then a summary )"
        R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes. With it, )"
-       R"(an answer may have 16 MiB, and all large answers together 64 MiB.)"},
+       R"(an answer may have 16 MiB, and all large answers together 64 MiB. With `zone`, only the members of that zone )"
+       R"(are asked. An answer from another pool has `pool`.)"},
       {"GET", "/v1/payloads", ignore_body, route::list_payloads,
        "Returns an array of the large payloads that this node holds or fetches: `root`, `size`, `member`, `own`, and "
        "the bytes `held` and `uploaded`."},
@@ -285,6 +288,7 @@ std::vector<AdminCommand> data_commands() {
 std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
   const auto add = [&table](std::vector<AdminCommand> rows) { std::ranges::move(rows, std::back_inserter(table)); };
   add(data_commands());
+  add(route::site_commands());
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCommand& command : service->commands) {
       const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {

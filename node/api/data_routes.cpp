@@ -4,6 +4,8 @@
 #include "node/api/url_query.h"
 #include "wire/event_names.h"
 
+#include <set>
+
 namespace quorumor::route {
 namespace {
 
@@ -63,29 +65,47 @@ std::optional<Manifest> manifest_of(const NodeCore& core, const Payload& payload
   return std::nullopt;
 }
 
+// A mistyped zone would otherwise pass for a delivered event.
+Fallible<void> check_zone_exists(const NodeCore& core, const std::string& zone) {
+  if (zone.empty()) return success();
+  std::set<std::string_view> zones;
+  core.for_each_member([&zones](const MemberView& member) { zones.insert(member.zone); });
+  if (zones.contains(zone)) return success();
+  std::string known;
+  for (const std::string_view each : zones) known += (known.empty() ? "" : ", ") + std::string(each);
+  return fail(
+      "no member is in the zone '" + zone + "'; " +
+      (known.empty() ? "no credential names a zone, see `quorumor authority admit --help`" : "use one of " + known));
+}
+
 }  // namespace
 
 // --- events and queries ---
 
 Fallible<EventOrder> parse_raw_event(const RawInput& in) {
-  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"name", "ttl_ms", "quorum"}));
+  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"name", "ttl_ms", "quorum", "zone"}));
   EventOrder out;
   out.payload = in.body;
   BOOST_OUTCOME_TRY(out.name, name_parameter(query));
   BOOST_OUTCOME_TRY(out.ttl, time_parameter(query, "ttl_ms", out.ttl));
   BOOST_OUTCOME_TRY(out.needs_quorum, flag_parameter(query, "quorum"));
+  if (query.contains("zone")) {
+    BOOST_OUTCOME_TRY(out.zone, parse_zone(query.at("zone")));
+  }
   return out;
 }
 
 Reply send_event(const Context& c, const EventOrder& order) {
   const EventPolicy policy = order.needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
-  BOOST_OUTCOME_TRYV(c.runtime.broadcast_payload(order.name, order.payload, order.ttl, policy));
+  BOOST_OUTCOME_TRYV(check_zone_exists(c.core, order.zone));
+  BOOST_OUTCOME_TRYV(c.runtime.broadcast_payload(order.name, order.payload, order.ttl, policy, order.zone));
   const auto manifest = manifest_of(c.core, order.payload);
   if (!manifest) return accepted();
   return AdminAnswer{202, api::json_text(api::EventSent{true, manifest->size, to_hex(manifest->root)})};
 }
 
 Reply send_query(const Context& c, const Question& question) {
+  BOOST_OUTCOME_TRYV(check_zone_exists(c.core, question.of.zone));
   const auto lines = std::make_shared<LineQueue>(kAnswersBacklog);
   BOOST_OUTCOME_TRYV(c.runtime.ask(question, [&admin = c.admin, weak = std::weak_ptr(lines)](const QueryNews& news) {
     if (const auto open = weak.lock()) add_answer(*open, news);

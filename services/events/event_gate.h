@@ -3,7 +3,8 @@
 //
 // Rules:
 // * A reserved name (event_rules.h) never reaches the application as an event or a query. kClonedName is reported as
-//   Event::member_cloned. Other reserved events are dropped: only a newer release knows them.
+//   Event::member_cloned. Other reserved events go to the federation service, which drops unknown ones.
+// * An event for another zone is dropped.
 // * Any other name must pass the node's EventRules. Refusals are counted.
 // * The node itself answers each query that the application does not get, so that the asker does not wait for it.
 #pragma once
@@ -16,9 +17,11 @@
 
 namespace quorumor {
 
+class Forwarding;
+
 class EventGate {
  public:
-  using Needs = quorumor::Needs<UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsSelf, UsesOutputs>;
 
   explicit EventGate(const Needs& needs) : s_(needs) {}
 
@@ -28,6 +31,7 @@ class EventGate {
   // Both are set before the first event arrives (node/core/own_events.h).
   EventRules rules;
   std::function<void(const Event& query)> answer_itself;
+  Forwarding* forwarding = nullptr;  // null without the federation service
 
  private:
   Needs s_;

@@ -17,11 +17,11 @@ bool matches(std::string_view pattern, std::string_view name) {
   return pattern.size() == name.size() && lower_case(pattern) == lower_case(name);
 }
 
-bool any_matches(const std::vector<std::string>& patterns, std::string_view name) noexcept {
+}  // namespace
+
+bool matches_any_pattern(const std::vector<std::string>& patterns, std::string_view name) noexcept {
   return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& p) { return matches(p, name); });
 }
-
-}  // namespace
 
 bool is_own_name(std::string_view name) noexcept { return name.substr(0, kOwnNames.size()) == kOwnNames; }
 
@@ -32,8 +32,8 @@ Fallible<void> check_application_name(std::string_view name) {
 }
 
 EventRules::Rule EventRules::rule_of(std::string_view name) const noexcept {
-  if (any_matches(refused, name)) return Rule::refused;
-  return any_matches(quorum, name) ? Rule::quorum : Rule::any_member;
+  if (matches_any_pattern(refused, name)) return Rule::refused;
+  return matches_any_pattern(quorum, name) ? Rule::quorum : Rule::any_member;
 }
 
 bool EventRules::admits(const Event& event) const noexcept {

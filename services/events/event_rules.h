@@ -37,6 +37,7 @@ struct EventRules {
   bool admits(const Event& event) const noexcept;
 };
 
+bool matches_any_pattern(const std::vector<std::string>& patterns, std::string_view name) noexcept;
 // A usage failure if it is no pattern.
 Fallible<void> check_event_pattern(std::string_view pattern);
 Fallible<void> check_event_rules(const EventRules& rules);

@@ -1,6 +1,6 @@
 #include "services/events/event_sequencer.h"
 
-#include "services/events/selection.h"
+#include "services/events/forwarding.h"
 
 #include <algorithm>
 #include <tuple>
@@ -38,6 +38,7 @@ void EventSequencer::tell(Event& event) {
   const EventKey key{event.id, {event.generation, event.sequence}};
   if (event.needs_quorum) return quorum_.take(key);
   deliveries_.add(key.origin, key.at);
+  if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});
   if (event.kind == Event::Kind::query && !open_query(event, *s_.self)) return;
   gate_.deliver(std::move(event));
 }

@@ -1,5 +1,7 @@
 #include "services/events/event_store.h"
 
+#include "services/events/zoned_event.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -60,8 +62,14 @@ Event EventStore::notice_of(const EventKey& key) const {
     out.incarnation = member->core->core.at.incarnation;
   }
   out.topic = event.name;
+  const bool is_zoned = event.name == kZonedName && event.policy != EventPolicy::question;
   if (event.is_large) {
     out.manifest = decode_manifest(held.payload).value();
+  } else if (const auto zoned = is_zoned ? decode_zoned_event(held.payload) : std::nullopt) {
+    out.zone = zoned->zone;
+    out.topic = zoned->name;
+    out.payload = to_vector(zoned->payload);
+    out.manifest = zoned->manifest.value_or(Manifest{});
   } else {
     out.payload = held.payload;
   }

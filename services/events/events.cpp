@@ -5,6 +5,8 @@
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
 #include "services/events/budgets.h"
+#include "services/events/forwarding.h"
+#include "services/events/zoned_event.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -35,7 +37,9 @@ const char* to_string(BroadcastError error) noexcept {
       return "with this one, this node's live payloads would exceed half of payload_memory; wait until some have "
              "expired, use shorter TTLs, or "
              "raise the setting";
-    case BroadcastError::bad_zone: return "--zone needs the name of a zone, and a cluster with protocol-2";
+    case BroadcastError::bad_zone:
+      return "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-', and selecting a zone needs `quorumor "
+             "authority enable protocol-2`";
     case BroadcastError::no_quorum: return "too few members are alive to agree on anything";
   }
   return "?";
@@ -46,9 +50,10 @@ const char* to_string(BroadcastError error) noexcept {
 Rate Events::own_rate() const { return budgets::own_events(s_.quotas.crowd()); }
 
 std::optional<BroadcastError> Events::check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
-                                            EventPolicy policy) const {
+                                            EventPolicy policy, std::string_view zone) const {
   static_assert(limits::kEventPayload == 512 && EventStore::kShare == 4096, "the messages above say so");
   if (!is_event_name(name)) return BroadcastError::bad_name;
+  if (!zone.empty() && !is_valid_name(zone)) return BroadcastError::bad_zone;
   const bool is_large = payload > limits::kEventPayload;
   if (payload > limits::kLargePayload || (is_large && policy == EventPolicy::question))
     return BroadcastError::too_large;
@@ -58,7 +63,10 @@ std::optional<BroadcastError> Events::check(std::string_view name, std::size_t p
   if (s_.leaving || s_.silent) return BroadcastError::ending;
   if (event_needs_protocol_2(name) && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_name;
   if (is_large && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::needs_protocol_2;
-  if (is_large && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
+  if (!zone.empty() && !has_all(cluster_features(s_), kProtocol2)) return BroadcastError::bad_zone;
+  const bool is_zoned = !zone.empty() && policy != EventPolicy::question;
+  const bool has_manifest = is_zoned ? payload > ZonedEvent{zone, name}.room() : is_large;
+  if (has_manifest && !payloads_.has_room(payload)) return BroadcastError::payloads_full;
   if (policy == EventPolicy::corroborated && !s_.policy->quorum().quorum) return BroadcastError::no_quorum;
   if (store.is_share_full(policy)) return BroadcastError::store_full;
   if (!own_.allows(s_.now, own_rate()) || !s_.next_event.next()) return BroadcastError::too_fast;
@@ -72,12 +80,19 @@ void Events::broadcast(std::string_view name, Bytes payload, std::chrono::millis
 }
 
 void Events::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                               EventPolicy policy) {
+                               EventPolicy policy, std::string_view zone) {
   const Bytes bytes = bytes_of(payload);
-  QUORUMOR_ASSERT(!check(name, bytes.size(), ttl, policy));
+  QUORUMOR_ASSERT(!check(name, bytes.size(), ttl, policy, zone));
+  const auto publish = [&] {
+    return payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + kSkew}).value();
+  };
+  if (!zone.empty()) {
+    ZonedEvent zoned{zone, name, bytes};
+    if (bytes.size() > zoned.room()) zoned.manifest = publish();
+    return send(kZonedName, encode_zoned_event(zoned), false, ttl, policy);
+  }
   if (bytes.size() <= limits::kEventPayload) return send(name, bytes, false, ttl, policy);
-  const Manifest manifest = payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + kSkew}).value();
-  send(name, encode_manifest(manifest), true, ttl, policy);
+  send(name, encode_manifest(publish()), true, ttl, policy);
 }
 
 void Events::send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl,
@@ -147,7 +162,8 @@ Events::Events(const ServiceHost& host)
       counters_(host.own_counters),
       self_(host.self_claim),
       tree_(host.services.get<Broadcast>()),
-      payloads_(host.services.get<Payloads>()) {}
+      payloads_(host.services.get<Payloads>()),
+      zones_(host.services.get<Zones>()) {}
 
 void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
   add(find(item.id, Sequence{item.coordinate}));
@@ -173,7 +189,7 @@ void Events::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, c
 }
 
 void Events::on_awaited_frame(const Member& sender, const Message& message) {
-  repair_.on_ack(sender, message.event_summary);
+  (zones_.is_near(sender) ? repair_ : far_repair_).on_ack(sender, message.event_summary);
 }
 
 void Events::on_effect(const Effect& effect) {
@@ -362,6 +378,7 @@ void Events::deliver(const EventHeader& event, Member* origin) {
 void Events::hand_over(Event notice) {
   const bool is_statement = notice.needs_quorum;
   if (!large.complete(notice) && !is_statement) return;
+  if (!is_statement && gate.forwarding != nullptr && !gate.forwarding->complete_carrier(notice)) return;
   if (order.add(std::move(notice)) && !is_statement) ++counters_["events_delivered"];
 }
 

@@ -28,6 +28,7 @@
 #pragma once
 
 #include "membership/parts/service.h"
+#include "membership/spread/zones.h"
 #include "membership/state/self_claim.h"
 #include "membership/table/snapshot.h"
 #include "services/broadcast/broadcast.h"
@@ -55,14 +56,15 @@ class Events final : public Service {
 
   // The error that prevents a broadcast now; nullopt if there is none.
   std::optional<BroadcastError> check(std::string_view name, std::size_t payload, std::chrono::milliseconds ttl,
-                                      EventPolicy policy = EventPolicy::origin_signed) const;
+                                      EventPolicy policy = EventPolicy::origin_signed,
+                                      std::string_view zone = {}) const;
   // Signs and queues the event, and delivers it to this node's application too; re-issues the own core every
   // kReissueAfter. Requires: `check` returns nullopt.
   void broadcast(std::string_view name, Bytes payload, std::chrono::milliseconds ttl,
                  EventPolicy policy = EventPolicy::origin_signed);
-  // The same without a copy of a large payload.
+  // The same without a copy of a large payload. With `zone`, only the members of that zone deliver the event.
   void broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
-                         EventPolicy policy);
+                         EventPolicy policy, std::string_view zone = {});
 
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
@@ -124,8 +126,10 @@ class Events final : public Service {
   SelfClaim& self_;
   Broadcast& tree_;
   Payloads& payloads_;
+  const Zones& zones_;
   EventRepair repair_{s_, store};
-  Gcra own_;  // this node's own events
+  EventRepair far_repair_{s_, store};  // for acks from other zones, so that liars in this zone cannot pause it
+  Gcra own_;                           // this node's own events
   EventPosition own_newest_, own_written_;
   Instant warn_at_;
 };

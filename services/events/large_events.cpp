@@ -4,7 +4,7 @@
 
 namespace quorumor {
 
-LargeEvents::LargeEvents(const Needs<ReadsClock>& needs, Payloads& payloads, const EventStore& store,
+LargeEvents::LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store,
                          std::function<void(const EventKey&)> on_ready)
     : s_(needs), payloads_(payloads), store_(store), on_ready_(std::move(on_ready)) {
   payloads_.listen([this](const Manifest& manifest, const Payload&) { on_payload(manifest.root); });
@@ -12,14 +12,26 @@ LargeEvents::LargeEvents(const Needs<ReadsClock>& needs, Payloads& payloads, con
 
 bool LargeEvents::complete(Event& notice) {
   if (notice.manifest.size == 0) return true;
+  if (!notice.zone.empty() && notice.zone != s_.self->credential->credential.zone) return true;
+  notice.large = await(notice, notice.manifest);
+  if (!notice.large) return false;
+  // The zone's name may have left no room for a small payload.
+  if (!notice.zone.empty() && notice.manifest.size <= limits::kEventPayload) {
+    notice.payload = to_vector(bytes_of(notice.large));
+    notice.large = nullptr;
+    notice.manifest = {};
+  }
+  return true;
+}
+
+Payload LargeEvents::await(const Event& notice, const Manifest& manifest) {
   const EventKey key{notice.id, {notice.generation, notice.sequence}};
   const EventStore::Held* const held = store_.find(key);
-  if (held == nullptr) return false;
-  notice.large = payloads_.fetch(notice.manifest, {key.origin, std::nullopt, held->until});
-  if (notice.large) return true;
+  if (held == nullptr) return nullptr;
+  if (Payload payload = payloads_.fetch(manifest, {key.origin, std::nullopt, held->until})) return payload;
   if (waiting_.empty()) look_at_ = s_.now + kLookEvery;
-  waiting_.emplace(notice.manifest.root, key);
-  return false;
+  waiting_.emplace(manifest.root, key);
+  return nullptr;
 }
 
 void LargeEvents::on_payload(const Digest& root) {

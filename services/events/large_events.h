@@ -17,20 +17,23 @@ class LargeEvents {
   static constexpr Duration kLookEvery = 2s;  // for events that have ended, and fetches that had no room
 
   // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again.
-  LargeEvents(const Needs<ReadsClock>& needs, Payloads& payloads, const EventStore& store,
+  LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store,
               std::function<void(const EventKey&)> on_ready);
   LargeEvents(const LargeEvents&) = delete;  // the payload service refers to this object
   LargeEvents& operator=(const LargeEvents&) = delete;
 
   // Gives a notice of the store its payload. False if the payload is missing: then it is fetched, and the event waits.
+  // An event for another zone needs no payload.
   bool complete(Event& notice);
+  // The same for any payload that the notice depends on. Null while it is missing.
+  Payload await(const Event& notice, const Manifest& manifest);
   void on_timer();
   std::optional<Instant> next_deadline() const { return waiting_.empty() ? std::nullopt : std::optional(look_at_); }
 
  private:
   void on_payload(const Digest& root);
 
-  Needs<ReadsClock> s_;
+  Needs<ReadsClock, ReadsSelf> s_;
   Payloads& payloads_;
   const EventStore& store_;
   std::function<void(const EventKey&)> on_ready_;

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "membership/parts/cluster_features.h"
 #include "services/events/budgets.h"
+#include "services/events/forwarding.h"
 #include "services/payloads/chunk_set.h"
 #include "services/payloads/payloads.h"
 
@@ -11,19 +12,6 @@
 
 namespace quorumor {
 namespace {
-
-// The part of an answer that is sent. Text is cut between characters, so that it stays text.
-Bytes truncate(Bytes answer) {
-  if (answer.size() <= limits::kAnswer) return answer;
-  constexpr std::size_t kCharacterMax = 4;
-  for (std::size_t size = limits::kAnswer; size > limits::kAnswer - kCharacterMax; --size) {
-    const bool is_within_character = (answer[size] & std::byte{0xc0}) == std::byte{0x80};
-    if (is_within_character) continue;
-    if (is_printable_utf8(as_text(answer.first(size)))) return answer.first(size);
-    break;
-  }
-  return answer.first(limits::kAnswer);
-}
 
 void set_whole(QueryNews& news, Payload answer) {
   news.large = std::move(answer);
@@ -38,6 +26,18 @@ constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, kAnswerChannel}}
 constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::always<budgets::kAnswers>}};
 
 }  // namespace
+
+Bytes truncate_answer(Bytes answer) {
+  if (answer.size() <= limits::kAnswer) return answer;
+  constexpr std::size_t kCharacterMax = 4;
+  for (std::size_t size = limits::kAnswer; size > limits::kAnswer - kCharacterMax; --size) {
+    const bool is_within_character = (answer[size] & std::byte{0xc0}) == std::byte{0x80};
+    if (is_within_character) continue;
+    if (is_printable_utf8(as_text(answer.first(size)))) return answer.first(size);
+    break;
+  }
+  return answer.first(limits::kAnswer);
+}
 
 constexpr ServiceDeclaration Queries::kDeclaration{.name = "queries",
                                                    .make = make_service<Queries>,
@@ -63,7 +63,8 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
   const auto payload = encode_question(question.of, question.payload);
   if (!payload) return BroadcastError::too_large;
   if (open_.size() == kOpenMost) return BroadcastError::too_many;
-  const auto error = events_.check(question.name, payload->size(), question.timeout, EventPolicy::question);
+  const auto error =
+      events_.check(question.name, payload->size(), question.timeout, EventPolicy::question, question.of.zone);
   if (error) return error;
   Open query{question.ticket, s_.next_event, s_.now + question.timeout, {}};
   for (const Member* m : s_.table.all()) {
@@ -71,7 +72,9 @@ std::optional<BroadcastError> Queries::ask(const Question& question) {
   }
   query.left = query.asked.size();
   query.large_left = question.wants_large_answers ? kLargeMost : 0;
-  if (query.left == 0) {
+  if (Forwarding* const forwarding = events_.gate.forwarding)
+    query.foreign = forwarding->on_ask(question, query.sequence);
+  if (query.is_done()) {
     end(query);
     return std::nullopt;
   }
@@ -138,6 +141,31 @@ bool Queries::take(const Member& from, const Message& answer, Bytes own_whole) {
   return true;
 }
 
+void Queries::take_foreign_answer(Sequence sequence, QueryNews news, Bytes answer) {
+  const auto query = std::ranges::find(open_, sequence, &Open::sequence);
+  if (query == open_.end()) return;
+  ++counters_["answers_taken"];
+  query->foreign.add_answer(news.pool, news.member);
+  news.ticket = query->ticket;
+  if (answer.size() > limits::kAnswer && answer.size() <= query->large_left) {
+    query->large_left -= answer.size();
+    news.large = make_payload(answer);
+  } else {
+    news.payload = to_vector(truncate_answer(answer));
+    news.is_truncated = news.is_truncated || answer.size() > limits::kAnswer;
+  }
+  s_.out.push(std::move(news));
+  end_finished();
+}
+
+void Queries::take_roster(Sequence sequence, const ForeignAnswers::Gateway& from,
+                          const std::vector<std::string>& members) {
+  const auto query = std::ranges::find(open_, sequence, &Open::sequence);
+  if (query == open_.end()) return;
+  query->foreign.add_roster(from, members);
+  end_finished();
+}
+
 void Queries::fetch(Open& query, const Fetch& answer) {
   const Manifest manifest = answer.manifest;
   const Payload held = payloads_.fetch(manifest, {answer.from, answer.from, s_.now + kAnswerLease});
@@ -161,7 +189,7 @@ void Queries::on_payload(Open& query, const Manifest& manifest, const Payload& p
 
 void Queries::end_finished() {
   std::erase_if(open_, [this](const Open& query) {
-    if (query.left > 0 && s_.now < query.until) return false;
+    if (!query.is_done() && s_.now < query.until) return false;
     end(query);
     return true;
   });
@@ -172,7 +200,8 @@ void Queries::end(const Open& query) {
   QueryNews news;
   news.ticket = query.ticket;
   news.is_over = true;
-  news.asked = query.asked.size();
+  news.asked = query.asked.size() + query.foreign.asked();
+  news.missing.assign(query.foreign.silent().begin(), query.foreign.silent().end());
   for (const Asked& asked : query.asked) {
     if (asked.is_done()) continue;
     const Member* const member = s_.table.find(asked.id);
@@ -187,9 +216,14 @@ void Queries::end(const Open& query) {
 void Queries::answer(const Event& query, AnswerStatus status, Bytes payload) {
   const bool has_handler = status != AnswerStatus::received && status != AnswerStatus::working;
   if (!has_handler && !query.wants_acks) return;
+  if (!query.origin_pool.empty()) {
+    Forwarding* const forwarding = events_.gate.forwarding;
+    if (forwarding == nullptr || status == AnswerStatus::working) return;
+    return forwarding->answer_foreign(query, status, has_handler ? payload : Bytes{});
+  }
   const bool is_truncated = has_handler && payload.size() > limits::kAnswer;
   const Bytes whole = is_truncated && payload.size() <= limits::kLargePayload ? payload : Bytes{};
-  payload = has_handler ? truncate(payload) : Bytes{};
+  payload = has_handler ? truncate_answer(payload) : Bytes{};
   if (query.id == s_.id()) {
     Message own;
     own.sequence = query.sequence;

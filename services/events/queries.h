@@ -17,6 +17,7 @@
 //   asked; the asker's receipt leads to the proof (node/core/receiver.cpp).
 // * An answer of more than limits::kAnswer bytes is cut. In a cluster of protocol 2 it also has a manifest, and the
 //   asker may fetch the whole (services/payloads). If that fails in the query's time, the asker reports the cut answer.
+// * If gateways forward the query, it also waits for the members of other pools (foreign_answers.h).
 //
 // An attacker can still: answer with a lie about itself, or not at all; ask, within its budget of events, what handlers
 // answer. An answer of a member that was not asked, or a second one, is dropped and counted.
@@ -28,11 +29,15 @@
 #include "membership/parts/service.h"
 #include "membership/spread/sender.h"
 #include "services/events/events.h"
+#include "services/events/foreign_answers.h"
 #include "services/events/selection.h"
 
 namespace quorumor {
 
 class Payloads;
+
+// The part of an answer that fits in a datagram. Text is cut between characters, so that it stays text.
+Bytes truncate_answer(Bytes answer);
 
 class Queries final : public Service {
  public:
@@ -58,6 +63,9 @@ class Queries final : public Service {
   std::optional<BroadcastError> ask(const Question& question);
   // This node's own answer to a query that it was told of. A payload over limits::kLargePayload cannot be fetched.
   void answer(const Event& query, AnswerStatus status, Bytes payload);
+  // Verified replies from other pools to the query with this sequence. `news` has the pool, the member and the status.
+  void take_foreign_answer(Sequence sequence, QueryNews news, Bytes answer);
+  void take_roster(Sequence sequence, const ForeignAnswers::Gateway& from, const std::vector<std::string>& members);
   // An answer to a query of this node, or a receipt for one of this node's answers.
   MessageResult on_message(Member& from, const Endpoint& at, const Message& message) override;
 
@@ -89,6 +97,8 @@ class Queries final : public Service {
     std::size_t large_left = 0;    // bytes of large answers that may still be reported
     std::vector<Fetch> fetches{};  // of members that count in `left`
     Instant fetch_at{};            // when their leases are renewed
+    ForeignAnswers foreign{};
+    bool is_done() const noexcept { return left == 0 && foreign.is_done(); }
     Asked* find(const NodeId& id) noexcept;
   };
   struct Sending {

@@ -1,6 +1,7 @@
 #include "services/events/quorum_events.h"
 
 #include "defense/quorum/committee.h"
+#include "services/events/forwarding.h"
 
 #include <algorithm>
 #include <limits>
@@ -64,12 +65,21 @@ std::size_t QuorumEvents::bytes_most() noexcept {
          EventStore::kOfOrigin * (sizeof(Own) + kTexts + kNode) + EventSnapshot::kAgreedMost * sizeof(Done);
 }
 
+bool QuorumEvents::is_absorbed(const Digest& content, WallTime signed_at) const noexcept {
+  const auto absorbs = [&](const Done& done) { return signed_at < done.ends && done.content == content; };
+  return std::any_of(done_.begin(), done_.end(), absorbs);
+}
+
+void QuorumEvents::note_delivered(const Digest& content, WallTime ends) {
+  note_done({content, ends});
+  unwritten_ = std::min(unwritten_ + 1, done_.size());
+}
+
 void QuorumEvents::take(const EventKey& statement) {
   const EventStore::Held* const held = store_.find(statement);
   if (held == nullptr) return;
   const Digest content = content_digest(*held);
-  const auto absorbs = [&](const Done& done) { return held->at < done.ends && done.content == content; };
-  if (std::any_of(done_.begin(), done_.end(), absorbs)) return deliveries_.add(statement.origin, statement.at);
+  if (is_absorbed(content, held->at)) return deliveries_.add(statement.origin, statement.at);
   const Instant until = held->until - EventStore::kSkew;
   follow_quorum();
   const std::size_t needed = std::max(needed_, assumed_for(until - (held->ends - held->at)));
@@ -158,11 +168,11 @@ void QuorumEvents::judge(const Digest& content) {
     ends = std::max(ends, held(key).ends);
   }
   std::sort(out.signers.begin(), out.signers.end());
+  if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, counted.statements);
   gate_.deliver(std::move(out));
   ++counters_["events_delivered"];
 
-  note_done({content, ends});
-  unwritten_ = std::min(unwritten_ + 1, done_.size());
+  note_delivered(content, ends);
   own_.erase(content);
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content;) {
     deliveries_.add(at->first.key.origin, at->first.key.at);

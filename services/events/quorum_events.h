@@ -55,6 +55,11 @@ class QuorumEvents {
   void on_timer();
   std::optional<Instant> next_deadline() const;
 
+  // The record of delivered contents, which also serves quorum events of other pools. `is_absorbed`: a statement that
+  // was signed at this time belongs to a delivered event.
+  bool is_absorbed(const Digest& content, WallTime signed_at) const noexcept;
+  void note_delivered(const Digest& content, WallTime ends);
+
   void note_returning() noexcept { member_since_ = Instant::min(); }  // this node was a member before it started
   void restore(const std::vector<EventSnapshot::Agreed>& agreed);
   // Adds all delivered contents, or only those since note_written.

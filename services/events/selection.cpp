@@ -7,7 +7,7 @@
 namespace quorumor {
 namespace {
 
-constexpr std::uint8_t kWantsAcks = 1;
+constexpr std::uint8_t kWantsAcks = 1, kHasZone = 2;
 
 bool contains(const std::vector<std::string>& list, std::string_view text) {
   return std::find(list.begin(), list.end(), text) != list.end();
@@ -19,7 +19,8 @@ std::optional<ByteVector> encode_question(const Selection& of, Bytes payload) {
   ByteArray<limits::kEventPayload> buffer;
   Writer out(buffer);
   bool fits = of.names.size() <= 0xff && of.tags.size() <= 0xff;
-  out.u8(of.wants_acks ? kWantsAcks : 0);
+  out.u8(static_cast<std::uint8_t>((of.wants_acks ? kWantsAcks : 0) | (of.zone.empty() ? 0 : kHasZone)));
+  if (!of.zone.empty()) out.bytes8(as_bytes(of.zone));
   out.u8(static_cast<std::uint8_t>(of.names.size()));
   for (const std::string& name : of.names) out.bytes8(as_bytes(name));
   out.u8(static_cast<std::uint8_t>(of.tags.size()));
@@ -38,8 +39,12 @@ std::optional<OpenedQuestion> decode_question(Bytes event_payload) {
   Reader in(event_payload);
   OpenedQuestion out;
   const std::uint8_t options = in.u8();
-  if (options > kWantsAcks) return std::nullopt;
-  out.of.wants_acks = options == kWantsAcks;
+  if (options > (kWantsAcks | kHasZone)) return std::nullopt;
+  out.of.wants_acks = (options & kWantsAcks) != 0;
+  if ((options & kHasZone) != 0) {
+    out.of.zone = as_text(in.bytes8());
+    if (!is_valid_name(out.of.zone)) return std::nullopt;
+  }
   for (std::size_t names = in.u8(); names > 0 && !in.failed(); --names) {
     out.of.names.emplace_back(as_text(in.bytes8()));
   }
@@ -53,6 +58,7 @@ std::optional<OpenedQuestion> decode_question(Bytes event_payload) {
 }
 
 bool is_asked(const Selection& of, const Member& member) {
+  if (!of.zone.empty() && of.zone != member.credential->credential.zone) return false;
   if (!of.names.empty() && !contains(of.names, member.credential->credential.name)) return false;
   if (of.tags.empty()) return true;
   const Tags own = member.body ? decode_tags(member.body->metadata()) : Tags{};
@@ -66,6 +72,7 @@ bool open_query(Event& query, const Member& self) {
   const auto opened = decode_question(query.payload);
   if (!opened || !is_asked(opened->of, self)) return false;
   query.wants_acks = opened->of.wants_acks;
+  query.zone = opened->of.zone;
   query.payload = to_vector(opened->payload);
   return true;
 }

@@ -1,14 +1,142 @@
 #include "services/federation/federation.h"
 
-namespace quorumor {
+#include <algorithm>
 
-constexpr Rate kFederationRate{10, 1s, 40};
-constexpr Budget kFederationBudgets[] = {{Channel{18}, "forwarded", budgets::always<kFederationRate>}};
+namespace quorumor {
+namespace {
+
+// The key is part of it, so that a thief's events do not block those under the owner's next key.
+NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
+  const Digest digest = hash("quorumor forwarded origin", {query_digest(pool, {signer.id, {}}), signer.identity});
+  NodeId out{};
+  std::copy_n(digest.begin(), out.size(), out.begin());
+  return out;
+}
+
+Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large) {
+  const auto& first = *std::ranges::min_element(forwarded.statements, {}, [](const auto& s) { return s.event.at; });
+  Event out;
+  out.kind = first.event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
+  out.id = first.signer.id;
+  out.name = first.signer.name;
+  out.generation = first.event.generation;
+  out.sequence = first.event.sequence;
+  out.topic = first.event.name;
+  out.sent_at = first.event.at;
+  out.ttl = first.event.ttl;
+  if (first.event.is_large) {
+    out.large = large;
+    out.manifest = decode_manifest(envelope.payload).value();
+  } else {
+    out.payload = envelope.payload;
+  }
+  out.needs_quorum = first.event.policy == EventPolicy::corroborated;
+  if (!out.needs_quorum) return out;
+  for (const auto& statement : forwarded.statements) out.signers.push_back(statement.signer.name);
+  std::ranges::sort(out.signers);
+  return out;
+}
+
+}  // namespace
 
 constexpr ServiceDeclaration Federation::kDeclaration{.name = "federation",
-                                                      .make = [](const ServiceHost&) -> std::unique_ptr<Service> {
-                                                        return std::make_unique<Federation>();
-                                                      },
-                                                      .budgets = kFederationBudgets};
+                                                      .make = make_service<Federation>,
+                                                      .counters = kCounters,
+                                                      .file = StoredFile{kSlot, "foreign-revocations",
+                                                                         TrustedPools::kFileBytesMax,
+                                                                         TrustedPools::is_sound}};
+
+Federation::Federation(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      events_(host.services.get<Events>()),
+      queries_(host.services.get<Queries>()),
+      payloads_(host.services.get<Payloads>()),
+      pools_(s_.authorities, host.own_file),
+      routes_(host, host.services.get<Messages>()) {
+  events_.gate.forwarding = this;
+}
+
+// Afterwards a carrier's `payload` is the envelope, and its `large` is the payload of the event inside. Fetching before
+// the signature check is harmless: any member can have a payload of its own fetched.
+bool Federation::complete_carrier(Event& notice) {
+  if (notice.kind != Event::Kind::user_event || notice.topic != kCarrierName) return true;
+  const auto envelope = decode_envelope(notice.data());
+  if (envelope && notice.large) notice.payload = to_vector(notice.data());
+  notice.large = nullptr;
+  if (!envelope || pools_.find(envelope->pool) == nullptr) return true;
+  const auto event = decode_event(content_of(envelope->records.front().record));
+  const auto manifest = event && event.value().is_large ? decode_manifest(envelope->payload) : std::nullopt;
+  if (!manifest) return true;
+  notice.large = events_.large.await(notice, *manifest);
+  return notice.large != nullptr;
+}
+
+void Federation::on_reserved_event(const Event& event) {
+  if (event.topic == kCarrierName) return on_carrier(event);
+  if (event.topic == kBulletinName && !sites_.take(event)) ++counters_["forwarded_refused"];
+  if (event.topic != kRevokedName) return;
+  const auto envelope = decode_envelope(event.data());
+  if (envelope && pools_.take_revocations(*envelope)) s_.out.push(Persist{kSlot, false, pools_.file()});
+}
+
+void Federation::on_carrier(const Event& carrier) {
+  const auto envelope = decode_envelope(carrier.payload);
+  if (!envelope) return void(++counters_["forwarded_refused"]);
+  const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
+  if (!opened) {
+    switch (opened.error()) {
+      case EnvelopeFault::unaccepted: ++counters_["forwarded_unaccepted"]; break;
+      case EnvelopeFault::expired: ++counters_["forwarded_expired"]; break;
+      case EnvelopeFault::invalid: ++counters_["forwarded_refused"]; break;
+    }
+    return;
+  }
+  const EventHeader& header = opened.value().header();
+  const bool is_query = header.policy == EventPolicy::question;
+  // Each copy counts here, so that a lying gateway gains nothing by being first.
+  if (is_query) {
+    const Digest query = query_digest(envelope->pool, key_in_store(header));
+    routes_.open(query, instant_of(header.at + header.ttl + Events::kSkew), carrier.id);
+    if (wake_) send_roster(query, envelope->payload);
+  }
+  export_event(*envelope, carrier.large);
+  if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
+  ++counters_["forwarded_delivered"];
+  Event event = notice_of(opened.value(), *envelope, carrier.large);
+  event.origin_pool = pools_.find(envelope->pool)->given.name;
+  event.gateway = carrier.name;
+  if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
+  events_.gate.deliver(std::move(event));
+}
+
+// False if the event was delivered before. Gateways may bring different statements of one quorum event, so a delivered
+// one absorbs statements as in quorum_events.h.
+bool Federation::record_delivery(PoolTag pool, const ForwardedEvent& forwarded) {
+  const bool is_quorum = forwarded.header().policy == EventPolicy::corroborated;
+  const Digest content = agreed_digest(pool, forwarded.header());
+  const auto is_new = [&](const ForwardedEvent::Statement& statement) {
+    if (events_.deliveries.has(delivery_id(pool, statement.signer), key_in_store(statement.event).at)) return false;
+    return !is_quorum || !events_.quorum.is_absorbed(content, statement.event.at);
+  };
+  const auto news = static_cast<std::size_t>(std::ranges::count_if(forwarded.statements, is_new));
+  if (news <= (is_quorum ? pools_.find(pool)->given.liars : 0)) return false;
+  WallTime ends;
+  for (const auto& statement : forwarded.statements) {
+    events_.deliveries.add(delivery_id(pool, statement.signer), key_in_store(statement.event).at);
+    ends = std::max(ends, statement.event.at + statement.event.ttl);
+  }
+  if (is_quorum) events_.quorum.note_delivered(content, ends);
+  return true;
+}
+
+SiteReport Federation::count_members() const {
+  SiteReport out{std::clamp(s_.wall_now(), WallTime{}, kRecordTimeMax)};
+  for (const Member* const member : s_.table.all()) {
+    if (!member->is_live() && member->state != MemberState::dead && member->state != MemberState::unreachable) continue;
+    ++(member->is_live() && !member->is_failed() ? out.live : out.failed);
+  }
+  return out;
+}
 
 }  // namespace quorumor

@@ -1,13 +1,137 @@
-// Events and queries that gateways forward between pools.
+// Events and queries that gateways forward between pools (docs/protocol/federation.md).
+//
+// A gateway puts the origin's signed record and credential into an envelope, and sends that as an event of its own: the
+// carrier. So the tree, repair, rate limits and large payloads work as for any event, and any member may be a gateway.
+//
+// Rules:
+// * Each member verifies each envelope against the pools that it accepts (forwarded_event.h).
+// * A forwarded event enters the same stored record of deliveries as local ones, under an id that is derived from the
+//   origin's pool, id and key. So copies, replays and restarts deliver nothing twice.
+// * A large payload travels under its own manifest. The carrier counts as delivered only with that payload.
+// * Answers are signed, and return to each gateway that has brought the query (answer_routes.h).
+// * Events and queries for one zone stay in their pool.
+//
+// An attacker can still: drop or delay what it should forward; bring genuine events that no rule names; and, if all
+// gateways on the way lie, hide a revocation until the credential expires.
+//
+// federation.cpp receives events, replies.cpp handles answers, and exports.cpp serves a gateway (forwarder.h).
 #pragma once
 
-#include "membership/parts/service.h"
+#include "services/events/forwarding.h"
+#include "services/events/queries.h"
+#include "services/federation/answer_routes.h"
+#include "services/federation/forwarded_event.h"
+#include "services/federation/site_table.h"
 
 namespace quorumor {
 
-class Federation : public Service {
+// What a gateway may take to its other pools.
+struct Export {
+  enum class Kind : std::uint8_t { event, query, reply } kind = Kind::event;
+  Digest id{};  // the same for all copies; of a reply, that of its query
+  std::string name{};
+  NodeId origin{};
+  Envelope envelope{};  // empty for a reply
+  Payload attached{};   // a large event's payload, or the encoded reply
+  WallTime ends{};
+
+  std::size_t bytes() const noexcept { return 512 * (envelope.records.size() + 1) + bytes_of(attached).size(); }
+};
+
+class Federation final : public Service, private Forwarding {
  public:
   static const ServiceDeclaration kDeclaration;
+  static constexpr Persist::What kSlot{11};
+  static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
+  static constexpr std::size_t kExportBytesMost = std::size_t{128} << 20;
+  static constexpr Duration kBulletinEvery = 60s, kRevocationsEvery = 30min;
+  static constexpr ServiceCounter kCounters[] = {
+      {"forwarded_sent", "Events and queries that this gateway has brought into this pool."},
+      {"forwarded_delivered", "Events and queries of other pools that this node has accepted."},
+      {"forwarded_copies", "Further copies of them, which were dropped."},
+      {"forwarded_unaccepted", "Forwarded events and queries of pools that this node does not accept."},
+      {"forwarded_expired", "Forwarded events and queries past their TTL, or ahead of this clock."},
+      {"forwarded_refused",
+       "Forwarded events, answers and reports with a bad format, signature, credential or quorum."},
+      {"forwarded_dropped", "Events and queries that this gateway could not forward in time, or had no room for."},
+  };
+
+  explicit Federation(const ServiceHost& host);
+
+  // Call once, before the first event.
+  void accept(std::span<const ForeignPool> pools) { pools_.accept(pools); }
+  std::vector<SiteView> sites() const { return sites_.views(); }
+  SiteReport count_members() const;
+
+  void on_restart(const Member&) override { ++restarts_; }
+  void on_timer() override { routes_.on_timer(); }
+  std::optional<Instant> next_deadline() const override { return routes_.next_deadline(); }
+
+  // --- for a gateway ---
+  // From now on, events and queries with these names become exports. `wake` is called inside the core when there is a
+  // first one, and must only plan a later call.
+  void begin_exports(std::vector<std::string> names, std::function<void()> wake);
+  std::vector<Export> take_exports() noexcept;
+  NodeId id() const noexcept { return s_.id(); }
+  PoolTag tag() const noexcept { return pools_.own(); }
+  // Sends an event or a query of another pool in this one. On error nothing is sent.
+  std::optional<BroadcastError> carry(const Export& item);
+  void note_dropped() noexcept { ++counters_["forwarded_dropped"]; }
+  // Sends a reply from another pool on towards the asker.
+  void carry_back(const Payload& reply);
+  // This node's report about this pool; empty before it has joined.
+  std::optional<Envelope> own_report() const;
+  const SiteTable& site_table() const noexcept { return sites_; }
+  // Sends the bulletin if its counts differ from the last one, or that is old. Call it about once a second.
+  void announce(const Bulletin& bulletin);
+  // The pools of which this node knows revocations, each with a number that changes with them.
+  std::map<PoolTag, std::uint64_t> revocation_versions() const;
+  Envelope revocations_of(PoolTag pool) const;  // requires: the pool is one of those
+  std::optional<BroadcastError> send_revocations(const Envelope& revocations);
+
+ private:
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsTable,
+                      ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs>;
+
+  // federation.cpp
+  bool complete_carrier(Event& notice) override;
+  void on_reserved_event(const Event& event) override;
+  void on_carrier(const Event& carrier);
+  bool record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
+  Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
+
+  // replies.cpp
+  ForeignAnswers on_ask(const Question& question, Sequence sequence) override;
+  void answer_foreign(const Event& query, AnswerStatus status, Bytes payload) override;
+  void on_answer_message(const Payload& message) override;
+  void send_roster(const Digest& query, Bytes question);
+  void send_reply(QueryReply reply, Bytes payload);
+
+  // exports.cpp
+  void on_local_event(const Event& event, std::span<const EventKey> statements) override;
+  void export_event(Envelope envelope, const Payload& large);
+  void add_export(Export item);
+  Envelope sign(Bytes content) const;
+  std::optional<BroadcastError> check(std::size_t size, std::chrono::milliseconds ttl) const;
+
+  Needs s_;
+  OwnCounters<kCounters> counters_;
+  Events& events_;
+  Queries& queries_;
+  Payloads& payloads_;
+  TrustedPools pools_;
+  SiteTable sites_{s_, pools_};
+  AnswerRoutes routes_;
+
+  std::function<void()> wake_;  // empty unless this node is a gateway
+  std::vector<std::string> exported_names_;
+  std::vector<Export> exports_;
+  std::size_t export_bytes_ = 0;  // at most kExportBytesMost
+  std::uint64_t restarts_ = 0;    // of members; each has lost the bulletins
+  Digest announced_{};
+  Instant announce_at_;
+  Gcra bulletin_pace_;
 };
 
 }  // namespace quorumor

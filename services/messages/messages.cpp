@@ -3,6 +3,7 @@
 
 #include "membership/spread/sender.h"
 #include "services/events/events.h"
+#include "services/events/forwarding.h"
 #include "services/payloads/chunk_set.h"
 
 namespace quorumor {
@@ -69,7 +70,7 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   Payload payload;
   if (letter.type == Letter::Type::small) {
     payload = make_payload(letter.payload);
-  } else if (admits(letter.name)) {
+  } else if (admits(letter.name) || letter.name == kForwardedAnswerName) {
     const Instant until = s_.now + kFetchFor;
     payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
     if (!payload) {
@@ -88,6 +89,10 @@ bool Messages::admits(std::string_view name) const noexcept {
 
 Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
                                  const Manifest& manifest) {
+  if (name == kForwardedAnswerName && gate_.forwarding != nullptr && payload) {
+    gate_.forwarding->on_answer_message(payload);
+    return Letter::Status::delivered;
+  }
   if (is_own_name(name)) return Letter::Status::refused;
   Event event;
   event.kind = Event::Kind::message;

@@ -49,6 +49,8 @@ class Messages final : public Service {
 
   // Exactly one MessageNews follows. On error nothing has changed.
   Fallible<void> send(const DirectMessage& message);
+  // Sends a message under kForwardedAnswerName (forwarding.h), without MessageNews. False if there is no room now.
+  bool send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout);
   std::size_t open() const noexcept { return open_.size(); }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
@@ -61,7 +63,7 @@ class Messages final : public Service {
                                 ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   struct Open {
-    std::uint64_t ticket = 0;
+    std::optional<std::uint64_t> ticket{};  // empty: the application has not sent it
     NodeId to{};
     Generation generation{};  // of the receiver
     std::uint8_t slot = 0;
@@ -96,7 +98,7 @@ class Messages final : public Service {
   void on_receipt(const Member& from, const Letter& receipt);
   void on_progress(const NodeId& to);
   OpenMap::iterator finish(OpenMap::iterator message, MessageNews::Result result);
-  void report(std::uint64_t ticket, MessageNews::Result result);
+  void report(std::optional<std::uint64_t> ticket, MessageNews::Result result);
 
   // messages.cpp
   bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);

@@ -1,6 +1,7 @@
 // The sending side of direct messages. messages.h has the rules.
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/paths.h"
+#include "services/events/forwarding.h"
 #include "services/messages/messages.h"
 #include "services/payloads/content.h"
 #include "wire/event_names.h"
@@ -50,6 +51,12 @@ Fallible<void> Messages::send(const DirectMessage& message) {
   return success();
 }
 
+bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout) {
+  Member* const member = s_.table.find(to);
+  if (member == nullptr || has_ended(*member)) return true;  // nobody waits for it
+  return open_message(*member, {0, "", std::string(kForwardedAnswerName), payload, timeout}).has_value();
+}
+
 // A member that has ended does not make its name ambiguous.
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
   const auto id = array_from_hex<sizeof(NodeId)>(name);
@@ -80,6 +87,7 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message) 
     return fail(std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
   }
   Open open{message.ticket, to.id(), to.core->core.at.generation};
+  if (is_own_name(message.name)) open.ticket.reset();
   Letter letter{.receiver = open.generation, .name = message.name};
   if (bytes_of(message.payload).size() <= limits::kEventPayload) {
     letter.payload = bytes_of(message.payload);
@@ -98,7 +106,7 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message) 
   open.timeout = message.timeout;
   open.until = s_.now + open.timeout;
   open.due = s_.now;
-  ++counters_["direct_messages_sent"];
+  if (open.ticket) ++counters_["direct_messages_sent"];
   const auto at = open_.emplace(letter.id, std::move(open)).first;
   if (const auto result = advance(at->first, at->second)) finish(at, *result);
   return success();
@@ -180,9 +188,10 @@ Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, MessageN
   return next;
 }
 
-void Messages::report(std::uint64_t ticket, MessageNews::Result result) {
+void Messages::report(std::optional<std::uint64_t> ticket, MessageNews::Result result) {
+  if (!ticket) return;
   if (result != MessageNews::Result::delivered) ++counters_["direct_messages_failed"];
-  s_.out.push(MessageNews{ticket, result});
+  s_.out.push(MessageNews{*ticket, result});
 }
 
 }  // namespace quorumor

@@ -117,8 +117,9 @@ void add_answer(LineQueue& lines, const QueryNews& news) {
     return lines.end();
   }
   const char* const encoding = payload_encoding(news.data());
-  lines.add(api::json_text(api::QueryAnswer{news.member, status_word(news.status), "", encoding, news.is_truncated}),
-            "payload", news.large ? news.large : make_payload(news.data()), encoding);
+  api::QueryAnswer answer{news.member, status_word(news.status), "", encoding, news.is_truncated};
+  if (!news.pool.empty()) answer.pool = news.pool;
+  lines.add(api::json_text(answer), "payload", news.large ? news.large : make_payload(news.data()), encoding);
 }
 
 }  // namespace quorumor

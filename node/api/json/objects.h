@@ -178,9 +178,9 @@ QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, ev
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.
 QUORUMOR_JSON_OBJECT(History, (vector<boost::json::value>, events), (vector<boost::json::value>, log));
-// `status` is "received", "working", "answered" or "failed".
+// `status` is "received", "working", "answered" or "failed". `pool` is there if the member is in another pool.
 QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload), (Text, payload_encoding),
-                     (bool, truncated));
+                     (bool, truncated), (Omittable<Text>, pool));
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
 
 // --- large payloads and member state ---
@@ -206,10 +206,12 @@ QUORUMOR_JSON_OBJECT(ServiceAnswer, (Text, answer));
 
 QUORUMOR_JSON_OBJECT(JoinBody, (Omittable<Texts>, endpoints));
 QUORUMOR_JSON_OBJECT(EventBody, (Omittable<Text>, name), (Omittable<Text>, payload),
-                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, ttl_ms), (Omittable<bool>, quorum));
+                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, ttl_ms), (Omittable<bool>, quorum),
+                     (Omittable<Text>, zone));
 QUORUMOR_JSON_OBJECT(QueryBody, (Omittable<Text>, name), (Omittable<Text>, payload),
                      (Omittable<Text>, payload_encoding), (Omittable<Integer>, timeout_ms), (Omittable<Texts>, nodes),
-                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks), (Omittable<bool>, large_answers));
+                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks), (Omittable<bool>, large_answers),
+                     (Omittable<Text>, zone));
 QUORUMOR_JSON_OBJECT(TagsBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_));
 QUORUMOR_JSON_OBJECT(StateBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_),
                      (Omittable<Text>, value_encoding));

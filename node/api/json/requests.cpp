@@ -107,9 +107,17 @@ Fallible<std::vector<std::string>> parse_join(std::string_view body) {
   return std::move(*given.endpoints);
 }
 
+Fallible<std::string> parse_zone(std::string_view text) {
+  std::string zone = word_from(text);
+  if (is_valid_name(zone)) return zone;
+  return misuse(
+      "a zone's name is 1 to 64 characters of a-z, 0-9, '.', '_' and '-'; `quorumor members --detailed` shows each "
+      "member's");
+}
+
 Fallible<EventOrder> parse_event(std::string_view body) {
   const char* const unknown =
-      R"(unknown key in the body; known are "name", "payload", "payload_encoding", "ttl_ms" and "quorum")";
+      R"(unknown key in the body; known are "name", "payload", "payload_encoding", "ttl_ms", "quorum" and "zone")";
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::EventBody>(body, unknown));
   EventOrder out;
   BOOST_OUTCOME_TRY(const ByteVector payload, read_message(given, out.name));
@@ -117,6 +125,9 @@ Fallible<EventOrder> parse_event(std::string_view body) {
   if (given.ttl_ms) out.ttl = std::chrono::milliseconds(*given.ttl_ms);
   if (!is_ttl(out.ttl)) return misuse(std::string("\"ttl_ms\" ") + kTtlRule);
   out.needs_quorum = given.quorum.value_or(false);
+  if (given.zone) {
+    BOOST_OUTCOME_TRY(out.zone, parse_zone(*given.zone));
+  }
   return out;
 }
 
@@ -124,13 +135,14 @@ std::string event_order_json(const EventOrder& order) {
   const auto [payload, encoding] = encode_payload(bytes_of(order.payload));
   api::EventBody out{order.name, payload, encoding, order.ttl.count()};
   if (order.needs_quorum) out.quorum = true;
+  if (!order.zone.empty()) out.zone = order.zone;
   return api::json_text(out);
 }
 
 Fallible<Question> parse_question(std::string_view body) {
   const char* const unknown =
       "unknown key in the body; known are name, payload, payload_encoding, timeout_ms, nodes, tags, acks, "
-      "large_answers";
+      "large_answers, zone";
   BOOST_OUTCOME_TRY(const auto given, parse_body<api::QueryBody>(body, unknown));
   Question out;
   out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
@@ -139,6 +151,9 @@ Fallible<Question> parse_question(std::string_view body) {
   if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
   BOOST_OUTCOME_TRY(out.payload, read_message(given, out.name));
   out.wants_large_answers = given.large_answers.value_or(false);
+  if (given.zone) {
+    BOOST_OUTCOME_TRY(out.of.zone, parse_zone(*given.zone));
+  }
   return out;
 }
 
@@ -148,6 +163,7 @@ std::string question_json(const Question& question) {
       question.name,         payload, encoding, question.timeout.count(), question.of.names, question.of.tags,
       question.of.wants_acks};
   if (question.wants_large_answers) out.large_answers = true;
+  if (!question.of.zone.empty()) out.zone = question.of.zone;
   return api::json_text(out);
 }
 

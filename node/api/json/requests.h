@@ -26,12 +26,16 @@ Fallible<void> parse_empty(std::string_view body);
 inline constexpr std::size_t kJoinEndpointsMax = 16;
 Fallible<std::vector<std::string>> parse_join(std::string_view body);
 
+// A zone's name as typed: without surrounding blanks, and in lower case.
+Fallible<std::string> parse_zone(std::string_view text);
+
 inline constexpr std::chrono::milliseconds kEventTtlDefault{60'000};
 struct EventOrder {
   std::string name;
   Payload payload;  // never null; of any size: the sending code checks it
   std::chrono::milliseconds ttl = kEventTtlDefault;
   bool needs_quorum = false;
+  std::string zone{};  // empty: all zones
 };
 Fallible<EventOrder> parse_event(std::string_view body);
 std::string event_order_json(const EventOrder& order);

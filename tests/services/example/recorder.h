@@ -10,7 +10,7 @@ namespace quorumor {
 
 struct Recorder final : Service {
   static constexpr Rate kRate{1, 1h, 3};
-  static constexpr Budget kBudgets[] = {{Channel{19}, "records", budgets::always<kRate>}};
+  static constexpr Budget kBudgets[] = {{Channel{18}, "records", budgets::always<kRate>}};
   static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, kBudgets[0].channel}};
   static constexpr RumorKind kRumors[] = {RumorKind{kLastServiceKind}};
   static constexpr ServiceCommand kCommands[] = {{"record", "Spread and store a text."}};

@@ -1,0 +1,149 @@
+// What a gateway takes from a pool and brings into it.
+#include "membership/parts/cluster_features.h"
+#include "services/federation/federation.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+constexpr std::chrono::milliseconds kBulletinTtl = std::chrono::minutes{3};
+
+// Covers the counts, but not their times and signatures.
+Digest material_digest(const Bulletin& bulletin, std::uint64_t restarts) {
+  Digest out{};
+  store_le(out.data(), restarts);
+  for (const Envelope& envelope : bulletin.reports) {
+    SiteReport report = decode_site_report(content_of(envelope.records.front().record)).value();
+    report.at = {};
+    out = hash("quorumor bulletin", {out, envelope.records.front().credential, encode_site_report(report)});
+  }
+  return out;
+}
+
+}  // namespace
+
+void Federation::begin_exports(std::vector<std::string> names, std::function<void()> wake) {
+  exported_names_ = std::move(names);
+  wake_ = std::move(wake);
+}
+
+std::vector<Export> Federation::take_exports() noexcept {
+  export_bytes_ = 0;
+  return std::exchange(exports_, {});
+}
+
+void Federation::add_export(Export item) {
+  if (!wake_) return;
+  if (item.bytes() > kExportBytesMost - export_bytes_) return note_dropped();
+  export_bytes_ += item.bytes();
+  exports_.push_back(std::move(item));
+  if (exports_.size() == 1) wake_();
+}
+
+void Federation::on_local_event(const Event& event, std::span<const EventKey> statements) {
+  if (!event.zone.empty() || is_own_name(event.topic) || !matches_any_pattern(exported_names_, event.topic)) return;
+  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
+  for (const EventKey& key : statements.first(std::min(statements.size(), Envelope::kRecordsMax))) {
+    const EventStore::Held* const held = events_.store.find(key);
+    if (held == nullptr) return note_dropped();
+    envelope.records.push_back({events_.store.origin(key.origin)->credential->record, held->record});
+    envelope.payload = held->payload;
+  }
+  if (event.kind == Event::Kind::query) {
+    const auto question = decode_question(envelope.payload);
+    if (!question || !question->of.zone.empty()) return;
+    const Instant until = instant_of(event.sent_at + event.ttl + Events::kSkew);
+    routes_.open(query_digest(tag(), statements.front()), until, event.id);
+  }
+  export_event(std::move(envelope), event.large);
+}
+
+// Requires: the envelope is verified.
+void Federation::export_event(Envelope envelope, const Payload& large) {
+  const EventHeader first = decode_event(content_of(envelope.records.front().record)).value();
+  if (!matches_any_pattern(exported_names_, first.name)) return;
+  Export item{.name = first.name, .origin = first.origin, .attached = large, .ends = first.at + first.ttl};
+  for (const Envelope::Signed& each : envelope.records) {
+    const EventHeader statement = decode_event(content_of(each.record)).value();
+    item.ends = std::min(item.ends, statement.at + statement.ttl);
+  }
+  if (first.policy == EventPolicy::question) item.kind = Export::Kind::query;
+  item.id = query_digest(envelope.pool, key_in_store(first));
+  if (first.policy == EventPolicy::corroborated) {
+    // Sets of statements that last equally long are equally good. Otherwise a liar could have each subset forwarded.
+    item.id = hash("quorumor forwarded quorum", {agreed_digest(envelope.pool, first), encode_site_report({item.ends})});
+  }
+  item.envelope = std::move(envelope);
+  add_export(std::move(item));
+}
+
+std::optional<BroadcastError> Federation::check(std::size_t size, std::chrono::milliseconds ttl) const {
+  if (admits_protocol_1(s_)) return BroadcastError::needs_protocol_2;
+  return events_.check(kCarrierName, size, ttl);
+}
+
+std::optional<BroadcastError> Federation::carry(const Export& item) {
+  const auto ttl = std::clamp(item.ends - s_.wall_now(), kEventTtlMin, kEventTtlMax);
+  const ByteVector envelope = encode_envelope(item.envelope);
+  if (const auto error = check(envelope.size(), ttl)) return error;
+  if (item.attached) {
+    const bool has_room = payloads_.has_room(item.attached->size()) &&
+                          payloads_.publish(item.attached, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
+    if (!has_room || check(envelope.size(), ttl)) return BroadcastError::payloads_full;
+  }
+  events_.broadcast(kCarrierName, envelope, ttl);
+  ++counters_["forwarded_sent"];
+  return std::nullopt;
+}
+
+Envelope Federation::sign(Bytes content) const {
+  ByteVector record = join_record(content, s_.identity.sign(SignDomain::event, s_.cluster, content));
+  return {tag(), tag(), s_.authorities.endorsements(), {{s_.self->credential->record, std::move(record)}}};
+}
+
+std::optional<Envelope> Federation::own_report() const {
+  if (!s_.joined) return std::nullopt;
+  return sign(encode_site_report(count_members()));
+}
+
+void Federation::announce(const Bulletin& bulletin) {
+  const Digest digest = material_digest(bulletin, restarts_);
+  if (digest == announced_ && s_.now < announce_at_) return;
+  // Bulletins use at most a quarter of this node's event rate, unless they would expire.
+  const Duration pause = 4 * budgets::own_events(s_.quotas.crowd()).time_of(1);
+  const Rate pace{1, std::clamp<Duration>(pause, 3s, kBulletinEvery), 8};
+  const ByteVector bytes = encode_bulletin(bulletin);
+  if (check(bytes.size(), kBulletinTtl) || !bulletin_pace_.take(s_.now, pace)) return;
+  events_.broadcast(kBulletinName, bytes, kBulletinTtl);
+  announced_ = digest;
+  announce_at_ = s_.now + kBulletinEvery;
+}
+
+std::map<PoolTag, std::uint64_t> Federation::revocation_versions() const {
+  std::map<PoolTag, std::uint64_t> out;
+  if (s_.verdicts.revocations() > 0) out[tag()] = s_.verdicts.revocations();
+  for (const auto& [foreign, pool] : pools_.all()) {
+    if (pool.version > 0) out[foreign] = pool.version;
+  }
+  return out;
+}
+
+Envelope Federation::revocations_of(PoolTag pool) const {
+  if (pool != tag()) return TrustedPools::revocations_of(*pools_.find(pool));
+  Envelope out{.pool = pool, .endorsements = s_.authorities.endorsements()};
+  for (std::size_t i = s_.verdicts.revocations(); i > 0 && out.records.size() < Envelope::kRecordsMax; --i) {
+    out.records.push_back({{}, to_vector(s_.verdicts.at(i - 1).record)});
+  }
+  return out;
+}
+
+std::optional<BroadcastError> Federation::send_revocations(const Envelope& revocations) {
+  const ByteVector bytes = encode_envelope(revocations);
+  if (const auto error = check(bytes.size(), kEventTtlMax)) return error;
+  events_.broadcast(kRevokedName, bytes, kEventTtlMax);
+  return std::nullopt;
+}
+
+}  // namespace quorumor

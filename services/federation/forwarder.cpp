@@ -1,0 +1,167 @@
+#include "services/federation/forwarder.h"
+
+#include "wire/event_names.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+Forwarder::Forwarder(std::vector<Pool> pools, const std::vector<ForwardRule>& rules, const std::function<void()>& wake,
+                     Note note)
+    : note_(std::move(note)) {
+  // A pool that no rule names is left alone.
+  const auto side_of = [&](const std::string& name) {
+    const auto index = static_cast<std::size_t>(std::ranges::find(sides_, name, &Pool::name) - sides_.begin());
+    const auto pool = std::ranges::find(pools, name, &Pool::name);
+    QUORUMOR_ASSERT(pool != pools.end());
+    if (index == sides_.size()) sides_.push_back({*pool});
+    return index;
+  };
+  for (const ForwardRule& rule : rules)
+    rules_.push_back({side_of(rule.from), side_of(rule.to), rule.events, rule.queries});
+  for (std::size_t from = 0; from < sides_.size(); ++from) {
+    std::vector<std::string> names;
+    for (const Rule& rule : rules_) {
+      if (rule.from != from) continue;
+      names.insert(names.end(), rule.events.begin(), rule.events.end());
+      names.insert(names.end(), rule.queries.begin(), rule.queries.end());
+    }
+    sides_[from].call([&](Federation& pool) {
+      sides_[from].tag = pool.tag();
+      pool.begin_exports(names, wake);
+    });
+  }
+}
+
+void Forwarder::forward(WallTime now) {
+  for (std::size_t from = 0; from < sides_.size(); ++from) {
+    std::vector<Export> exports;
+    sides_[from].call([&](Federation& pool) { exports = pool.take_exports(); });
+    for (const Export& item : exports) route(from, item);
+  }
+  for (Side& to : sides_) {
+    if (!to.queues.empty()) to.call([&](Federation& pool) { drain(to, pool, now); });
+  }
+}
+
+void Forwarder::route(std::size_t from, const Export& item) {
+  if (item.kind == Export::Kind::reply) {
+    const auto query = seen_.find(item.id);
+    if (query == seen_.end()) return;
+    for (const std::size_t source : query->second.sources) {
+      if (source != from) sides_[source].call([&](Federation& pool) { pool.carry_back(item.attached); });
+    }
+    return;
+  }
+  for (const Rule& rule : rules_) {
+    Side& to = sides_[rule.to];
+    if (rule.from != from || to.tag == item.envelope.pool || to.tag == item.envelope.via) continue;
+    if (!matches_any_pattern(item.kind == Export::Kind::query ? rule.queries : rule.events, item.name)) continue;
+    const auto [seen, is_new] = seen_.try_emplace(item.id);
+    if (is_new) seen_order_.push_back(item.id);
+    seen->second.sources.insert(from);
+    if (!seen->second.targets.insert(rule.to).second) continue;
+    Export copy = item;
+    copy.envelope.via = sides_[from].tag;
+    enqueue(to, std::move(copy));
+  }
+  for (; seen_order_.size() > kRememberedMost; seen_order_.pop_front()) seen_.erase(seen_order_.front());
+}
+
+void Forwarder::enqueue(Side& to, Export item) {
+  Queue& queue = to.queues[item.origin];
+  queue.bytes += item.bytes();
+  to.bytes += item.bytes();
+  queue.items.push_back(std::move(item));
+  while (to.bytes > kQueuedBytesMost) {
+    pop(to, std::ranges::max_element(to.queues, {}, [](const auto& entry) { return entry.second.bytes; })->first);
+    to.call([](Federation& pool) { pool.note_dropped(); });
+    note_("events were not forwarded to the pool " + to.name +
+          ", because too many wait; forward fewer or smaller ones");
+  }
+}
+
+void Forwarder::pop(Side& side, NodeId origin) {
+  Queue& queue = side.queues.at(origin);
+  queue.bytes -= queue.items.front().bytes();
+  side.bytes -= queue.items.front().bytes();
+  queue.items.pop_front();
+  if (queue.items.empty()) side.queues.erase(origin);
+}
+
+// Ends when each origin in turn has been refused.
+void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
+  NodeId cursor = to.served;
+  for (std::size_t refused = 0; refused < to.queues.size();) {
+    auto next = to.queues.upper_bound(cursor);
+    if (next == to.queues.end()) next = to.queues.begin();
+    cursor = next->first;
+    const Export& item = next->second.items.front();
+    if (now > item.ends + Events::kSkew) {
+      pool.note_dropped();
+      note_("events expired before this gateway could send them in the pool " + to.name +
+            "; check that it has joined, and its event rate and payload_memory there");
+    } else if (const auto error = pool.carry(item)) {
+      if (error == BroadcastError::needs_protocol_2) {
+        note_("forwarding into the pool " + to.name + " needs protocol-2; " + kEnableProtocol2);
+      }
+      ++refused;
+      continue;
+    } else {
+      to.served = cursor;
+    }
+    pop(to, cursor);
+    refused = 0;
+  }
+}
+
+void Forwarder::announce(WallTime now) {
+  for (std::size_t to = 0; to < sides_.size(); ++to) {
+    const Bulletin bulletin = bulletin_for(to);
+    sides_[to].call([&](Federation& pool) { pool.announce(bulletin); });
+  }
+  for (const Rule& rule : rules_) send_revocations(rule.from, sides_[rule.to], now);
+}
+
+Bulletin Forwarder::bulletin_for(std::size_t to) {
+  Bulletin out;
+  std::set<std::size_t> sources{to};
+  for (const Rule& rule : rules_) {
+    if (rule.to == to) sources.insert(rule.from);
+    if (rule.from == to) out.queries.insert(out.queries.end(), rule.queries.begin(), rule.queries.end());
+  }
+  if (out.queries.size() > Bulletin::kPatternsMax) out.queries = {"*"};
+  std::map<std::pair<PoolTag, NodeId>, Envelope> reports;
+  for (const std::size_t from : sources) {
+    sides_[from].call([&](Federation& pool) {
+      if (auto own = pool.own_report()) reports.insert_or_assign({pool.tag(), pool.id()}, std::move(*own));
+      if (from == to) return;
+      for (const auto& [signer, report] : pool.site_table().reports(sides_[to].tag)) {
+        if (signer.first == sides_[to].tag) continue;
+        const auto [added, is_new] = reports.try_emplace(signer, report->envelope);
+        if (is_new) added->second.via = pool.tag();
+      }
+    });
+  }
+  for (auto& [signer, report] : reports) {
+    if (out.reports.size() < Bulletin::kReportsMax) out.reports.push_back(std::move(report));
+  }
+  return out;
+}
+
+void Forwarder::send_revocations(std::size_t from, Side& to, WallTime now) {
+  std::map<PoolTag, std::uint64_t> versions;
+  sides_[from].call([&](Federation& pool) { versions = pool.revocation_versions(); });
+  for (const auto& entry : versions) {
+    if (entry.first == to.tag) continue;
+    Told& told = to.revocations[{from, entry.first}];
+    if (told.version == entry.second && now >= told.at && now - told.at < Federation::kRevocationsEvery) continue;
+    std::optional<Envelope> revocations;
+    sides_[from].call([&](Federation& pool) { revocations = pool.revocations_of(entry.first); });
+    to.call([&](Federation& pool) {
+      if (revocations && !pool.send_revocations(*revocations)) told = {entry.second, now};
+    });
+  }
+}
+
+}  // namespace quorumor

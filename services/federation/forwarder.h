@@ -1,0 +1,81 @@
+// A gateway's decisions: which export of one pool goes into which other pool. It does no I/O, so the agent
+// (node/io/gateway) and simulated pools run the same code.
+//
+// Rules:
+// * A gateway sends each event into each pool at most once, so no set of rules makes a loop. It sends nothing back to
+//   the origin's pool, or to the pool that a copy came from.
+// * A gateway never relies on another one: it forwards even what the target pool already has.
+// * Events wait while the gateway is above its event rate in the target pool. Origins take turns, and a full queue
+//   drops from the origin with the most bytes. So one flooding origin does not block the others.
+// * Each rule also carries site reports and revocations.
+//
+// Queues are in memory. What a gateway had not sent before a crash is left to the other gateways.
+#pragma once
+
+#include "services/federation/federation.h"
+#include "services/federation/forward_rule.h"
+
+#include <deque>
+
+namespace quorumor {
+
+class Forwarder {
+ public:
+  static constexpr std::size_t kRememberedMost = 65'536;                  // events; the oldest is forgotten
+  static constexpr std::size_t kQueuedBytesMost = std::size_t{64} << 20;  // for each pool
+
+  struct Pool {
+    std::string name{};
+    // Runs the function within a call of the pool's core; does nothing if the node has ended.
+    std::function<void(FunctionRef<void(Federation&)>)> call{};
+  };
+  using Note = std::function<void(const std::string& line)>;
+
+  // `wake` is called inside a core, and must plan a call of `forward`. Requires: each rule names two of the pools.
+  Forwarder(std::vector<Pool> pools, const std::vector<ForwardRule>& rules, const std::function<void()>& wake,
+            Note note);
+
+  // Moves the waiting events and replies. Call it after `wake`, and about once a second.
+  void forward(WallTime now);
+  // Sends site reports and revocations if they are due. Call it about once a second.
+  void announce(WallTime now);
+
+ private:
+  struct Rule {
+    std::size_t from = 0, to = 0;
+    std::vector<std::string> events{}, queries{};
+  };
+  struct Queue {
+    std::deque<Export> items{};
+    std::size_t bytes = 0;
+  };
+  struct Told {
+    std::uint64_t version = 0;
+    WallTime at{};
+  };
+  struct Side : Pool {
+    PoolTag tag = 0;
+    std::map<NodeId, Queue> queues{};  // into this pool, by origin; none is empty
+    std::size_t bytes = 0;
+    NodeId served{};                                                // the origin that had the last turn
+    std::map<std::pair<std::size_t, PoolTag>, Told> revocations{};  // by source and pool
+  };
+  struct Seen {
+    std::set<std::size_t> sources{}, targets{};
+  };
+
+  void route(std::size_t from, const Export& item);
+  void enqueue(Side& to, Export item);
+  void drain(Side& to, Federation& pool, WallTime now);
+  static void pop(Side& side, NodeId origin);
+  Bulletin bulletin_for(std::size_t to);
+  void send_revocations(std::size_t from, Side& to, WallTime now);
+
+  std::vector<Side> sides_;
+  std::vector<Rule> rules_;
+  Note note_;
+  std::map<Digest, Seen> seen_;
+  std::deque<Digest> seen_order_;
+};
+
+}  // namespace quorumor

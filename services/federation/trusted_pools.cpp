@@ -1,0 +1,125 @@
+#include "services/federation/trusted_pools.h"
+
+#include "crypto/primitives/container.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr std::string_view kFileMagic = "QFORN1", kFileDomain = "quorumor foreign revocations";
+
+std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes file) {
+  ContainerReader in(file, kFileDomain);
+  if (in.magic() != kFileMagic || in.array<sizeof(ClusterId)>() != cluster) return std::nullopt;
+  std::vector<Envelope> out;
+  while (in.left() > 0) {
+    auto envelope = decode_envelope(in.raw(in.u32()));
+    if (!envelope) return std::nullopt;
+    out.push_back(std::move(*envelope));
+  }
+  return out;
+}
+
+}  // namespace
+
+TrustedPools::TrustedPools(const Authorities& own, Bytes file) : cluster_(own.cluster()) {
+  pools_.emplace(pool_tag(cluster_), Pool{{"", own.root(), cluster_}, own});
+  unaccepted_ = decode_file(cluster_, file).value_or(std::vector<Envelope>{});
+}
+
+bool TrustedPools::is_sound(const ClusterId& cluster, Bytes file) { return decode_file(cluster, file).has_value(); }
+
+ByteVector TrustedPools::file() const {
+  std::vector<ByteVector> parts;
+  for (const auto& [tag, pool] : pools_) {
+    if (!pool.revoked.empty()) parts.push_back(encode_envelope(revocations_of(pool)));
+  }
+  for (const Envelope& envelope : unaccepted_) parts.push_back(encode_envelope(envelope));
+  std::size_t size = kContainerOverhead + sizeof(ClusterId);
+  for (const ByteVector& part : parts) size += 4 + part.size();
+  ByteVector bytes(size);
+  ContainerWriter out(bytes, kFileMagic);
+  out.raw(cluster_);
+  for (const ByteVector& part : parts) {
+    out.u32(static_cast<std::uint32_t>(part.size()));
+    out.raw(part);
+  }
+  out.close(kFileDomain);
+  return bytes;
+}
+
+void TrustedPools::accept(std::span<const ForeignPool> pools) {
+  for (const ForeignPool& pool : pools.first(std::min(pools.size(), kForeignPoolsMax))) {
+    pools_.emplace(pool_tag(pool.cluster), Pool{pool, {pool.authority, pool.cluster}});
+  }
+  for (const Envelope& stored : unaccepted_) take_revocations(stored);
+  std::erase_if(unaccepted_, [this](const Envelope& stored) { return pools_.contains(stored.pool); });
+  unaccepted_.resize(std::min(unaccepted_.size(), kForeignPoolsMax));
+}
+
+const TrustedPools::Pool* TrustedPools::find(PoolTag tag) const noexcept {
+  const auto found = pools_.find(tag);
+  return found != pools_.end() ? &found->second : nullptr;
+}
+
+TrustedPools::Pool* TrustedPools::open(const Envelope& envelope) {
+  const auto found = pools_.find(envelope.pool);
+  if (found == pools_.end()) return nullptr;
+  for (const ByteVector& endorsement : envelope.endorsements) found->second.authorities.endorse(endorsement);
+  return &found->second;
+}
+
+std::optional<Credential> TrustedPools::verify(const Envelope& envelope, const Envelope::Signed& signed_record,
+                                               WallTime now, bool believes) {
+  const Pool* const pool = open(envelope);
+  if (pool == nullptr || signed_record.credential.empty()) return std::nullopt;
+  const Bytes content = content_of(signed_record.credential);
+  const auto decoded = decode_credential(content);
+  if (!decoded || check_validity(decoded.value(), now) != Validity::valid) return std::nullopt;
+  const Credential& signer = decoded.value();
+  const auto revoked = pool->revoked.find(signer.id);
+  if (revoked != pool->revoked.end() && signer.serial <= revoked->second.through) return std::nullopt;
+  if (believes) return signer;
+  if (!verify_credential(pool->authorities, signer, content, signature_of(signed_record.credential)))
+    return std::nullopt;
+  const Bytes record = signed_record.record;
+  if (!quorumor::verify(signer.identity, SignDomain::event, pool->given.cluster, content_of(record),
+                        signature_of(record))) {
+    return std::nullopt;
+  }
+  return signer;
+}
+
+bool TrustedPools::take_revocations(const Envelope& envelope) {
+  Pool* const pool = envelope.pool != own() ? open(envelope) : nullptr;
+  if (pool == nullptr) return false;
+  const std::uint64_t before = pool->version;
+  const auto age = [](const auto& entry) { return std::pair(entry.second.at, entry.first); };
+  for (const Envelope::Signed& each : envelope.records) {
+    const auto decoded = decode_revocation(content_of(each.record));
+    if (!decoded) break;
+    const Revocation& revocation = decoded.value();
+    const auto held = pool->revoked.find(revocation.id);
+    if (held != pool->revoked.end() && revocation.serial <= held->second.through) continue;
+    const bool is_full = held == pool->revoked.end() && pool->revoked.size() == Envelope::kRecordsMax;
+    const auto oldest = is_full ? std::ranges::min_element(pool->revoked, {}, age) : pool->revoked.end();
+    if (is_full && std::pair(revocation.at, revocation.id) < age(*oldest)) break;  // the newest come first
+    if (!pool->authorities.verify(SignDomain::revocation, content_of(each.record), signature_of(each.record))) break;
+    if (is_full) pool->revoked.erase(oldest);
+    pool->revoked[revocation.id] = {revocation.serial, revocation.at, each.record};
+    ++pool->version;
+  }
+  return pool->version != before;
+}
+
+Envelope TrustedPools::revocations_of(const Pool& pool) {
+  std::vector<const Revoked*> newest_first;
+  for (const auto& [id, revoked] : pool.revoked) newest_first.push_back(&revoked);
+  std::ranges::stable_sort(newest_first, std::greater{}, &Revoked::at);
+  Envelope out{.pool = pool_tag(pool.given.cluster), .endorsements = pool.authorities.endorsements()};
+  for (const Revoked* const revoked : newest_first) out.records.push_back({{}, revoked->record});
+  return out;
+}
+
+}  // namespace quorumor
