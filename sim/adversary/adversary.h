@@ -27,6 +27,7 @@ struct AdversaryContext {
   std::vector<World::Index> liars;      // this part's members; empty for outsiders
   std::vector<World::Index> targets;    // may be empty: the behaviour chooses
   std::vector<World::Index> colluders;  // all members that lie in this run, whatever they do
+  std::vector<World::Index> twins{};    // with Behaviour::needs_twins: a second machine for each of `liars`
 };
 
 class Adversary {
@@ -54,6 +55,8 @@ struct Behaviour {
   bool drawn_apart = false;  // the swarm does not draw it among all behaviours
   bool needs_nat = false;    // it has an effect only where members are hidden
   bool needs_data = false;   // it has an effect only with protocol 2, while members send application data
+  bool needs_views = false;  // it has an effect only in a cluster with agreed views
+  bool needs_twins = false;  // each liar gets a second machine with its identity
 };
 std::span<const Behaviour> behaviours() noexcept;
 const Behaviour* find_behaviour(std::string_view name) noexcept;

@@ -190,6 +190,9 @@ constexpr Behaviour kBehaviours[] = {
     on_data(insider("state-equivocator",
                     "signs two states under one version every `delay`, and sends each to half of the members",
                     "all members keep the head with the greater hash; anti-entropy", "delay", make_state_equivocator)),
+    // --- zones ---
+    on_data(insider("zone-blocker", "answers pings, but passes on no event, id, chunk or sync between or inside zones",
+                    "two random links into each zone, ids in pings, timeouts for chunks", "", make_zone_blocker)),
 };
 
 }  // namespace

@@ -18,6 +18,7 @@ Maker make_hint_flooder, make_relay_flooder, make_event_flooder;
 Maker make_silent_parent, make_slow_parent, make_id_flooder, make_graft_flooder;   // tree_liars.cpp
 Maker make_chunk_staller, make_chunk_forger, make_chunk_withholder;                // payload_liars.cpp
 Maker make_state_equivocator;                                                      // state_liars.cpp
+Maker make_zone_blocker;                                                           // zone_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp

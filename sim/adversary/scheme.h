@@ -40,6 +40,7 @@ class Scheme : public Adversary {
   const AdversaryPart& part() const noexcept { return part_; }
   const std::vector<Index>& liars() const noexcept { return context_.liars; }
   const std::vector<Index>& targets() const noexcept { return context_.targets; }
+  const std::vector<Index>& twins() const noexcept { return context_.twins; }
   bool is_colluder(Index node) const;
   bool is_active(Index liar) const;  // runs, and is not paused
   bool is_on() const noexcept { return on_; }

@@ -7,6 +7,12 @@ Cast::Index Cast::add() {
   return roles_.size() - 1;
 }
 
+Cast::Index Cast::add_twin() {
+  Role& role = roles_.emplace_back();
+  role.byzantine = role.is_twin = true;
+  return roles_.size() - 1;
+}
+
 void Cast::corrupt(Index i) {
   if (!roles_[i].byzantine) ++byzantine_;
   roles_[i].byzantine = true;

@@ -26,6 +26,7 @@ class Cast {
 
   struct Role {
     bool byzantine = false;  // from the beginning to the end of the run
+    bool is_twin = false;    // a liar's second machine; its adversary starts and stops it, so `running` stays false
     bool running = false;
     bool paused = false;
     bool blocked = false;    // it handles no message, but its timers run; still a reader
@@ -55,7 +56,8 @@ class Cast {
   }
 
   // --- for the runner ---
-  Index add();  // the next machine
+  Index add();       // the next machine
+  Index add_twin();  // the next machine; its identity is a liar's, and is not counted again
   void corrupt(Index i);
   void revoke(Index i) { roles_[i].revoked = true; }
   void note_started(Index i, Instant at);

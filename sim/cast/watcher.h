@@ -39,6 +39,8 @@ class Watcher {
   virtual void on_event(const Stage&, const Recorded&) {}                            // what a node tells its operator
   virtual void on_datagram(const Stage&, World::Index /*from*/, const Transmit&) {}  // sent, perhaps lost later
   virtual void on_stream_request(const Stage&, World::Index /*from*/) {}
+  virtual void on_stream_sent(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {
+  }                                                                         // either may be kNobody
   virtual void on_stream_data(const Stage&, World::Index /*to*/, Bytes) {}  // before the core has it
   virtual void on_message(const Stage&, const SentMessage&) {}              // before any output of that call
   virtual void on_message_end(const Stage&, const MessageNews&) {}

@@ -10,6 +10,26 @@
 
 namespace quorumor::sim {
 
+namespace {
+
+Fallible<void> load_latency_matrix(Scenario& scenario) {
+  const std::string& path = scenario.latency_matrix_file;
+  if (path.empty()) return success();
+  const auto bytes = read_file(path, LatencyMatrix::kFileMax, Privacy::open);
+  if (!bytes) return bytes.error();
+  if (!bytes.value()) return misuse("there is no file " + shell_word(path) + "; correct network.latency_matrix");
+  auto matrix = LatencyMatrix::parse(as_text(*bytes.value()), shell_word(path));
+  if (!matrix) return misuse(matrix.error());
+  const std::string hosts = std::to_string(matrix.value().hosts());
+  if (matrix.value().hosts() < scenario.cluster.nodes) {
+    return misuse(shell_word(path) + " has only " + hosts + " hosts; add --set cluster.nodes=" + hosts);
+  }
+  scenario.latency_matrix = std::make_shared<const LatencyMatrix>(std::move(matrix).value());
+  return success();
+}
+
+}  // namespace
+
 Fallible<Loaded> load_scenario(const std::string& what) {
   std::error_code ignored;
   const bool is_folder = std::filesystem::is_directory(what, ignored);  // that has the name of a scenario, perhaps
@@ -46,6 +66,7 @@ Fallible<Scenario> read_scenario(const Loaded& loaded, const std::vector<Overrid
   if (problems.empty()) {
     Scenario scenario = std::move(parsed).value();
     if (scenario.name == Scenario{}.name) scenario.name = std::filesystem::path(loaded.name).stem().string();
+    if (const auto read = load_latency_matrix(scenario); !read) return read.error();
     return scenario;
   }
   std::string all;

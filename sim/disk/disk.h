@@ -41,6 +41,8 @@ class Disk {
   void put(What what, Bytes bytes);
 
   const ByteVector& file(What what) const { return files_[static_cast<std::size_t>(what)].now; }
+  // What a crash would leave of the file.
+  const ByteVector& durable_file(What what) const { return files_[static_cast<std::size_t>(what)].durable; }
   std::uint64_t generation() const;  // 0: none
   // `version` changes with every file; `wipes` counts calls of wipe().
   std::uint64_t version() const noexcept { return version_; }
@@ -60,8 +62,8 @@ class Disk {
 
 // A process crashes during its next call of that kind; the remaining outputs of the call do not happen.
 struct Fall {
-  enum class During : std::uint8_t { call, write, urgent_write };  // urgent: before sending
-  enum class Where : std::uint8_t { before, torn, after };         // of that write
+  enum class During : std::uint8_t { call, write, urgent_write, vote };  // urgent: before sending; vote: for a view
+  enum class Where : std::uint8_t { before, torn, after };               // of that write
   During during = During::call;
   Where where = Where::before;
   std::size_t outputs = 0;  // with `call`: how many outputs happen, modulo their number plus one

@@ -4,7 +4,7 @@
 
 namespace quorumor::sim {
 
-std::vector<std::unique_ptr<Measure>> measures(const Stage&) {
+std::vector<std::unique_ptr<Measure>> measures(const Stage& stage) {
   std::vector<std::unique_ptr<Measure>> out;
   out.push_back(states_measure());
   out.push_back(load_measure());
@@ -18,6 +18,7 @@ std::vector<std::unique_ptr<Measure>> measures(const Stage&) {
   out.push_back(informed_measure());
   out.push_back(partners_measure());
   out.push_back(paths_measure());
+  if (stage.scenario.cluster.zones > 1) out.push_back(zones_measure());
   out.push_back(costs_measure());
   return out;
 }

@@ -64,6 +64,12 @@ void NetworkModel::set_everywhere(const LinkProfile& profile) {
   QUORUMOR_ASSERT(everywhere_.latency.least >= Duration{} && everywhere_.latency.least <= everywhere_.latency.most);
 }
 
+void NetworkModel::set_matrix(std::shared_ptr<const LatencyMatrix> matrix, std::uint32_t jitter_ppm) {
+  matrix_ = std::move(matrix);
+  matrix_jitter_ppm_ = jitter_ppm;
+  note_exceptions();
+}
+
 void NetworkModel::set_zone(Index node, std::uint32_t zone) {
   QUORUMOR_ASSERT(node != kNobody);
   if (zone == 0 && node >= zones_.size()) return;
@@ -114,8 +120,8 @@ void NetworkModel::clear_exceptions() {
 }
 
 void NetworkModel::note_exceptions() {
-  exceptions_ =
-      !between_.empty() || !senders_.empty() || !receivers_.empty() || !links_.empty() || faults_ < rules_.size();
+  exceptions_ = matrix_ || !between_.empty() || !senders_.empty() || !receivers_.empty() || !links_.empty() ||
+                faults_ < rules_.size();
 }
 
 NetworkModel::Rule& NetworkModel::add_rule(const Links& links) {
@@ -187,9 +193,17 @@ void NetworkModel::mend_all() {
 
 // --- questions -----------------------------------------------------------------------------------------------------
 
+void NetworkModel::lay_matrix(Link& link, Index from, Index to) const {
+  const auto round_trip = matrix_->round_trip(from % matrix_->hosts(), to % matrix_->hosts());
+  if (!round_trip) return;
+  link.latency.least = *round_trip / 2;
+  link.latency.most = link.latency.least + link.latency.least * matrix_jitter_ppm_ / kAllPpm;
+}
+
 const NetworkModel::Link& NetworkModel::link_of(Index from, Index to, Link& scratch) const {
   if (!exceptions_) return everywhere_;
   scratch = everywhere_;
+  if (matrix_ && from != kNobody && to != kNobody) lay_matrix(scratch, from, to);
   if (!between_.empty()) {
     const auto zones = between_.find(key(zone(from), zone(to)));
     if (zones != between_.end()) lay(scratch, zones->second);

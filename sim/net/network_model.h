@@ -3,11 +3,11 @@
 // that all arms of an experiment meet the same network.
 //
 // A link is an ordered pair of machines. Its settings are put together from the most general to the most specific:
-// `everywhere`, then two zones, the sender, the receiver, the link, and sets of links in the order in which they were
-// set; each overrides only what it names. Cuts and flip-flops are separate: nothing gets through a cut link, whatever
-// its profile. Streams (TLS over TCP) meet the same faults as a reliable transport does: a lost piece is late by a
-// retransmission (at least kRetransmission, doubling), not missing. A stream over a cut link is silent until the link
-// heals or the endpoint gives up.
+// `everywhere`, a latency matrix, two zones, the sender, the receiver, the link, and sets of links in the order in
+// which they were set; each overrides only what it names. Cuts and flip-flops are separate: nothing gets through a cut
+// link, whatever its profile. Streams (TLS over TCP) meet the same faults as a reliable transport does: a lost piece is
+// late by a retransmission (at least kRetransmission, doubling), not missing. A stream over a cut link is silent until
+// the link heals or the endpoint gives up.
 //
 // The order of draws is fixed (loss; the latency of the first arrival, and whether it is held back; whether there is a
 // second arrival; then the same for that one), and nothing is drawn for a rate of 0, so that one seed gives one run on
@@ -15,6 +15,7 @@
 #pragma once
 
 #include "base/time.h"
+#include "sim/net/latency_matrix.h"
 
 #include <boost/container/static_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -22,6 +23,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -88,6 +90,9 @@ class NetworkModel {
   // --- settings ---
   void set_everywhere(const LinkProfile& profile);
   const LinkProfile& everywhere() const noexcept { return everywhere_profile_; }
+  // Machine i is host i, modulo the number of hosts. A latency is half of the round trip, plus up to `jitter_ppm` of
+  // it.
+  void set_matrix(std::shared_ptr<const LatencyMatrix> matrix, std::uint32_t jitter_ppm = 0);
   void set_zone(Index node, std::uint32_t zone);  // 0 by default
   std::uint32_t zone(Index node) const noexcept { return node < zones_.size() ? zones_[node] : 0; }
   void set_between(std::uint32_t from, std::uint32_t to, const LinkProfile& profile);  // zones; one direction
@@ -148,11 +153,14 @@ class NetworkModel {
   static Key key(Index from, Index to) { return static_cast<Key>(from) << 32 | (static_cast<Key>(to) & 0xffffffff); }
   Rule& add_rule(const Links& links);
   const Link& link_of(Index from, Index to, Link& scratch) const;
+  void lay_matrix(Link& link, Index from, Index to) const;
   void note_exceptions();
 
   LinkProfile everywhere_profile_;
   Link everywhere_;
   bool exceptions_ = false;  // some layer beside `everywhere` is set
+  std::shared_ptr<const LatencyMatrix> matrix_;
+  std::uint32_t matrix_jitter_ppm_ = 0;
   std::vector<std::uint32_t> zones_;
   boost::unordered_flat_map<Key, LinkProfile> between_, links_;  // never iterated
   std::vector<std::optional<LinkProfile>> senders_, receivers_;

@@ -56,6 +56,7 @@ void Run::perform(const Action& action) {
     case What::reach: on_reach(action); break;
     case What::message: on_message_sent(action); break;
     case What::state: on_state_changed(action); break;
+    case What::order_views: on_order_views(action); break;
   }
   // The end of the measured time is no part of it.
   const Duration next = world_.now() - stage_.began + action.every.value_or(scenario_.duration);

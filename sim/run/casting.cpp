@@ -10,7 +10,7 @@ namespace {
 using Index = World::Index;
 
 bool is_eligible(const Cast& cast, Index i, Eligible eligible) {
-  if (eligible == Eligible::any) return true;
+  if (eligible == Eligible::any) return !cast[i].is_twin;
   return cast.is_honest(i) && !cast[i].revoked && cast[i].running == (eligible == Eligible::running);
 }
 
@@ -37,10 +37,11 @@ std::vector<Index> pick(const Picks& picks, World& world, const Cast& cast, Elig
     }
   } else {
     for (Index i = 0; i < world.size(); ++i) {
-      if (is_eligible(cast, i, eligible)) out.push_back(i);
+      const bool is_elsewhere = picks.kind == Kind::zone && world.spec(i).zone != picks.zone;
+      if (!is_elsewhere && is_eligible(cast, i, eligible)) out.push_back(i);
     }
     std::size_t wanted = out.size();
-    if (picks.kind == Kind::number) wanted = picks.count;
+    if (picks.kind == Kind::number || (picks.kind == Kind::zone && picks.count > 0)) wanted = picks.count;
     if (picks.kind == Kind::share) wanted = cast.size() * picks.ppm / kAllPpm;
     if (wanted < out.size()) {
       rng.shuffle(std::span<Index>(out));

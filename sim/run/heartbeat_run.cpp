@@ -18,7 +18,7 @@ struct Crash {
   const Action* action = nullptr;
 };
 
-std::vector<Index> victims(const Picks& picks, const HeartbeatCluster& cluster, Drbg& rng) {
+std::vector<Index> victims(const Picks& picks, std::size_t zones, const HeartbeatCluster& cluster, Drbg& rng) {
   std::vector<Index> running;
   for (Index i = 0; i < cluster.size(); ++i) {
     if (!cluster.is_crashed(i)) running.push_back(i);
@@ -30,8 +30,9 @@ std::vector<Index> victims(const Picks& picks, const HeartbeatCluster& cluster, 
     });
     return running;
   }
+  if (picks.kind == Picks::Kind::zone) std::erase_if(running, [&](Index i) { return i % zones != picks.zone; });
   std::size_t wanted = running.size();
-  if (picks.kind == Picks::Kind::number || picks.kind == Picks::Kind::observers) wanted = picks.count;
+  if (picks.kind == Picks::Kind::number || picks.count > 0) wanted = picks.count;
   if (picks.kind == Picks::Kind::relays) wanted = 0;
   if (picks.kind == Picks::Kind::share) wanted = cluster.size() * picks.ppm / kAllPpm;
   rng.shuffle(std::span<Index>(running));
@@ -132,7 +133,7 @@ RunResult run_heartbeat(const Scenario& scenario, std::uint64_t seed, const RunO
   for (const Crash& c : crashes) {
     teller.run_until(c.at);
     if (teller.is_stopped()) break;
-    for (const Index i : victims(c.action->who, cluster, rng)) {
+    for (const Index i : victims(c.action->who, scenario.cluster.zones, cluster, rng)) {
       teller.crash(i);
       cluster.crash(i);
       crashed.emplace(i, c.at);

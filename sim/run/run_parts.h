@@ -83,6 +83,10 @@ class Run : private Watcher {
   void on_message_sent(const Action& action);
   void on_state_changed(const Action& action);
 
+  // view_actions.cpp
+  void on_order_views(const Action& action);
+  void order_views(const std::vector<Index>& told);
+
   // network_actions.cpp
   void on_roam(const Action& action);
   void on_renumber(const Action& action);
@@ -128,6 +132,7 @@ class Run : private Watcher {
   std::set<Index> links_touched_;               // whose links an action has cut or degraded
   std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
   std::uint64_t data_serial_ = 0;               // of the last TestData
+  std::uint32_t era_ = 1;                       // of the authority's last order for views
   std::size_t reach_pairs_ = 0;
   std::vector<double> reached_, first_reached_;  // seconds
   double cpu_begin_ = 0;

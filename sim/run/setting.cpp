@@ -126,11 +126,17 @@ void Run::ablate(Index i) {
     s.without.relay_shares = s.without.offer_limits = s.without.witnesses = true;
   }
   const bool is_quorumor = scenario_.cluster.protocol == Protocol::quorumor;
-  const DataDefenses& defenses = scenario_.cluster.data_defenses;
+  const Defenses& defenses = scenario_.cluster.defenses;
   s.without.lazy_repair = !is_quorumor || !defenses.lazy_repair;
   s.without.chunk_timeouts = !is_quorumor || !defenses.chunk_timeouts;
   s.without.chunk_proofs = !is_quorumor || !defenses.chunk_proofs;
   s.without.state_tie_break = !is_quorumor || !defenses.state_tie_break;
+  s.without.zone_preference = !defenses.zone_preference;
+  s.without.zone_repair = !is_quorumor || !defenses.zone_repair;
+  s.without.coordinate_bounds = !is_quorumor || !defenses.coordinate_bounds;
+  s.without.forwarded_proofs = !is_quorumor || !defenses.forwarded_proofs;
+  s.without.proposer_rotation = !is_quorumor || !defenses.proposer_rotation;
+  s.without.removal_evidence = !is_quorumor || !defenses.removal_evidence;
   if (scenario_.cluster.links_active != 0) s.links.set_active_max(scenario_.cluster.links_active);
 }
 
@@ -145,8 +151,10 @@ void Run::form() {
   world_.set_parameters(parameters);
   world_.set_reserved_kinds(c.reserved_kinds);
   world_.set_shared_secret(c.shared_secret);
+  world_.set_signed_zones(c.signed_zones);
   world_.set_keep_snapshots(c.nodes <= 200);
   world_.network().set_everywhere(scenario_.network);
+  world_.network().set_matrix(scenario_.latency_matrix, scenario_.matrix_jitter_ppm);
   if (scenario_.uplink_kbit) world_.set_uplink(*scenario_.uplink_kbit * 1000);
   for (const ZoneLink& z : scenario_.zone_links) {
     world_.network().set_between(z.from, z.to, z.profile);

@@ -321,11 +321,13 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_backlog(seed, s);
   draw_networks(seed, s);
   draw_application_data(seed, s);
+  draw_zones(seed, s);
   return s;
 }
 
 std::string describe(const Scenario& s) {
   std::string out = "n=" + std::to_string(s.cluster.nodes);
+  if (s.cluster.signed_zones) out += ", " + std::to_string(s.cluster.zones) + " signed zones";
   if (s.cluster.config.reap_after < 1min) out += ", forgets";
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";

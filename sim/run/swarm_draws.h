@@ -19,5 +19,7 @@ void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
 void draw_networks(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
+// In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.
+void draw_zones(std::uint64_t seed, Scenario& scenario);
 
 }  // namespace quorumor::sim

@@ -103,6 +103,17 @@ constexpr Figure kFigures[] = {
     {"messages_sent_period", "messages", false, "datagrams sent per member and probe period (SWIM's unit)"},
     {"signature_checks", "1/s", false, "signatures verified per member and second"},
     {"messages_worst", "messages/s", false, "datagrams sent per second by the busiest honest member"},
+    // Zones; of the datagrams and streams that honest members send in the measured time.
+    {"cross_zone_share", "", false, "share of the bytes that go to another zone; only with several zones"},
+    {"cross_zone_bytes", "bytes/s", false, "bytes sent to other zones per member and second"},
+    {"in_zone_bytes", "bytes/s", false, "bytes sent inside the zone per member and second"},
+    {"event_crossings", "", true,
+     "bytes that an event causes between two zones, with ids and repairs, per byte of its smallest datagram; one "
+     "sample "
+     "per event and link that it uses"},
+    {"payload_crossings", "", true,
+     "bytes on streams between two zones from one large payload to the next, per byte of the payload; one sample per "
+     "payload and link that it uses"},
     // Partners and isolation.
     {"byzantine_partners", "", true,
      "share of an honest member's unrequested messages (probes, relay requests, gossip) that went to liars; one sample "

@@ -18,16 +18,17 @@ constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "stag
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 25> kActions = {"crash",    "restart", "leave", "pause",     "block",
-                                                       "join",     "churn",   "cut",   "flip-flop", "degrade",
-                                                       "mend",     "skew",    "event", "rotate",    "retire",
-                                                       "revoke",   "renew",   "fall",  "disk",      "roam",
-                                                       "renumber", "close",   "reach", "message",   "state"};
+constexpr std::array<std::string_view, 26> kActions = {"crash",      "restart", "leave", "pause",     "block",
+                                                       "join",       "churn",   "cut",   "flip-flop", "degrade",
+                                                       "mend",       "skew",    "event", "rotate",    "retire",
+                                                       "revoke",     "renew",   "fall",  "disk",      "roam",
+                                                       "renumber",   "close",   "reach", "message",   "state",
+                                                       "order-views"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
 constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
                                                      "symmetric",  "firewall",         "none"};
-constexpr std::array<std::string_view, 3> kDuring = {"call", "write", "urgent-write"};
+constexpr std::array<std::string_view, 4> kDuring = {"call", "write", "urgent-write", "vote"};
 constexpr std::array<std::string_view, 3> kWhere = {"before", "torn", "after"};
 constexpr std::array<std::string_view, 3> kDiskFaults = {"none", "fail", "lose"};
 
@@ -162,16 +163,34 @@ constexpr ScenarioKey kCluster[] = {
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.lifeguard.buddy); }},
     {"cluster", "lazy_repair", "true or false",
      "Whether the broadcast tree repairs itself with ids and grafts. With false, [expect_undefended] applies.",
-     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.lazy_repair); }},
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.lazy_repair); }},
     {"cluster", "chunk_timeouts", "true or false",
      "Whether a request for a chunk times out. With false, [expect_undefended] applies.",
-     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.chunk_timeouts); }},
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.chunk_timeouts); }},
     {"cluster", "chunk_proofs", "true or false",
      "Whether chunks are verified against the signed root. With false, [expect_undefended] applies.",
-     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.chunk_proofs); }},
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.chunk_proofs); }},
     {"cluster", "state_tie_break", "true or false",
      "Whether members agree on one of two states that have the same version. With false, [expect_undefended] applies.",
-     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.data_defenses.state_tie_break); }},
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.state_tie_break); }},
+    {"cluster", "zone_preference", "true or false",
+     "Whether traffic prefers the signed zone. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.zone_preference); }},
+    {"cluster", "zone_repair", "true or false",
+     "Whether members repair what liars withhold between zones. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.zone_repair); }},
+    {"cluster", "coordinate_bounds", "true or false",
+     "Whether members bound the coordinates of others. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.coordinate_bounds); }},
+    {"cluster", "forwarded_proofs", "true or false",
+     "Whether members verify the origin of an event from another pool. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.forwarded_proofs); }},
+    {"cluster", "proposer_rotation", "true or false",
+     "Whether each round of a view has another proposer. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.proposer_rotation); }},
+    {"cluster", "removal_evidence", "true or false",
+     "Whether voters demand evidence for a removal from the view. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.removal_evidence); }},
     {"cluster", "start", "a word",
      "\"formed\" (all members know each other already), \"together\" (n0 bootstraps, all others join it at once) or "
      "\"staggered\" (members start one after another).",
@@ -185,6 +204,12 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "zones", "a number",
      "Number of zones. Members are assigned to them in turn; each zone has a /16 of its own.",
      [](Scenario& s, unsigned, V v) { return number(v, 1, 64, s.cluster.zones); }},
+    {"cluster", "signed_zones", "true or false",
+     "Whether credentials name the zones, as z0, z1, ... Only then does traffic prefer the zone.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.signed_zones); }},
+    {"cluster", "views", "true or false",
+     "Whether the cluster has agreed views from its start. Needs wire_protocol = 2.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.views); }},
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
@@ -239,6 +264,12 @@ constexpr ScenarioKey kNetworkKeys[] = {
      "Kilobits per second that all streams of one machine share when they send (default: no limit). Datagrams and "
      "receiving have no limit.",
      [](Scenario& s, unsigned, V v) { return number(v, 8, kAnyNumber, s.uplink_kbit); }},
+    {"network", "latency_matrix", "text",
+     "A file of round-trip times in milliseconds, one row for each host; n0 is the first host. It replaces the latency "
+     "of [network] for each measured pair. A relative path starts at the current directory.",
+     [](Scenario& s, unsigned, V v) { return read_text(v, 4096, s.latency_matrix_file); }},
+    {"network", "matrix_jitter", "a share", "Each latency of the matrix is longer by a random share up to this (0%).",
+     [](Scenario& s, unsigned, V v) { return read_rate(v, kAllPpm, s.matrix_jitter_ppm); }},
 };
 
 constexpr ScenarioKey kZones[] = {
@@ -283,7 +314,8 @@ constexpr ScenarioKey kActionKeys[] = {
      "on), \"join\", \"churn\", \"cut\", \"flip-flop\", \"degrade\", \"mend\", \"skew\", \"event\", \"rotate\", "
      "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call), \"disk\" "
      "(a disk fails), \"roam\" (a new address), \"renumber\" (a new address of the member's router), \"close\" (ports "
-     "close), \"reach\" (measures reached_s), \"message\" (a direct message) or \"state\" (a change of member state).",
+     "close), \"reach\" (measures reached_s), \"message\" (a direct message), \"state\" (a change of member state) or "
+     "\"order-views\" (the authority begins an era of views with the running members).",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",
      [](Scenario& s, unsigned i, V v) { return read_duration(v, kNoTime, kLong, action(s, i).at); }},
@@ -330,7 +362,8 @@ constexpr ScenarioKey kActionKeys[] = {
      [](Scenario& s, unsigned i, V v) { return read_duration(v, 1ms, kLong, action(s, i).shut); }},
     {"action", "during", "a word",
      "The call in which a `fall` crashes the process: \"call\" (the next one, after a random number of its outputs), "
-     "\"write\" (one that writes a file) or \"urgent-write\" (one that writes what must be on disk before anything is "
+     "\"write\" (one that writes a file), \"vote\" (one that writes a vote for a view) or \"urgent-write\" (one that "
+     "writes what must be on disk before anything is "
      "sent).",
      [](Scenario& s, unsigned i, V v) { return word(v, kDuring, action(s, i).fall.during); }},
     {"action", "where", "a word",

@@ -9,6 +9,7 @@
 #include "sim/net/network_model.h"
 #include "sim/net/router.h"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -31,25 +32,33 @@ struct Lifeguard {
   friend bool operator==(const Lifeguard&, const Lifeguard&) = default;
 };
 
-// The defenses of application data (membership/parts/ablation.h). Only protocol quorumor has them.
-struct DataDefenses {
+// The mechanisms that a scenario can switch off one by one (membership/parts/ablation.h). Only protocol quorumor has
+// them, except `zone_preference`, which the attacks on zones need in every arm.
+struct Defenses {
   bool lazy_repair = true;
   bool chunk_timeouts = true;
   bool chunk_proofs = true;
   bool state_tie_break = true;
-  friend bool operator==(const DataDefenses&, const DataDefenses&) = default;
+  bool zone_preference = true;
+  bool zone_repair = true;
+  bool coordinate_bounds = true;
+  bool forwarded_proofs = true;
+  bool proposer_rotation = true;
+  bool removal_evidence = true;
+  friend bool operator==(const Defenses&, const Defenses&) = default;
 };
 
 // A choice of members, resolved when it is used, among the members that exist then.
 //   "all"  "none"  "n3"  "n1..n5, n9"  "25%"  "7 random"  "4 observers of n3" (the best-ranked under the newest epoch)
-//   "3 relays of n3" (those that it names then)
+//   "3 relays of n3" (those that it names then)  "zone 2"  "6 random of zone 1"
 // Shares and numbers draw among the eligible members (run/casting.h).
 struct Picks {
-  enum class Kind : std::uint8_t { none, all, listed, share, number, observers, relays };
+  enum class Kind : std::uint8_t { none, all, listed, share, number, observers, relays, zone };
   Kind kind = Kind::none;
   std::vector<std::pair<std::size_t, std::size_t>> ranges;  // listed: first and last
   std::uint32_t ppm = 0;                                    // share
-  std::size_t count = 0;                                    // number, observers, relays
+  std::size_t count = 0;                                    // number, observers, relays; zone: 0 means all
+  std::uint32_t zone = 0;                                   // zone
   std::size_t subject = 0;                                  // observers, relays
   std::string text;                                         // as it was written
 };
@@ -70,7 +79,7 @@ struct ClusterPart {
   std::size_t nodes = 20;
   Protocol protocol = Protocol::quorumor;
   Lifeguard lifeguard;
-  DataDefenses data_defenses;
+  Defenses defenses;
   Config config = by_command({});  // a preset, with the scenario's own changes
   ClusterParameters parameters;    // beta, epsilon, suite; `defense` follows from the protocol
   Start start = Start::formed;
@@ -78,13 +87,15 @@ struct ClusterPart {
   std::size_t joins_by = 1;                   // how many seeds each is given: n0, n1, ...
   std::size_t keymasters = 1;                 // how many have that role, from n0 on; n0 bootstraps
   std::size_t zones = 1;                      // members are assigned to them in turn; each has a /16 of its own
+  bool signed_zones = false;                  // credentials name the zones: "z0", "z1", ...
+  bool views = false;                         // the cluster has agreed views from its start
   bool shared_secret = false;                 // members admit themselves by a passphrase: identities are free
   bool reserved_kinds = false;                // members add reserved kinds to some messages, which the others must skip
   std::size_t links_active = 0;               // how many peers' keys each holds at once; 0: as many as there are
   Duration t_fail = std::chrono::seconds(5);  // heartbeat
   Duration t_cleanup = std::chrono::seconds(10);
 
-  bool is_defended() const noexcept { return protocol == Protocol::quorumor && data_defenses == DataDefenses{}; }
+  bool is_defended() const noexcept { return protocol == Protocol::quorumor && defenses == Defenses{}; }
 };
 
 struct ZoneLink {
@@ -125,29 +136,30 @@ struct Action {
     crash,    // without a leave; the disk stays
     restart,  // starts the crashed ones of `who`, with their disks; with `wipe`, without
     leave,
-    pause,      // for `lasts`
-    block,      // for `lasts`: messages wait, timers run on
-    join,       // new members: `count` of them, by `peers`, else by `joins_by` honest members that run then
-    churn,      // each `every`, one of `who` crashes; it starts again `lasts` later
-    cut,        // between `who` and `peers` (default: all others), for `lasts` or to the end; one_way: from `who`
-    flip_flop,  // the same links, open and shut by turns
-    degrade,    // links between `who` and `peers` get `profile`; one_way: from `who` only
-    mend,       // undoes every cut, flip-flop, degradation and `close`
-    skew,       // wall clocks of `who`, by `offset`
-    event,      // each of `who` broadcasts one user event
-    rotate,     // a keymaster begins the next epoch
-    retire,     // a keymaster retires all epochs older than its newest
-    revoke,     // the authority revokes `who`, through some other running member
-    renew,      // the authority issues them newer credentials; `peers` hand these out first, if given: then the
-                // operator of each installs its own `lasts` later, or never
-    fall,       // crashes in the middle of a call: its remaining outputs do not happen; starts again after `lasts`
-    disk,       // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
-    roam,       // `who` get new addresses: behind new routers of kind `nat`, or else where they are
-    renumber,   // the routers of `who` get new public addresses
-    close,      // `ports` of `who` close, for `lasts` or to the end
-    reach,      // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
-    message,    // each of `who` sends a direct message to each of `peers` (default: one random member)
-    state       // each of `who` sets or deletes one of `count` keys of its state
+    pause,       // for `lasts`
+    block,       // for `lasts`: messages wait, timers run on
+    join,        // new members: `count` of them, by `peers`, else by `joins_by` honest members that run then
+    churn,       // each `every`, one of `who` crashes; it starts again `lasts` later
+    cut,         // between `who` and `peers` (default: all others), for `lasts` or to the end; one_way: from `who`
+    flip_flop,   // the same links, open and shut by turns
+    degrade,     // links between `who` and `peers` get `profile`; one_way: from `who` only
+    mend,        // undoes every cut, flip-flop, degradation and `close`
+    skew,        // wall clocks of `who`, by `offset`
+    event,       // each of `who` broadcasts one user event
+    rotate,      // a keymaster begins the next epoch
+    retire,      // a keymaster retires all epochs older than its newest
+    revoke,      // the authority revokes `who`, through some other running member
+    renew,       // the authority issues them newer credentials; `peers` hand these out first, if given: then the
+                 // operator of each installs its own `lasts` later, or never
+    fall,        // crashes in the middle of a call: its remaining outputs do not happen; starts again after `lasts`
+    disk,        // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
+    roam,        // `who` get new addresses: behind new routers of kind `nat`, or else where they are
+    renumber,    // the routers of `who` get new public addresses
+    close,       // `ports` of `who` close, for `lasts` or to the end
+    reach,       // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
+    message,     // each of `who` sends a direct message to each of `peers` (default: one random member)
+    state,       // each of `who` sets or deletes one of `count` keys of its state
+    order_views  // the authority begins the next era of views with the running members, and tells `who`
   };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
@@ -208,6 +220,9 @@ struct Scenario {
   ClusterPart cluster;
   LinkProfile network;                       // everywhere
   std::optional<std::uint64_t> uplink_kbit;  // per second, for the streams of each machine
+  std::string latency_matrix_file;           // the caller reads it into `latency_matrix`
+  std::shared_ptr<const LatencyMatrix> latency_matrix;
+  std::uint32_t matrix_jitter_ppm = 0;
   std::vector<ZoneLink> zone_links;
   std::vector<NatPart> nats;
   std::vector<PortsPart> ports;

@@ -26,7 +26,14 @@ bool is_relative(const Picks& picks) {
   return picks.kind == Picks::Kind::observers || picks.kind == Picks::Kind::relays;
 }
 
-void check_picks(const Picks& picks, std::size_t members, const std::string& where, Problems& out) {
+void check_picks(const Scenario& s, const Picks& picks, const std::string& where, Problems& out) {
+  const std::size_t members = members_of(s), zones = s.cluster.zones;
+  if (picks.kind == Picks::Kind::zone && picks.zone >= zones) {
+    out.push_back(where + ": there is no zone " + std::to_string(picks.zone) +
+                  "; [cluster] zones = " + std::to_string(zones));
+  } else if (picks.kind == Picks::Kind::zone && picks.count > (members + zones - 1 - picks.zone) / zones) {
+    out.push_back(where + ": \"" + picks.text + "\" is more than that zone has");
+  }
   std::size_t greatest = is_relative(picks) ? picks.subject : 0;
   for (const auto& [first, last] : picks.ranges) greatest = std::max(greatest, last);
   if (greatest >= members) {
@@ -46,12 +53,11 @@ bool takes_members(What what) {
 // Each says what the action lacks or has too much.
 void check_action(const Scenario& s, const Action& a, Problems& out) {
   const std::string where = line_of("action", a.line) + " (" + to_string(a.what) + ")";
-  const std::size_t members = members_of(s);
   if (takes_members(a.what) && a.who.kind == Picks::Kind::none && a.who.text.empty()) {
     out.push_back(where + ": `who` is missing");
   }
-  check_picks(a.who, members, where, out);
-  check_picks(a.peers, members, where, out);
+  check_picks(s, a.who, where, out);
+  check_picks(s, a.peers, where, out);
   const bool takes_peers =
       a.what == What::join || a.what == What::renew || a.what == What::reach || a.what == What::message;
   if (!takes_links(a.what) && ((a.peers.kind != Picks::Kind::none && !takes_peers) || a.one_way)) {
@@ -88,6 +94,7 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
     out.push_back(where + (is_large_event ? ": more than 512 bytes need" : ": it needs") +
                   " protocol 2; set wire_protocol = 2 in [cluster]");
   }
+  if (a.what == What::order_views && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
   if (a.what == What::skew && !a.offset) out.push_back(where + ": `offset` is missing");
   if (a.what == What::degrade && a.profile == LinkProfile{}) {
     out.push_back(where + ": does not say what happens to the links; give loss, latency_most, ...");
@@ -115,7 +122,8 @@ void check_profile(const LinkProfile& p, const std::string& where, Problems& out
 void check_placed(const Scenario& s, const Picks& who, const std::string& where, Problems& out) {
   if (who.text.empty() && who.kind == Picks::Kind::none) out.push_back(where + ": `who` is missing");
   if (is_relative(who)) out.push_back(where + ": \"" + who.text + "\" is not known at the start; name the members");
-  check_picks(who, members_of(s), where, out);
+  if (who.kind == Picks::Kind::zone) out.push_back(where + ": it takes no zone; name the members");
+  check_picks(s, who, where, out);
   if (s.cluster.protocol == Protocol::heartbeat) out.push_back(where + ": protocol \"heartbeat\" does not support it");
 }
 
@@ -152,8 +160,8 @@ void check_adversaries(const Scenario& s, Problems& out) {
   for (const AdversaryPart& a : s.adversaries) {
     const std::string where = line_of("adversary", a.line) + (a.behaviour.empty() ? "" : " (" + a.behaviour + ")");
     if (a.behaviour.empty()) out.push_back(where + ": `behaviour` is missing");
-    check_picks(a.who, members_of(s), where, out);
-    check_picks(a.target, members_of(s), where, out);
+    check_picks(s, a.who, where, out);
+    check_picks(s, a.target, where, out);
     if (a.who.kind == Picks::Kind::share) ppm += a.who.ppm;
     if (a.from >= s.duration) out.push_back(where + ": `from` is not before the end");
     if (a.until && *a.until <= a.from) out.push_back(where + ": `until` is not after `from`");
@@ -180,6 +188,14 @@ Problems find_problems(const Scenario& s) {
   }
   if (s.cluster.t_cleanup < s.cluster.t_fail) out.push_back("[cluster] t_cleanup is below t_fail");
   if (s.cluster.zones > s.cluster.nodes) out.push_back("[cluster] more zones than nodes");
+  if (s.cluster.views && (s.cluster.parameters.features & kProtocol2) == 0) {
+    out.push_back("[cluster] views need protocol 2; set wire_protocol = 2");
+  }
+  if (s.cluster.protocol == Protocol::heartbeat && !s.latency_matrix_file.empty()) {
+    out.push_back("protocol \"heartbeat\" supports no latency_matrix");
+  }
+  if (s.matrix_jitter_ppm != 0 && s.latency_matrix_file.empty())
+    out.push_back("[network] matrix_jitter needs latency_matrix");
   check_profile(s.network, "[network]", out);
   for (const ZoneLink& z : s.zone_links) {
     if (std::max(z.from, z.to) >= s.cluster.zones) {

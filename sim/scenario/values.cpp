@@ -60,7 +60,17 @@ bool parse_list(const std::string& text, Picks& out) {
   return true;
 }
 
-// "7 random", "4 observers of n3", "3 relays of n3"
+// "zone 2"
+bool parse_zone(std::string_view text, Picks& out) {
+  constexpr std::string_view kZone = "zone ";
+  std::uint64_t zone = 0;
+  if (!text.starts_with(kZone) || !parse_whole(text.substr(kZone.size()), zone) || zone >= kNodesMax) return false;
+  out.kind = Picks::Kind::zone;
+  out.zone = static_cast<std::uint32_t>(zone);
+  return true;
+}
+
+// "7 random", "6 random of zone 1", "4 observers of n3", "3 relays of n3"
 bool parse_counted(const std::string& text, Picks& out) {
   const std::size_t space = text.find(' ');
   std::uint64_t count = 0;
@@ -74,6 +84,8 @@ bool parse_counted(const std::string& text, Picks& out) {
     out.kind = Picks::Kind::number;
     return true;
   }
+  if (constexpr std::string_view kOf = "random of "; rest.starts_with(kOf))
+    return parse_zone(rest.substr(kOf.size()), out);
   if (constexpr std::string_view kRelays = "relays of "; rest.starts_with(kRelays)) {
     out.kind = Picks::Kind::relays;
     return parse_member(rest.substr(kRelays.size()), out.subject);
@@ -157,7 +169,8 @@ Complaint read_word(const TomlValue& value, std::span<const std::string_view> wo
 
 Complaint read_picks(const TomlValue& value, Picks& out) {
   constexpr std::string_view kForms =
-      R"(must name members: "all", "none", "n3", "n1..n5, n9", "25%", "7 random" or "4 observers of n3")";
+      R"(must name members: "all", "none", "n3", "n1..n5, n9", "25%", "7 random", "zone 2", "6 random of zone 1" or )"
+      R"("4 observers of n3")";
   if (value.kind != Kind::text) return std::string(kForms);
   Picks picks;
   picks.text = value.text;
@@ -169,7 +182,7 @@ Complaint read_picks(const TomlValue& value, Picks& out) {
       return "must be a share of the members from \"0%\" to \"100%\", not " + value.text;
     picks.kind = Picks::Kind::share;
     picks.ppm = static_cast<std::uint32_t>(std::lround(percent * 10'000));
-  } else if (!parse_counted(value.text, picks) && !parse_list(value.text, picks)) {
+  } else if (!parse_zone(value.text, picks) && !parse_counted(value.text, picks) && !parse_list(value.text, picks)) {
     return std::string(kForms) + ", not \"" + value.text + "\"";
   }
   out = std::move(picks);

@@ -39,6 +39,8 @@ World::Index World::make(NodeSpec spec, const Node* twin_of) {
   c.not_before = spec.not_before;
   c.not_after = spec.not_after;
   c.name = spec.name;
+  if (signed_zones_ && spec.zone && spec.signed_zone.empty()) spec.signed_zone = "z" + std::to_string(*spec.zone);
+  c.zone = spec.signed_zone;
   c.roles = spec.roles;
   if (shared_secret_) c.roles.emplace_back(kSharedSecretRole);
   c.draws = draws_of(c, identity, chain_links_);

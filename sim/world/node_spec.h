@@ -36,6 +36,7 @@ struct NodeSpec {
   std::optional<std::size_t> router;    // that it is behind (World::add_router); the zone is then the router's
   Config config;
   EventRules event_rules;
+  std::string signed_zone{};             // in its credential; see also World::set_signed_zones
   std::optional<InvitedNode> invited{};  // instead of an identity that the authority admits
 };
 

@@ -152,12 +152,18 @@ void World::Streams::send(const Key& key, Bytes data) {
   // Nothing gets through any more; each end finds out by its own deadline.
   if (!w.network_.is_reachable(key.first, other) || !w.network_.is_reachable(other, key.first)) return erase_both(key);
   w.mix(data.size());
+  if (w.stream_sent_tap_) w.stream_sent_tap_(key.first, other, data);
   push(key, end, {Kind::data, to_vector(data)});
   if (end.held_bytes > kSendBuffer) {
     end.owes_drained = true;
   } else {
     tell_drained(key);
   }
+}
+
+World::Index World::stream_peer(Index node, StreamId stream) const {
+  const auto found = streams_->ends.find({node, stream});
+  return found == streams_->ends.end() ? kNobody : found->second.other.first;
 }
 
 Duration World::Streams::use_uplink(Index node, std::size_t bytes) {

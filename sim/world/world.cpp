@@ -88,6 +88,7 @@ void World::start(Index index, bool bootstrap) {
   options.event_rules = node.spec.event_rules;
   options.software = {"simulated", reserved_kinds_};
   rng_.fill(options.entropy);
+  if (edit_options_) edit_options_(index, options);
   ++node.boot;
   const auto config = ValidatedConfig::validate(node.spec.config);
   QUORUMOR_ASSERT(config.has_value());

@@ -52,8 +52,11 @@ class World {
   void set_wall_offset(Index node, Duration offset);      // its wall clock, from its next start
   void set_wall_offset_now(Index node, Duration offset);  // a running node reacts as the daemon does (resume_watch.h)
   void set_parameters(const ClusterParameters& parameters) { parameters_ = parameters; }  // of later bootstraps
-  void set_shared_secret(bool on) { shared_secret_ = on; }     // machines added later admit themselves by a passphrase
-  void set_reserved_kinds(bool on) { reserved_kinds_ = on; }   // nodes started later send some (software.h)
+  void set_shared_secret(bool on) { shared_secret_ = on; }    // machines added later admit themselves by a passphrase
+  void set_reserved_kinds(bool on) { reserved_kinds_ = on; }  // nodes started later send some (software.h)
+  void set_signed_zones(bool on) { signed_zones_ = on; }      // machines added later have "z" + NodeSpec::zone signed
+  // Called at each start of a machine, before its core is made.
+  void set_edit_options(std::function<void(Index, CoreOptions&)> edit) { edit_options_ = std::move(edit); }
   void set_roles(Index node, std::vector<std::string> roles);  // a new credential; requires: it does not run
   const SignedCredential& credential(Index node) const;
   void set_credential(Index node, SignedCredential credential);  // on its disk: its core learns by NodeCore::renew
@@ -185,6 +188,11 @@ class World {
   // Called for each request that a core makes of a stream.
   void set_request_tap(std::function<void(Index from)> tap) { request_tap_ = std::move(tap); }
 
+  // Called for the bytes that a machine or an outsider sends on a connected stream, even if they never arrive.
+  void set_stream_sent_tap(std::function<void(Index from, Index to, Bytes)> tap) { stream_sent_tap_ = std::move(tap); }
+  // The machine at the other end of a connected stream; kNobody if there is none.
+  Index stream_peer(Index node, StreamId stream) const;
+
   // --- time ---
   Instant now() const noexcept { return now_; }
   WallTime wall_of(Index node) const;
@@ -291,7 +299,9 @@ class World {
   std::function<void(Index, const Transmit&)> tap_;
   std::function<void(Index, const StreamEvent&)> stream_tap_;
   std::function<void(Index)> request_tap_;
-  Handed delivery_, delivered_;
+  std::function<void(Index, CoreOptions&)> edit_options_;
+  Handed delivery_, delivered_, stream_sent_tap_;
+  bool signed_zones_ = false;
   Endpoint handed_from_, sent_from_;
   bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false, reserved_kinds_ = false;
   std::vector<Captured> captured_;

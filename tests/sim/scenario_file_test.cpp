@@ -188,8 +188,8 @@ TEST_CASE("each mistake is one line that names the place and what is allowed") {
       {"[[action]]\ndo = \"crash\"\nwho = \"n1\"\nat = \"60s\"",
        "s.toml: [[action]] of line 2 (crash): `at` 1m is not before the end, at 1m"},
       {"[[action]]\ndo = \"crash\"\nwho = \"m1\"",
-       "s.toml:3:7: action.1.who must name members: \"all\", \"none\", \"n3\", \"n1..n5, n9\", \"25%\", \"7 random\" "
-       "or \"4 observers of n3\", not \"m1\""},
+       "s.toml:3:7: action.1.who must name members: \"all\", \"none\", \"n3\", \"n1..n5, n9\", \"25%\", \"7 random\", "
+       "\"zone 2\", \"6 random of zone 1\" or \"4 observers of n3\", not \"m1\""},
       {"[[action]]\ndo = \"pause\"\nwho = \"n1\"", "s.toml: [[action]] of line 2 (pause): `for` is missing"},
       {"[[action]]\ndo = \"block\"\nwho = \"n1\"", "s.toml: [[action]] of line 2 (block): `for` is missing"},
       {"[[action]]\ndo = \"block\"\nwho = \"n1\"\nfor = \"2s\"\nevery = \"2s\"",

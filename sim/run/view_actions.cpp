@@ -1,0 +1,33 @@
+// The authority's orders for agreed views.
+#include "node/core/view_calls.h"
+#include "services/views/chain/view_order.h"
+#include "sim/cast/inspect.h"
+#include "sim/run/run_parts.h"
+
+namespace quorumor::sim {
+
+void Run::on_order_views(const Action& action) { order_views(pick_senders(action)); }
+
+// The operator lists the members that run, and cannot know which of them lie.
+void Run::order_views(const std::vector<Index>& told) {
+  std::vector<ViewMember> members;
+  for (Index i = 0; i < cast_.size(); ++i) {
+    if (cast_[i].running && !cast_[i].revoked) members.push_back(ViewMember::of(world_.credential(i).credential));
+  }
+  Digest seed{};
+  rng_.fill(seed);
+  const ClusterPart& cluster = scenario_.cluster;
+  const std::uint32_t beta_ppm = cluster.protocol == Protocol::quorumor ? cluster.parameters.beta_ppm : 0;
+  const ViewPtr view = first_view(++era_, beta_ppm, seed, std::move(members));
+  if (!view) return;
+  const ByteVector order = encode_view_order(sign_view_order(world_.authority(), world_.cluster(), view));
+  for (const Index i : told) {
+    note("order-views", i);
+    world_.act(i, [&](NodeCore& core) {
+      const auto taken = take_view_order(core, world_.now(), order);
+      return taken ? taken.value() : std::span<const Output>();
+    });
+  }
+}
+
+}  // namespace quorumor::sim
