@@ -259,8 +259,8 @@ std::vector<AdminCommand> data_commands() {
        R"("nodes": ["n2"], "tags": {"role": ["web"]}, "acks": true, "large_answers": false}`. Only `name` is )"
        R"(required. Streams one line per answer (`member`, `status`, `payload`, `truncated`), then a summary )"
        R"((`asked`, `answered`, `no_answer`). Without `large_answers`, an answer is cut to 900 bytes. With it, )"
-       R"(an answer may have 16 MiB, and all large answers together 64 MiB. With `zone`, only the members of that zone )"
-       R"(are asked. An answer from another pool has `pool`.)"},
+       R"(an answer may have 16 MiB, and all large answers together 64 MiB. With `zone`, only the members of that )"
+       R"(zone are asked. An answer from another pool has `pool`.)"},
       {"GET", "/v1/payloads", ignore_body, route::list_payloads,
        "Returns an array of the large payloads that this node holds or fetches: `root`, `size`, `member`, `own`, and "
        "the bytes `held` and `uploaded`."},
