@@ -1,4 +1,5 @@
-// The daemon that `quorumor agent` runs: a Runtime, its log, and the admin API on a Unix socket in NODEDIR.
+// The daemon that `quorumor agent` runs: one node, or one for each pool (pool_node.h). It owns what belongs to the
+// process: the loop, signals, the HTTP port, the service manager, and the gateway between the pools.
 #pragma once
 
 #include "agent/config_file.h"
@@ -7,9 +8,11 @@
 
 namespace quorumor {
 
-// Exit codes in addition to 0 (left), 1 (failed) and 2 (usage error). A supervisor must not restart an agent that ended
-// with one of these.
+// 2 is a usage error. A supervisor must not restart an agent that ended with 3 or 4. With pools, the agent runs until
+// its last pool has ended, and exits with the highest of their codes.
 enum AgentExit : int {
+  kExitLeft = 0,
+  kExitFailed = 1,
   kExitRevoked = 3,  // the authority has revoked this node, now or before this start
   kExitCloned = 4    // another process with this node's identity was started later
 };
@@ -19,7 +22,8 @@ struct AgentOptions {
   bool bootstrap = false;
   // Reads the configuration file again, with the same flags; empty: there is no file.
   std::function<Result<AgentSettings, Problems>()> reread;
-  std::string release{};  // RuntimeOptions::release
+  std::string release{};                       // RuntimeOptions::release
+  std::vector<std::string> bootstrap_pools{};  // with `bootstrap`: the pools to start; empty: the only one
 };
 
 // Runs until a signal (SIGINT, SIGTERM and SIGQUIT leave the cluster first; a second signal ends the process at once),

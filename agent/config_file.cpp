@@ -1,6 +1,8 @@
 #include "agent/config_file.h"
 
+#include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/pool_settings.h"
 #include "agent/variables.h"
 #include "base/suggest.h"
 #include "node/core/services.h"
@@ -18,9 +20,18 @@ using Kind = TomlValue::Kind;
 constexpr std::string_view kBootstrapName = "bootstrap";
 constexpr std::string_view kTagsName = "tags";
 constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName};
+constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable};
+constexpr const char* kAllTables =
+    "; the tables are [tags], [events], [keys], [bootstrap] and [[handler]], and for sites [[pool]], [[forward]] and "
+    "[[accept]]";
 constexpr std::size_t kKeyMax = 64;  // of an unknown key, in a message
 
-Problems bounded(Problems all) {
+// A mistake above the tables is found once for each pool.
+Problems bounded(const Problems& found) {
+  Problems all;
+  for (const std::string& line : found) {
+    if (std::find(all.begin(), all.end(), line) == all.end()) all.push_back(line);
+  }
   if (all.size() <= kProblemsMax) return all;
   const std::size_t more = all.size() - kProblemsMax;
   all.resize(kProblemsMax);
@@ -73,9 +84,12 @@ std::string unknown(const TomlEntry& e) {
   if (e.table == kHandlerTable || e.key == kHandlerTable) {
     return "a handler is an entry of an array of tables; write [[handler]], with two brackets";
   }
+  for (const std::string_view array : kArrays) {
+    if (e.table != array && !(e.table.empty() && e.key == array)) continue;
+    return "[[" + std::string(array) + "]] is an array of tables; write it with two brackets, on a line of its own";
+  }
   const bool is_table = e.value.kind == Kind::table || (!e.table.empty() && !is_known_table(e.table));
-  if (is_table && e.table.empty())
-    return "unknown table [" + name + "]; the tables are [tags], [events], [keys], [bootstrap] and [[handler]]";
+  if (is_table && e.table.empty()) return "unknown table [" + name + "]" + kAllTables;
   if (is_known_table(e.table) && find_setting("", e.key) != nullptr) {
     return "'" + e.key + "' does not belong to [" + e.table + "]; move it above that line";
   }
@@ -84,8 +98,7 @@ std::string unknown(const TomlEntry& e) {
       return "'" + e.key + "' belongs under [" + std::string(table) + "]";
     }
   }
-  if (is_table)
-    return "unknown key '" + name + "'; the tables are [tags], [events], [keys], [bootstrap] and [[handler]]";
+  if (is_table) return "unknown key '" + name + "'" + kAllTables;
   std::vector<std::string> words;
   for (const Setting& setting : all_settings()) {
     if (setting.table() == e.table) words.emplace_back(setting.key());
@@ -121,6 +134,7 @@ void apply(const std::vector<GivenSetting>& all, EffectiveSettings& out, Problem
       handlers.add(e);
       continue;
     }
+    if (array_of(e) == kForwardTable || array_of(e) == kAcceptTable) continue;
     const bool is_empty = e.table.empty() && e.value.kind == Kind::table;
     if (is_empty && (is_known_table(e.key) || e.key == kTagsName)) continue;
     if (e.table == kTagsName && e.element == 0) {
@@ -196,10 +210,53 @@ void check_addresses(const EffectiveSettings& effective, const std::vector<std::
                      (found->text.empty() ? "" : " '" + found->text + "'") + ": " + found->message);
 }
 
+// The settings of one node: of the only one, or of one pool.
+EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std::vector<GivenSetting>& flags,
+                               Problems& problems) {
+  EffectiveSettings out;
+  apply_preset(file, flags, out);
+  std::vector<std::string> unset;
+  apply(file, out, problems, unset);
+  apply(flags, out, problems, unset);
+  if (!out.settings.passphrase_file.empty() && !out.settings.passphrase_credential.empty()) {
+    problems.push_back(out.origins["keys.passphrase_credential"] +
+                       ": keys.passphrase_credential: cannot be combined with passphrase_file, which comes from " +
+                       out.origins["keys.passphrase_file"] + "; set only one of them");
+  }
+  const ClusterParameters& cluster = out.settings.parameters;
+  if (cluster.path_attacker && (!cluster.defense || cluster.beta_ppm > kBetaMaxOnPath)) {
+    problems.push_back(out.origins["bootstrap.path_attacker"] +
+                       ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
+  }
+  if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
+    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2");
+  }
+  check_together(file.empty() ? "" : file.front().file, out, unset, problems);
+  check_addresses(out, unset, problems);
+  read_federation(file, out.settings, problems);
+  return out;
+}
+
+EffectiveSettings resolve_pools(const std::vector<PoolInput>& inputs, Problems& problems) {
+  EffectiveSettings out;
+  for (const PoolInput& input : inputs) {
+    EffectiveSettings pool = resolve_node(input.file, input.flags, problems);
+    const bool is_first = &input == &inputs.front();
+    if (is_first) out = pool;
+    pool.settings.pool = input.name;
+    std::erase_if(pool.settings.handlers, [&](const Handler& one) { return !one.serves(input.name, is_first); });
+    out.settings.pools.push_back(std::move(pool.settings));
+    out.pool_origins.push_back(std::move(pool.origins));
+  }
+  // A value that could not be set has left a default, which would look like a second mistake.
+  if (problems.empty()) check_pools_apart(out.settings.pools, inputs, problems);
+  return out;
+}
+
 }  // namespace
 
 Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, const std::string& name) {
-  const auto parsed = parse_toml(text);
+  const auto parsed = parse_toml(text, kPoolTable);
   if (!parsed) {
     const std::size_t begin = text.find_first_not_of(" \t\r\n");
     if (begin != std::string_view::npos && text[begin] == '{') {  // as Serf has it
@@ -230,28 +287,13 @@ GivenSetting given_by_flag(std::string_view table, std::string_view key, TomlVal
 
 Result<EffectiveSettings, Problems> resolve_settings(const std::vector<GivenSetting>& file,
                                                      const std::vector<GivenSetting>& flags) {
-  EffectiveSettings out;
   Problems problems;
-  apply_preset(file, flags, out);
-  std::vector<std::string> unset;
-  apply(file, out, problems, unset);
-  apply(flags, out, problems, unset);
-  if (!out.settings.passphrase_file.empty() && !out.settings.passphrase_credential.empty()) {
-    problems.push_back(out.origins["keys.passphrase_credential"] +
-                       ": keys.passphrase_credential: cannot be combined with passphrase_file, which comes from " +
-                       out.origins["keys.passphrase_file"] + "; set only one of them");
-  }
-  const ClusterParameters& cluster = out.settings.parameters;
-  if (cluster.path_attacker && (!cluster.defense || cluster.beta_ppm > kBetaMaxOnPath)) {
-    problems.push_back(out.origins["bootstrap.path_attacker"] +
-                       ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
-  }
-  if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
-    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2");
-  }
-  check_together(file.empty() ? "" : file.front().file, out, unset, problems);
-  check_addresses(out, unset, problems);
-  if (!problems.empty()) return bounded(std::move(problems));
+  const std::vector<PoolInput> pools = split_pools(file, flags, problems);
+  EffectiveSettings out = pools.empty() ? resolve_node(file, flags, problems) : resolve_pools(pools, problems);
+  std::vector<std::string> names;
+  for (const PoolInput& pool : pools) names.push_back(pool.name);
+  check_pool_references(file, names, problems);
+  if (!problems.empty()) return bounded(problems);
   return out;
 }
 

@@ -21,13 +21,22 @@ struct GivenSetting {
   std::string file;  // empty: a flag or a variable
   TomlEntry entry;
   std::string variable{};  // its name (variables.h)
+
+  // The start of a message: "agent.toml:3:1: ".
+  std::string at_key() const { return at(entry.key_column); }
+  std::string at_value() const { return at(entry.value_column); }
+  std::string at(unsigned column) const {
+    return file + ":" + std::to_string(entry.line) + ":" + std::to_string(column) + ": ";
+  }
 };
 
 struct EffectiveSettings {
   AgentSettings settings;
   // The source of each setting, by "key" or "table.key": "agent.toml:3", "--bind", "preset wan". Settings not listed
   // are defaults.
-  std::map<std::string, std::string, std::less<>> origins;
+  using Origins = std::map<std::string, std::string, std::less<>>;
+  Origins origins;
+  std::vector<Origins> pool_origins;  // one for each of settings.pools
 };
 
 // A regular file of at most kConfigFileMax bytes; symbolic links are followed.

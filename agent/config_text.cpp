@@ -1,6 +1,8 @@
 #include "agent/config_text.h"
 
+#include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/pool_settings.h"
 
 #include "base/text.h"
 
@@ -48,6 +50,43 @@ constexpr const char* kHandlerExample =
     "# command = [\"/usr/local/bin/notify\", \"--urgent\"]\n"
     "# timeout = \"30s\"\n";
 
+constexpr const char* kPoolsDoc =
+    "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/SITES.md). A pool has a name, and "
+    "takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings above "
+    "the tables apply to every pool; dir, bind, advertise, join and invitation apply only to the first.";
+constexpr const char* kPoolsExample =
+    "#\n"
+    "# [[pool]]\n"
+    "# name = \"dc1\"\n"
+    "#\n"
+    "# [[pool]]\n"
+    "# name = \"wan\"\n"
+    "# dir = \"/var/lib/quorumor-wan\"\n"
+    "# bind = \"0.0.0.0:7948\"\n"
+    "# preset = \"wan\"\n"
+    "# join = [\"198.51.100.1:7948\"]\n";
+constexpr const char* kForwardDoc =
+    "The events and queries that this agent forwards from one of its pools to another, by name. Each direction needs a "
+    "[[forward]].";
+constexpr const char* kForwardExample =
+    "#\n"
+    "# [[forward]]\n"
+    "# from = \"dc1\"\n"
+    "# to = \"wan\"\n"
+    "# events = [\"deploy\", \"ops.*\"]\n"
+    "# queries = [\"load\"]\n";
+constexpr const char* kAcceptDoc =
+    "The pools whose forwarded events and queries this agent believes, an [[accept]] for each. Every member needs the "
+    "list, also one without [[pool]]. `quorumor authority show` prints a pool's label and key. A forwarded quorum "
+    "event needs more signers than `liars`.";
+constexpr const char* kAcceptExample =
+    "#\n"
+    "# [[accept]]\n"
+    "# name = \"dc2\"\n"
+    "# label = \"prod/dc2\"\n"
+    "# authority = \"64 hexadecimal digits\"\n"
+    "# liars = 2\n";
+
 // The text in lines that begin with "# " and end before kColumns.
 std::string commented(std::string_view text) {
   std::string out;
@@ -90,30 +129,45 @@ std::string capitalised(std::string text) {
   return text;
 }
 
-}  // namespace
+enum class Part { all, process, pool };
 
-std::string effective_text(const EffectiveSettings& effective) {
+std::string settings_with_origins(const AgentSettings& settings, const EffectiveSettings::Origins& origins, Part part) {
+  const std::string opening = part == Part::pool ? "\n[pool." : "\n[";
   std::string out;
   std::string_view table;
   for (const Setting& setting : all_settings()) {
+    const std::string key(setting.key());
+    if (part != Part::all && is_process_setting(setting.table(), key) != (part == Part::process)) continue;
     if (setting.table() != table) {
       table = setting.table();
-      out += "\n[" + std::string(table) + "]\n";
+      out += opening + std::string(table) + "]\n";
     }
-    const std::string key(setting.key());
-    const auto value = setting.text(effective.settings);
+    const auto value = setting.text(settings);
     if (!value) {
       out += "# " + key + " is not set\n";
       continue;
     }
     std::string line = key + " = " + *value;
     line.resize(std::max(kOriginColumn, line.size() + 1), ' ');
-    const auto origin = effective.origins.find(table.empty() ? key : std::string(table) + "." + key);
-    out += line + "# " + (origin == effective.origins.end() ? "default" : one_line(origin->second)) + "\n";
+    const auto origin = origins.find(table.empty() ? key : std::string(table) + "." + key);
+    out += line + "# " + (origin == origins.end() ? "default" : one_line(origin->second)) + "\n";
   }
-  if (!effective.settings.tags.empty()) out += "\n[tags]\n";
-  for (const auto& [key, value] : effective.settings.tags) out += toml_quote(key) + " = " + toml_quote(value) + "\n";
-  return out + handlers_text(effective.settings.handlers);
+  if (part == Part::process || settings.tags.empty()) return out;
+  out += opening + "tags]\n";
+  for (const auto& [key, value] : settings.tags) out += toml_quote(key) + " = " + toml_quote(value) + "\n";
+  return out;
+}
+
+}  // namespace
+
+std::string effective_text(const EffectiveSettings& effective) {
+  const AgentSettings& all = effective.settings;
+  std::string out = settings_with_origins(all, effective.origins, all.pools.empty() ? Part::all : Part::process);
+  for (std::size_t i = 0; i < all.pools.size(); ++i) {
+    out += "\n[[pool]]\nname = " + toml_quote(all.pools[i].pool) + "\n" +
+           settings_with_origins(all.pools[i], effective.pool_origins[i], Part::pool);
+  }
+  return out + handlers_text(all.handlers) + federation_text(all);
 }
 
 std::string example_text() {
@@ -138,7 +192,10 @@ std::string example_text() {
     out += std::string(setting.key()) + " = " + setting.text(settings).value_or("") + "\n";
   }
   out += "\n\n" + commented(kTagsDoc) + kTagsExample;
-  return out + "\n\n" + commented(handlers_doc()) + kHandlerExample;
+  out += "\n\n" + commented(handlers_doc()) + kHandlerExample;
+  out += "\n\n" + commented(kPoolsDoc) + kPoolsExample;
+  out += "\n\n" + commented(kForwardDoc) + kForwardExample;
+  return out + "\n\n" + commented(kAcceptDoc) + kAcceptExample;
 }
 
 }  // namespace quorumor

@@ -170,7 +170,8 @@ Fallible<void> enrol(const AgentSettings& settings, bool bootstrap) {
   BOOST_OUTCOME_TRY(const auto lock, directory.lock());
   BOOST_OUTCOME_TRY(const auto identity, directory.public_key());
   std::signal(SIGPIPE, SIG_IGN);
-  Log log(stderr, parse_log_format(settings.log), parse_log_level(settings.log_level).value_or(LogLevel::info));
+  Log log(stderr, parse_log_format(settings.log), parse_log_level(settings.log_level).value_or(LogLevel::info),
+          settings.pool);
   WaitingProbes probes;
   BOOST_OUTCOME_TRYV(probes.open(settings.http));
   Applicant applicant(token, identity, name);

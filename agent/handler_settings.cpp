@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "base/suggest.h"
+#include "base/typed_text.h"
 
 #include <unistd.h>
 #include <algorithm>
@@ -63,6 +64,11 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
   Handler& handler = table.handler;
   if (entry.key == "on") return set_on(handler, entry.value);
   if (entry.key == "timeout") return read_timeout(entry.value, handler.timeout);
+  if (entry.key == "pool") {
+    for (const std::string& text : texts_of(entry.value)) handler.pools.push_back(word_from(text));
+    if (handler.pools.empty()) return "takes the name of a pool, an array of names, or \"*\" for all pools";
+    return std::nullopt;
+  }
   if (entry.key == "command" || entry.key == "shell") {
     if (!handler.command.empty()) return "cannot be combined with command; set one of the two";
     const bool is_shell = entry.key == "shell";
@@ -74,7 +80,7 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
     if (is_shell) handler.command = {kShell, "-c", entry.value.text};
     return program_problem(handler.command.front());
   }
-  const auto near = suggest(entry.key, {"on", "command", "shell", "timeout"});
+  const auto near = suggest(entry.key, {"on", "command", "shell", "timeout", "pool"});
   return "unknown key" +
          (near ? "; did you mean '" + *near + "'?" : std::string("; a handler has on, command (or shell) and timeout"));
 }
@@ -113,6 +119,7 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
     for (const Trigger& trigger : handler.on) on.push_back(trigger.text());
     out += "\n[[handler]]\non = " + array_text(on) + "\ncommand = " + array_text(handler.command) +
            "\ntimeout = " + toml_quote(to_text(handler.timeout)) + "\n";
+    if (!handler.pools.empty()) out += "pool = " + array_text(handler.pools) + "\n";
   }
   return out;
 }
@@ -122,10 +129,12 @@ std::string_view handlers_doc() noexcept {
          "written for Serf run unchanged. docs/EVENTS.md describes what a program gets, and when events are dropped. "
          "`on`: member-join, member-leave, member-failed, member-update, member-reap, user, user:NAME, * for all of "
          "these, "
-         "quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, or any word that "
+         "quorum:NAME for events that no member can cause alone, message:NAME, state:PREFIX, view, leader, or any word "
+         "that "
          "`quorumor events` prints. `command`: "
          "a program and its arguments; `shell` in its place: a line for "
-         "/bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. SIGHUP applies changes.";
+         "/bin/sh. `timeout`: after it the program is killed, from 100ms to 1h. `pool`: the pools whose events it "
+         "gets, or \"*\"; by default the first. SIGHUP applies changes.";
 }
 
 }  // namespace quorumor

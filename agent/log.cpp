@@ -103,8 +103,8 @@ std::optional<LogLevel> parse_log_level(std::string_view text) noexcept {
   return std::nullopt;
 }
 
-Log::Log(std::FILE* out, LogFormat format, LogLevel least)
-    : format_(format), least_(least), backend_(std::make_unique<Backend>(out, format)) {}
+Log::Log(std::FILE* out, LogFormat format, LogLevel least, std::string pool)
+    : format_(format), least_(least), pool_(std::move(pool)), backend_(std::make_unique<Backend>(out, format)) {}
 // Windows that are still open have left lines out too: nobody would ever hear of these.
 Log::~Log() { tell_suppressed(Instant::max()); }
 
@@ -113,10 +113,12 @@ void Log::put(LogLevel level, std::string_view key, std::string_view message, st
     put(LogLevel::warning, "suppressed", std::to_string(lost) + " lines are lost, because nobody read this log", {});
   }
   std::string line = one_line(std::string(message));
+  if (!pool_.empty() && format_ != LogFormat::json) line.insert(0, "[" + pool_ + "] ");
   if (format_ == LogFormat::journal) line.insert(0, priority(level));
   if (format_ == LogFormat::json) {
     line = "\"event\":" + json_quoted(key) + ",\"message\":" + json_quoted(line);
     if (!member.empty()) line += ",\"member\":" + json_quoted(one_line(std::string(member)));
+    if (!pool_.empty()) line += ",\"pool\":" + json_quoted(pool_);
   }
   backend_->logger.log(to_spdlog(level), spdlog::string_view_t(line.data(), line.size()));
 }

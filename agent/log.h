@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace quorumor {
@@ -22,7 +23,8 @@ std::optional<LogLevel> parse_log_level(std::string_view text) noexcept;
 class Log {
  public:
   // Requires: `out` outlives this. Entries below `least` are dropped and do not count towards the rate limit.
-  Log(std::FILE* out, LogFormat format, LogLevel least);
+  // Unless `pool` is empty, each line names it.
+  Log(std::FILE* out, LogFormat format, LogLevel least, std::string pool = {});
   ~Log();  // logs how many lines were left out since the last such report
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;
@@ -42,6 +44,7 @@ class Log {
 
   LogFormat format_;
   LogLevel least_;
+  std::string pool_;
   RateLimiter limiter_{RateLimiter::kLogLines};
   std::unique_ptr<Backend> backend_;
 };

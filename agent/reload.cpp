@@ -28,6 +28,8 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
     if (setting.key() == "join" && missing_in(now.join, running.join).empty()) continue;  // none was taken out
     out.deferred.emplace_back(setting.key());
   }
+  if (running.forwards != now.forwards) out.deferred.emplace_back("[[forward]]");
+  if (running.accepted != now.accepted) out.deferred.emplace_back("[[accept]]");
   return out;
 }
 

@@ -1,5 +1,7 @@
 #include "agent/runtime_settings.h"
 
+#include "crypto/identity/cluster.h"
+
 namespace quorumor {
 
 RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
@@ -15,6 +17,9 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   out.tags = settings.tags;
   out.passphrase = {settings.passphrase_file, settings.passphrase_credential};
   out.events = {settings.quorum_events, settings.refused_events};
+  for (const AcceptSetting& pool : settings.accepted) {
+    out.foreign_pools.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars});
+  }
   return out;
 }
 

@@ -7,6 +7,7 @@
 #include "agent/toml/toml_document.h"
 #include "crypto/keys/announcement.h"
 #include "membership/parts/config_keys.h"
+#include "services/federation/forward_rule.h"
 #include "wire/features.h"
 #include "wire/tags.h"
 
@@ -16,6 +17,14 @@
 #include <vector>
 
 namespace quorumor {
+
+// An [[accept]] table: another cluster whose forwarded events and queries this agent believes.
+struct AcceptSetting {
+  std::string name{}, label{};
+  PublicKey authority{};
+  std::size_t liars = 0;
+  bool operator==(const AcceptSetting&) const = default;
+};
 
 struct AgentSettings {
   std::string preset = "lan";
@@ -32,7 +41,13 @@ struct AgentSettings {
   ClusterParameters parameters{.features = initial_features(limits::kVersion)};  // used with --bootstrap only
   // Not in the table below, for their tables have no fixed keys, or come more than once.
   Tags tags;
-  std::vector<Handler> handlers;  // handler_settings.h
+  std::vector<Handler> handlers;      // handler_settings.h
+  std::vector<ForwardRule> forwards;  // federation_settings.h, as the next
+  std::vector<AcceptSetting> accepted;
+  // The complete settings of each [[pool]], with its own handlers only. With pools, the fields above are those of the
+  // first pool, but have all handlers.
+  std::vector<AgentSettings> pools;
+  std::string pool;  // in an element of `pools`: its name
 };
 
 class Setting {

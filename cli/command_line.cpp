@@ -1,5 +1,6 @@
 #include "cli/command_line.h"
 
+#include "cli/client/pool_option.h"
 #include "cli/common/cli11.h"
 #include "cli/common/commands.h"
 #include "cli/common/mistakes.h"
@@ -114,14 +115,19 @@ Chosen printing(const std::string& text, std::FILE* stream, int code) {
   };
 }
 
-}  // namespace
-
-Chosen parse_command_line(int argc, const char* const* argv, const Program& program) {
+// With --pool, the words are parsed again once `pool_directory` is known.
+Chosen parse_words(const std::vector<std::string>& words, const Program& program, const std::string& pool_directory) {
+  std::vector<const char*> pointers;
+  for (const std::string& word : words) pointers.push_back(word.c_str());
+  const int argc = static_cast<int>(pointers.size());
+  const char* const* const argv = pointers.data();
   Chosen chosen;
+  PoolChoice choice;
   CLI::App app{"quorumor: secure, Byzantine-hardened gossip membership"};
   add_commands(app, chosen, program);
   add_words(app, chosen, program);
   add_manual_commands(app, chosen);
+  add_pool_options(app, choice, pool_directory);
   group_commands(app);
   read_values_as_typed(app);
   app.footer(kExamples);  // last, so that the commands do not inherit it
@@ -135,7 +141,18 @@ Chosen parse_command_line(int argc, const char* const* argv, const Program& prog
   } catch (const CLI::ParseError& error) {
     return refusal(usage_failure(app, error));
   }
-  return chosen ? chosen : printing(app.help(), stderr, 2);  // of the deepest command that was named
+  if (!chosen) return printing(app.help(), stderr, 2);  // of the deepest command that was named
+  if (choice.pool.empty() || !pool_directory.empty()) return chosen;
+  return [words, program, choice] {
+    const auto directory = directory_of(choice);
+    return directory ? parse_words(words, program, directory.value())() : report(directory.error());
+  };
+}
+
+}  // namespace
+
+Chosen parse_command_line(int argc, const char* const* argv, const Program& program) {
+  return parse_words({argv, argv + argc}, program, {});
 }
 
 }  // namespace quorumor

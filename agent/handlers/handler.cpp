@@ -4,6 +4,7 @@
 #include "base/typed_text.h"
 #include "node/io/runtime/event_name.h"
 #include "services/state/state_image.h"
+#include "services/views/chain/ownership.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -17,16 +18,27 @@ constexpr std::string_view kQuorum = "quorum";
 constexpr std::string_view kQuery = "query";
 constexpr std::string_view kMessage = "message";
 constexpr std::string_view kState = "state";
+constexpr std::string_view kLeader = "leader";
 constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "member-failed", "member-update",
                                            "member-reap", kUser,          kQuery};
 
 std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
-  for (const std::string_view word : {kQuorum, kMessage, kState}) out.emplace_back(word);
+  for (const std::string_view word : {kQuorum, kMessage, kState, kLeader}) out.emplace_back(word);
+  for (const Event::Kind kind : {Event::Kind::view_changed, Event::Kind::view_alarm})
+    out.emplace_back(event_name(kind));
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
     out.emplace_back(event_name(static_cast<Event::Kind>(kind)));
   }
   return out;
+}
+
+// A leader that was removed and has returned has a new rank, and begins a new term.
+bool has_new_leader(const Event& event) {
+  if (event.kind != Event::Kind::view_changed || !event.view) return false;
+  if (!event.view_before || event.view_before->number.era != event.view->number.era) return true;
+  const ViewMember *now = leader_of(*event.view), *before = leader_of(*event.view_before);
+  return now->id != before->id || now->rank != before->rank;
 }
 
 Fallible<void> check_topic(const Trigger& trigger) {
@@ -65,6 +77,7 @@ std::string_view serf_word(const Event& event) noexcept {
 bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
   if (word == kState ? !event.topic.starts_with(topic) : !topic.empty() && topic != event.topic) return false;
   if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
+  if (word == kLeader) return has_new_leader(event);
   if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
   const std::string_view serf = serf_word(event);
   return vocabulary != Vocabulary::own && !serf.empty() && (word == kAll || word == serf);
@@ -86,6 +99,11 @@ Fallible<Trigger> parse_trigger(std::string_view text) {
                                                     "member-update, member-reap, user:NAME, quorum:NAME, query:NAME, "
                                                     "message:NAME, state:PREFIX, or a word of `quorumor "
                                                     "events`")));
+}
+
+bool Handler::serves(std::string_view pool, bool is_first) const {
+  if (pools.empty()) return is_first;
+  return std::any_of(pools.begin(), pools.end(), [pool](const std::string& one) { return one == pool || one == kAll; });
 }
 
 bool Handler::wants(const Event& event, Vocabulary vocabulary) const {

@@ -24,7 +24,8 @@ enum class Vocabulary : std::uint8_t { own, serf, both };
 // What starts a handler.
 struct Trigger {
   // "*" (whatever Serf has a word for), a word of Serf's, one that `quorumor events` prints, or "quorum": a user event
-  // that several members have signed, so that no member causes it alone. "*" excludes "message" and "state".
+  // that several members have signed, so that no member causes it alone. "leader" is a view with a new leader.
+  // "*" excludes "message", "state" and views.
   std::string word;
   // After "user:", "quorum:", "query:" or "message:", the only name that matches. After "state:", a prefix of keys.
   std::string topic;
@@ -43,7 +44,9 @@ struct Handler {
   std::vector<Trigger> on;           // at least one
   std::vector<std::string> command;  // the program, searched in PATH, and its arguments; no shell reads them
   Duration timeout = 30s;            // then the program is killed with its process group
+  std::vector<std::string> pools{};  // names, or "*" for all; empty: the agent's first pool
 
+  bool serves(std::string_view pool, bool is_first) const;
   bool wants(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;
   bool operator==(const Handler&) const = default;
 };

@@ -1,5 +1,7 @@
 #include "agent/handlers/handlers.h"
 
+#include "services/views/chain/ownership.h"
+
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
@@ -33,10 +35,11 @@ bool wants_roster(const Handler& handler) {
 }  // namespace
 
 Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory,
-                   std::vector<Handler> handlers, Tell tell)
+                   std::vector<Handler> handlers, Tell tell, std::string pool)
     : loop_(loop),
       runtime_(runtime),
       directory_(absolute(directory)),
+      pool_(std::move(pool)),
       tell_(std::move(tell)),
       timer_(loop),
       runner_([this](HandlerReport report) {
@@ -105,7 +108,8 @@ void Handlers::on_event(const Event& event) {
     for (const StateChange& change : event.changes) offer_if_wanted(state_key_event(event, change));
     return;
   }
-  if (event.kind == Event::Kind::message) return offer_if_wanted(event);
+  const bool is_about_views = event.kind == Event::Kind::view_changed || event.kind == Event::Kind::view_alarm;
+  if (event.kind == Event::Kind::message || is_about_views) return offer_if_wanted(event);
   const bool is_wanted = runner_.is_wanted(event);
   if (event.kind == Event::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
@@ -129,6 +133,7 @@ void Handlers::offer_if_wanted(const Event& event) {
 const SharedEnvironment& Handlers::environment() {
   std::vector<std::string> own = own_environment(runtime_.credential().name, runtime_.tags());
   own.push_back("QUORUMOR_DIR=" + directory_);
+  own.push_back("QUORUMOR_POOL=" + pool_);
   if (!own_environment_ || *own_environment_ != own) {
     own_environment_ = std::make_shared<const std::vector<std::string>>(std::move(own));
   }
@@ -137,6 +142,12 @@ const SharedEnvironment& Handlers::environment() {
 
 bool Handlers::offer(Occasion occasion) {
   occasion.own_environment = environment();
+  if (occasion.event.view) {
+    std::vector<std::string> own = *occasion.own_environment;
+    const bool leads = leader_of(*occasion.event.view)->id == runtime_.core().id();
+    own.emplace_back(leads ? "QUORUMOR_IS_LEADER=true" : "QUORUMOR_IS_LEADER=false");
+    occasion.own_environment = std::make_shared<const std::vector<std::string>>(std::move(own));
+  }
   return runner_.offer(occasion);
 }
 

@@ -16,9 +16,9 @@ class Handlers {
  public:
   using Tell = std::function<void(const HandlerReport&)>;  // called on the loop's thread
 
-  // Requires: loop and runtime outlive this object. `directory` is NODEDIR.
+  // Requires: loop and runtime outlive this object. `directory` is NODEDIR. `pool` is empty without pools.
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
-           Tell tell);
+           Tell tell, std::string pool = {});
 
   // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
   // disk. Requires: called once, before the first event.
@@ -48,7 +48,7 @@ class Handlers {
 
   boost::asio::io_context& loop_;
   Runtime& runtime_;
-  std::string directory_;
+  std::string directory_, pool_;
   Tell tell_;
   SharedEnvironment own_environment_;
   std::shared_ptr<EventJournal> journal_;

@@ -33,6 +33,10 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 }  // namespace
 
 void Lane::add(Waiting waiting) {
+  const auto is_view = [](const Waiting& one) { return one.event.kind == Event::Kind::view_changed; };
+  if (is_view(waiting) && std::count_if(queue.begin(), queue.end(), is_view) >= kViewsWaiting) {
+    queue.erase(std::find_if(queue.begin(), queue.end(), is_view));
+  }
   if (waiting.event.kind != Event::Kind::state_changed) return queue.push_back(std::move(waiting));
   const auto [run, is_new] = state_runs.try_emplace({waiting.event.id, waiting.event.topic});
   if (is_new) {

@@ -51,6 +51,9 @@ struct Lane {
   std::map<StateKey, std::list<Waiting>::iterator> state_runs;
   std::set<StateKey> keys_seen;  // the handler's last run for these was a `set`, so it needs their `delete`
 
+  // A view may take megabytes, and only the newest is in force. Beyond this many, the oldest that waits is skipped.
+  static constexpr std::ptrdiff_t kViewsWaiting = 16;
+
   bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
   void add(Waiting waiting);
   Waiting take();  // requires: the queue is not empty

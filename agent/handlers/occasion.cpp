@@ -1,6 +1,7 @@
 #include "agent/handlers/occasion.h"
 
 #include "node/io/runtime/event_name.h"
+#include "services/views/chain/ownership.h"
 
 #include <algorithm>
 
@@ -28,6 +29,25 @@ void add_sender(Occasion& out) {
   out.environment.push_back("QUORUMOR_FROM_ID=" + to_hex(out.event.id));
   out.environment.push_back("QUORUMOR_PAYLOAD_SIZE=" + std::to_string(out.event.data().size()));
   out.input = as_text(out.event.payload);
+}
+
+void add_view(Occasion& out) {
+  const AgreedView& view = *out.event.view;
+  const ViewMember& leader = *leader_of(view);
+  const ViewPtr& before = out.event.view_before;
+  out.environment.push_back("QUORUMOR_VIEW=" + to_string(view.number));
+  out.environment.push_back("QUORUMOR_VIEW_TOKEN=" + std::to_string(view.number.token()));
+  out.environment.push_back("QUORUMOR_LEADER=" + leader.name);
+  out.environment.push_back("QUORUMOR_LEADER_ID=" + to_hex(leader.id));
+  out.environment.push_back("QUORUMOR_PREVIOUS_LEADER=" + (before ? leader_of(*before)->name : ""));
+  std::vector<const ViewMember*> members;
+  for (const ViewMember& member : view.members) members.push_back(&member);
+  std::sort(members.begin(), members.end(), [](const ViewMember* a, const ViewMember* b) { return a->rank < b->rank; });
+  for (const ViewMember* member : members) {
+    std::string roles;
+    for (const std::string& role : member->roles) roles += (roles.empty() ? "" : ",") + role;
+    out.input += member->name + "\t" + to_hex(member->id) + "\t" + member->zone + "\t" + roles + "\n";
+  }
 }
 
 }  // namespace
@@ -84,6 +104,9 @@ Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& mem
     std::string signers;
     for (const std::string& name : event.signers) signers += (signers.empty() ? "" : ",") + name;
     out.environment.push_back("QUORUMOR_SIGNERS=" + signers);
+    out.environment.push_back("QUORUMOR_ORIGIN_POOL=" + event.origin_pool);
+    out.environment.push_back("QUORUMOR_GATEWAY=" + event.gateway);
+    out.environment.push_back("QUORUMOR_ZONE=" + event.zone);
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
   } else if (event.kind == Event::Kind::message) {
     add_sender(out);
@@ -92,6 +115,8 @@ Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& mem
     add_sender(out);
     out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic);
     out.environment.emplace_back(event.large ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
+  } else if (event.view) {
+    add_view(out);
   } else if (member) {
     out.is_about_member = true;
     out.input = member_line(*member);

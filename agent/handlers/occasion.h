@@ -12,10 +12,16 @@
 //  * QUORUMOR_STATE_KEY, QUORUMOR_STATE_CHANGE: a key of member state, and "set" or "delete"
 //  * QUORUMOR_PAYLOAD_SIZE: the bytes of the payload or value, without the newline that standard input may add
 //  * QUORUMOR_SIGNERS: the members that have signed a user event that needed a quorum: "n1,n2,n3"; else empty
+//  * QUORUMOR_ORIGIN_POOL, QUORUMOR_GATEWAY: for a forwarded event or query, its sender's pool and the member that
+//    forwarded it; else empty
+//  * QUORUMOR_ZONE: the zone that the event or query is limited to; else empty
+//  * QUORUMOR_VIEW, QUORUMOR_VIEW_TOKEN: the number of a new view ("1.17"), and the same as an integer
+//  * QUORUMOR_LEADER, QUORUMOR_LEADER_ID, QUORUMOR_PREVIOUS_LEADER, QUORUMOR_IS_LEADER ("true" or "false")
+//  * QUORUMOR_POOL: the pool in which the event happened; empty without pools
 //  * QUORUMOR_DIR: for commands, the default of --dir
 //  * Standard input: the payload or the value. As in Serf, a query or a user event of at most 512 bytes gets a final
 //    newline if it has none. For events about members: a line for each, with name, address, role and tags ("a=1,b=2"),
-//    separated by tabs.
+//    separated by tabs. For a view: a line for each member, oldest first, with name, id, zone and roles ("a,b").
 #pragma once
 
 #include "agent/handlers/handler.h"

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kMagic = "QPEND1";
 constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
 
-enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5 };
+enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5, route = 6 };
 
 template <class Write>
 void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Write write) {
@@ -98,6 +98,15 @@ bool read_record(Reader& r, PendingFile& out) {
       if (number == 0 || bytes.size() <= limits::kEventPayload || bytes.size() > limits::kLargePayload) return false;
       return out.payloads.emplace(number, make_payload(bytes)).second;
     }
+    case Record::route: {
+      const auto run = out.runs.find(number);
+      if (run == out.runs.end()) return false;
+      Event& event = run->second.event;
+      for (std::string* const name : {&event.zone, &event.origin_pool, &event.gateway}) {
+        if (!read_name(r, *name) && !name->empty()) return false;
+      }
+      return true;
+    }
     case Record::done: {
       const auto run = out.runs.find(number);
       if (run != out.runs.end()) run->second.is_done = true;
@@ -160,6 +169,14 @@ ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const
     w.u64(payload);
     w.raw(event.manifest.root);
   });
+  if (!event.zone.empty() || !event.origin_pool.empty()) {
+    append_record(out, Record::route, event.zone.size() + event.origin_pool.size() + event.gateway.size(),
+                  [&](Writer& w) {
+                    w.u64(number);
+                    for (const std::string* name : {&event.zone, &event.origin_pool, &event.gateway})
+                      w.bytes8(as_bytes(*name));
+                  });
+  }
   out.shrink_to_fit();  // it may wait for long
   return out;
 }

@@ -7,6 +7,7 @@
 //            3 | run number u64                                         (the run is done)
 //            4 | payload number u64 | size u32 | bytes                  (513 bytes to 16 MiB; before its runs)
 //            5 | run number u64 | handler id u64 | event | is message u8 | payload number u64 (0: none) | root 32
+//            6 | run number u64 | zone bytes8 | origin pool bytes8 | gateway bytes8    (after its run, if one is set)
 //   event    origin 16 | origin name bytes8 | generation u64 | sequence u64 | sent at i64 (ms) | TTL u32 (ms) |
 //            name bytes8 | payload bytes16 | needs quorum u8 | signer count u16 | signer name bytes8 ...
 //

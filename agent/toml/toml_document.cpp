@@ -90,22 +90,30 @@ void add_entry(std::vector<TomlEntry>& out, std::string_view text, std::string_v
   out.push_back(std::move(entry));
 }
 
-void add_array(std::vector<TomlEntry>& out, std::string_view text, const toml::key& key, const toml::array& array) {
+void add_array(std::vector<TomlEntry>& out, std::string_view text, const toml::key& key, const toml::array& array,
+               bool is_nested) {
   unsigned element = 0;
   for (const toml::node& node : array) {
     const toml::table& table = *node.as_table();
     ++element;
     if (table.empty()) add_entry(out, text, {}, element, key, node);
-    for (const auto& [inner, value] : table) add_entry(out, text, key.str(), element, inner, value);
+    for (const auto& [inner, value] : table) {
+      if (!is_nested || !value.is_table() || value.as_table()->empty()) {
+        add_entry(out, text, key.str(), element, inner, value);
+        continue;
+      }
+      const std::string path = std::string(key.str()) + "." + std::string(inner.str());
+      for (const auto& [leaf, setting] : *value.as_table()) add_entry(out, text, path, element, leaf, setting);
+    }
   }
 }
 
-std::vector<TomlEntry> entries_of(std::string_view text, const toml::table& root) {
+std::vector<TomlEntry> entries_of(std::string_view text, const toml::table& root, std::string_view nested = {}) {
   std::vector<TomlEntry> out;
   for (const auto& [key, node] : root) {
     const toml::table* table = node.as_table();
     if (node.is_array_of_tables()) {
-      add_array(out, text, key, *node.as_array());
+      add_array(out, text, key, *node.as_array(), !nested.empty() && key.str() == nested);
     } else if (table == nullptr || table->empty()) {
       add_entry(out, text, {}, 0, key, node);
     } else {
@@ -186,14 +194,14 @@ std::optional<TomlProblem> find_too_many_dots(std::string_view text) {
 
 }  // namespace
 
-Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text) {
+Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text, std::string_view nested) {
   const auto decoded = saved_text(text);
   if (!decoded) return TomlProblem{1, 1, "the file is damaged UTF-16; save it as UTF-8"};
   text = *decoded;
   if (const auto problem = find_too_many_dots(text)) return *problem;
   const toml::parse_result parsed = toml::parse(text);
   if (!parsed) return problem_of(text, parsed.error());
-  return entries_of(text, parsed.table());
+  return entries_of(text, parsed.table(), nested);
 }
 
 std::string toml_quote(std::string_view text) {

@@ -36,7 +36,8 @@ struct TomlProblem {
 // Ensures: entries in the order of the text. Reports only the first problem, because the text after it cannot be parsed
 // reliably. Empty tables are entries too (of kind table, with `table` empty; with an element if they are in an array),
 // so that a misspelt table is detected.
-Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text);
+// In the array of tables named `nested`, one more level is parsed: those entries have the table "nested.INNER".
+Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text, std::string_view nested = {});
 // The text as a TOML string, with quotes.
 std::string toml_quote(std::string_view text);
 

@@ -1,10 +1,14 @@
 #include "agent/agent.h"
 #include "agent/init_duties.h"
+#include "agent/pool_settings.h"
+#include "base/text.h"
+#include "base/typed_text.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/settings_report.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 
+#include <algorithm>
 #include <memory>
 
 namespace quorumor {
@@ -47,6 +51,21 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   return out;
 }
 
+// A bootstrap of a pool that exists elsewhere would split it, so with several pools nothing is assumed.
+std::optional<std::string> pool_flag_problem(const AgentFlags& o, const AgentSettings& settings) {
+  std::vector<std::string> names;
+  for (const AgentSettings& pool : settings.pools) names.push_back(pool.pool);
+  if (!o.pools.empty() && !o.bootstrap)
+    return "--pool says which pools --bootstrap starts; an agent runs all its pools";
+  if (o.pools.empty() && o.bootstrap && names.size() > 1) {
+    return "--bootstrap needs --pool NAME for each pool that it starts; the pools are " + comma_list(names);
+  }
+  for (const std::string& name : o.pools) {
+    if (std::find(names.begin(), names.end(), name) == names.end()) return "--pool: " + no_such_pool(name, names);
+  }
+  return std::nullopt;
+}
+
 int run(const AgentFlags& o, const std::string& release) {
   obey_signals_as_init();
   const auto loaded = load_agent(o);
@@ -57,7 +76,7 @@ int run(const AgentFlags& o, const std::string& release) {
              ? "--dir is required (the node's directory, from `quorumor node init`); `quorumor agent --help` tells more"
              : o.config + ": dir is not set; set it there, or give --dir"});
   }
-  AgentOptions options{loaded.value().settings, o.bootstrap, {}, release};
+  AgentOptions options{loaded.value().settings, o.bootstrap, {}, release, o.pools};
   if (!o.config.empty()) {
     options.reread = [&o]() -> Result<AgentSettings, Problems> {
       BOOST_OUTCOME_TRY(auto again, load_agent(o));
@@ -84,7 +103,9 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
   if (o.views && !o.bootstrap) {
     return Problems{"--views applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
-  return load_settings(o.config, given_flags(o));
+  BOOST_OUTCOME_TRY(auto out, load_settings(o.config, given_flags(o)));
+  if (const auto problem = pool_flag_problem(o, out.settings)) return Problems{*problem};
+  return out;
 }
 
 void add_agent_flags(CLI::App* c, AgentFlags& o) {
@@ -104,6 +125,8 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
            "File from `quorumor authority invite`: admits this node at its first start");
   c->add_option("--name", o.name, "With --invitation: this node's name (the host name)")->check(not_empty);
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
+  c->add_option("--pool", o.pools, "With --bootstrap and several [[pool]] tables: the pool to start; may repeat")
+      ->transform([](const std::string& name) { return word_from(name); });
   c->add_option("--http", o.http,
                 "HOST[:PORT] or :PORT at which to serve /metrics, /healthz and /readyz (off; port 9947)")
       ->check(not_empty);

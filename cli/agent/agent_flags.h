@@ -9,7 +9,7 @@ namespace quorumor {
 
 struct AgentFlags {
   std::string config, dir, advertise;
-  std::vector<std::string> bind, join;
+  std::vector<std::string> bind, join, pools;
   bool bootstrap = false, views = false;
   std::string preset, log, log_level, http, invitation, name;
   std::string beta, epsilon, suite, defense, path_attacker, protocol;

@@ -1,4 +1,5 @@
 #include "agent/config_text.h"
+#include "agent/pool_settings.h"
 #include "agent/variables.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/settings_report.h"
@@ -43,7 +44,10 @@ Result<EffectiveSettings, Problems> load_settings(const std::string& file, const
   }
   BOOST_OUTCOME_TRY(auto overrides, read_variables(process_environment()));
   // In release f2065456 the file's `dir` overrides QUORUMOR_DIR, which shells set for other commands.
-  const auto is_dir = [](const GivenSetting& one) { return one.entry.table.empty() && one.entry.key == "dir"; };
+  const auto is_dir = [](const GivenSetting& one) {
+    const TomlEntry& e = one.entry;
+    return e.key == "dir" && (e.table.empty() || (e.table == kPoolTable && e.element == 1));
+  };
   if (std::any_of(given.begin(), given.end(), is_dir)) std::erase_if(overrides, is_dir);
   overrides.insert(overrides.end(), flags.begin(), flags.end());
   return resolve_settings(given, overrides);

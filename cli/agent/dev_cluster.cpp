@@ -1,6 +1,8 @@
 #include "cli/agent/dev_cluster.h"
 
+#include "agent/federation_settings.h"
 #include "agent/variables.h"
+#include "defense/quorum/committee.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
@@ -23,10 +25,10 @@ constexpr std::chrono::hours kValidity{24 * 30};
 constexpr std::chrono::milliseconds kGrace{1500};
 constexpr std::chrono::milliseconds kPoll{20};
 
-Fallible<AuthorityDirectory> open_authority(const std::filesystem::path& path, Rng& rng) {
+Fallible<AuthorityDirectory> open_authority(const std::filesystem::path& path, const std::string& label, Rng& rng) {
   std::error_code ignored;
   if (std::filesystem::exists(path, ignored)) return AuthorityDirectory::open(path);
-  return AuthorityDirectory::create(path, kLabel, std::nullopt, rng);
+  return AuthorityDirectory::create(path, label, std::nullopt, rng);
 }
 
 Fallible<StateDirectory> open_node(const std::filesystem::path& path, Rng& rng) {
@@ -43,6 +45,7 @@ Fallible<void> prepare_node(const DevCluster::Node& node, bool keymaster, const 
   admission.key = identity.public_key();
   if (keymaster) admission.draw_tip = DrawChain(identity).tip();
   admission.name = node.name;
+  admission.zone = node.site;
   admission.roles.emplace();
   if (keymaster) admission.roles->emplace_back(kKeymasterRole);
   const WallTime now = wall_now();
@@ -73,26 +76,86 @@ std::string describe_status(int status) {
   return "exit code " + std::to_string(WEXITSTATUS(status));
 }
 
-}  // namespace
-
-Fallible<DevCluster> DevCluster::prepare(const std::filesystem::path& directory, int nodes) {
+Fallible<void> make_home(const std::filesystem::path& directory) {
   if (may_exist(directory / "identity") || may_exist(directory / "ledger")) {
     return fail(directory.string() +
                 " belongs to a node or an authority; give --dir a directory for the whole cluster");
   }
+  return make_private_directory(directory);
+}
+
+// The first member is the keymaster.
+Fallible<AcceptSetting> prepare_pool(const std::filesystem::path& authority_directory, const std::string& label,
+                                     const std::vector<DevCluster::Node>& members) {
   SystemRng rng;
-  BOOST_OUTCOME_TRYV(make_private_directory(directory));
-  BOOST_OUTCOME_TRY(const auto authority, open_authority(directory / "authority", rng));
+  BOOST_OUTCOME_TRY(const auto authority, open_authority(authority_directory, label, rng));
   BOOST_OUTCOME_TRY(const auto key, authority.key(std::nullopt));
+  for (const DevCluster::Node& node : members) {
+    BOOST_OUTCOME_TRYV(prepare_node(node, &node == &members.front(), authority, key, rng));
+  }
+  return AcceptSetting{label, authority.label(), authority.root(),
+                       tolerated_liars(members.size(), ClusterParameters{}.beta_ppm)};
+}
+
+std::string pool_table(const std::string& name, const std::filesystem::path& directory, const std::string& seed) {
+  return "\n[[pool]]\nname = " + toml_quote(name) + "\ndir = " + toml_quote(directory.string()) +
+         "\nbind = \"127.0.0.1:0\"\n" + (seed.empty() ? "" : "join = " + toml_quote(seed) + "\n");
+}
+
+}  // namespace
+
+Fallible<DevCluster> DevCluster::prepare(const std::filesystem::path& directory, int nodes) {
+  BOOST_OUTCOME_TRYV(make_home(directory));
   std::vector<Node> made;
   for (int i = 1; i <= nodes; ++i) {
-    Node node;
-    node.name = "n" + std::to_string(i);
-    node.directory = directory / node.name;
-    BOOST_OUTCOME_TRYV(prepare_node(node, i == 1, authority, key, rng));
-    made.push_back(std::move(node));
+    const std::string name = "n" + std::to_string(i);
+    made.push_back({name, directory / name});
   }
+  BOOST_OUTCOME_TRYV(prepare_pool(directory / "authority", kLabel, made));
   return DevCluster(std::move(made));
+}
+
+Fallible<DevCluster> DevCluster::prepare_sites(const std::filesystem::path& directory, int sites, int nodes) {
+  BOOST_OUTCOME_TRYV(make_home(directory));
+  DevCluster out{std::vector<Node>{}};
+  std::vector<Node> gateways;
+  AgentSettings common;
+  for (int number = 1; number <= sites; ++number) {
+    const std::string site = "dc" + std::to_string(number);
+    std::vector<Node> members;
+    for (int i = 1; i <= nodes; ++i) {
+      const std::string name = site + "-n" + std::to_string(i);
+      members.push_back({.name = name, .directory = directory / name, .site = site});
+      if (i > kDevGateways) continue;
+      members.back().wan_directory = directory / (name + "-wan");
+      gateways.push_back({.name = name, .directory = members.back().wan_directory, .site = site});
+    }
+    BOOST_OUTCOME_TRY(auto pool, prepare_pool(directory / ("authority-" + site), site, members));
+    common.accepted.push_back(std::move(pool));
+    out.nodes_.insert(out.nodes_.end(), members.begin(), members.end());
+  }
+  BOOST_OUTCOME_TRY(auto wan, prepare_pool(directory / "authority-wan", kDevWan, gateways));
+  common.accepted.push_back(std::move(wan));
+  out.accepted_ = federation_text(common);
+  return out;
+}
+
+Fallible<std::vector<std::string>> DevCluster::site_words(const Node& node, const Launch& launch) const {
+  const bool is_gateway = !node.wan_directory.empty();
+  std::string text =
+      "preset = " + toml_quote(launch.preset) + "\n" + pool_table(node.site, node.directory, launch.seed);
+  if (is_gateway) {
+    AgentSettings gateway;
+    gateway.forwards = {{node.site, kDevWan, {"*"}, {"*"}}, {kDevWan, node.site, {"*"}, {"*"}}};
+    text += pool_table(kDevWan, node.wan_directory, launch.wan_seed) + federation_text(gateway);
+  }
+  text += accepted_;
+  const std::string file = node.directory.string() + ".toml";
+  BOOST_OUTCOME_TRYV(write_file_atomically(file, as_bytes(text), Privacy::open));
+  std::vector<std::string> out{"--config", file};
+  if (launch.seed.empty()) out.insert(out.end(), {"--pool", node.site});
+  if (is_gateway && launch.wan_seed.empty()) out.insert(out.end(), {"--pool", kDevWan});
+  return out;
 }
 
 DevCluster::~DevCluster() {
@@ -100,18 +163,18 @@ DevCluster::~DevCluster() {
   wait_all(kGrace);
 }
 
-Fallible<void> DevCluster::start(std::size_t index, const std::optional<std::string>& seed, const std::string& preset,
-                                 bool views) {
+Fallible<void> DevCluster::start(std::size_t index, const Launch& launch) {
   unset_setting_variables();  // they describe this machine's real agent: its seeds, ports and passphrase
   Node& node = nodes_[index];
-  std::vector<std::string> words = {"quorumor", "agent",       "--dir",    node.directory.string(),
-                                    "--bind",   "127.0.0.1:0", "--preset", preset};
-  if (seed) {
-    words.insert(words.end(), {"--join", *seed});
-  } else {
-    words.emplace_back("--bootstrap");
-    if (views) words.emplace_back("--views");
+  std::vector<std::string> words = {"--dir",      node.directory.string(), "--bind", "127.0.0.1:0", "--preset",
+                                    launch.preset};
+  if (!launch.seed.empty()) words.insert(words.end(), {"--join", launch.seed});
+  if (!node.site.empty()) {
+    BOOST_OUTCOME_TRY(words, site_words(node, launch));
   }
+  words.insert(words.begin(), {"quorumor", "agent"});
+  if (launch.seed.empty()) words.emplace_back("--bootstrap");
+  if (launch.seed.empty() && launch.views) words.emplace_back("--views");
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);

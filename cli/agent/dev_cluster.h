@@ -12,7 +12,9 @@
 
 namespace quorumor {
 
-inline constexpr int kDevNodesMax = 50;
+inline constexpr int kDevNodesMax = 50, kDevSitesMax = 8;
+inline constexpr int kDevGateways = 2;  // in each site
+inline constexpr const char* kDevWan = "wan";
 
 class DevCluster {
  public:
@@ -20,6 +22,8 @@ class DevCluster {
     std::string name;  // n1, n2, ...
     std::filesystem::path directory;
     pid_t pid = -1;
+    std::string site{};                     // dc1, dc2, ...; empty without sites
+    std::filesystem::path wan_directory{};  // empty unless it is a gateway
   };
   struct Ended {
     std::string name;
@@ -30,13 +34,19 @@ class DevCluster {
   // Creates the authority and `nodes` node directories under `directory`, or uses those from an earlier run; issues
   // every credential anew.
   static Fallible<DevCluster> prepare(const std::filesystem::path& directory, int nodes);
+  // The same with `nodes` in each site, an authority for each site, and one for the pool of the sites' gateways.
+  static Fallible<DevCluster> prepare_sites(const std::filesystem::path& directory, int sites, int nodes);
   DevCluster(DevCluster&& other) noexcept = default;
   ~DevCluster();  // kills agents that are still running
 
   const std::vector<Node>& nodes() const noexcept { return nodes_; }
-  // Starts this same program as `agent` on a free loopback port; the first node bootstraps if there is no `seed`.
-  Fallible<void> start(std::size_t node, const std::optional<std::string>& seed, const std::string& preset,
-                       bool views = false);
+  struct Launch {
+    std::string preset{};
+    bool views = false;
+    std::string seed{}, wan_seed{};  // empty: the node bootstraps that pool
+  };
+  // Starts this same program as `agent`, on free loopback ports. With sites, it first writes the agent's file.
+  Fallible<void> start(std::size_t node, const Launch& launch);
   // Agents that have ended on their own since the last call.
   std::vector<Ended> reap();
   // Asks the agents to leave, shortly afterwards tells them to end, and shortly after that kills them.
@@ -47,7 +57,10 @@ class DevCluster {
   void signal_all(int signal) const;
   bool wait_all(std::chrono::milliseconds patience);
 
+  Fallible<std::vector<std::string>> site_words(const Node& node, const Launch& launch) const;
+
   std::vector<Node> nodes_;
+  std::string accepted_;  // an [[accept]] table for each pool
 };
 
 }  // namespace quorumor

@@ -9,12 +9,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <map>
 #include <memory>
 
 namespace quorumor {
@@ -26,6 +28,7 @@ constexpr int kFirstTries = 200;  // 10 s for the first agent to listen
 
 struct DevOptions {
   int nodes = 3;
+  int sites = 0;
   std::string dir;
   std::string preset = "local";
   bool views = false;
@@ -111,14 +114,15 @@ std::string first_listening(const std::filesystem::path& node) {
 }
 
 // Nothing: interrupted.
-Fallible<std::optional<std::string>> wait_for_first(DevCluster& cluster, const Interrupt& interrupt) {
+Fallible<std::optional<std::string>> wait_for_first(DevCluster& cluster, const DevCluster::Node& node,
+                                                    const Interrupt& interrupt) {
   for (int i = 0; i < kFirstTries; ++i) {
     if (interrupt.wait(kFirstTick)) return std::optional<std::string>();
-    const std::string address = first_listening(cluster.nodes().front().directory);
+    const std::string address = first_listening(node.directory);
     if (!address.empty()) return std::optional<std::string>(address);
     if (tell_ended(cluster)) break;
   }
-  return fail("the first agent does not run; see " + (cluster.nodes().front().directory / "agent.log").string());
+  return fail("the first agent does not run; see " + (node.directory / "agent.log").string());
 }
 
 // What of the table counts as a change: names and states, not ages.
@@ -145,46 +149,99 @@ void tell_commands(const DevCluster& cluster) {
       "\n");
 }
 
-// The table as this cluster's first living agent sees it, whenever it changes; until interrupted or all have ended.
+void tell_site_commands(const DevCluster& cluster) {
+  const auto& nodes = cluster.nodes();
+  const std::string first = shell_word(nodes.front().directory), last = shell_word(nodes.back().directory);
+  say("\nAll " + std::to_string(nodes.size()) + " are alive. Each agent's file is beside its directory. " +
+      "In another terminal:\n  quorumor sites   --dir " + last + "\n  quorumor members --dir " + first +
+      " --pool wan\n  quorumor events  --dir " + last + "\n  quorumor event deploy v2 --dir " + first + "\n  kill -9 " +
+      std::to_string(nodes.front().pid) + "        (the gateway " + nodes.front().name +
+      ")\nCtrl-C stops them all.\n\n");
+}
+
+struct WatchedPool {
+  std::size_t size = 0;
+  std::filesystem::path viewer;  // the directory of its first running agent
+};
+
+// By name, which is empty without sites.
+std::map<std::string, WatchedPool> pools_of(const DevCluster& cluster) {
+  std::map<std::string, WatchedPool> out;
+  for (const DevCluster::Node& node : cluster.nodes()) {
+    const auto add = [&node](WatchedPool& pool, const std::filesystem::path& directory) {
+      ++pool.size;
+      if (pool.viewer.empty() && node.pid > 0) pool.viewer = directory;
+    };
+    add(out[node.site], node.directory);
+    if (!node.wan_directory.empty()) add(out[kDevWan], node.wan_directory);
+  }
+  return out;
+}
+
+// Prints the pool's table unless it has the shape `shown`. Returns true if all its members are alive.
+bool show_pool(const std::string& name, const WatchedPool& pool, std::string& shown) {
+  if (pool.viewer.empty()) return false;
+  const auto members = ask_members(pool.viewer);
+  if (!members) return false;  // it is just ending: the next round sees that
+  const std::string shape = shape_of(members.value());
+  if (std::exchange(shown, shape) != shape) {
+    say((name.empty() ? "" : "Pool " + name + "\n") + members_text(members.value()) + "\n");
+  }
+  MemberFilter is_alive;
+  is_alive.state = "alive";
+  return filter_members(members.value(), is_alive).size() == pool.size;
+}
+
+// Prints each pool's table whenever it changes, until interrupted or until all agents have ended.
 int watch(DevCluster& cluster, const Interrupt& interrupt) {
-  std::string shown;
+  std::map<std::string, std::string> shown;
   bool told = false;
   while (!interrupt.wait(kTick)) {
     tell_ended(cluster);
-    const DevCluster::Node* viewer = nullptr;
-    for (const DevCluster::Node& node : cluster.nodes()) {
-      if (viewer == nullptr && node.pid > 0) viewer = &node;
+    const auto& nodes = cluster.nodes();
+    if (std::none_of(nodes.begin(), nodes.end(), [](const DevCluster::Node& node) { return node.pid > 0; })) {
+      return report(fail("all agents have ended"));
     }
-    if (viewer == nullptr) return report(fail("all agents have ended"));
-    const auto members = ask_members(viewer->directory);
-    if (!members) continue;  // it is just ending: the next round sees that
-    const std::string shape = shape_of(members.value());
-    if (shape == shown) continue;
-    shown = shape;
-    say(members_text(members.value()) + "\n");
-    MemberFilter is_alive;
-    is_alive.state = "alive";
-    const std::size_t alive = filter_members(members.value(), is_alive).size();
-    if (!told && alive == cluster.nodes().size()) {
-      told = true;
-      tell_commands(cluster);
-    }
+    bool all_alive = true;
+    for (const auto& [name, pool] : pools_of(cluster)) all_alive = show_pool(name, pool, shown[name]) && all_alive;
+    if (!all_alive || std::exchange(told, true)) continue;
+    nodes.front().site.empty() ? tell_commands(cluster) : tell_site_commands(cluster);
   }
   return 0;
 }
 
+// The first agent of each pool bootstraps it, and is the seed of the others. False: interrupted.
+Fallible<bool> start_agents(DevCluster& cluster, const DevOptions& o, const Interrupt& interrupt) {
+  DevCluster::Launch launch{o.preset, o.views};
+  for (std::size_t i = 0; i < cluster.nodes().size(); ++i) {
+    const DevCluster::Node& node = cluster.nodes()[i];
+    if (i > 0 && node.site != cluster.nodes()[i - 1].site) launch.seed.clear();
+    BOOST_OUTCOME_TRYV(cluster.start(i, launch));
+    if (!launch.seed.empty()) continue;
+    BOOST_OUTCOME_TRY(const auto seed, wait_for_first(cluster, node, interrupt));
+    if (!seed) return false;
+    launch.seed = *seed;
+    if (i > 0 || node.wan_directory.empty()) continue;
+    launch.wan_seed = first_listening(node.wan_directory);
+    if (launch.wan_seed.empty())
+      return fail("the first gateway has ended; see " + (node.directory / "agent.log").string());
+  }
+  return true;
+}
+
 Fallible<int> dev(const DevOptions& o) {
+  const int agents = o.nodes * std::max(o.sites, 1);
+  if (agents > kDevNodesMax) {
+    return misuse("--sites times --nodes is " + std::to_string(agents) + " agents; at most 50 run on one machine");
+  }
   const Interrupt interrupt;
   BOOST_OUTCOME_TRY(const auto home, Home::make(o.dir));
-  BOOST_OUTCOME_TRY(auto cluster, DevCluster::prepare(home->path(), o.nodes));
-  say("Starting " + std::to_string(o.nodes) + (o.nodes == 1 ? " agent" : " agents") + " in " + home->path().string() +
+  BOOST_OUTCOME_TRY(auto cluster, o.sites == 0 ? DevCluster::prepare(home->path(), o.nodes)
+                                               : DevCluster::prepare_sites(home->path(), o.sites, o.nodes));
+  say("Starting " + std::to_string(agents) + (agents == 1 ? " agent" : " agents") + " in " + home->path().string() +
       (home->is_temporary() ? " (removed at the end)\n" : " (kept)\n"));
-  BOOST_OUTCOME_TRYV(cluster.start(0, std::nullopt, o.preset, o.views));
-  BOOST_OUTCOME_TRY(const auto seed, wait_for_first(cluster, interrupt));
-  if (!seed) return 0;
-  for (std::size_t i = 1; i < cluster.nodes().size(); ++i) {
-    BOOST_OUTCOME_TRYV(cluster.start(i, seed, o.preset));
-  }
+  BOOST_OUTCOME_TRY(const bool has_started, start_agents(cluster, o, interrupt));
+  if (!has_started) return 0;
   const int code = watch(cluster, interrupt);
   say("Ending the agents.\n");
   cluster.stop();
@@ -196,9 +253,12 @@ Fallible<int> dev(const DevOptions& o) {
 void add_dev_command(CLI::App& app, Chosen& chosen) {
   auto* c = app.add_subcommand("dev", "Run a test cluster on this machine until Ctrl-C");
   auto o = std::make_shared<DevOptions>();
-  c->add_option("--nodes", o->nodes, "Number of agents, 1 to 50")
+  c->add_option("--nodes", o->nodes, "Number of agents, 1 to 50; with --sites, in each site")
       ->capture_default_str()
       ->check(CLI::Range(1, kDevNodesMax));
+  c->add_option("--sites", o->sites,
+                "Run this many sites, 1 to 8: a pool for each, and a WAN pool of two gateways a site")
+      ->check(CLI::Range(1, kDevSitesMax));
   add_path(c, "--dir", o->dir, "Directory for the cluster's files (default: a temporary one)");
   c->add_option("--preset", o->preset, "Timing: lan, wan or local")
       ->capture_default_str()

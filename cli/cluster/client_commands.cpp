@@ -7,7 +7,9 @@
 #include "cli/common/number_option.h"
 #include "pki/files/file.h"
 
+#include "agent/pool_list.h"
 #include "base/names.h"
+#include "base/typed_text.h"
 #include "cli/common/value_options.h"
 #include "membership/parts/output.h"
 
@@ -24,7 +26,7 @@ namespace json = boost::json;
 constexpr std::chrono::seconds kLeavePatience{15};  // the agent's own deadline is 5 s, with slack
 
 struct ClientOptions {
-  std::string dir, name;
+  std::string dir, name, pool;
   std::uint64_t count = 0;
   std::optional<std::uint64_t> since;
   bool json = false, watch = false, is_named = false;
@@ -87,28 +89,57 @@ Fallible<int> events(const ClientOptions& o) {
   return 0;
 }
 
+enum class LeaveEnd { told, not_told, not_joined };
+
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
 // directory back, so that another can be started the moment this command returns.
-Fallible<int> leave(const ClientOptions& o) {
-  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
   BOOST_OUTCOME_TRYV(client.follow("/v1/events"));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/leave"));
-  bool told = false;
-  bool had_joined = true;
-  for (;;) {
+  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));
+  for (LeaveEnd out = LeaveEnd::not_told;;) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line(kLeavePatience));
-    if (!line) break;
+    if (!line) return out;
     const EventView event = view_event(*line);
     if (event.kind != "leave_done") continue;
-    had_joined = event.text.find(kLeftWithoutJoining) == std::string::npos;
-    told = had_joined;
+    out = event.text.find(kLeftWithoutJoining) == std::string::npos ? LeaveEnd::told : LeaveEnd::not_joined;
   }
+}
+
+Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, bool as_json) {
+  std::string text;
+  json::object each;
+  bool told_all = true;
+  for (const PoolPlace& pool : pools) {
+    BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(pool.directory));
+    each[pool.name] = end == LeaveEnd::told;
+    told_all = told_all && end == LeaveEnd::told;
+    text += "Left the pool " + pool.name;
+    if (end == LeaveEnd::not_joined) text += ", which it had not joined";
+    if (end == LeaveEnd::not_told) text += ", but could not tell the others in time: they will see a failure";
+    text += ".\n";
+  }
+  return print_answer(as_json, text, {{"left", told_all}, {"pools", each}});
+}
+
+Fallible<int> leave(const ClientOptions& o) {
+  if (!o.pool.empty()) {
+    BOOST_OUTCOME_TRY(const auto directory, find_pool(o.dir, o.pool));
+    return leave_pools({{word_from(o.pool), directory}}, o.json);
+  }
+  if (auto pools = read_pool_list(o.dir)) {
+    std::erase_if(pools.value(), [](const PoolPlace& pool) { return !AdminClient::connect(pool.directory); });
+    if (!pools.value().empty()) return leave_pools(pools.value(), o.json);
+  }
+  BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(o.dir));
   json::object out;
-  out["left"] = told;
-  if (!had_joined) return print_answer(o.json, "The agent has ended; it had not joined a cluster.\n", out);
+  out["left"] = end == LeaveEnd::told;
+  if (end == LeaveEnd::not_joined)
+    return print_answer(o.json, "The agent has ended; it had not joined a cluster.\n", out);
   return print_answer(o.json,
-                      told ? "Left the cluster; the agent has ended.\n"
-                           : "The agent has ended, but could not tell the others in time: they will see a failure.\n",
+                      end == LeaveEnd::told
+                          ? "Left the cluster; the agent has ended.\n"
+                          : "The agent has ended, but could not tell the others in time: they will see a failure.\n",
                       out);
 }
 
@@ -154,7 +185,8 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--since", o->since, "Start after this sequence number (0: all that the agent remembers)")
       ->check(sequence_number());
 
-  add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
+  o = add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
+  app.get_subcommand("leave")->add_option("--pool", o->pool, "Leave only this pool (default: all the agent's pools)");
 }
 
 }  // namespace quorumor

@@ -229,7 +229,7 @@ Reply list_commands(const Context& c);
 // --- probes: they get the node as const, and no parameter (docs/adr/0124) ---
 
 AdminAnswer metrics(const RuntimeAdmin& admin) {
-  return {200, metrics_text(admin.view(), admin.data_gauges()), kMetricsContentType};
+  return {200, metrics_text(admin.view(), admin.data_gauges(), admin.view_gauges()), kMetricsContentType};
 }
 Reply v1_metrics(const Context& c) { return metrics(c.admin); }
 

@@ -3,9 +3,11 @@
 #include "node/api/admin_socket.h"
 #include "node/api/json/answers.h"
 #include "node/core/state_calls.h"
+#include "node/core/view_calls.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "quorumor/version.h"
+#include "services/views/chain/ownership.h"
 
 #include <unistd.h>
 
@@ -68,6 +70,21 @@ DataGauges RuntimeAdmin::data_gauges() const {
     out.payload_bytes += payload.held;
   }
   return out;
+}
+
+ViewGauges RuntimeAdmin::view_gauges() const {
+  const ViewStatus status = view_status(runtime_.core());
+  if (!status.view) return {.is_on = status.is_on};
+  return {.is_on = status.is_on,
+          .in_touch = status.in_touch,
+          .is_member = status.is_member,
+          .is_leader = leader_of(*status.view)->id == runtime_.core().id(),
+          .era = status.view->number.era,
+          .count = status.view->number.count,
+          .members = status.view->members.size(),
+          .voters = status.view->voters.size(),
+          .quorum = status.view->quorum(),
+          .voters_reachable = status.voters_reachable};
 }
 
 StatusView RuntimeAdmin::view() const {

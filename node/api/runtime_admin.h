@@ -53,6 +53,7 @@ class RuntimeAdmin {
   StateReaders& state_readers() noexcept { return state_readers_; }
   StatusView view() const;
   DataGauges data_gauges() const;
+  ViewGauges view_gauges() const;
 
   // Shutdown, in this order: stop_accepting; close the runtime, which releases the directory; finish, which closes open
   // connections within a second and calls `done` on the loop. So when a command's stream ends, it may start the next

@@ -1,0 +1,215 @@
+#include "agent/pool_node.h"
+
+#include "agent/agent.h"
+#include "agent/enrolment.h"
+#include "agent/reload.h"
+#include "agent/runtime_settings.h"
+#include "agent/system_database.h"
+#include "base/duration_text.h"
+#include "quorumor/version.h"
+
+#include <boost/asio/post.hpp>
+
+namespace quorumor {
+namespace {
+
+constexpr Duration kLeaveSlack = 2s;  // beyond the core's own deadline: then the node ends anyway
+
+LogLevel log_level_of(const AgentSettings& settings) {
+  return parse_log_level(settings.log_level).value_or(LogLevel::info);
+}
+
+}  // namespace
+
+PoolNode::PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks)
+    : loop_(loop),
+      clock_(clock),
+      settings_(std::move(settings)),
+      hooks_(std::move(hooks)),
+      log_(stderr, parse_log_format(settings_.log), log_level_of(settings_), settings_.pool),
+      limit_timer_(loop),
+      leave_timer_(loop) {}
+
+void PoolNode::note(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
+  log_.write(clock_.now(), level, key, text, member);
+  remember(level, key, text, member);
+  arm_limit_timer();
+}
+
+void PoolNode::remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
+  recent_.add(Clock::wall_now(), level, key, text, member);
+  if (admin_) admin_->on_lines();
+}
+
+void PoolNode::arm_limit_timer() {
+  const auto due = log_.next_due();
+  if (!due || is_limit_armed_) return;
+  is_limit_armed_ = true;
+  limit_timer_.expires_at(clock_.to_steady(*due));
+  limit_timer_.async_wait([this](boost::system::error_code error) {
+    if (error) return;
+    is_limit_armed_ = false;
+    log_.tell_suppressed(clock_.now());
+    arm_limit_timer();
+  });
+}
+
+Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
+  RuntimeOptions options = runtime_options(settings_, bootstrap);
+  options.release = release;
+  if (options.join.empty()) options.join = seeds_from_invitation(settings_);
+  if (!settings_.asn_database.empty()) {
+    BOOST_OUTCOME_TRY(options.system_of, open_system_database(settings_.asn_database));
+  }
+  const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
+  const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
+  const auto on_problem = [this](const std::string& line) { on_error(line); };
+  BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
+  const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
+  handlers_ = std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, name());
+  RuntimeAdmin::Program program{.leave = [this] { begin_leave("asked to leave by the admin API"); },
+                                .renewed = [this] { on_renewed(); },
+                                .handlers = [this] { return handlers_->counters(); },
+                                .log = &recent_,
+                                .is_leaving = [this] { return is_leaving_; },
+                                .pool = name(),
+                                .reword = hooks_.reword};
+  BOOST_OUTCOME_TRY(admin_, RuntimeAdmin::start(loop_, *runtime_, settings_.dir, settings_.join, std::move(program)));
+
+  std::string where;
+  for (const Endpoint& e : runtime_->listening()) where += (where.empty() ? "" : ", ") + e.to_string();
+  note(LogLevel::info, "start",
+       "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
+           runtime_->label() + " listens on " + where);
+  if (bootstrap && has_all(runtime_->core().stats().features, kProtocol2)) {
+    note(LogLevel::info, "note",
+         "this cluster has the feature protocol-2 on, so nodes of release f2065456 cannot join");
+  }
+  return success();
+}
+
+Fallible<void> PoolNode::resume() {
+  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
+  const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
+  if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
+  return success();
+}
+
+void PoolNode::on_error(const std::string& line) {
+  const bool is_too_old = runtime_ && !has_all(kSupportedFeatures, runtime_->core().verdicts().features());
+  if (!is_too_old) return note(LogLevel::error, "error", line);
+  log_.write_last(LogLevel::error, "error", line);
+  end(kExitFailed);
+}
+
+void PoolNode::on_handler(const HandlerReport& report) {
+  using End = HandlerReport::End;
+  const LogLevel level = report.end == End::done ? LogLevel::info : LogLevel::warning;
+  // The last reports say which events were dropped, so the log's rate limit must not hide them.
+  if (is_finishing_) return log_.write_last(level, "handler", "handler " + report.text);
+  note(level, "handler", "handler " + report.text);
+}
+
+void PoolNode::reload(const AgentSettings& now) {
+  settings_.join = admin_->seeds();
+  Reload news = compare_settings(settings_, now);
+  settings_.log_level = now.log_level;
+  if (news.has_new_handlers) handlers_->replace(settings_.handlers = now.handlers);
+  if (news.has_new_tags) {
+    const auto changed = runtime_->configure_tags(now.tags);
+    news.has_new_tags = changed.has_value();
+    if (changed) {
+      settings_.tags = now.tags;
+    } else {
+      note(LogLevel::error, "reload", "the tags stay as they were: " + changed.error().message);
+    }
+  }
+  log_.set_least(LogLevel::info);  // said whatever the old level and the new one are
+  note(LogLevel::info, "reload", to_sentence(news, now));
+  log_.set_least(log_level_of(settings_));
+  if (!news.join.empty()) admin_->join(news.join);
+}
+
+void PoolNode::begin_leave(const char* why) {
+  if (is_leaving_ || code_) return;
+  is_leaving_ = true;
+  note(LogLevel::info, "leaving", why);
+  hooks_.on_ending();
+  leave_timer_.expires_after(settings_.config.leave_linger + kLeaveSlack);
+  leave_timer_.async_wait([this](boost::system::error_code error) {
+    if (error) return;
+    note(LogLevel::warning, "leaving",
+         "the leave did not finish in time; the agent stops anyway, and other members will see a failure");
+    end(kExitLeft);
+  });
+  runtime_->leave();
+}
+
+// Often called from inside the runtime, which must not be closed there: so the end is posted.
+void PoolNode::end(int code) {
+  if (code_) return;
+  code_ = code;
+  leave_timer_.cancel();
+  hooks_.on_ending();
+  boost::asio::post(loop_, [this] { finish(); });
+}
+
+// In this order: a client that follows the events and sees their end may start the next agent at once.
+void PoolNode::finish() {
+  hooks_.on_closing();
+  admin_->stop_accepting();
+  close_runtime();
+  admin_->finish([this] {
+    handlers_->flush();
+    hooks_.on_closed();
+  });
+}
+
+void PoolNode::close() {
+  admin_.reset();
+  close_runtime();
+  handlers_->flush();
+}
+
+void PoolNode::finish_handlers() {
+  is_finishing_ = true;
+  handlers_->finish();
+}
+
+void PoolNode::close_runtime() {
+  const Fallible<std::size_t> kept = handlers_->suspend();
+  if (!kept) {
+    log_.write_last(LogLevel::error, "handler", "handler queue: " + kept.error().message);
+  } else if (kept.value() > 0) {
+    log_.write_last(LogLevel::info, "handler",
+                    "handler queue: " + std::to_string(kept.value()) + " runs are stored for the next start");
+  }
+  runtime_->close();
+}
+
+void PoolNode::on_event(const Event& event, WallTime at) {
+  const Sentence sentence = admin_->on_event(event, at);
+  note(sentence.level, event_name(event.kind), sentence.text, event.name);
+  handlers_->on_event(event);
+  if (event.kind == Event::Kind::clone_alarm) end(kExitCloned);
+  if (event.kind == Event::Kind::revoked) end(kExitRevoked);
+  if (event.kind == Event::Kind::left) end(kExitLeft);
+}
+
+void PoolNode::warn_of_expiry() {
+  const Credential credential = runtime_->credential();
+  const WallTime now = runtime_->wall_now();
+  if (!expiry_watch_.look(credential.not_after, now)) return;
+  note(LogLevel::warning, "credential",
+       "this node's credential " + expiry_phrase(credential.not_after, now) +
+           "; ask your authority to renew it: " + renewal_advice({settings_.dir, credential.name}));
+}
+
+void PoolNode::on_renewed() {
+  const Credential c = runtime_->credential();
+  note(LogLevel::info, "credential",
+       "renewed: serial " + std::to_string(c.serial.value) + ", valid until " + to_text_ms(c.not_after));
+  warn_of_expiry();
+}
+
+}  // namespace quorumor

@@ -1,0 +1,80 @@
+// One node of an agent: a Runtime with its log, its handlers and its admin socket. An agent has one for each [[pool]],
+// or a single one without a name. The nodes share the loop and nothing else, and each ends by itself.
+#pragma once
+
+#include "agent/handlers/handlers.h"
+#include "agent/log.h"
+#include "agent/settings.h"
+#include "node/api/expiry_watch.h"
+#include "node/api/runtime_admin.h"
+
+#include <boost/asio/steady_timer.hpp>
+
+namespace quorumor {
+
+class PoolNode {
+ public:
+  // All are called on the loop's thread.
+  struct Hooks {
+    std::function<void()> on_ending;                  // a leave has begun, or the exit code is set
+    std::function<void()> on_closing;                 // the directory is about to be released
+    std::function<void()> on_closed;                  // the last connection is closed
+    std::function<std::string(const Event&)> reword;  // as in RuntimeAdmin::Program
+  };
+
+  // Requires: the loop and the clock outlive this object.
+  PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks);
+
+  // Starts the runtime and opens the admin socket. The functions after `note` require that this has succeeded.
+  Fallible<void> open(bool bootstrap, const std::string& release);
+  void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
+  // Adds a line for `quorumor monitor` only.
+  void remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
+  // Runs the stored handlers. Call it once all nodes are open, before the loop runs.
+  Fallible<void> resume();
+  void reload(const AgentSettings& now);
+  void warn_of_expiry();
+  void begin_leave(const char* why);
+
+  // After the loop has stopped, in this order.
+  void close();
+  void finish_handlers();
+
+  const std::string& name() const noexcept { return settings_.pool; }
+  const std::string& directory() const noexcept { return settings_.dir; }
+  Log& log() noexcept { return log_; }
+  Runtime& runtime() const noexcept { return *runtime_; }
+  RuntimeAdmin& admin() const noexcept { return *admin_; }
+  bool has_idle_handlers() const { return handlers_->is_idle(); }
+  bool is_ending() const noexcept { return is_leaving_ || code_; }
+  std::optional<int> exit_code() const noexcept { return code_; }  // set: the node has ended
+
+ private:
+  void on_event(const Event& event, WallTime at);
+  void on_error(const std::string& line);
+  void on_handler(const HandlerReport& report);
+  void on_renewed();
+  void arm_limit_timer();
+  void end(int code);
+  void finish();
+  void close_runtime();
+
+  boost::asio::io_context& loop_;
+  const Clock& clock_;
+  AgentSettings settings_;  // as they are in force: a reload changes some, and commands add to `join`
+  Hooks hooks_;
+  Log log_;
+  LogRing recent_{LineRing::kCapacity, numbers_from(Clock::wall_now())};  // also has what the log leaves out
+  boost::asio::steady_timer limit_timer_;                                 // tells how many lines the log left out
+  boost::asio::steady_timer leave_timer_;
+  ExpiryWatch expiry_watch_;
+  std::unique_ptr<Runtime> runtime_;
+  std::unique_ptr<Handlers> handlers_;
+  std::unique_ptr<RuntimeAdmin> admin_;
+  bool is_leaving_ = false;
+  bool is_finishing_ = false;
+  bool is_limit_armed_ = false;
+  std::optional<int> code_;
+};
+
+}  // namespace quorumor
