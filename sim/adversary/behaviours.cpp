@@ -190,6 +190,10 @@ constexpr Behaviour kBehaviours[] = {
     on_data(insider("state-equivocator",
                     "signs two states under one version every `delay`, and sends each to half of the members",
                     "all members keep the head with the greater hash; anti-entropy", "delay", make_state_equivocator)),
+    on_data(insider(
+        "lying-gateway", "forges, alters, replays and drops the events of another pool, once every `delay`",
+        "the origin's signature and credential; more than B signers; the record of deliveries; a second gateway",
+        "delay", make_lying_gateway)),
     // --- zones ---
     on_data(insider("zone-blocker", "answers pings, but passes on no event, id, chunk or sync between or inside zones",
                     "two random links into each zone, ids in pings, timeouts for chunks", "", make_zone_blocker)),

@@ -19,6 +19,7 @@ Maker make_silent_parent, make_slow_parent, make_id_flooder, make_graft_flooder;
 Maker make_chunk_staller, make_chunk_forger, make_chunk_withholder;                // payload_liars.cpp
 Maker make_state_equivocator;                                                      // state_liars.cpp
 Maker make_zone_blocker;                                                           // zone_liars.cpp
+Maker make_lying_gateway;                                                          // gateway_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp
