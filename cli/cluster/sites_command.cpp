@@ -39,6 +39,10 @@ Fallible<int> show_sites(const SitesFlags& o) {
   std::string out =
       render_table({"SITE", "LIVE", "FAILED", "GATEWAYS", "STATUS"}, api::list_of(answer.sites, site_row));
   for (const api::Site& site : answer.sites) out += printable_lines(site_remark(site), "\n");
+  if (answer.unaccepted > 0) {
+    out += "Forwarded events that were dropped because no [[accept]] names their pool: " +
+           std::to_string(answer.unaccepted) + ".\n";
+  }
   if (answer.sites.size() == 1)
     out += "This node accepts no other pool. To add one, use [[accept]] in its configuration.\n";
   return print_all(out);

@@ -28,7 +28,8 @@ api::Site site_of(const Context& c, SiteView view) {
 
 Reply list_sites(const Context& c) {
   const auto convert = [&c](const SiteView& view) { return site_of(c, view); };
-  return AdminAnswer{200, api::json_text(api::Sites{api::list_of(site_views(c.core), convert)})};
+  return AdminAnswer{200,
+                     api::json_text(api::Sites{api::list_of(site_views(c.core), convert), unaccepted_events(c.core)})};
 }
 
 }  // namespace
@@ -37,7 +38,8 @@ std::vector<AdminCommand> site_commands() {
   return {
       {"GET", "/v1/sites", ignore_body, list_sites,
        "Returns `sites`: this pool and each accepted one, with `name`, `own`, the `live` and `failed` members (null "
-       "without a report), the report of each of its `gateways`, and whether they `disagree`."}};
+       "without a report), the report of each of its `gateways`, and whether they `disagree`. `unaccepted` counts the "
+       "forwarded events of other pools."}};
 }
 
 }  // namespace quorumor::route

@@ -3,6 +3,7 @@
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
 #include "node/core/impl.h"
+#include "services/federation/federation.h"
 #include "services/joining/own_clock.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/keymaster/keys_view.h"
@@ -131,10 +132,12 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const std::vector<ByteVector> endorsements = std::move(options.endorsements);
   const std::vector<Endpoint> seeds = options.seeds;
   EventRules event_rules = std::move(options.event_rules);
+  const std::vector<ForeignPool> foreign_pools = std::move(options.foreign_pools);
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
   i.events.gate.rules = std::move(event_rules);
+  i.state.services.get<Federation>().accept(foreign_pools);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts, endorsements);
@@ -357,15 +360,14 @@ Result<std::span<const Output>, BroadcastError> NodeCore::broadcast_payload(Inst
   Impl& i = *impl_;
   i.begin(now);
   if (const auto error = check_broadcast(name, bytes_of(payload).size(), ttl, policy, zone)) return *error;
-  i.events.broadcast_payload(name, payload, ttl, policy);
+  i.events.broadcast_payload(name, payload, ttl, policy, zone);
   return i.end();
 }
 
 std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,
                                                         std::chrono::milliseconds ttl, EventPolicy policy,
                                                         std::string_view zone) const {
-  if (!zone.empty()) return BroadcastError::bad_zone;
-  return impl_->events.check(name, payload, ttl, policy);
+  return impl_->events.check(name, payload, ttl, policy, zone);
 }
 
 Result<std::span<const Output>, BroadcastError> NodeCore::ask(Instant now, const Question& question) {

@@ -14,6 +14,10 @@ SiteView::Report own_site_report(const NodeCore& core) {
   return {core.credential().name, core.id(), counts.live, counts.failed, counts.at};
 }
 
+std::uint64_t unaccepted_events(const NodeCore& core) {
+  return CoreAccess::impl(core).state.services.get<Federation>().unaccepted();
+}
+
 std::span<const Output> with_federation(NodeCore& core, Instant now, FunctionRef<void(Federation&)> step) {
   CoreAccess::Impl& impl = CoreAccess::impl(core);
   impl.begin(now);

@@ -93,6 +93,8 @@ std::optional<BroadcastError> Federation::carry(const Export& item) {
                           payloads_.publish(item.attached, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
     if (!has_room || check(envelope.size(), ttl)) return BroadcastError::payloads_full;
   }
+  // This node need not accept the origin's pool here, so it may ignore its own carrier.
+  if (item.kind == Export::Kind::query) routes_.open(item.id, instant_of(item.ends + Events::kSkew), s_.id());
   events_.broadcast(kCarrierName, envelope, ttl);
   ++counters_["forwarded_sent"];
   return std::nullopt;

@@ -61,7 +61,7 @@ Federation::Federation(const ServiceHost& host)
 // the signature check is harmless: any member can have a payload of its own fetched.
 bool Federation::complete_carrier(Event& notice) {
   if (notice.kind != Event::Kind::user_event || notice.topic != kCarrierName) return true;
-  const auto envelope = decode_envelope(notice.data());
+  const auto envelope = notice.data().size() <= kCarrierMost ? decode_envelope(notice.data()) : std::nullopt;
   if (envelope && notice.large) notice.payload = to_vector(notice.data());
   notice.large = nullptr;
   if (!envelope || pools_.find(envelope->pool) == nullptr) return true;

@@ -43,6 +43,7 @@ class Federation final : public Service, private Forwarding {
   static const ServiceDeclaration kDeclaration;
   static constexpr Persist::What kSlot{11};
   static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
+  static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope; enough for 300 signers
   static constexpr std::size_t kExportBytesMost = std::size_t{128} << 20;
   static constexpr Duration kBulletinEvery = 60s, kRevocationsEvery = 30min;
   static constexpr ServiceCounter kCounters[] = {
@@ -62,6 +63,7 @@ class Federation final : public Service, private Forwarding {
   void accept(std::span<const ForeignPool> pools) { pools_.accept(pools); }
   std::vector<SiteView> sites() const { return sites_.views(); }
   SiteReport count_members() const;
+  std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
 
   void on_restart(const Member&) override { ++restarts_; }
   void on_timer() override { routes_.on_timer(); }

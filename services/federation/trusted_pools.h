@@ -36,7 +36,7 @@ class TrustedPools {
   static bool is_sound(const ClusterId& cluster, Bytes file);
   ByteVector file() const;
 
-  // Takes the first kForeignPoolsMax pools. Call it once.
+  // Takes the first kForeignPoolsMax pools, with their stored revocations.
   void accept(std::span<const ForeignPool> pools);
   const std::map<PoolTag, Pool>& all() const noexcept { return pools_; }  // the own pool included
   const Pool* find(PoolTag tag) const noexcept;

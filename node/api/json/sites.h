@@ -10,6 +10,7 @@ QUORUMOR_JSON_OBJECT(SiteGateway, (Text, name), (Text, id), (Count, live), (Coun
 // the median of `live`, and null without a report. `disagree` is true if the gateways' counts differ.
 QUORUMOR_JSON_OBJECT(Site, (Text, name), (Text, cluster), (bool, own), (optional<Count>, live),
                      (optional<Count>, failed), (bool, disagree), (vector<SiteGateway>, gateways));
-QUORUMOR_JSON_OBJECT(Sites, (vector<Site>, sites));
+// `unaccepted`: forwarded events and queries of pools that this node does not accept, since its start.
+QUORUMOR_JSON_OBJECT(Sites, (vector<Site>, sites), (std::uint64_t, unaccepted));
 
 }  // namespace quorumor::api

@@ -1,0 +1,177 @@
+// What a member makes of the envelopes that a gateway brings.
+#include "services/federation/pool_lab.h"
+#include "sim/world/foreign_site.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct ReceiverLab : LabPool {
+  Drbg rng{ByteArray<32>{}, "foreign site"};
+  sim::ForeignSite far{rng, 4, world.wall_of(0)};
+  SigningKey forger = SigningKey::generate(rng);
+
+  ReceiverLab() : LabPool("here", 3, 7) { accept({far.pool()}); }
+  WallTime now() const { return world.wall_of(0); }
+  void send(std::string_view carrier, Bytes payload) {
+    sim::with_core(world, 0, [&](auto& core) { core.events.broadcast(carrier, payload, 60s); });
+    world.run_for(1s);
+  }
+  // True if n2 delivers it.
+  bool takes(const Envelope& envelope) {
+    const std::size_t before = heard(2).size();
+    send(kCarrierName, encode_envelope(envelope));
+    return heard(2).size() > before;
+  }
+  Envelope signed_by(std::size_t member, const EventHeader& header, const SigningKey* key = nullptr) const {
+    return far.envelope({far.sign(member, encode_event(header), key)}, "v");
+  }
+  Envelope report(std::size_t member, std::uint32_t live, const SigningKey* key = nullptr) const {
+    return far.envelope({far.sign(member, encode_site_report({now(), live, 0}), key)});
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a gateway cannot forge, alter or prolong an event") {
+  ReceiverLab lab;
+  const EventHeader header = lab.far.header(0, 1, "v", lab.now());
+  CHECK_FALSE(lab.takes(lab.signed_by(0, header, &lab.forger)));
+  CHECK_FALSE(lab.takes(lab.signed_by(1, header)));  // another member's name
+  Envelope altered = lab.signed_by(0, header);
+  altered.payload = to_vector(as_bytes("w"));
+  CHECK_FALSE(lab.takes(altered));
+
+  Credential own = lab.far.members[0].credential.credential;
+  own.identity = lab.forger.public_key();
+  const SignedCredential self_made = issue_credential(lab.forger, lab.far.cluster, own);
+  Envelope unadmitted = lab.signed_by(0, header, &lab.forger);
+  unadmitted.records[0].credential = join_record(self_made.content, self_made.signature);
+  CHECK_FALSE(lab.takes(unadmitted));
+
+  own.not_after = own.not_before + 1s;
+  const SignedCredential expired = issue_credential(lab.far.authority, lab.far.cluster, own);
+  unadmitted.records[0].credential = join_record(expired.content, expired.signature);
+  CHECK_FALSE(lab.takes(unadmitted));
+
+  EventHeader reserved = header;
+  reserved.name = kClonedName;
+  CHECK_FALSE(lab.takes(lab.signed_by(0, reserved)));
+  CHECK(lab.count(2, "forwarded_refused") == 6);
+
+  CHECK_FALSE(lab.takes(lab.far.event(0, 1, "v", lab.now() - 70s)));
+  CHECK_FALSE(lab.takes(lab.far.event(0, 1, "v", lab.now() + 70s)));
+  CHECK(lab.count(2, "forwarded_expired") == 2);
+  CHECK_FALSE(lab.takes(sim::ForeignSite(lab.rng, 1, lab.now()).event(0, 1, "v", lab.now())));
+  CHECK(lab.count(2, "forwarded_unaccepted") == 1);
+  // None of these has used up the event's place.
+  CHECK(lab.takes(lab.signed_by(0, header)));
+}
+
+TEST_CASE("a replay delivers nothing, also after a restart") {
+  ReceiverLab lab;
+  const Envelope event = lab.far.event(0, 5, "v", lab.now());
+  CHECK(lab.takes(event));
+  CHECK_FALSE(lab.takes(event));
+  lab.world.run_for(2s);
+  lab.restart(2);
+  lab.world.run_for(3s);
+  CHECK_FALSE(lab.takes(event));
+  CHECK(lab.count(2, "forwarded_copies") == 1);
+  CHECK(lab.takes(lab.far.event(0, 4, "v", lab.now())));
+}
+
+TEST_CASE("a forwarded quorum event needs more than B different signers, and is delivered once") {
+  ReceiverLab lab;
+  const WallTime at = lab.now();
+  const auto by = [&](std::size_t member) { return lab.far.statement(member, 1, "v", at); };
+  const auto takes = [&](std::vector<Envelope::Signed> all) {
+    return lab.takes(lab.far.envelope(std::move(all), "v"));
+  };
+  CHECK_FALSE(takes({by(0)}));
+  CHECK_FALSE(takes({by(0), by(0)}));
+  CHECK_FALSE(takes({by(0), lab.far.statement(1, 1, "v", at, &lab.forger)}));
+  CHECK_FALSE(takes({by(0), lab.far.statement(1, 1, "other", at)}));
+  CHECK_FALSE(takes({by(0), lab.far.event(1, 1, "v", at).records[0]}));
+  EventHeader renamed = lab.far.header(1, 1, "v", at, EventPolicy::corroborated);
+  renamed.name = "other";
+  CHECK_FALSE(takes({by(0), lab.far.sign(1, encode_event(renamed))}));
+  REQUIRE(takes({by(0), by(1)}));
+  CHECK(lab.heard(2).back().signers == std::vector<std::string>{"f0", "f1"});
+  CHECK_FALSE(takes({by(2), by(3)}));
+  lab.world.run_for(2s);
+  lab.restart(2);
+  lab.world.run_for(3s);
+  CHECK_FALSE(takes({by(2), by(3)}));
+  lab.world.run_for(60s);
+  CHECK(takes({lab.far.statement(0, 2, "v", lab.now()), lab.far.statement(1, 2, "v", lab.now())}));
+}
+
+TEST_CASE("a revoked member of another pool stays refused after a restart") {
+  ReceiverLab lab;
+  lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now(), &lab.forger)));
+  CHECK(lab.takes(lab.far.event(0, 1, "v", lab.now())));
+  lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now())));
+  CHECK_FALSE(lab.takes(lab.far.event(0, 2, "v", lab.now())));
+  lab.world.run_for(2s);
+  lab.restart(2);
+  lab.world.run_for(3s);
+  CHECK_FALSE(lab.takes(lab.far.event(0, 3, "v", lab.now())));
+  CHECK(lab.takes(lab.far.event(1, 1, "v", lab.now())));
+}
+
+TEST_CASE("the events of a member that a standby authority has admitted are accepted with the endorsement") {
+  ReceiverLab lab;
+  const SigningKey standby = SigningKey::generate(lab.rng);
+  lab.far.members[0].credential = issue_credential(standby, lab.far.cluster, lab.far.members[0].credential.credential);
+  Envelope event = lab.far.event(0, 1, "v", lab.now());
+  event.endorsements = {sign_endorsement(standby, lab.far.cluster, {standby.public_key(), lab.now()})};
+  CHECK_FALSE(lab.takes(event));
+  event.endorsements = {sign_endorsement(lab.far.authority, lab.far.cluster, {standby.public_key(), lab.now()})};
+  CHECK(lab.takes(event));
+}
+
+TEST_CASE("a site's reports are signed by its members, and expire") {
+  ReceiverLab lab;
+  const auto reports = [&] { return site_views(lab.world.peek(2)).at(1).reports; };
+  lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5), lab.report(1, 2), lab.report(2, 9, &lab.forger)}}));
+  REQUIRE(reports().size() == 2);
+  CHECK(reports()[0].live == 5);
+  CHECK(reports()[1].live == 2);
+  lab.world.run_for(60s);
+  CHECK(reports().empty());
+}
+
+TEST_CASE("a gateway cannot forge or repeat an answer") {
+  ReceiverLab lab;
+  lab.send(kBulletinName, encode_bulletin({{"load"}, {lab.report(0, 4)}}));
+  const EventKey key{lab.world.id(2), {lab.state(2).generation, lab.state(2).next_event}};
+  lab.world.act(2, [&](NodeCore& core) { return core.ask(lab.world.now(), {1, "load", {}, 30s, {}}).value(); });
+  const QueryReply reply{query_digest(pool_tag(lab.world.cluster()), key), AnswerStatus::answered, false,
+                         event_payload_digest(as_bytes("up"))};
+  const auto answers_after = [&](std::string_view payload, const SigningKey* signer) {
+    const ByteVector bytes =
+        encode_envelope(lab.far.envelope({lab.far.sign(1, encode_query_reply(reply), signer)}, payload));
+    sim::with_core(lab.world, 0, [&](auto& core) {
+      core.state.services.template get<Messages>().send_forwarded_answer(key.origin, make_payload(Bytes(bytes)), 5s);
+    });
+    lab.world.run_for(1s);
+    return lab.count(2, "answers_taken");
+  };
+  CHECK(answers_after("up", &lab.forger) == 0);
+  CHECK(answers_after("down", nullptr) == 0);
+  CHECK(answers_after("up", nullptr) == 1);
+  CHECK(answers_after("up", nullptr) == 1);
+}
+
+TEST_CASE("a truncated or extended envelope does not decode") {
+  Drbg rng{ByteArray<32>{}, "foreign site"};
+  const WallTime now = wall_from_seconds(1'700'000'000);
+  const Envelope envelope = sim::ForeignSite(rng, 1, now).event(0, 1, "v", now);
+  ByteVector bytes = encode_envelope(envelope);
+  CHECK(decode_envelope(bytes) == envelope);
+  for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_envelope(Bytes(bytes).first(size)));
+  bytes.push_back({});
+  CHECK_FALSE(decode_envelope(bytes));
+}

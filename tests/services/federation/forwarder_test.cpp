@@ -1,0 +1,162 @@
+// Honest gateways between simulated pools.
+#include "services/federation/pool_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct Asked {
+  std::map<std::string, QueryNews> answers;  // by POOL/MEMBER
+  std::optional<QueryNews> end;
+};
+
+// Each member of b but `silent` answers with `answer`.
+Asked ask(PoolLab& lab, Site::Index asker, const Question& question, const std::string& answer,
+          std::optional<Site::Index> silent = std::nullopt) {
+  for (LabPool* const pool : {&lab.a, &lab.b}) {
+    sim::World* const world = &pool->world;
+    const bool is_far = pool == &lab.b;
+    world->set_listener([=](const sim::Recorded& r) {
+      if (r.event.kind != Event::Kind::query || (is_far && r.node == silent)) return;
+      world->call_at(world->now(), [=] {
+        const Bytes said = is_far ? as_bytes(answer) : Bytes{};
+        world->act(r.node,
+                   [&](NodeCore& core) { return core.answer(world->now(), r.event, AnswerStatus::answered, said); });
+      });
+    });
+  }
+  Asked out;
+  const auto meddler = lab.a.world.add_meddler(asker, [&out](NodeCore&, std::span<const Output> outputs) {
+    for (const Output& output : outputs) {
+      const auto* const news = std::get_if<QueryNews>(&output);
+      if (news != nullptr && news->is_over) out.end = *news;
+      if (news != nullptr && !news->is_over) CHECK(out.answers.emplace(news->pool + "/" + news->member, *news).second);
+    }
+    return outputs;
+  });
+  lab.a.world.act(asker, [&](NodeCore& core) { return core.ask(lab.a.world.now(), question).value(); });
+  lab.run(3s);
+  lab.a.world.remove_meddler(asker, meddler);
+  return out;
+}
+
+Question load(std::chrono::milliseconds timeout = 30s) { return {1, "load", {}, timeout, {}, true}; }
+
+}  // namespace
+
+TEST_CASE("named events reach each member of each pool once, in order and with their origin") {
+  PoolLab lab;
+  const Payload large = sample_payload(40'000);
+  const std::vector<std::string> payloads = {"v1", std::string(limits::kEventPayload, 'x'), *large};
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "private", "stays"));
+  for (const std::string& payload : payloads) REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", payload));
+  lab.run(4s);
+  CHECK(lab.a.all_heard(4));
+  CHECK(lab.wan.heard(2).size() == 3);
+  REQUIRE(lab.b.all_heard(3));
+  const std::vector<Event> heard = lab.b.heard(2);
+  for (std::size_t i = 0; i < payloads.size(); ++i) {
+    CHECK(as_text(heard[i].data()) == payloads[i]);
+    CHECK(heard[i].id == lab.a.world.id(3));
+    CHECK(heard[i].name == "n3");
+    CHECK(heard[i].origin_pool == "a");
+    CHECK((heard[i].gateway == "n0" || heard[i].gateway == "n1"));
+  }
+  CHECK(lab.b.world.peek(2).payload(heard[2].manifest.root) != nullptr);
+  CHECK(lab.b.count(2, "forwarded_copies") == 3);
+  // Nothing was sent back.
+  CHECK(lab.wan.count(2, "forwarded_sent") == 0);
+  CHECK(lab.a.count(0, "forwarded_sent") == 0);
+  CHECK(lab.notes.empty());
+}
+
+TEST_CASE("a quorum event crosses only with its quorum, and stays one") {
+  PoolLab lab;
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "v2", 60s, true));
+  lab.run(2s);
+  CHECK(lab.b.all_heard(0));
+  for (Site::Index i = 0; i < 3; ++i) REQUIRE_FALSE(lab.a.world.broadcast(i, "deploy", "v2", 60s, true));
+  lab.run(3s);
+  REQUIRE(lab.b.all_heard(1));
+  CHECK(lab.b.heard(3).front().needs_quorum);
+  CHECK(lab.b.heard(3).front().signers.size() >= 2);
+}
+
+TEST_CASE("one gateway of each site is enough, and the reports of crashed ones disappear") {
+  PoolLab lab;
+  const auto reports_of_a = [&] { return site_views(lab.b.world.peek(3)).at(1).reports; };
+  REQUIRE(reports_of_a().size() == 2);
+  CHECK(reports_of_a()[1].live == 4);
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "before"));
+  lab.crash_gateways();
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "after"));
+  lab.run(20s);
+  CHECK(lab.b.all_heard(2));
+  REQUIRE(reports_of_a().size() == 1);
+  CHECK(reports_of_a()[0].gateway == "n1");
+  CHECK(reports_of_a()[0].live == 3);
+  CHECK(reports_of_a()[0].failed == 1);
+  CHECK(ask(lab, 3, load(), "up").end.value_or(QueryNews{}).asked >= 6);
+}
+
+TEST_CASE("a ring of rules makes no loop") {
+  PoolLab lab;
+  lab.connect({PoolLab::side(lab.a, 2), PoolLab::side(lab.b, 2)}, {{"a", "b", {"*"}}, {"b", "a", {"*"}}});
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "v1"));
+  lab.run(5s);
+  for (LabPool* const pool : {&lab.a, &lab.b, &lab.wan}) {
+    CHECK((pool == &lab.wan || pool->all_heard(1)));
+    for (Site::Index i = 0; i < 4; ++i) CHECK(pool->count(i, "forwarded_sent") <= 1);
+  }
+}
+
+TEST_CASE("above the gateway's event rate, events wait and origins take turns") {
+  PoolLab lab;
+  lab.crash_gateways();
+  for (const Site::Index flooder : {1U, 2U}) {
+    for (int i = 0; i < 45; ++i) REQUIRE_FALSE(lab.a.world.broadcast(flooder, "deploy", "flood"));
+  }
+  lab.run(500ms);
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "quiet"));
+  lab.run(12s);
+  REQUIRE(lab.b.all_heard(91));
+  const std::vector<Event> heard = lab.b.heard(3);
+  CHECK(std::ranges::find(heard, "n3", &Event::name) - heard.begin() < 70);
+}
+
+TEST_CASE("a forwarded query ends when the members of all pools have answered") {
+  PoolLab lab;
+  const std::string answer(5000, 'a');
+  for (const Site::Index asker : {3U, 0U}) {
+    const Asked asked = ask(lab, asker, load(), answer);
+    REQUIRE(asked.end);
+    CHECK(asked.end->asked == 8);
+    CHECK(asked.end->missing.empty());
+    REQUIRE(asked.answers.size() == 8);
+    CHECK(as_text(asked.answers.at("b/n2").data()) == answer);
+  }
+  Question narrow = load();
+  narrow.of.names = {"n2"};
+  narrow.wants_large_answers = false;
+  const Asked few = ask(lab, 3, narrow, answer);
+  REQUIRE(few.answers.size() == 2);
+  CHECK(few.answers.at("b/n2").is_truncated);
+  CHECK(ask(lab, 3, load(2s), "up", 3).end.value_or(QueryNews{}).missing == std::vector<std::string>{"b/n3"});
+  Question local = load();
+  local.name = "uptime";
+  CHECK(ask(lab, 3, local, "up").end.value_or(QueryNews{}).asked == 4);
+}
+
+TEST_CASE("a revocation crosses with the gateways") {
+  PoolLab lab;
+  const ByteVector content = encode_revocation({lab.a.world.id(3), Serial{1}, lab.a.world.wall_of(0), "stolen"});
+  const ByteVector record =
+      join_record(content, lab.a.world.authority().sign(SignDomain::revocation, lab.a.world.cluster(), content));
+  lab.a.world.act(2, [&](NodeCore& core) { return core.revoke(lab.a.world.now(), record).value(); });
+  lab.run(4s);
+  lab.b.with(3, [&](Federation& federation) {
+    REQUIRE(federation.revocation_versions().contains(pool_tag(lab.a.world.cluster())));
+    CHECK(federation.revocations_of(pool_tag(lab.a.world.cluster())).records.at(0).record == record);
+  });
+}

@@ -1,0 +1,101 @@
+// Simulated pools that run in step, and gateways between them.
+#pragma once
+
+#include "node/core/federation_calls.h"
+#include "services/federation/forwarder.h"
+#include "services/payloads/payload_lab.h"
+
+#include <list>
+
+namespace quorumor::test {
+
+struct LabPool : Site {
+  LabPool(std::string its_name, std::size_t members, std::uint64_t seed)
+      : Site(members, seed), name(std::move(its_name)) {
+    world.run_for(3s - members * 100ms);  // all pools have the same time
+    settle(2s);
+  }
+
+  ForeignPool as_foreign() const { return {name, world.authority().public_key(), world.cluster(), 1}; }
+  template <class Act>
+  void with(Index node, const Act& act) {
+    world.act(node, [&](NodeCore& core) { return with_federation(core, world.now(), act); });
+  }
+  void accept(std::vector<ForeignPool> pools) {
+    accepted = std::move(pools);
+    for (Index i = 0; i < world.size(); ++i) with(i, [&](Federation& federation) { federation.accept(accepted); });
+  }
+  void restart(Index node) {
+    world.restart(node);
+    with(node, [&](Federation& federation) { federation.accept(accepted); });
+  }
+  std::vector<Event> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
+    std::vector<Event> out;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.node == node && r.event.kind == kind) out.push_back(r.event);
+    }
+    return out;
+  }
+  bool all_heard(std::size_t events) const {
+    for (Index i = 0; i < world.size(); ++i) {
+      if (world.is_running(i) && heard(i).size() != events) return false;
+    }
+    return true;
+  }
+  std::uint64_t count(Index node, const char* counter) { return counter_named(state(node).counters, counter); }
+
+  std::string name;
+  std::vector<ForeignPool> accepted;
+};
+
+// The pools a and b have four members each, of which n0 and n1 are gateways. Those are also the four members of wan.
+struct PoolLab {
+  using Index = Site::Index;
+  LabPool a{"a", 4, 1}, b{"b", 4, 2}, wan{"wan", 4, 3};
+  std::list<Forwarder> gateways;
+  std::vector<std::string> notes;
+
+  explicit PoolLab(const std::vector<std::string>& events = {"deploy*"}) {
+    a.accept({b.as_foreign()});
+    b.accept({a.as_foreign()});
+    for (Index i = 0; i < 4; ++i) {
+      LabPool& lan = i < 2 ? a : b;
+      wan.with(i, [&](Federation& federation) { federation.accept(lan.accepted); });
+      connect({side(lan, i % 2), side(wan, i)},
+              {{lan.name, "wan", events, {"load"}}, {"wan", lan.name, events, {"load"}}});
+    }
+    run(4s);
+  }
+
+  static Forwarder::Pool side(LabPool& pool, Index node) {
+    return {pool.name, [&pool, node](FunctionRef<void(Federation&)> step) {
+              if (pool.world.is_running(node)) pool.with(node, step);
+            }};
+  }
+  void connect(std::vector<Forwarder::Pool> pools, const std::vector<ForwardRule>& rules) {
+    gateways.emplace_back(
+        std::move(pools), rules, [] {}, [this](const std::string& line) { notes.push_back(line); });
+  }
+  void run(Duration time) {
+    for (; time > 0s; time -= 100ms) {
+      for (LabPool* const pool : {&a, &b, &wan}) pool->world.run_for(100ms);
+      for (Forwarder& gateway : gateways) {
+        if (steps_ % 10 == 0) gateway.announce(a.world.wall_of(0));
+        gateway.forward(a.world.wall_of(0));
+      }
+      ++steps_;
+    }
+  }
+  // The first gateway of each site.
+  void crash_gateways() {
+    a.world.crash(0);
+    b.world.crash(0);
+    wan.world.crash(0);
+    wan.world.crash(2);
+  }
+
+ private:
+  unsigned steps_ = 0;
+};
+
+}  // namespace quorumor::test

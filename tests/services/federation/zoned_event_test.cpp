@@ -1,0 +1,76 @@
+// Events and queries for one zone.
+#include "services/federation/pool_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+// n0 to n2 are in the zone east, n3 and n4 in west.
+struct ZoneLab : Site {
+  explicit ZoneLab(Features features = kProtocol2) : Site(0) {
+    ClusterParameters parameters;
+    parameters.features = features;
+    world.set_parameters(parameters);
+    for (Index i = 0; i < 5; ++i) {
+      world.add(spec("n" + std::to_string(i), i == 0 ? std::vector<Index>{} : std::vector<Index>{0}));
+      Credential credential = world.credential(i).credential;
+      credential.zone = i < 3 ? "east" : "west";
+      world.set_credential(i, issue_credential(world.authority(), world.cluster(), credential));
+      world.start(i, i == 0);
+    }
+    settle();
+  }
+  void send(Index from, const Payload& payload, EventPolicy policy = EventPolicy::origin_signed) {
+    world.act(from, [&](NodeCore& core) {
+      return core.broadcast_payload(world.now(), "deploy", payload, 60s, policy, "west").value();
+    });
+  }
+  // The members that have got it since the last call.
+  std::multiset<Index> receivers(Event::Kind kind, const Payload& payload) {
+    world.run_for(3s);
+    std::multiset<Index> out;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.event.kind != kind) continue;
+      CHECK(r.event.topic == "deploy");
+      CHECK(r.event.zone == "west");
+      CHECK(equal(r.event.data(), bytes_of(payload)));
+      CHECK((r.event.large != nullptr) == (payload->size() > limits::kEventPayload));
+      out.insert(r.node);
+    }
+    world.clear_events();
+    return out;
+  }
+};
+
+const std::multiset<Site::Index> kWest{3, 4};
+
+}  // namespace
+
+TEST_CASE("only the zone's members deliver its event, and fetch its payload") {
+  ZoneLab lab;
+  for (const std::size_t size : {0U, 499U, 500U, 512U, 50'000U}) {
+    CAPTURE(size);
+    lab.send(0, sample_payload(size));
+    CHECK(lab.receivers(Event::Kind::user_event, sample_payload(size)) == kWest);
+  }
+  CHECK(lab.world.peek(1).payloads().empty());
+  for (Site::Index i = 0; i < 4; ++i) lab.send(i, sample_payload(2000), EventPolicy::corroborated);
+  CHECK(lab.receivers(Event::Kind::user_event, sample_payload(2000)) == kWest);
+}
+
+TEST_CASE("only the zone's members are asked its query") {
+  ZoneLab lab;
+  Question question{1, "deploy", {}, 10s, {}};
+  question.of.zone = "west";
+  lab.world.act(0, [&](NodeCore& core) { return core.ask(lab.world.now(), question).value(); });
+  CHECK(lab.receivers(Event::Kind::query, sample_payload(0)) == kWest);
+}
+
+TEST_CASE("a zone needs a valid name and protocol 2") {
+  const auto check = [](const ZoneLab& lab, std::string_view zone) {
+    return lab.world.peek(0).check_broadcast("deploy", 0, 60s, EventPolicy::origin_signed, zone);
+  };
+  CHECK(check(ZoneLab(), "West 1") == BroadcastError::bad_zone);
+  CHECK(check(ZoneLab(0), "west") == BroadcastError::bad_zone);
+}
