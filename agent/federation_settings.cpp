@@ -122,7 +122,8 @@ void read_accept(FederationTable& table, std::vector<AcceptSetting>& all) {
   });
   table.required("liars", "the number of its members that may lie", [&out](const TomlValue& value) -> std::string {
     const auto liars = value.kind == TomlValue::Kind::number ? parse_whole_number(value.text) : std::nullopt;
-    if (!liars || *liars > kLiarsMax) return "takes a whole number from 0 to " + std::to_string(kLiarsMax);
+    if (!liars || *liars > kLiarsMax)
+      return "takes a whole number from 0 to " + std::to_string(kLiarsMax) + ", without quotes";
     out.liars = *liars;
     return {};
   });

@@ -23,7 +23,7 @@ void name_pool(const GivenSetting& given, std::vector<PoolInput>& pools, PoolInp
   if (given.entry.value.kind != TomlValue::Kind::text || !is_valid_name(name)) {
     problems.push_back(given.at_value() +
                        "pool.name: takes 1 to 64 characters of a-z, 0-9, '.', '_' and '-', in quotes");
-    pool.name = "?";
+    pool.name = "?";  // reported, so not also missing
   } else if (is_taken) {
     problems.push_back(given.at_value() + "pool.name: there is a pool '" + name + "' already; choose another name");
   }
@@ -133,6 +133,8 @@ void check_pools_apart(const std::vector<AgentSettings>& pools, const std::vecto
 
 void check_pool_references(const std::vector<GivenSetting>& file, const std::vector<std::string>& names,
                            Problems& problems) {
+  // A wrong name is reported already, and may be the one that is meant.
+  if (!std::all_of(names.begin(), names.end(), [](const std::string& name) { return is_valid_name(name); })) return;
   for (const GivenSetting& given : file) {
     const TomlEntry& e = given.entry;
     const bool is_of_handler = e.table == kHandlerTable && e.key == "pool";

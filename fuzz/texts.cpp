@@ -3,7 +3,9 @@
 // tags. Nothing of them is trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that
 // means the same.
 #include "agent/config_text.h"
+#include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/pool_list.h"
 #include "agent/variables.h"
 #include "crypto/identity/authority.h"
 #include "input.h"
@@ -39,7 +41,8 @@ std::string settings_text(const AgentSettings& settings) {
            "\n";
   }
   for (const auto& [key, value] : settings.tags) out += "tags." + key + "=" + value + "\n";
-  return out + handlers_text(settings.handlers);
+  for (const AgentSettings& pool : settings.pools) out += "pool " + pool.pool + "\n" + settings_text(pool);
+  return out + handlers_text(settings.handlers) + federation_text(settings);
 }
 
 void read_configuration(std::string_view text) {
@@ -125,8 +128,14 @@ void read_tags(std::string_view text) {
   QUORUMOR_ASSERT(decode_tag_changes(encode_tag_changes(*changes)) == changes);
 }
 
+void read_pools(std::string_view text) {
+  std::string lines;
+  for (const PoolPlace& pool : decode_pool_list(text)) lines += pool.name + " " + pool.directory.string() + "\n";
+  QUORUMOR_ASSERT(lines.empty() || text == "quorumor pools 1\n" + lines);
+}
+
 constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario,  read_trace, read_address,
-                                                read_passphrase,    read_srv_reply, read_tags};
+                                                read_passphrase,    read_srv_reply, read_tags,  read_pools};
 
 std::string head_of(std::string_view table, bool is_array) {
   if (table.empty()) return {};
@@ -135,9 +144,12 @@ std::string head_of(std::string_view table, bool is_array) {
 
 std::vector<fuzz::TomlKey> configuration_keys() {
   std::vector<fuzz::TomlKey> out{{"[tags]", "role", ""}, {"[tags]", "\"a b\"", ""}};
-  for (const char* name : {"on", "command", "shell", "timeout"}) {
+  for (const char* name : {"on", "command", "shell", "timeout", "pool"}) {
     out.push_back({"[[handler]]", name, std::string(handlers_doc())});
   }
+  for (const char* name : {"name", "dir", "bind", "preset", "tags.role"}) out.push_back({"[[pool]]", name, "lan wan"});
+  for (const char* name : {"from", "to", "events", "queries"}) out.push_back({"[[forward]]", name, "lan wan"});
+  for (const char* name : {"name", "label", "authority", "liars"}) out.push_back({"[[accept]]", name, ""});
   for (const Setting& s : all_settings()) out.push_back({head_of(s.table(), false), std::string(s.key()), s.takes()});
   return out;
 }

@@ -121,6 +121,25 @@ timeout = "5s"
 on = "*"
 shell = "exit"
 )";
+constexpr std::string_view kGatewayConfiguration = R"(dir = "a"
+[[pool]]
+name = "lan"
+[[pool]]
+name = "wan"
+dir = "b"
+bind = "0.0.0.0:7948"
+tags.role = "gateway"
+[[forward]]
+from = "lan"
+to = "wan"
+events = ["deploy", "ops.*"]
+[[accept]]
+name = "dc2"
+label = "prod/dc2"
+authority = "3fa9c04d2e11b7a85d60e3c7f19b2a4e8d07c5b1639fe2a0d4c8b7e15a92f630"
+liars = 2
+)";
+
 ByteVector read_from_repository(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
   const std::string text{std::istreambuf_iterator<char>(in), {}};
@@ -131,6 +150,8 @@ ByteVector read_from_repository(const std::string& path) {
 void make_texts() {
   save_chosen("texts/configuration", 0, as_bytes(kConfiguration));
   save_chosen("texts/configuration_cut", 0, as_bytes(kConfiguration).first(12));
+  save_chosen("texts/configuration_of_gateway", 0, as_bytes(kGatewayConfiguration));
+  save_chosen("texts/pool_list", 7, as_bytes(std::string_view("quorumor pools 1\nlan .\nwan ../wan\n")));
   save_chosen("texts/configuration_empty", 0, {});
   save_chosen("texts/scenario_empty", 1, {});
   std::string handlers;

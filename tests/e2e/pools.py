@@ -11,6 +11,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+import documents
 from agents import Followed, Place, die_with_parent, end_well_on_signals, free_port, wait
 
 PROGRAM = ""
@@ -209,6 +210,12 @@ class Dev(Case):
             self.assertEqual(heard(name), sorted((t, o, None if o[:3] == name[:3] else o[:3]) for t, o in sent), name)
         process.terminate()
         self.assertEqual(process.wait(PATIENCE), 0)
+
+
+class Guide(Case):
+    def test_the_guide_runs(self):
+        documents.PROGRAM = PROGRAM
+        documents.run_page(self, "docs/SITES.md", self.p.root)
 
 
 class Views(Case):

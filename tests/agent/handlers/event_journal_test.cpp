@@ -5,6 +5,7 @@
 #include "node/io/store/helpers.h"
 #include "samples.h"
 
+#include <algorithm>
 #include <thread>
 
 using namespace quorumor;
@@ -360,4 +361,19 @@ TEST_CASE("journal: messages and large payloads wait across a stop") {
   CHECK(node.log("a") == "3" + bytes);
   CHECK(node.log("b") == bytes + "y");
   CHECK_FALSE(fs::exists(node.file));
+}
+
+TEST_CASE("a stored event keeps its zone, its pool and its gateway") {
+  Disk disk;
+  Event forwarded = event(1);
+  forwarded.zone = "eu";
+  forwarded.origin_pool = "dc2";
+  forwarded.gateway = "g1";
+  REQUIRE(disk.journal.add({1}, forwarded).has_value());
+  const Opened after(disk.crash());
+  REQUIRE(after.stored.runs.size() == 1);
+  const Occasion o = occasion_of(after.stored.runs.begin()->second.event, std::nullopt);
+  for (const char* variable : {"QUORUMOR_ZONE=eu", "QUORUMOR_ORIGIN_POOL=dc2", "QUORUMOR_GATEWAY=g1"}) {
+    CHECK(std::count(o.environment.begin(), o.environment.end(), variable) == 1);
+  }
 }
