@@ -63,6 +63,10 @@ QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
 // `observed` is this node's address as members see it, unless the node advertises that address.
 QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
                      (Count, relays_for));
+// `view` is "ERA.COUNT", and `token` the same as one number. `reason` says why there is no view or no quorum.
+QUORUMOR_JSON_OBJECT(AgreedViews, (optional<Text>, view), (optional<std::uint64_t>, token), (optional<Text>, leader),
+                     (Count, size), (bool, member), (bool, voter), (bool, in_touch), (Count, voters),
+                     (Count, voters_reachable), (Count, quorum), (optional<Text>, reason));
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
                      (Integer, health), (bool, often_accused), (Keyed<Count>, counts), (optional<Census>, census),
@@ -75,7 +79,7 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
                      (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
-                     (Omittable<MemberExpiry>, earliest_expiry));
+                     (Omittable<MemberExpiry>, earliest_expiry), (Omittable<AgreedViews>, views));
 
 // --- POST /v1/renew ---
 
@@ -162,10 +166,15 @@ QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 // --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
 
 // A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum", "query" or
-// "message". A large payload has the encoding "omitted", and its `size` and `root` instead.
+// "message". A large payload has the encoding "omitted", and its `size` and `root` instead. `zone` is
+// the only zone that gets the event. An event of another pool has `origin_pool`, and the `gateway` that forwarded it.
 QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_encoding), (U64, sequence), (Text, sent),
                      (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers), (Omittable<Count>, size),
-                     (Omittable<Text>, root));
+                     (Omittable<Text>, root), (Omittable<Text>, zone), (Omittable<Text>, origin_pool),
+                     (Omittable<Text>, gateway));
+// A new agreed view: the first names that were `added` and `removed` since the view before, and how many `more`.
+QUORUMOR_JSON_OBJECT(ViewNews, (Text, view), (std::uint64_t, token), (Text, digest), (Count, size), (Text, leader),
+                     (bool, leader_changed), (Texts, added), (Texts, removed), (Count, more));
 // The first keys of a change, and how many `more` it has.
 QUORUMOR_JSON_OBJECT(ChangedKeys, (Texts, set), (Texts, deleted), (Count, more));
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
@@ -173,7 +182,7 @@ QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
                      (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
                      (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event),
-                     (optional<UserEvent>, message), (optional<ChangedKeys>, state));
+                     (optional<UserEvent>, message), (optional<ChangedKeys>, state), (optional<ViewNews>, view));
 QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.
