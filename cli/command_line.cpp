@@ -35,6 +35,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_agent_command(app, chosen, std::string(kVersionText) + "+" + program.commit);
   add_config_command(app, chosen);
   add_member_commands(app, chosen);
+  add_view_commands(app, chosen);
   add_client_commands(app, chosen);
   add_event_command(app, chosen);
   add_query_command(app, chosen);
@@ -92,7 +93,7 @@ void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
 void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
-      {"Work with members", {"members", "sites", "tags", "forget"}},
+      {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners"}},
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads"}},

@@ -2,6 +2,7 @@
 
 #include "cli/common/table.h"
 #include "node/api/event_log.h"
+#include "node/api/json/view_json.h"
 
 #include <boost/json/parse.hpp>
 
@@ -96,6 +97,15 @@ std::string members_line(const api::Keyed<api::Count>& counts, std::size_t faile
   return out.empty() ? "none" : failed == 0 ? out : out + "; " + std::to_string(failed) + " of them failed";
 }
 
+std::string agreed_views_line(const api::AgreedViews& views) {
+  if (!views.view) return "none yet: " + text(views.reason);
+  std::string out = *views.view + ", " + text(views.size) + (views.size == 1 ? " member" : " members") + ", leader " +
+                    text(views.leader) + (views.member ? "" : "; this node is not in it");
+  if (!views.in_touch) return out + "; NO QUORUM: " + text(views.reason);
+  return out + "; in touch with a quorum (" + text(views.voters_reachable) + " of " + text(views.voters) + " voters, " +
+         text(views.quorum) + " needed)" + (views.reason ? "; " + *views.reason : "");
+}
+
 // What is wrong in the cluster, a line each; none in one that is well.
 std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& s) {
   std::vector<std::pair<const char*, std::string>> out;
@@ -178,6 +188,7 @@ std::string status_text(const api::Status& s) {
   };
   if (s.protocol) lines.push_back({"protocol", protocol_line(*s.protocol)});
   if (const auto line = s.network ? network_line(*s.network) : ""; !line.empty()) lines.push_back({"network", line});
+  if (s.views) lines.push_back({"agreed view", agreed_views_line(*s.views)});
   if (s.view > 0) {
     lines.push_back({"view", "probes in turn, and gossips to, " + text(s.view) + " of the members (view_max)"});
   }
@@ -198,6 +209,8 @@ EventView view_event(std::string_view line) {
   if (api::from_json<api::Error>(value).error) return {"", error_of(line), ""};
   const auto event = api::from_json<api::EventLine>(value);
   std::string out = text(event.time) + "  #" + text(event.seq) + "  " + padded(text(event.event), 12);
+  if (event.view)
+    return {text(event.event), "", printable(out + "  " + event.view->view + "  " + view_news_text(*event.view))};
   for (const std::string& about : {text(event.member), text(event.endpoint)}) {
     if (about != "-") out += "  " + about;
   }
@@ -205,6 +218,9 @@ EventView view_event(std::string_view line) {
     out += "  " + text(user->name) + "  " + payload_text(*user);
     if (user->signers) out += "  agreed by";
     for (const std::string& name : user->signers.value_or(api::Texts{})) out += " " + name;
+    const std::string route =
+        route_text(user->origin_pool.value_or(""), user->gateway.value_or(""), user->zone.value_or(""));
+    if (!route.empty()) out += " " + route;
   }
   if (event.state) out += "  " + changed_keys_text(*event.state);
   if (event.reason) out += "  (" + text(event.reason) + ")";

@@ -29,6 +29,7 @@ void add_send_command(CLI::App& app, Chosen& chosen);                           
 void add_state_commands(CLI::App& app, Chosen& chosen);                             // state set | get | delete | ...
 void add_query_command(CLI::App& app, Chosen& chosen);                              // query
 void add_sites_command(CLI::App& app, Chosen& chosen);                              // sites
+void add_view_commands(CLI::App& app, Chosen& chosen);                              // view | leader | owners
 void add_join_command(CLI::App& app, Chosen& chosen);                               // join
 void add_sync_command(CLI::App& app, Chosen& chosen);                               // sync
 void add_service_commands(CLI::App& app, Chosen& chosen);                           // those that services declare

@@ -10,6 +10,7 @@
 #include "node/api/metrics.h"
 #include "node/api/runtime_admin.h"
 #include "node/api/site_routes.h"
+#include "node/api/view_routes.h"
 #include "node/core/services.h"
 #include "node/io/store/first_release.h"
 #include "wire/event_names.h"
@@ -288,6 +289,7 @@ std::vector<AdminCommand> data_commands() {
 std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
   const auto add = [&table](std::vector<AdminCommand> rows) { std::ranges::move(rows, std::back_inserter(table)); };
   add(data_commands());
+  add(route::view_commands());
   add(route::site_commands());
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCommand& command : service->commands) {

@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "node/api/json/objects.h"
 #include "node/api/json/requests.h"
+#include "node/api/json/view_json.h"
 #include "node/io/runtime/boot.h"
 #include "pki/files/file.h"
 
@@ -21,6 +22,9 @@ api::UserEvent user_event_of(const Event& event) {
   if (event.kind == Event::Kind::query) out.mode = "query";
   if (event.kind == Event::Kind::message) out.mode = "message";
   if (event.needs_quorum) out.signers = event.signers;
+  if (!event.zone.empty()) out.zone = event.zone;
+  if (!event.origin_pool.empty()) out.origin_pool = event.origin_pool;
+  if (!event.gateway.empty()) out.gateway = event.gateway;
   if (!event.large) return out;
   out.payload_encoding = "omitted";
   out.size = event.large->size();
@@ -67,6 +71,7 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
   if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query) out.user_event = user_event_of(event);
   if (event.kind == Event::Kind::message) out.message = user_event_of(event);
   if (event.kind == Event::Kind::state_changed) out.state = changed_keys_of(event);
+  if (event.view) out.view = view_news_of(*event.view, event.view_before.get());
   return api::json_text(out);
 }
 
@@ -74,6 +79,11 @@ std::string changed_keys_text(const api::ChangedKeys& keys) {
   std::string out = keys.set.empty() ? "" : "set " + comma_list(keys.set);
   if (!keys.deleted.empty()) out += (out.empty() ? "deleted " : "; deleted ") + comma_list(keys.deleted);
   return keys.more == 0 ? out : out + "; " + std::to_string(keys.more) + " more";
+}
+
+std::string route_text(const std::string& origin_pool, const std::string& gateway, const std::string& zone) {
+  return (origin_pool.empty() ? "" : " in pool " + origin_pool) + (gateway.empty() ? "" : " via " + gateway) +
+         (zone.empty() ? "" : " for zone " + zone);
 }
 
 std::string renewal_advice(const Subject& self) {
@@ -154,7 +164,19 @@ Sentence sentence_of_user_event(const Event& event, const std::string& member) {
     by = std::to_string(event.signers.size()) + " members";
     for (std::size_t i = 0; i < event.signers.size(); ++i) by += (i == 0 ? ": " : ", ") + event.signers[i];
   }
+  by += route_text(event.origin_pool, event.gateway, event.zone);
   return {LogLevel::info, "event " + event.topic + " of " + by + payload_summary(event)};
+}
+
+Sentence sentence_of_query(const Event& event, const std::string& member) {
+  return {LogLevel::info,
+          "query " + event.topic + " of " + member + route_text(event.origin_pool, event.gateway, event.zone)};
+}
+
+Sentence sentence_of_view(const Event& event) {
+  if (!event.view) return {LogLevel::info, "a new view"};
+  const api::ViewNews news = view_news_of(*event.view, event.view_before.get());
+  return {LogLevel::info, "view " + news.view + ": " + view_news_text(news)};
 }
 
 std::string fault_of_peer(Refusal refusal) {
@@ -204,6 +226,12 @@ Sentence describe_seed(const Event& event) {
 constexpr const char* kCloned =
     " was run by two processes; the one that was started last goes on, the other ends; find the copy of its directory";
 
+Sentence describe_clone_alarm(const Event& event, const Subject& self) {
+  return {LogLevel::error, "another process runs with this node's identity" + because(event.reason) +
+                               "; this one ends; find the copy of " + self.directory +
+                               ", or give this machine an identity of its own: quorumor node init"};
+}
+
 // A member that is refused is a mistake of somebody's; a stranger on the network is not.
 Sentence describe_refused(const Event& event) {
   const bool is_member = !event.name.empty();
@@ -239,10 +267,7 @@ Sentence describe(const Event& event, const Subject& self) {
     case Event::Kind::refuted:
       return {LogLevel::warning,
               "this node was suspected and answered with incarnation " + std::to_string(event.incarnation.value) + why};
-    case Event::Kind::clone_alarm:
-      return {LogLevel::error, "another process runs with this node's identity" + why +
-                                   "; this one ends; find the copy of " + self.directory +
-                                   ", or give this machine an identity of its own: quorumor node init"};
+    case Event::Kind::clone_alarm: return describe_clone_alarm(event, self);
     case Event::Kind::revoked:
       return {LogLevel::error,
               "this node's credential is revoked" + why + "; it ends; " + way_back_of_revoked(self.name, event.reason)};
@@ -250,16 +275,16 @@ Sentence describe(const Event& event, const Subject& self) {
       if (event.reason == kLeftWithoutJoining) return {LogLevel::info, "ends; it had not joined a cluster"};
       return {LogLevel::info, "left the cluster" + why};
     case Event::Kind::user_event: return sentence_of_user_event(event, member);
-    case Event::Kind::query: return {LogLevel::info, "query " + event.topic + " of " + member};
+    case Event::Kind::query: return sentence_of_query(event, member);
     case Event::Kind::message:
       return {LogLevel::info, "message " + event.topic + " from " + member + payload_summary(event)};
     case Event::Kind::state_changed:
       return {LogLevel::debug, member + " has changed its state: " + changed_keys_text(changed_keys_of(event))};
-    case Event::Kind::view_changed: return {LogLevel::info, "new view, led by " + member + why};
-    case Event::Kind::view_alarm: return {LogLevel::warning, event.reason};
+    case Event::Kind::view_changed: return sentence_of_view(event);
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};
+    case Event::Kind::view_alarm:
     case Event::Kind::clock_warning: return {LogLevel::warning, event.reason};
     case Event::Kind::authority_endorsed:
       return {LogLevel::warning, "a standby authority may admit and revoke from now on" + why +

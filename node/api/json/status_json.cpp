@@ -5,6 +5,7 @@
 #include "node/api/expiry_watch.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/objects.h"
+#include "node/api/json/view_json.h"
 
 namespace quorumor {
 namespace {
@@ -151,6 +152,7 @@ std::string status_json(const StatusView& view) {
   if (const auto& clock = view.clock) {
     out.clock_warning = api::ClockWarning{to_text_ms(clock->at), api::to_ms(view.now - clock->at), clock->message};
   }
+  if (view.views.is_on) out.views = agreed_views_of(view.views);
   return api::json_text(out);
 }
 

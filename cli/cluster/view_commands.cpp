@@ -1,0 +1,172 @@
+// Commands that read the agreed view: view, leader, owners.
+#include "base/names.h"
+#include "cli/client/asking.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/table.h"
+#include "cli/common/value_options.h"
+#include "node/api/json/view_objects.h"
+#include "node/api/url_query.h"
+#include "pki/files/carried.h"
+#include "services/views/chain/view_chain.h"
+
+#include <set>
+
+namespace quorumor {
+namespace {
+
+struct ViewFlags {
+  std::string dir, role, zone, key;
+  CarriedOut chain;
+  std::uint64_t count = 0;
+  std::uint32_t replicas = 1;
+  bool json = false, watch = false, self = false;
+};
+
+std::string view_target(const char* path, const ViewFlags& o, UrlQuery query = {}) {
+  query["role"] = o.role;
+  query["zone"] = o.zone;
+  return path + url_query_text(query);
+}
+
+// The answer is still that of an agreed view, but newer views may exist.
+void warn_if_out_of_touch(const auto& answer) {
+  if (!answer.in_touch) warn(printable("view " + answer.view + " may be out of date: " + text(answer.reason)));
+}
+
+std::string view_headline(const api::WholeView& view) {
+  return "View " + view.view + " (token " + text(view.token) + "): " + text(view.size) +
+         (view.size == 1 ? " member" : " members") + ", leader " + text(view.leader);
+}
+
+std::string whole_view_text(const api::WholeView& view) {
+  std::vector<Row> rows;
+  for (const api::ViewEntry& member : view.members) {
+    rows.push_back({member.name + (member.self ? " (this node)" : ""), text(member.zone), text(member.roles),
+                    member.voter ? "yes" : "no"});
+  }
+  return printable(view_headline(view)) + "\nThe next view needs " + text(view.quorum) + " of " + text(view.voters) +
+         " votes. Lying voters tolerated: " + text(view.tolerated) + ".\n" +
+         (rows.empty() ? "No member matches.\n" : render_table({"NAME", "ZONE", "ROLES", "VOTES"}, rows));
+}
+
+// "; added n4, n5": the members of `one` that `other` lacks.
+std::string members_only_in(const api::WholeView& one, const api::WholeView& other, const char* verb) {
+  std::set<std::string_view> known;
+  for (const api::ViewEntry& member : other.members) known.insert(member.id);
+  api::Texts names;
+  for (const api::ViewEntry& member : one.members) {
+    if (!known.contains(member.id)) names.push_back(member.name);
+  }
+  return names.empty() ? "" : std::string("; ") + verb + " " + text(names);
+}
+
+Fallible<int> watch_views(const ViewFlags& o) {
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
+  BOOST_OUTCOME_TRYV(client.follow(view_target("/v1/view", o, {{"watch", "true"}})));
+  api::WholeView before;
+  for (std::uint64_t seen = 0; o.count == 0 || seen < o.count; ++seen) {
+    BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
+    auto view = api::from_json<api::WholeView>(line);
+    const std::string shown = view_headline(view) + members_only_in(view, before, seen == 0 ? "members" : "added") +
+                              members_only_in(before, view, "removed");
+    if (!print_now((o.json ? api::json_text(line) : printable(shown)) + "\n")) return 0;
+    before = std::move(view);
+  }
+  return 0;
+}
+
+// A mistyped path must not destroy a key.
+Fallible<void> check_chain_place(const CarriedOut& out) {
+  if (out.is_standard() || !may_exist(out.place)) return success();
+  BOOST_OUTCOME_TRY(const auto held, read_carried(out.place, kViewChainBytesMax));
+  if (held.empty() || as_text(held).starts_with(kViewChainMagic)) return success();
+  return fail(out.place + " exists and is not a chain of views; give --export another file");
+}
+
+Fallible<int> export_view_chain(const ViewFlags& o) {
+  BOOST_OUTCOME_TRYV(check_chain_place(o.chain));
+  BOOST_OUTCOME_TRY(const std::string file, ask_agent(o.dir, "GET", "/v1/view/chain"));
+  const auto chain = decode_view_chain(as_bytes(file));
+  if (!chain) return fail("the agent's chain does not decode; use the same version of quorumor as the agent");
+  BOOST_OUTCOME_TRYV(write_carried(o.chain, "VIEWS", as_bytes(file)));
+  const ViewNumber first = chain->first->number;
+  const ViewNumber last{first.era, first.count + static_cast<std::uint32_t>(chain->steps.size())};
+  const std::string said = "Wrote views " + to_string(first) + " to " + to_string(last) +
+                           " (no secret). Check them on any machine:\n  quorumor verify " + shell_word(o.chain.place) +
+                           " --authority KEY" + (chain->order ? "" : " --members N") + "\n";
+  return print_answer_beside(o.chain, o.json, said,
+                             {{"file", o.chain.place}, {"first", to_string(first)}, {"last", to_string(last)}});
+}
+
+Fallible<int> show_view(const ViewFlags& o) {
+  if (o.watch) return watch_views(o);
+  if (!o.chain.place.empty()) return export_view_chain(o);
+  BOOST_OUTCOME_TRY(const auto view, ask_for<api::WholeView>(o.dir, view_target("/v1/view", o)));
+  warn_if_out_of_touch(view);
+  return print_answer(o.json, whole_view_text(view), view.source);
+}
+
+Fallible<int> show_leader(const ViewFlags& o) {
+  BOOST_OUTCOME_TRY(const auto leader, ask_for<api::ViewLeader>(o.dir, view_target("/v1/leader", o)));
+  warn_if_out_of_touch(leader);
+  const int printed = print_answer(o.json, printable(leader.leader) + "\n", leader.source);
+  return o.self && !(leader.self && leader.in_touch) ? 1 : printed;
+}
+
+Fallible<int> show_owners(const ViewFlags& o) {
+  if (o.key.empty()) return misuse("KEY is empty");
+  const std::string target = view_target("/v1/owners", o, {{"key", o.key}, {"replicas", text(o.replicas)}});
+  BOOST_OUTCOME_TRY(const auto answer, ask_for<api::KeyOwners>(o.dir, target));
+  warn_if_out_of_touch(answer);
+  if (answer.owners.size() < o.replicas) {
+    warn("view " + printable(answer.view) + " has only " + text(answer.owners.size()) + " of " + text(o.replicas) +
+         " owners");
+  }
+  std::string names;
+  for (const api::ViewEntry& owner : answer.owners) names += printable(owner.name) + "\n";
+  return print_answer(o.json, names, answer.source);
+}
+
+void add_among(CLI::App* command, ViewFlags& o) {
+  const auto is_name = [](const std::string& given) {
+    return is_valid_name(given) ? std::string() : "'" + given + "' is not the name of a role or a zone";
+  };
+  command->add_option("--role", o.role, "Only members with this role in their credential")
+      ->transform(typed_member)
+      ->check(is_name);
+  command->add_option("--zone", o.zone, "Only members with this zone in their credential")
+      ->transform(typed_member)
+      ->check(is_name);
+}
+
+}  // namespace
+
+void add_view_commands(CLI::App& app, Chosen& chosen) {
+  auto o =
+      add_question<ViewFlags>(app, chosen, "view", "Show the agreed view: its number, members and leader", show_view);
+  auto* c = app.get_subcommand("view");
+  add_among(c, *o);
+  auto* const watch = c->add_flag("--watch", o->watch, "Print the present view, then each new one until Ctrl-C");
+  c->add_option("--count", o->count, "Stop watching after this many views")->check(whole_number())->needs(watch);
+  add_path(c, "--export", o->chain.place, "Write the views and their certificates to this file ('-': standard output)")
+      ->excludes(watch, "--role", "--zone");
+  c->footer("Members are listed in the order in which they would lead. `quorumor verify` checks an exported file.");
+
+  o = add_question<ViewFlags>(app, chosen, "leader", "Print the name of the agreed view's leader", show_leader);
+  c = app.get_subcommand("leader");
+  add_among(c, *o);
+  c->add_flag("--self", o->self, "Exit 1 unless this node leads and is in touch with a quorum");
+  c->footer("A newer view may exist already. Pass the `token` of --json to whatever the leader changes.");
+
+  o = add_question<ViewFlags>(app, chosen, "owners", "Print the members that own a key, the primary first",
+                              show_owners);
+  c = app.get_subcommand("owners");
+  c->add_option("KEY", o->key, "Any text, such as shard/17")->required();
+  c->add_option("--replicas", o->replicas, "Number of owners; they are spread over the zones")
+      ->capture_default_str()
+      ->check(whole_number());
+  add_among(c, *o);
+}
+
+}  // namespace quorumor
