@@ -33,6 +33,7 @@ Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   using Kind = Event::Kind;
   events_.add(at, event);
   state_readers_.on_event(event);
+  view_readers_.on_event(runtime_.core(), event);
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
@@ -118,6 +119,7 @@ StatusView RuntimeAdmin::view() const {
   }
   out.secret_memory = secret_memory();
   out.clock = clock_;
+  out.views = view_status(core);
   if (program_.handlers) out.handlers = program_.handlers();
   std::vector<std::string> seeds = join_;
   for (const std::string& address : runtime_.introducers()) {

@@ -11,6 +11,7 @@
 #include "node/api/metrics.h"
 #include "node/api/seed_news.h"
 #include "node/api/state_readers.h"
+#include "node/api/view_readers.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/runtime.h"
 
@@ -51,6 +52,7 @@ class RuntimeAdmin {
   const Program& program() const noexcept { return program_; }
   const EventRing& events() const noexcept { return events_; }
   StateReaders& state_readers() noexcept { return state_readers_; }
+  ViewReaders& view_readers() noexcept { return view_readers_; }
   StatusView view() const;
   DataGauges data_gauges() const;
   ViewGauges view_gauges() const;
@@ -70,6 +72,7 @@ class RuntimeAdmin {
   Program program_;
   EventRing events_{LineRing::kCapacity, numbers_from(Clock::wall_now()), EventRing::kBurst};
   StateReaders state_readers_;
+  ViewReaders view_readers_;
   SeedNews seed_news_;
   std::optional<ClockWarning> clock_;
   std::unique_ptr<AdminServer> server_;

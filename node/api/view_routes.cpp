@@ -64,6 +64,9 @@ AdminAnswer none_matches(const AgreedView& view, const Among& among) {
 }
 
 Reply get_view(const Context& c, const ViewQuestion& question) {
+  if (question.is_watch && view_status(c.core).is_on) {
+    return AdminAnswer{.queue = c.admin.view_readers().open(c.core, question.among)};
+  }
   BOOST_OUTCOME_TRY(const ViewStatus status, status_with_view(c));
   return AdminAnswer{200, api::json_text(whole_view_of(status, question.among, c.core.id()))};
 }
