@@ -119,6 +119,16 @@ CheckResult kernel_of(const api::Status& status, double most_percent) {
           "dropped " + std::to_string(lost) + " of " + counted(came, "datagram", "datagrams")};
 }
 
+CheckResult views_of(const api::AgreedViews& views) {
+  if (!views.view || !views.in_touch) return {"views", false, views.reason.value_or("this node has no view")};
+  const std::string said = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
+                           std::to_string(views.voters_reachable) + " of " + counted(views.voters, "voter", "voters") +
+                           " reachable, " + std::to_string(views.quorum) + " needed";
+  // A member that joins or returns waits for its view for a while, which is no fault.
+  return views.member ? CheckResult{"views", true, said}
+                      : CheckResult::warning("views", said + "; this node is not in it");
+}
+
 }  // namespace
 
 std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
@@ -135,6 +145,7 @@ std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys&
                                disk_of(status, disk_free, limits.disk_free_mb),
                                clock_of(status),
                                kernel_of(status, limits.lost_percent)};
+  if (status.views) out.push_back(views_of(*status.views));
   if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
   return out;
 }

@@ -138,3 +138,19 @@ TEST_CASE("check: faults stand first, and an answer without any field is all fau
   CHECK(text.rfind("FAILED  health      7 (0 best, 7 worst)\n", 0) == 0);
   CHECK_FALSE(is_all_well(find_faults({}, {}, std::nullopt, {})));
 }
+
+TEST_CASE("check: views that have stopped fail with their reason") {
+  Told told;
+  told.status["views"] = json::parse(R"({"view": "1.4", "leader": "n1", "member": true, "in_touch": true, "voters": 3,
+    "voters_reachable": 3, "quorum": 2})");
+  CHECK(told.findings().back().text == "view 1.4, led by n1; 3 of 3 voters reachable, 2 needed");
+  CHECK_FALSE(told.findings().back().is_warning);
+  json::object& views = told.status["views"].as_object();
+  views["member"] = false;
+  CHECK(told.findings().back().is_warning);
+  CHECK(told.faults().empty());
+  views["in_touch"] = false;
+  views["reason"] = "too few voters";
+  CHECK(told.faults() == "views ");
+  CHECK(told.findings().back().text == "too few voters");
+}
