@@ -20,7 +20,7 @@ const sim::ForeignSite& far_site() {
 }
 
 void check_envelope(Bytes input) {
-  const auto envelope = decode_envelope(input);
+  auto envelope = decode_envelope(input);
   if (!envelope) return;
   QUORUMOR_ASSERT(equal(encode_envelope(*envelope), input));
   TrustedPools pools(Authorities({}, {}), {});

@@ -12,8 +12,11 @@ inline constexpr std::string_view kForwardedAnswerName = "quorumor.answer";
 
 class Forwarding {
  public:
-  // An event or a query of this pool is about to be delivered. `statements`: its key, or those of its signers.
+  // An event or a query of this pool is about to be delivered. `statements`: its key, or those of all its signers,
+  // drawn or not.
   virtual void on_local_event(const Event& event, std::span<const EventKey> statements) = 0;
+  // A further statement of a quorum event that was delivered.
+  virtual void on_late_statement(const EventKey& statement) = 0;
   // As LargeEvents::complete, for the payload of an event that this one carries.
   virtual bool complete_carrier(Event& notice) = 0;
   // One member's event with a reserved name.

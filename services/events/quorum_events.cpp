@@ -79,7 +79,10 @@ void QuorumEvents::take(const EventKey& statement) {
   const EventStore::Held* const held = store_.find(statement);
   if (held == nullptr) return;
   const Digest content = content_digest(*held);
-  if (is_absorbed(content, held->at)) return deliveries_.add(statement.origin, statement.at);
+  if (is_absorbed(content, held->at)) {
+    if (gate_.forwarding != nullptr) gate_.forwarding->on_late_statement(statement);
+    return deliveries_.add(statement.origin, statement.at);
+  }
   const Instant until = held->until - EventStore::kSkew;
   follow_quorum();
   const std::size_t needed = std::max(needed_, assumed_for(until - (held->ends - held->at)));
@@ -168,16 +171,17 @@ void QuorumEvents::judge(const Digest& content) {
     ends = std::max(ends, held(key).ends);
   }
   std::sort(out.signers.begin(), out.signers.end());
-  if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, counted.statements);
-  gate_.deliver(std::move(out));
-  ++counters_["events_delivered"];
-
   note_delivered(content, ends);
   own_.erase(content);
+  std::vector<EventKey> statements;
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content;) {
+    statements.push_back(at->first.key);
     deliveries_.add(at->first.key.origin, at->first.key.at);
     at = open_.erase(at);
   }
+  if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, statements);
+  gate_.deliver(std::move(out));
+  ++counters_["events_delivered"];
 }
 
 // Goes on after the content that was judged last, up to the end of the index.

@@ -22,6 +22,15 @@ Digest material_digest(const Bulletin& bulletin, std::uint64_t restarts) {
   return out;
 }
 
+Digest content_of_statement(const EventStore::Held& statement) {
+  return agreed_digest(0, decode_event(statement.rumor().content()).value());
+}
+
+static_assert(Federation::kSignersMost * (4 + kCredentialContentMax + kEventContentMax + 2 * limits::kSignature) +
+                      1024 <=
+                  Federation::kCarrierMost,
+              "the largest quorum fits in a carrier");
+
 }  // namespace
 
 void Federation::begin_exports(std::vector<std::string> names, std::function<void()> wake) {
@@ -42,38 +51,95 @@ void Federation::add_export(Export item) {
   if (exports_.size() == 1) wake_();
 }
 
+void Federation::add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const {
+  envelope.records.push_back({events_.store.origin(key.origin)->credential->record, held.record});
+  envelope.payload = held.payload;
+}
+
 void Federation::on_local_event(const Event& event, std::span<const EventKey> statements) {
   if (!event.zone.empty() || is_own_name(event.topic) || !matches_any_pattern(exported_names_, event.topic)) return;
-  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
-  for (const EventKey& key : statements.first(std::min(statements.size(), Envelope::kRecordsMax))) {
-    const EventStore::Held* const held = events_.store.find(key);
-    if (held == nullptr) return note_dropped();
-    envelope.records.push_back({events_.store.origin(key.origin)->credential->record, held->record});
-    envelope.payload = held->payload;
+  const EventKey key{event.id, {event.generation, event.sequence}};
+  const EventStore::Held* const held = events_.store.find(key);
+  if (held == nullptr) return note_dropped();
+  if (event.needs_quorum) {
+    Agreed agreed{.large = event.large};
+    for (const EventKey& statement : statements) add_statement(agreed, statement);
+    export_agreed(agreed);
+    if (agreed_.size() < kAgreedMost) agreed_[content_of_statement(*held)] = std::move(agreed);
+    return;
   }
   if (event.kind == Event::Kind::query) {
-    const auto question = decode_question(envelope.payload);
+    const auto question = decode_question(held->payload);
     if (!question || !question->of.zone.empty()) return;
-    const Instant until = instant_of(event.sent_at + event.ttl + Events::kSkew);
-    routes_.open(query_digest(tag(), statements.front()), until, event.id);
+    routes_.open(query_digest(tag(), key), held->until, event.id);
   }
+  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
+  add_record(envelope, key, *held);
   export_event(std::move(envelope), event.large);
+}
+
+// True if its signer is new. Of one signer's statements, the one that lasts longest stays.
+bool Federation::add_statement(Agreed& agreed, const EventKey& statement) {
+  const EventStore::Held* const held = events_.store.find(statement);
+  if (held == nullptr || agreed.statements.size() == kSignersMost) return false;
+  agreed.until = std::max(agreed.until, held->until);
+  const auto [entry, is_new] = agreed.statements.try_emplace(statement.origin, statement);
+  const EventStore::Held* const before = events_.store.find(entry->second);
+  if (before == nullptr || before->ends < held->ends) entry->second = statement;
+  return is_new;
+}
+
+void Federation::on_late_statement(const EventKey& statement) {
+  if (agreed_.empty()) return;
+  const auto found = agreed_.find(content_of_statement(*events_.store.find(statement)));
+  if (found != agreed_.end() && add_statement(found->second, statement)) found->second.has_news = true;
+}
+
+void Federation::export_agreed(Agreed& agreed) {
+  agreed.has_news = false;
+  Envelope envelope{tag(), tag(), s_.authorities.endorsements()};
+  for (const auto& [signer, key] : agreed.statements) {
+    if (const EventStore::Held* const held = events_.store.find(key)) add_record(envelope, key, *held);
+  }
+  if (!envelope.records.empty()) export_event(std::move(envelope), agreed.large);
+}
+
+void Federation::on_timer() {
+  routes_.on_timer();
+  if (agreed_.empty() || s_.now < agreed_at_) return;
+  agreed_at_ = s_.now + kLateSignersEvery;
+  std::erase_if(agreed_, [this](const auto& entry) { return entry.second.until <= s_.now; });
+  for (auto& [content, agreed] : agreed_) {
+    if (agreed.has_news) export_agreed(agreed);
+  }
+}
+
+std::optional<Instant> Federation::next_deadline() const {
+  std::optional<Instant> next = routes_.next_deadline();
+  if (!agreed_.empty()) keep_earlier(next, agreed_at_);
+  return next;
 }
 
 // Requires: the envelope is verified.
 void Federation::export_event(Envelope envelope, const Payload& large) {
   const EventHeader first = decode_event(content_of(envelope.records.front().record)).value();
   if (!matches_any_pattern(exported_names_, first.name)) return;
-  Export item{.name = first.name, .origin = first.origin, .attached = large, .ends = first.at + first.ttl};
+  Export item{.name = first.name, .origin = first.origin, .attached = large};
+  WallTime first_end = WallTime::max();
   for (const Envelope::Signed& each : envelope.records) {
     const EventHeader statement = decode_event(content_of(each.record)).value();
-    item.ends = std::min(item.ends, statement.at + statement.ttl);
+    first_end = std::min(first_end, statement.at + statement.ttl);
+    item.ends = std::max(item.ends, statement.at + statement.ttl);
   }
   if (first.policy == EventPolicy::question) item.kind = Export::Kind::query;
   item.id = query_digest(envelope.pool, key_in_store(first));
   if (first.policy == EventPolicy::corroborated) {
-    // Sets of statements that last equally long are equally good. Otherwise a liar could have each subset forwarded.
-    item.id = hash("quorumor forwarded quorum", {agreed_digest(envelope.pool, first), encode_site_report({item.ends})});
+    // Sets of statements that are equally large for equally long count as copies. Otherwise a liar could have each
+    // subset forwarded.
+    ByteArray<16> worth{};
+    store_le(worth.data(), static_cast<std::uint64_t>(unix_millis(first_end)));
+    store_le(worth.data() + 8, std::uint64_t{envelope.records.size()});
+    item.id = hash("quorumor forwarded quorum", {agreed_digest(envelope.pool, first), worth});
   }
   item.envelope = std::move(envelope);
   add_export(std::move(item));

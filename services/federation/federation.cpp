@@ -81,7 +81,7 @@ void Federation::on_reserved_event(const Event& event) {
 }
 
 void Federation::on_carrier(const Event& carrier) {
-  const auto envelope = decode_envelope(carrier.payload);
+  auto envelope = decode_envelope(carrier.payload);
   if (!envelope) return void(++counters_["forwarded_refused"]);
   const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
   if (!opened) {

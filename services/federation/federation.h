@@ -8,6 +8,8 @@
 // * A forwarded event enters the same stored record of deliveries as local ones, under an id that is derived from the
 //   origin's pool, id and key. So copies, replays and restarts deliver nothing twice.
 // * A large payload travels under its own manifest. The carrier counts as delivered only with that payload.
+// * Receivers may need more signers than the origin's pool does. So a gateway exports a quorum event with all its
+//   statements, and again when more members sign.
 // * Answers are signed, and return to each gateway that has brought the query (answer_routes.h).
 // * Events and queries for one zone stay in their pool.
 //
@@ -43,7 +45,9 @@ class Federation final : public Service, private Forwarding {
   static const ServiceDeclaration kDeclaration;
   static constexpr Persist::What kSlot{11};
   static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
-  static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope; enough for 300 signers
+  static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope
+  static constexpr std::size_t kSignersMost = 128, kAgreedMost = 256;
+  static constexpr Duration kLateSignersEvery = 2s;
   static constexpr std::size_t kExportBytesMost = std::size_t{128} << 20;
   static constexpr Duration kBulletinEvery = 60s, kRevocationsEvery = 30min;
   static constexpr ServiceCounter kCounters[] = {
@@ -66,8 +70,8 @@ class Federation final : public Service, private Forwarding {
   std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
 
   void on_restart(const Member&) override { ++restarts_; }
-  void on_timer() override { routes_.on_timer(); }
-  std::optional<Instant> next_deadline() const override { return routes_.next_deadline(); }
+  void on_timer() override;
+  std::optional<Instant> next_deadline() const override;
 
   // --- for a gateway ---
   // From now on, events and queries with these names become exports. `wake` is called inside the core when there is a
@@ -96,6 +100,14 @@ class Federation final : public Service, private Forwarding {
       quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsTable,
                       ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs>;
 
+  // A quorum event of this pool that a gateway has exported.
+  struct Agreed {
+    std::map<NodeId, EventKey> statements{};  // at most kSignersMost
+    Payload large{};
+    Instant until{};
+    bool has_news = false;
+  };
+
   // federation.cpp
   bool complete_carrier(Event& notice) override;
   void on_reserved_event(const Event& event) override;
@@ -112,6 +124,10 @@ class Federation final : public Service, private Forwarding {
 
   // exports.cpp
   void on_local_event(const Event& event, std::span<const EventKey> statements) override;
+  void on_late_statement(const EventKey& statement) override;
+  bool add_statement(Agreed& agreed, const EventKey& statement);
+  void export_agreed(Agreed& agreed);
+  void add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const;
   void export_event(Envelope envelope, const Payload& large);
   void add_export(Export item);
   Envelope sign(Bytes content) const;
@@ -129,8 +145,10 @@ class Federation final : public Service, private Forwarding {
   std::function<void()> wake_;  // empty unless this node is a gateway
   std::vector<std::string> exported_names_;
   std::vector<Export> exports_;
-  std::size_t export_bytes_ = 0;  // at most kExportBytesMost
-  std::uint64_t restarts_ = 0;    // of members; each has lost the bulletins
+  std::map<Digest, Agreed> agreed_;  // by content; at most kAgreedMost
+  Instant agreed_at_;                // of the next look at them
+  std::size_t export_bytes_ = 0;     // at most kExportBytesMost
+  std::uint64_t restarts_ = 0;       // of members; each has lost the bulletins
   Digest announced_{};
   Instant announce_at_;
   Gcra bulletin_pace_;

@@ -23,36 +23,37 @@ Digest agreed_digest(PoolTag pool, const EventHeader& event) noexcept {
   return hash("quorumor forwarded content", {head, event.payload_digest, as_bytes(event.name)});
 }
 
-Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, const Envelope& envelope, WallTime now,
+Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
                                                     bool believes) {
   const TrustedPools::Pool* const pool = pools.find(envelope.pool);
   if (pool == nullptr) return EnvelopeFault::unaccepted;
   if (envelope.pool == pools.own() || envelope.payload.size() > limits::kEventPayload) return EnvelopeFault::invalid;
   const Digest payload = event_payload_digest(envelope.payload);
   ForwardedEvent out;
+  std::vector<Envelope::Signed> verified;
+  std::optional<EventHeader> last;
+  std::size_t needed = 1;
   for (const Envelope::Signed& each : envelope.records) {
     const auto decoded = decode_event(content_of(each.record));
     if (!decoded) return EnvelopeFault::invalid;
     const EventHeader& event = decoded.value();
     if (is_own_name(event.name) || event.payload_digest != payload) return EnvelopeFault::invalid;
     if (event.is_large && !decode_manifest(envelope.payload)) return EnvelopeFault::invalid;
-    const bool has_enough_signers = event.policy == EventPolicy::corroborated
-                                        ? envelope.records.size() > pool->given.liars
-                                        : envelope.records.size() == 1;
-    if (!has_enough_signers) return EnvelopeFault::invalid;
-    if (!out.statements.empty()) {
-      const EventHeader& last = out.statements.back().event;
-      if (event.origin <= last.origin || event.name != last.name || event.is_large != last.is_large) {
-        return EnvelopeFault::invalid;
-      }
+    const bool is_quorum = event.policy == EventPolicy::corroborated;
+    if (is_quorum) needed = pool->given.liars + 1;
+    if (is_quorum ? envelope.records.size() < needed : envelope.records.size() > 1) return EnvelopeFault::invalid;
+    if (last && (event.origin <= last->origin || event.name != last->name || event.is_large != last->is_large)) {
+      return EnvelopeFault::invalid;
     }
-    if (event.at > now + EventStore::kSkew || now > event.at + event.ttl + EventStore::kSkew) {
-      return EnvelopeFault::expired;
-    }
+    last = event;
+    if (event.at > now + EventStore::kSkew || now > event.at + event.ttl + EventStore::kSkew) continue;
     auto signer = pools.verify(envelope, each, now, believes);
     if (!signer || signer->id != event.origin || signer->serial < event.serial) return EnvelopeFault::invalid;
     out.statements.push_back({event, std::move(*signer)});
+    verified.push_back(each);
   }
+  if (verified.size() < needed) return EnvelopeFault::expired;
+  envelope.records = std::move(verified);
   return out;
 }
 

@@ -1,6 +1,7 @@
 // Checks that an envelope holds an event, a query or a quorum event that its signers have sent.
 //
-// * Each statement must be within its own TTL, so a gateway cannot prolong it.
+// * A statement counts only within its own TTL, so a gateway cannot prolong it. Other statements are skipped, so a
+//   signer cannot spoil a quorum with a short TTL.
 // * The statements of a quorum event must have the same name and payload, and different signers. The receiver cannot
 //   check the other pool's draw of signers, so it requires more than that pool's B.
 // * The checks stop at the first failure. So their cost is bounded by the number of genuine signers.
@@ -23,8 +24,8 @@ struct ForwardedEvent {
 
 enum class EnvelopeFault : std::uint8_t { unaccepted, expired, invalid };
 
-// `believes` skips the signatures, for an ablation.
-Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, const Envelope& envelope, WallTime now,
+// Removes the skipped statements from the envelope. `believes` skips the signatures, for an ablation.
+Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelope& envelope, WallTime now,
                                                     bool believes = false);
 
 // Names a query in all pools.

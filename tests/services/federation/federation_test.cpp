@@ -97,7 +97,9 @@ TEST_CASE("a forwarded quorum event needs more than B different signers, and is 
   EventHeader renamed = lab.far.header(1, 1, "v", at, EventPolicy::corroborated);
   renamed.name = "other";
   CHECK_FALSE(takes({by(0), lab.far.sign(1, encode_event(renamed))}));
-  REQUIRE(takes({by(0), by(1)}));
+  const Envelope::Signed ended = lab.far.statement(2, 1, "v", at - 100s);
+  CHECK_FALSE(takes({by(0), ended}));
+  REQUIRE(takes({by(0), by(1), ended}));
   CHECK(lab.heard(2).back().signers == std::vector<std::string>{"f0", "f1"});
   CHECK_FALSE(takes({by(2), by(3)}));
   lab.world.run_for(2s);

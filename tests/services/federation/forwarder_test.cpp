@@ -83,6 +83,20 @@ TEST_CASE("a quorum event crosses only with its quorum, and stays one") {
   CHECK(lab.b.heard(3).front().signers.size() >= 2);
 }
 
+TEST_CASE("late signers cross too, for receivers that need more than the origin's pool") {
+  PoolLab lab(2);
+  for (Site::Index i = 0; i < 2; ++i) REQUIRE_FALSE(lab.a.world.broadcast(i, "deploy", "v2", 60s, true));
+  lab.run(3s);
+  REQUIRE(lab.a.all_heard(1));
+  CHECK(lab.b.all_heard(0));
+  for (Site::Index i = 2; i < 4; ++i) {
+    REQUIRE_FALSE(lab.a.world.broadcast(i, "deploy", "v2", 60s, true));
+    lab.run(4s);
+    REQUIRE(lab.b.all_heard(1));
+  }
+  CHECK(lab.b.heard(3).front().signers == std::vector<std::string>{"n0", "n1", "n2"});
+}
+
 TEST_CASE("one gateway of each site is enough, and the reports of crashed ones disappear") {
   PoolLab lab;
   const auto reports_of_a = [&] { return site_views(lab.b.world.peek(3)).at(1).reports; };

@@ -16,7 +16,9 @@ struct LabPool : Site {
     settle(2s);
   }
 
-  ForeignPool as_foreign() const { return {name, world.authority().public_key(), world.cluster(), 1}; }
+  ForeignPool as_foreign(std::size_t liars = 1) const {
+    return {name, world.authority().public_key(), world.cluster(), liars};
+  }
   template <class Act>
   void with(Index node, const Act& act) {
     world.act(node, [&](NodeCore& core) { return with_federation(core, world.now(), act); });
@@ -55,9 +57,10 @@ struct PoolLab {
   std::list<Forwarder> gateways;
   std::vector<std::string> notes;
 
-  explicit PoolLab(const std::vector<std::string>& events = {"deploy*"}) {
+  explicit PoolLab(std::size_t liars = 1) {
+    const std::vector<std::string> events = {"deploy*"};
     a.accept({b.as_foreign()});
-    b.accept({a.as_foreign()});
+    b.accept({a.as_foreign(liars)});
     for (Index i = 0; i < 4; ++i) {
       LabPool& lan = i < 2 ? a : b;
       wan.with(i, [&](Federation& federation) { federation.accept(lan.accepted); });
