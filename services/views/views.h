@@ -1,19 +1,122 @@
-// Agreed views: one sequence of member lists.
+// Agreed views: one sequence of member lists (docs/protocol/views.md). This class holds the view and moves it forward:
+// by this node's own vote (voter.h), by a certified step, by the authority's order, or by a poll (view_poll.h).
+//
+// Every message and every ping states its sender's view. A node that is behind fetches what it lacks from that sender,
+// and a node that is ahead says so. So a lost notice costs one probe period, and nothing is sent while nothing changes.
+//
+// The hooks only take note. All work happens at the end of the call.
 #pragma once
 
-#include "membership/parts/service.h"
+#include "services/views/view_log.h"
+#include "services/views/view_poll.h"
+#include "services/views/voter.h"
 
 namespace quorumor {
 
-class Views : public Service {
+// Owns the file of this node's votes, because a service has only one file.
+class Votes final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
+
+  explicit Votes(const ServiceHost& host);
+  void on_written(bool on_disk) override {
+    file.on_written(on_disk);
+    has_news = true;
+  }
+
+  DurableFile file;
+  std::optional<VoteFile> restored;  // until the views have passed it
+  bool has_news = false;
 };
 
-// Holds the stored votes of this node.
-class Votes : public Service {
+class Views final : public Service {
  public:
   static const ServiceDeclaration kDeclaration;
+
+  explicit Views(const ServiceHost& host);
+
+  // See node/core/view_calls.h.
+  bool is_on() const noexcept;
+  const ViewPtr& view() const noexcept { return log_.view(); }
+  const ViewVoting* voter() const noexcept { return voter_.get(); }  // nullptr: this node does not vote
+  std::size_t voters_reachable() const;
+  std::string trouble() const;  // empty if there is none
+  ByteVector export_chain() const;
+  Fallible<void> take_order(Bytes encoded);
+
+  // For the simulator's liars.
+  const ViewChange& wanted() const noexcept { return planner_.wanted(); }
+  void send(const NodeId& to, const ViewMessage& message);
+  void set_filter(ViewOutbox::Filter filter) { outbox_.set_filter(std::move(filter)); }
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
+  void on_member(const Member& member) override;
+  void on_credential(Member& member, bool is_restored) override;
+  void on_erase(const Member& member) override;
+  void on_effect(const Effect& effect) override;
+  void on_start() override;
+  void on_ring() override;
+  void on_gap() override { evidence_.on_gap(); }
+  bool delays_leave() const noexcept override;
+  void on_call_end() override;
+  void on_written(bool on_disk) override;
+  std::optional<Instant> next_deadline() const override { return due_; }
+
+ private:
+  // views.cpp
+  void advance();
+  void on_period();
+  void watch_quorum();
+  void advance_voter();
+  void advance_leave();
+  void adopt_step(ViewStep step, ViewPtr next);
+  void adopt_order(const ViewOrder& order);
+  void on_adopted(const ViewPtr& before);
+  void begin_voting();
+  void report(const ViewPtr& before);
+  void notify_some();
+  // view_exchange.cpp
+  void on_stated(const Member& sender, const ViewNumber& held);
+  bool dispatch(const Member& sender, const ViewMessage& message);
+  bool on_ballot(const Member& sender, const ViewMessage& message);
+  void on_request(const Member& sender, const ViewMessage::Request& request);
+  bool on_part(const Member& sender, const ViewMessage::Part& part);
+  bool needs(const Parcel& parcel) const;
+  bool take(const Parcel& parcel, Bytes bytes);
+
+  Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
+        UsesTable, ReadsContacts, ReadsVerdicts, UsesQuotas, UsesSampler, ReadsAblation, ReadsJoined, ReadsLeaving,
+        ReadsSilent, UsesOutputs>
+      s_;
+  const Transitions& transitions_;
+  ViewCounters counters_;
+  Votes& votes_;
+  ViewLog log_;
+  DurableFile file_;
+  ViewOutbox outbox_;
+  ParcelFetcher fetcher_;
+  ParcelServer server_;
+  ViewEvidence evidence_;
+  ViewPlanner planner_;
+  ViewPoll poll_;
+  std::unique_ptr<ViewVoting> voter_;
+  std::pair<Digest, ByteVector> served_view_;  // the latest that a member asked for, encoded
+
+  bool is_started_ = false;
+  bool has_news_ = false;
+  bool is_write_urgent_ = false;
+  std::optional<Instant> due_;
+  Instant period_at_, scan_at_;
+  std::size_t scanned_ = 0;  // the table's size at the last scan
+  bool is_touch_stale_ = true;
+  std::optional<Instant> out_of_touch_since_;
+  bool has_alarmed_ = false;
+  // A leaving voter stays until members have a view without it on disk: it may hold the only certificate.
+  bool was_voter_ = false;
+  Instant leave_ask_at_;
+  std::set<NodeId> relieved_by_;
 };
 
 }  // namespace quorumor

@@ -1,0 +1,28 @@
+// The setting, the counters and the time unit of agreed views.
+#pragma once
+
+#include "membership/parts/service.h"
+
+namespace quorumor {
+
+inline constexpr ConfigKey kViewSettings[] = {
+    {"view_quarantine", 60s, 1s, 1h,
+     "How long a member that was removed from the agreed view for silence or packet loss must answer before it "
+     "returns. "
+     "The time doubles with each further removal. Use the same value on all nodes."}};
+
+inline Duration view_quarantine(const Config& config) noexcept { return Duration{kViewSettings[0].read(config)}; }
+
+// Covers a round trip and a disk write: 250 ms with the preset `lan`.
+inline Duration view_timeout(const Config& config) noexcept { return config.probe_timeout / 2; }
+
+inline constexpr ServiceCounter kViewCounters[] = {
+    {"views_adopted", "Agreed views that this node has adopted."},
+    {"view_votes", "Prevotes and precommits that this node has cast."},
+    {"view_contradictions", "Voters that signed two different votes or proposals for one step, once for each view."},
+    {"view_forgeries", "Votes, certificates, views and orders that failed verification."},
+    {"view_bytes_out", "Bytes of the messages that this node sent for agreed views, without framing."},
+};
+using ViewCounters = OwnCounters<kViewCounters>;
+
+}  // namespace quorumor

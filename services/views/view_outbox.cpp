@@ -1,0 +1,52 @@
+#include "services/views/view_outbox.h"
+
+#include "membership/spread/sender.h"
+
+namespace quorumor {
+
+void ViewOutbox::send(std::span<const NodeId> to, const ViewMessage::Body& body) {
+  const ViewMessage message{view_ ? view_->number : ViewNumber{}, body};
+  const auto bytes = std::make_shared<const ByteVector>(encode_view_message(message));
+  for (const NodeId& id : to) {
+    if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
+    queue_.push_back({id, message.kind(), bytes});
+  }
+}
+
+void ViewOutbox::send_to_voters(const ViewMessage::Body& body) {
+  std::vector<NodeId> ids;
+  ids.reserve(view_->voters.size());
+  for (const ViewVoter& voter : view_->voters) ids.push_back(voter.id);
+  send(ids, body);
+}
+
+void ViewOutbox::send_unfiltered(const NodeId& to, const ViewMessage& message) {
+  queue_.push_back({to, message.kind(), std::make_shared<const ByteVector>(encode_view_message(message))});
+}
+
+void ViewOutbox::flush() {
+  flushed_at_ = s_.now;
+  for (std::size_t sent = 0; sent < kBatch && !queue_.empty() && s_.out.room(); ++sent) {
+    transmit(queue_.front());
+    queue_.pop_front();
+  }
+}
+
+void ViewOutbox::transmit(const Queued& queued) {
+  Member* const to = s_.table.find(queued.to);
+  if (to == nullptr || to == s_.self) return;
+  Message& message = sender_.blank(queued.kind);
+  message.payload = *queued.bytes;
+  Sender::Options options = Sender::bare();
+  const Contact& contact = s_.contacts[*to];
+  options.introduce = !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + 10s);
+  // Voters need the signed leave sooner than gossip brings it.
+  options.with_own_core = s_.leaving;
+  if (sender_.send(*to, message, options)) counters_["view_bytes_out"] += queued.bytes->size();
+}
+
+std::optional<Instant> ViewOutbox::next_deadline() const {
+  return queue_.empty() ? std::nullopt : std::optional(flushed_at_ + 1ms);
+}
+
+}  // namespace quorumor

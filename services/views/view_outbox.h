@@ -1,0 +1,50 @@
+// Queues the datagrams of agreed views. One vote may go to more voters than a call into the core has room for.
+// A message that cannot be sent is lost, as any datagram may be.
+#pragma once
+
+#include "services/views/view_limits.h"
+#include "services/views/view_message.h"
+
+#include <deque>
+#include <functional>
+
+namespace quorumor {
+
+class ViewOutbox {
+ public:
+  static constexpr std::size_t kQueuedMax = 4 * kViewMembersMax;
+  static constexpr std::size_t kBatch = 128;  // datagrams in one call
+  using Filter = std::function<bool(const NodeId& to, const ViewMessage&)>;
+
+  // `view`: the view that this node holds, which each message states. It must outlive the outbox.
+  ViewOutbox(const ServiceHost& host, const ViewPtr& view)
+      : s_(host), sender_(host.sender), counters_(host.own_counters), view_(view) {}
+
+  void send(const NodeId& to, const ViewMessage::Body& body) { send({&to, 1}, body); }
+  void send(std::span<const NodeId> to, const ViewMessage::Body& body);
+  void send_to_voters(const ViewMessage::Body& body);
+  void flush();
+  std::optional<Instant> next_deadline() const;
+
+  // For the simulator's liars: sends any message, and drops those of the service that `filter` refuses.
+  void send_unfiltered(const NodeId& to, const ViewMessage& message);
+  void set_filter(Filter filter) { filter_ = std::move(filter); }
+
+ private:
+  struct Queued {
+    NodeId to{};
+    MessageKind kind{};
+    std::shared_ptr<const ByteVector> bytes{};
+  };
+  void transmit(const Queued& queued);
+
+  Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLeaving, UsesOutputs> s_;
+  Sender& sender_;
+  ViewCounters counters_;
+  const ViewPtr& view_;
+  Filter filter_;
+  std::deque<Queued> queue_;
+  Instant flushed_at_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,278 @@
+#include "services/views/voter.h"
+
+#include "services/views/view_roles.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+using agreement::Backed;
+using agreement::Intake;
+using agreement::Judgement;
+using agreement::Phase;
+
+constexpr std::size_t kUnsentVotesMax = 3;  // only the latest votes matter
+
+agreement::Settings settings_of(const AgreedView& view, std::size_t self, const Config& config) {
+  const Duration timeout = view_timeout(config);
+  return {.voters = static_cast<std::uint32_t>(view.voters.size()),
+          .liars = static_cast<std::uint32_t>(view.tolerated),
+          .quorum = static_cast<std::uint32_t>(view.quorum()),
+          .self = static_cast<agreement::Voter>(self),
+          .timeout = timeout,
+          .timeout_growth = timeout / 5,
+          .timeout_max = std::max<Duration>(4 * timeout, 10s)};
+}
+
+ViewMessage::Vote message_of(const agreement::Vote& vote, const Signature& signature = {}) {
+  using enum ViewStatement::Kind;
+  return {vote.phase == Phase::kPrevote ? prevote : precommit, vote.round, vote.value.value_or(Digest{}), signature};
+}
+
+}  // namespace
+
+ViewVoting::ViewVoting(const Parts& parts, ViewPtr view, std::size_t self, VoteFile stored)
+    : p_(parts),
+      view_(std::move(view)),
+      self_(static_cast<agreement::Voter>(self)),
+      proposers_(proposer_order(*view_)),
+      machine_(settings_of(*view_, self, p_.node.config), stored.state),
+      signed_(view_->voters.size()),
+      backing_(std::move(stored.backing)) {
+  if (!stored.proposed.empty()) keep_content(stored.proposed);
+  if (backing_) backed_ = Backed{backing_->round, keep_content(backing_->change)};
+  if (state().prevote) sign(*state().prevote);
+  if (state().precommit) sign(*state().precommit);
+}
+
+// --- the machine's questions ---
+
+agreement::Voter ViewVoting::proposer(agreement::Round round) const {
+  return proposers_[p_.node.without.proposer_rotation ? 0 : round % proposers_.size()];
+}
+
+bool ViewVoting::is_failed(agreement::Voter voter) const { return !p_.evidence.is_reachable(view_->voters[voter]); }
+
+bool ViewVoting::has_change() const {
+  if (in_touch_ && p_.planner.is_due()) return true;
+  const auto proposal = proposals_.find(state().round);
+  return proposal != proposals_.end() && judgement_of(proposal->second) == Judgement::kGood;
+}
+
+std::optional<Digest> ViewVoting::candidate() {
+  const auto change = p_.planner.propose(refused_);
+  if (!change) return std::nullopt;
+  const Digest value = keep_content(encode_view_change(*change));
+  return contents_[value].change ? std::optional(value) : std::nullopt;
+}
+
+Judgement ViewVoting::judgement_of(const Digest& value) const {
+  const auto content = contents_.find(value);
+  if (content == contents_.end() || !content->second.change) return Judgement::kUnusable;
+  return p_.planner.accepts(*content->second.change) ? Judgement::kGood : Judgement::kNotYet;
+}
+
+Digest ViewVoting::keep_content(Bytes bytes) {
+  const Digest value = change_value(*view_, bytes);
+  if (contents_.contains(value)) return value;
+  auto change = decode_view_change(bytes);
+  if (change && !apply_change(*view_, *change)) change.reset();
+  contents_[value] = {to_vector(bytes), std::move(change)};
+  return value;
+}
+
+// --- receiving ---
+
+void ViewVoting::raise_alarm(const Member& sender, agreement::Round round) {
+  if (!contradicted_.insert(sender.id()).second) return;
+  ++p_.counters["view_contradictions"];
+  p_.node.event(Event::Kind::view_alarm, sender,
+                std::string(sender.credential->credential.name) + " has contradicted itself in round " +
+                    std::to_string(round) + " of view " + to_string(view_->number.next()) +
+                    "; unless it was restored from a backup, revoke it");
+}
+
+bool ViewVoting::on_proposal(const Member& sender, const ViewMessage::Proposal& proposal) {
+  const ViewVoter& voter = view_->voters[proposer(proposal.round)];
+  if (voter.id != sender.id()) return false;
+  if (!statement_of(view_->number, proposal).is_signed_by(voter.identity, p_.node.cluster, proposal.signature)) {
+    return false;
+  }
+  if (proposal.valid_round < proposal.round) on_backed(sender, {proposal.valid_round, proposal.value});
+  const Intake intake = machine_.on_proposal({proposal.round, proposal.value, std::nullopt});
+  if (intake == Intake::kContradiction) raise_alarm(sender, proposal.round);
+  if (intake == Intake::kHeld) proposals_[proposal.round] = proposal.value;
+  const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, proposal.value};
+  if (!needs(parcel)) return true;
+  if (!proposal.change.empty()) return take(parcel, proposal.change);
+  p_.fetcher.offer(sender.id(), parcel);
+  return true;
+}
+
+bool ViewVoting::on_vote(const Member& sender, const ViewMessage::Vote& message) {
+  const auto index = view_->voter_index(sender.id());
+  if (!index) return false;
+  const Phase phase = message.kind == ViewStatement::Kind::prevote ? Phase::kPrevote : Phase::kPrecommit;
+  const agreement::Vote vote{static_cast<agreement::Voter>(*index), message.round, phase, value_or_nil(message.value)};
+  const PublicKey& key = view_->voters[*index].identity;
+  if (!machine_.holds(vote) &&
+      !statement_of(view_->number, message).is_signed_by(key, p_.node.cluster, message.signature)) {
+    return false;
+  }
+  const Intake intake = machine_.on_vote(vote);
+  if (intake == Intake::kContradiction) raise_alarm(sender, vote.round);
+  if (intake == Intake::kHeld) signed_[*index].push_back({vote, message.signature});
+  // A voter that votes for a change has it, so a proposer cannot withhold it from some.
+  const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, message.value};
+  if (needs(parcel)) p_.fetcher.offer(sender.id(), parcel);
+  return true;
+}
+
+bool ViewVoting::on_backed(const Member& sender, const ViewMessage::Backed& backed) {
+  if (!view_->voter_index(sender.id())) return false;
+  const Parcel parcel{Parcel::Kind::backing, view_->number.next(), backed.round, backed.value};
+  if (needs(parcel)) p_.fetcher.offer(sender.id(), parcel);
+  return true;
+}
+
+// --- parcels ---
+
+bool ViewVoting::needs(const Parcel& parcel) const {
+  if (parcel.number != view_->number.next()) return false;
+  if (parcel.kind == Parcel::Kind::change) return machine_.needs(parcel.digest) && !contents_.contains(parcel.digest);
+  return !machine_.decision() && (!state().valid || state().valid->round < parcel.round);
+}
+
+bool ViewVoting::take(const Parcel& parcel, Bytes bytes) {
+  if (parcel.kind == Parcel::Kind::backing) return take_backing(parcel, bytes);
+  if (change_value(*view_, bytes) != parcel.digest) return false;
+  keep_content(bytes);
+  return true;
+}
+
+bool ViewVoting::take_backing(const Parcel& parcel, Bytes bytes) {
+  auto backing = decode_view_step(bytes);
+  if (!backing || backing->round != parcel.round || backing->precommits.size() != view_->quorum()) return false;
+  if (change_value(*view_, backing->change) != parcel.digest) return false;
+  const ViewStatement statement{ViewStatement::Kind::prevote, parcel.number, parcel.round, parcel.digest};
+  const auto is_genuine = [&](const VoterSignature& prevote) {
+    return prevote.voter < view_->voters.size() &&
+           statement.is_signed_by(view_->voters[prevote.voter].identity, p_.node.cluster, prevote.signature);
+  };
+  if (!std::ranges::all_of(backing->precommits, is_genuine)) return false;
+  if (!contents_[keep_content(backing->change)].change) return false;
+  if (machine_.on_prevote_quorum({parcel.round, parcel.digest}) == Intake::kHeld) {
+    backing_ = std::move(backing);
+    backed_ = state().valid;
+  }
+  return true;
+}
+
+ByteVector ViewVoting::find(const Parcel& parcel) const {
+  if (parcel.kind == Parcel::Kind::backing) {
+    return shown_ && shown_->first == Backed{parcel.round, parcel.digest} ? shown_->second : ByteVector{};
+  }
+  const auto content = contents_.find(parcel.digest);
+  return content != contents_.end() ? content->second.bytes : ByteVector{};
+}
+
+// --- acting ---
+
+const Signature& ViewVoting::sign(const agreement::Vote& vote) {
+  std::vector<SignedVote>& own = signed_[self_];
+  if (const auto held = std::ranges::find(own, vote, &SignedVote::vote); held != own.end()) return held->signature;
+  const Signature signature = statement_of(view_->number, message_of(vote)).sign(p_.node.identity, p_.node.cluster);
+  return own.emplace_back(SignedVote{vote, signature}).signature;
+}
+
+// A quorum of signatures. The change is empty if this voter lacks it.
+ViewStep ViewVoting::collect(const Backed& backed, Phase phase) const {
+  ViewStep step{find({.kind = Parcel::Kind::change, .digest = backed.value}), backed.round};
+  for (agreement::Voter voter = 0; voter < signed_.size() && step.precommits.size() < view_->quorum(); ++voter) {
+    const agreement::Vote vote{voter, backed.round, phase, backed.value};
+    const auto held = std::ranges::find(signed_[voter], vote, &SignedVote::vote);
+    if (held != signed_[voter].end()) step.precommits.push_back({static_cast<std::uint16_t>(voter), held->signature});
+  }
+  return step;
+}
+
+void ViewVoting::keep(agreement::Actions actions) {
+  for (const agreement::Vote& vote : actions.votes) {
+    p_.counters["view_votes"] += std::ranges::count(signed_[self_], vote, &SignedVote::vote) == 0 ? 1 : 0;
+    sign(vote);
+    std::erase(unsent_.votes, vote);
+    unsent_.votes.push_back(vote);
+    if (unsent_.votes.size() > kUnsentVotesMax) unsent_.votes.erase(unsent_.votes.begin());
+  }
+  if (actions.store) p_.file.mark_changed();
+  if (actions.proposal) {
+    unsent_.proposal = actions.proposal;
+    proposals_[actions.proposal->round] = actions.proposal->value;
+  }
+  if (actions.share) unsent_.share = actions.share;
+  if (!actions.behind.empty()) unsent_.behind = std::move(actions.behind);
+  if (state().valid != backed_) {
+    backed_ = state().valid;
+    backing_ = backed_ ? std::optional(collect(*backed_, Phase::kPrevote)) : std::nullopt;
+  }
+  if (actions.decision) certificate_ = collect(*actions.decision, Phase::kPrecommit);
+}
+
+void ViewVoting::forget_unneeded() {
+  refused_ +=
+      static_cast<unsigned>(std::erase_if(proposals_, [&](const auto& held) { return held.first < state().round; }));
+  std::erase_if(contents_, [&](const auto& content) { return !machine_.needs(content.first); });
+  for (std::vector<SignedVote>& votes : signed_) {
+    std::erase_if(votes, [&](const SignedVote& held) { return !machine_.holds(held.vote); });
+  }
+}
+
+void ViewVoting::write() {
+  VoteFile file{view_->number.next(), view_->digest, state(), {}, backing_};
+  if (state().proposal) file.proposed = find({.kind = Parcel::Kind::change, .digest = state().proposal->value});
+  p_.file.write(encode_vote_file(p_.node.cluster, file));
+}
+
+// Requires: the state is on disk.
+void ViewVoting::release() {
+  if (backing_ && (!shown_ || shown_->first != *backed_)) shown_ = {*backed_, encode_view_step(*backing_)};
+  const agreement::Actions actions = std::exchange(unsent_, {});
+  if (actions.proposal && contents_.contains(actions.proposal->value)) {
+    const agreement::Proposal& own = *actions.proposal;
+    ViewMessage::Proposal proposal{own.round, own.valid_round.value_or(ViewStatement::kNoRound), own.value};
+    proposal.signature = statement_of(view_->number, proposal).sign(p_.node.identity, p_.node.cluster);
+    if (const ByteVector& change = contents_[own.value].bytes; change.size() <= kViewInlineMax)
+      proposal.change = change;
+    p_.outbox.send_to_voters(proposal);
+  }
+  for (const agreement::Vote& vote : actions.votes) p_.outbox.send_to_voters(message_of(vote, sign(vote)));
+  if (actions.share && shown_) p_.outbox.send_to_voters(ViewMessage::Backed{shown_->first.round, shown_->first.value});
+  for (const agreement::Voter voter : actions.behind) {
+    p_.outbox.send(view_->voters[voter].id, message_of(*state().precommit, sign(*state().precommit)));
+  }
+}
+
+std::optional<ViewVoting::Decided> ViewVoting::decided() {
+  if (!certificate_) return std::nullopt;
+  const Digest& value = machine_.decision()->value;
+  const auto content = contents_.find(value);
+  if (content == contents_.end() || !content->second.change) return std::nullopt;
+  certificate_->change = content->second.bytes;
+  return Decided{*certificate_, apply_change(*view_, *content->second.change)};
+}
+
+std::optional<ViewVoting::Decided> ViewVoting::advance(bool is_view_on_disk, bool in_touch) {
+  in_touch_ = in_touch;
+  // Before the machine moves on, because a completed write releases the votes so far.
+  if (is_view_on_disk && p_.file.is_on_disk()) release();
+  keep(machine_.advance(p_.node.now, *this));
+  forget_unneeded();
+  if (is_view_on_disk && p_.file.is_due()) write();
+  if (!p_.file.is_on_disk()) return std::nullopt;
+  if (is_view_on_disk) release();
+  return decided();
+}
+
+}  // namespace quorumor

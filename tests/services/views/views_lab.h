@@ -1,0 +1,122 @@
+// A simulated cluster with agreed views. At its end it checks that no two members held different views under one
+// number.
+#pragma once
+
+#include "node/core/view_calls.h"
+#include "services/views/chain/ownership.h"
+#include "services/views/view_roles.h"
+#include "services/views/views.h"
+#include "sim/world/authority.h"
+#include "sim/world/formed.h"
+#include "support/labs/support.h"
+
+namespace quorumor::test {
+
+struct ViewsLab {
+  using Index = sim::World::Index;
+  enum class Start : std::uint8_t { bootstrap, order, off };
+
+  sim::World world;
+
+  explicit ViewsLab(std::size_t members, Start start = Start::order, std::uint64_t seed = 1, std::uint32_t zones = 0)
+      : world(seed) {
+    world.set_parameters({.features = start == Start::bootstrap ? kProtocol2 | kViews : kProtocol2});
+    if (start == Start::bootstrap) {
+      start_cluster(world, members);
+    } else {
+      sim::start_formed(world, members, {}, zones);
+    }
+    if (start == Start::order) REQUIRE_FALSE(give(0, order(2)).has_value());
+    if (start != Start::off) REQUIRE(agree_on(members, 20s));
+  }
+  ~ViewsLab() {
+    std::map<ViewNumber, Digest> held;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.event.kind != Event::Kind::view_changed) continue;
+      const AgreedView& seen = *r.event.view;
+      if (held.try_emplace(seen.number, seen.digest).first->second != seen.digest)
+        FAIL_CHECK("two views of one number");
+    }
+  }
+
+  Index add() {
+    const Index i = world.add(spec("n" + std::to_string(world.size()), {running().front()}));
+    world.start(i);
+    return i;
+  }
+  std::vector<Index> running() const {
+    std::vector<Index> all;
+    for (Index i = 0; i < world.size(); ++i) {
+      if (world.is_running(i)) all.push_back(i);
+    }
+    return all;
+  }
+  // Of the running members.
+  ByteVector order(std::uint32_t era) const {
+    std::vector<ViewMember> members;
+    for (const Index i : running()) members.push_back(ViewMember::of(world.credential(i).credential));
+    return encode_view_order(
+        sign_view_order(world.authority(), world.cluster(), first_view(era, 100'000, {}, members)));
+  }
+  std::optional<Failure> give(Index to, const ByteVector& signed_order) {
+    return sim::bring(world, to, [&](NodeCore& core) { return take_view_order(core, world.now(), signed_order); });
+  }
+
+  NodeParts& parts(Index i) { return CoreAccess::impl(world.core(i)).state; }
+  Views& views(Index i) { return parts(i).services.get<Views>(); }
+  ViewStatus status(Index i) const { return view_status(world.peek(i)); }
+  ViewPtr view(Index i) const { return CoreAccess::impl(world.peek(i)).state.services.get<Views>().view(); }
+  bool has(Index reader, Index member) const { return view(reader)->find(world.id(member)) != nullptr; }
+  Index proposer(std::uint32_t round) const {
+    const ViewPtr held = view(running().front());
+    return *world.find(held->voters[proposer_order(*held)[round]].id);
+  }
+
+  bool within(Duration limit, const std::function<bool()>& holds) {
+    for (const Instant end = world.now() + limit; !holds(); world.run_for(50ms)) {
+      if (world.now() >= end) return false;
+    }
+    return true;
+  }
+  // All running members but `except` come to hold one view of this size.
+  bool agree_on(std::size_t size, Duration limit, const std::set<Index>& except = {}) {
+    return within(limit, [&] {
+      std::set<Digest> digests;
+      for (const Index i : running()) {
+        if (except.contains(i)) continue;
+        if (!view(i) || view(i)->members.size() != size) return false;
+        digests.insert(view(i)->digest);
+      }
+      return digests.size() == 1;
+    });
+  }
+  // Ends the process when its leave is complete, as the agent does.
+  void leave(Index i) {
+    const std::size_t before = world.count(Event::Kind::left);
+    world.leave(i);
+    REQUIRE(within(6s, [&] { return world.count(Event::Kind::left) > before; }));
+    world.crash(i);
+  }
+
+  void say(Index from, Index to, const ViewMessage::Body& body, std::optional<ViewNumber> held = std::nullopt) {
+    world.act(from, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      impl.state.services.get<Views>().send(world.id(to), {held.value_or(view(from)->number), body});
+      return impl.end();
+    });
+  }
+  void propose(Index from, std::uint32_t round, const ViewChange& change) {
+    const ViewPtr held = view(from);
+    const ByteVector encoded = encode_view_change(change);
+    ViewMessage::Proposal proposal{.round = round, .value = change_value(*held, encoded), .change = encoded};
+    proposal.signature = statement_of(held->number, proposal).sign(parts(from).identity, world.cluster());
+    for (const Index to : running()) say(from, to, proposal);
+  }
+  template <class Body>
+  void drop(Index from) {
+    views(from).set_filter([](const NodeId&, const ViewMessage& m) { return !std::holds_alternative<Body>(m.body); });
+  }
+};
+
+}  // namespace quorumor::test

@@ -1,0 +1,222 @@
+// Agreed views among honest members that join, leave, crash and lose packets.
+#include "views_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+using Start = ViewsLab::Start;
+using Index = ViewsLab::Index;
+
+TEST_CASE("views: a bootstrap of 20 takes few views, and the founder leads") {
+  ViewsLab lab(20, Start::bootstrap);
+  CHECK(lab.view(7)->number.era == 1);
+  CHECK(lab.view(7)->number.count <= 3);
+  CHECK(leader_of(*lab.view(7))->name == "n0");
+  CHECK(lab.status(7).in_touch);
+  CHECK(lab.status(7).reason == "");
+  const Index late = lab.add();
+  REQUIRE(lab.agree_on(21, 5s));
+  CHECK(leader_of(*lab.view(late))->name == "n0");
+  const auto chain = decode_view_chain(export_views(lab.world.peek(late)));
+  REQUIRE(chain.has_value());
+  const auto checked = check_view_chain(*chain, lab.world.authority().public_key());
+  REQUIRE(checked.has_value());
+  CHECK(checked.value().vouchers.size() >= 12);
+}
+
+TEST_CASE("views: they are off unless switched on, and an order reaches all members and later ones") {
+  ViewsLab lab(6, Start::off);
+  lab.world.run_for(5s);
+  CHECK_FALSE(lab.status(1).is_on);
+  CHECK(export_views(lab.world.peek(1)).empty());
+  CHECK(lab.world.disk(1).file(Views::kDeclaration.file->slot).empty());
+  ByteVector forged = lab.order(2);
+  forged[10] ^= std::byte{1};
+  CHECK(lab.give(1, forged).has_value());
+  const ByteVector order = lab.order(3);
+  CHECK_FALSE(lab.give(1, order).has_value());
+  CHECK_FALSE(lab.world.disk(1).file(Views::kDeclaration.file->slot).empty());
+  REQUIRE(lab.agree_on(6, 1s));
+  CHECK_FALSE(lab.give(2, order).has_value());
+  CHECK(lab.give(2, lab.order(2)).has_value());
+  lab.add();
+  CHECK(lab.agree_on(7, 6s));
+  CHECK(lab.give(2, lab.order(3)).has_value());
+}
+
+TEST_CASE("views: while nothing changes they send no message") {
+  ViewsLab lab(8, Start::bootstrap);
+  lab.world.run_for(3s);
+  std::size_t sent = 0;
+  for (const Index i : lab.running()) {
+    lab.views(i).set_filter([&](const NodeId&, const ViewMessage&) { return ++sent != 0; });
+  }
+  lab.world.run_for(40s);
+  CHECK(sent == 0);
+}
+
+TEST_CASE("views: all agree on the next leader within 2 s of its death") {
+  ViewsLab lab(30);
+  lab.world.run_for(2s);
+  lab.world.crash(0);
+  REQUIRE(lab.within(13s, [&] { return lab.world.count(Event::Kind::member_dead) > 0; }));
+  REQUIRE(lab.agree_on(29, 2s));
+  CHECK(leader_of(*lab.view(9))->name == "n1");
+}
+
+TEST_CASE("views: three zones of ten survive the loss of one, in at most two changes") {
+  ViewsLab lab(30, Start::order, 1, 3);
+  lab.world.run_for(2s);
+  for (Index i = 0; i < 30; i += 3) lab.world.crash(i);
+  REQUIRE(lab.agree_on(20, 60s));
+  CHECK(lab.view(1)->number.count <= 3);
+}
+
+TEST_CASE("views: three members survive the crash of any one") {
+  for (Index crashed = 0; crashed < 3; ++crashed) {
+    ViewsLab lab(3, Start::bootstrap);
+    lab.world.crash(crashed);
+    CHECK(lab.agree_on(2, 15s));
+  }
+}
+
+TEST_CASE("views: an orderly shrink keeps them down to one member, and the cluster grows again") {
+  ViewsLab lab(7, Start::bootstrap);
+  for (Index i = 0; i < 6; ++i) {
+    const Instant began = lab.world.now();
+    lab.leave(i);
+    CHECK(lab.world.now() - began < 1500ms);
+    REQUIRE(lab.agree_on(6 - i, 500ms));
+  }
+  CHECK(lab.status(6).in_touch);
+  CHECK(lab.world.count(Event::Kind::view_alarm) == 0);
+  lab.add();
+  CHECK(lab.agree_on(2, 6s));
+}
+
+TEST_CASE("views: most members may leave at once") {
+  ViewsLab lab(8);
+  for (Index i = 0; i < 6; ++i) lab.world.leave(i);
+  CHECK(lab.agree_on(2, 2s));
+  CHECK(lab.within(2s, [&] { return lab.world.count(Event::Kind::left) == 6; }));
+}
+
+TEST_CASE("views: a revoked member is removed") {
+  ViewsLab lab(5);
+  REQUIRE_FALSE(sim::revoke(lab.world, 0, 1).has_value());
+  CHECK(lab.agree_on(4, 2s, {0}));
+}
+
+TEST_CASE("views: a renewed credential changes the member's roles and keeps its rank") {
+  ViewsLab lab(4, Start::bootstrap);
+  const std::uint64_t rank = lab.view(0)->find(lab.world.id(2))->rank;
+  Credential renewed = sim::next_credential(lab.world, 2).credential;
+  renewed.roles = {"db"};
+  sim::install(lab.world, 2, issue_credential(lab.world.authority(), lab.world.cluster(), renewed));
+  REQUIRE(lab.within(5s, [&] { return leader_of(*lab.view(0), {.role = "db"}) != nullptr; }));
+  CHECK(lab.view(0)->find(lab.world.id(2))->rank == rank);
+}
+
+TEST_CASE("views: a cluster that restarts whole goes on from its disks") {
+  ViewsLab lab(5, Start::bootstrap);
+  lab.world.run_for(12s);
+  const ViewPtr before = lab.view(0);
+  for (Index i = 0; i < 5; ++i) lab.world.crash(i);
+  for (Index i = 0; i < 5; ++i) lab.world.start(i);
+  CHECK(lab.view(3)->digest == before->digest);
+  lab.add();
+  REQUIRE(lab.agree_on(6, 15s));
+  CHECK(lab.view(0)->previous == before->digest);
+}
+
+TEST_CASE("views: a founder that lost its disk does not begin them again") {
+  ViewsLab lab(4, Start::bootstrap);
+  lab.world.crash(0);
+  lab.world.wipe_disk(0);
+  lab.world.set_seeds(0, {1});
+  lab.world.clear_events();
+  lab.world.start(0);
+  REQUIRE(lab.agree_on(4, 5s));
+  CHECK(lab.world.count(Event::Kind::view_changed) == 1);
+}
+
+TEST_CASE("views: without a quorum they stop and say why, and the authority restarts them") {
+  ViewsLab lab(7);
+  for (Index i = 3; i < 7; ++i) lab.world.crash(i);
+  REQUIRE(lab.within(60s, [&] { return lab.world.count(Event::Kind::view_alarm) == 3; }));
+  CHECK(lab.view(0)->number == ViewNumber{2, 1});
+  CHECK_FALSE(lab.status(0).in_touch);
+  CHECK(lab.status(0).reason.starts_with(
+      "views have stopped at 2.1: this node reaches 3 of 7 voters, and a change needs 5"));
+  REQUIRE_FALSE(lab.give(1, lab.order(3)).has_value());
+  REQUIRE(lab.agree_on(3, 2s));
+  lab.world.start(5);
+  CHECK(lab.agree_on(4, 20s));
+  CHECK(lab.view(5)->number == ViewNumber{3, 2});
+}
+
+TEST_CASE("views: in a partition only the side with a quorum moves on") {
+  ViewsLab lab(9);
+  lab.world.set_reachable([](Index from, Index to) { return (from < 6) == (to < 6); });
+  REQUIRE(lab.agree_on(6, 40s, {6, 7, 8}));
+  CHECK(lab.view(7)->number == ViewNumber{2, 1});
+  lab.world.set_reachable([](Index, Index) { return true; });
+  CHECK(lab.agree_on(6, 45s));
+  CHECK(lab.agree_on(9, 90s));
+  CHECK(leader_of(*lab.view(7))->name == "n0");
+}
+
+TEST_CASE("views: a flapping member is removed once, and returns after a quiet minute that doubles") {
+  ViewsLab lab(8);
+  const auto cut = [&](bool is_cut) { lab.world.set_reachable([=](Index, Index to) { return !is_cut || to != 3; }); };
+  for (int flap = 0; flap < 3; ++flap) {
+    cut(false);
+    lab.world.run_for(20s);
+    cut(true);
+    lab.world.run_for(20s);
+    CHECK(lab.view(0)->number.count == 2);
+    CHECK_FALSE(lab.has(0, 3));
+  }
+  cut(false);
+  lab.world.run_for(55s);
+  CHECK_FALSE(lab.has(0, 3));
+  REQUIRE(lab.agree_on(8, 25s));
+  cut(true);
+  REQUIRE(lab.agree_on(7, 20s, {3}));
+  cut(false);
+  lab.world.run_for(115s);
+  CHECK_FALSE(lab.has(0, 3));
+  CHECK(lab.agree_on(8, 25s));
+}
+
+TEST_CASE("views: a member that loses most of its packets is removed once") {
+  Config config;
+  config.stream_probe = false;
+  ViewsLab lab(10, Start::off);
+  for (const Index i : lab.running()) lab.parts(i).config = config;
+  REQUIRE_FALSE(lab.give(0, lab.order(2)).has_value());
+  for (const Index i : lab.running()) lab.world.set_loss(4, i, 800'000);
+  REQUIRE(lab.agree_on(9, 90s, {4}));
+  lab.world.run_for(120s);
+  CHECK(lab.view(0)->number.count == 2);
+  CHECK_FALSE(lab.has(0, 4));
+}
+
+TEST_CASE("views: they are decided and spread although a fifth of all datagrams is lost") {
+  ViewsLab lab(8);
+  lab.world.set_loss(200'000);
+  for (int i = 0; i < 14; ++i) lab.add();  // too many for one datagram
+  CHECK(lab.agree_on(22, 40s));
+}
+
+TEST_CASE("views: a member that missed more steps than the others keep starts from a confirmed view") {
+  ViewsLab lab(6);
+  lab.leave(5);
+  for (std::size_t i = 0; i < ViewLog::kStepsKept + 1; ++i) {
+    lab.leave(4);
+    lab.world.start(4);
+    REQUIRE(lab.agree_on(5, 20s));
+  }
+  REQUIRE(decode_view_chain(export_views(lab.world.peek(0)))->first->number.count > 2);
+  lab.world.start(5);
+  CHECK(lab.agree_on(6, 20s));
+}
