@@ -61,7 +61,7 @@ Member* ProbeCycle::next_target() {
   if (Member* const far = zones.next_visit([&](const Member& m) { return m.counts() && fits(m); })) return far;
   const auto slot = transitions_.schedule().next(s_.secret_rng, [&](Member::Slot at) {
     const Member& m = s_.table.at(at);
-    return (!m.met || zones.has_turn(m)) && fits(m);
+    return fits(m) && (!m.met || zones.has_turn(m));
   });
   return slot ? &s_.table.at(*slot) : nullptr;
 }

@@ -1,6 +1,7 @@
 #include "membership/detect/probes.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
 
 #include <algorithm>
@@ -65,8 +66,9 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
 
-  const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, s_.config.probe_timeout);
-  const Duration fixed = stretch(s_.config.probe_timeout, target, kind);
+  const Duration timeout = s_.services.get<Zones>().probe_timeout(target);
+  const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
+  const Duration fixed = stretch(timeout, target, kind);
   Flight probe;
   probe.kind = kind;
   probe.target = target.id();
@@ -84,6 +86,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probes_.push_back(std::move(probe));
   if (kind != ProbeKind::last) return true;
   ask_relays(target, probes_.back(), kLastProbeRelays);
+  wait_for_relays(probes_.back());
   try_elsewhere(probes_.back());
   return true;
 }
@@ -106,6 +109,7 @@ void Probes::second_try(Flight& probe) {
   options.introduce = may_introduce(*target);
   sender_.send(*target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ask_relays(*target, probe, s_.config.indirect_probes);
+  wait_for_relays(probe);
   if (s_.contacts[*target].answers != AnswerPath::direct) try_elsewhere(probe);  // else relays would hide it for ever
 }
 
@@ -160,6 +164,17 @@ void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 
+// The nack of a relay in a far zone comes a round trip later. Without it this node would doubt its own health.
+void Probes::wait_for_relays(Flight& probe) {
+  const Zones& zones = s_.services.get<Zones>();
+  for (const Asked& asked : probe.asked) {
+    const Member* const relay = s_.table.find(asked.relay);
+    if (relay == nullptr || zones.round_trip(*relay) == Duration::zero()) continue;
+    const Duration way = std::min(zones.round_trip(*relay), s_.config.probe_timeout) * 5 / 4;
+    probe.fails_at = std::max(probe.fails_at, asked.at + s_.config.probe_timeout * 4 / 5 + way);
+  }
+}
+
 void Probes::try_stream(Flight& probe) {
   if (probe.kind == ProbeKind::cycle) s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, false, false});
   const Member* target = s_.table.find(probe.target);
@@ -184,6 +199,8 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
     Flight& probe = probes_[i];
     if (probe.target != from.id() || !probe.asked_with(sequence)) continue;
     if (direct && !probe.second_sent) add_round_trip(from, s_.now - probe.sent_at);
+    // A zone that is farther than the timeout would otherwise never be measured.
+    if (direct && probe.second_sent) s_.services.get<Zones>().on_round_trip(from, s_.now - probe.sent_at);
     if (probe.kind == ProbeKind::cycle) {
       s_.health.apply(-1);
       if (agrees) s_.effects.post(DigestConfirmed{from.id()});
@@ -213,7 +230,8 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
   const auto asked = std::find_if(probe->asked.begin(), probe->asked.end(),
                                   [&](const Asked& a) { return a.relay == relay.id() && a.word == Word::none; });
   if (asked == probe->asked.end()) return;
-  const bool early = s_.now - asked->at < s_.config.probe_timeout * 2 / 5;
+  const Duration waited = s_.now - asked->at - s_.services.get<Zones>().round_trip(relay);
+  const bool early = waited < s_.config.probe_timeout * 2 / 5;
   asked->word = early ? Word::declined : Word::in_vain;
   if (!early || probe->extended) return;
   const unsigned wanted = probe->kind == ProbeKind::last ? kLastProbeRelays : s_.config.indirect_probes;

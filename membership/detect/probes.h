@@ -25,6 +25,7 @@
 // answers over relays have enough time. Both come later for a process that has just begun: it verifies the whole list
 // and answers everybody's first ping, so on a busy machine it is silent for seconds, and accusations would only give
 // all members more to do. Its own signed generation says when it began, so nobody can say that of another.
+// Timeouts also grow with the round trip to the zone of the target, and of each relay (zones.h).
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
@@ -132,6 +133,7 @@ class Probes {
   void second_try(Flight& probe);
   void try_elsewhere(Flight& probe);
   void ask_relays(Member& target, Flight& probe, unsigned more);
+  void wait_for_relays(Flight& probe);
   bool may_relay(const Member& relay, const Member& target) const noexcept;
   void ask(Member& relay, Member& target, Flight& probe);
   void try_stream(Flight& probe);

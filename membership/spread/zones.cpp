@@ -54,12 +54,14 @@ void Zones::on_credential(Member& member, bool /*is_restored*/) {
 void Zones::count_members() const {
   Layout& out = layout_;
   out.is_stale = false;
+  out.held = s_.table.size();
   if (s_.without.zone_preference) return;
   std::map<std::string_view, std::size_t> sizes;
   for (const Member* const member : s_.table.all()) {
     out.has_zones = out.has_zones || !signed_zone(*member).empty();
     if (member->is_live() || member == s_.self) ++sizes[signed_zone(*member)];
   }
+  std::erase_if(round_trips_, [&](const auto& entry) { return !sizes.contains(entry.first); });
   std::vector<std::string> names = large_zones(sizes);
   const bool was_on = out.is_on, has_other_names = names != out.names;
   out.names = std::move(names);
@@ -79,20 +81,38 @@ void Zones::count_members() const {
 // --- round trips ---
 
 void Zones::on_round_trip(const Member& member, Duration took) {
-  if (!is_on()) return;
-  took = std::min(took, s_.config.probe_timeout);
-  round_trips_.own(member).add(took);
-  (is_near(member) ? near_round_trips_ : far_round_trips_).add(took);
+  if (!layout().has_zones || s_.without.zone_preference || !member.is_live()) return;
+  took = std::min(took, 2 * s_.config.probe_timeout);
+  const auto found = round_trips_.find(signed_zone(member));
+  if (found == round_trips_.end()) {
+    round_trips_.emplace(signed_zone(member), took);
+  } else {
+    found->second = std::min(took, found->second + (took - found->second) / 8);
+  }
 }
 
 Duration Zones::round_trip(const Member& member) const {
-  if (!is_on()) return Duration::zero();
-  if (round_trips_[member].samples() > 0) return round_trips_[member].mean();
-  return is_near(member) ? near_round_trips_.mean() : far_round_trip();
+  if (round_trips_.empty()) return Duration::zero();
+  const auto found = round_trips_.find(signed_zone(member));
+  return found != round_trips_.end() ? found->second : Duration::zero();
 }
 
-Duration Zones::far_round_trip() const noexcept {
-  return far_round_trips_.samples() > 0 ? far_round_trips_.mean() : s_.config.probe_timeout / 2;
+Duration Zones::crossing_time(const Member& member) const {
+  if (is_near(member)) return Duration::zero();
+  const Duration measured = round_trip(member);
+  return measured > Duration::zero() ? measured : s_.config.probe_timeout / 2;
+}
+
+Duration Zones::longest_crossing_time() const {
+  Duration longest{};
+  for (const Member* const member : s_.table.all()) {
+    if (member->is_live()) longest = std::max(longest, crossing_time(*member));
+  }
+  return longest;
+}
+
+Duration Zones::probe_timeout(const Member& member) const {
+  return std::max(s_.config.probe_timeout, 2 * round_trip(member));
 }
 
 // --- probes ---
@@ -103,10 +123,18 @@ std::size_t Zones::visit_most() const noexcept {
   return kVisitLeast + 1 + std::min(static_cast<std::size_t>(patience / s_.config.probe_interval), kHomeProbes);
 }
 
-// The number varies a little, so that nobody can predict a visit.
+std::size_t Zones::home_probes_mean() const {
+  return std::max(kHomeProbes, kVisitLeast * layout().near / layout().far);
+}
+
 std::size_t Zones::draw_home_probes() {
-  const std::size_t mean = std::max(kHomeProbes, kVisitLeast * layout().near / layout().far);
-  return mean - 2 + static_cast<std::size_t>(s_.secret_rng.below(5));
+  return home_probes_mean() - kHomeJitter + static_cast<std::size_t>(s_.secret_rng.below(2 * kHomeJitter + 1));
+}
+
+// A round of this node has `near` turns. A uniform round would have `near + far`.
+bool Zones::has_turn(const Member& member) {
+  if (!prefers_own() || is_near(member)) return true;
+  return size(of(member)) < kLeast && s_.secret_rng.below(layout().near + layout().far) < layout().near;
 }
 
 Member* Zones::next_visit(Sampler::Fits fits) {
@@ -114,7 +142,10 @@ Member* Zones::next_visit(Sampler::Fits fits) {
     visit_.reset();
     return nullptr;
   }
-  if (!home_probes_left_) home_probes_left_ = static_cast<std::size_t>(s_.secret_rng.below(draw_home_probes()));
+  // A stay that was drawn while other zones were small or lost would now be too long.
+  if (!home_probes_left_ || *home_probes_left_ > home_probes_mean() + kHomeJitter) {
+    home_probes_left_ = static_cast<std::size_t>(s_.secret_rng.below(draw_home_probes()));
+  }
   if (visit_ && (visit_->probes >= visit_most() || (visit_->probes >= kVisitLeast && visit_->agrees))) visit_.reset();
   if (!visit_ && *home_probes_left_ > 0) {
     --*home_probes_left_;

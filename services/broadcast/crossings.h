@@ -2,9 +2,8 @@
 // pushes across, so a rumor crosses to each zone kCopies times, by the shortest way.
 //
 // * The members are drawn with the secret sampler, and again after kLifetime. So liars cannot become a fixed bridge.
-// * Further copies stand in for a lost or withheld one. They leave later, when the first has spread in its zone: a
-// rumor
-//   that enters a tree in two places at once would prune a link between them.
+// * Further copies stand in for a lost or withheld one. They leave later, when the first has spread in its zone:
+//   a rumor that enters a tree in two places at once would prune a link between them.
 //
 // An attacker can still: hold all links to one zone by chance, for kLifetime. Ids in probes repair that (tree.h).
 // Bound: kCopies links for each zone.

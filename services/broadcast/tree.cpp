@@ -89,30 +89,29 @@ void Tree::on_round_trip(const Member& member, Duration round_trip) {
 // How long the tree may take to bring a rumor that a neighbour already has.
 Duration Tree::patience() const noexcept { return std::max(s_.config.gossip_interval / 2, 3 * round_trip_); }
 
-Duration Tree::patience(const Neighbour& link) const {
-  return std::max(patience(), 3 * zones_.round_trip(*link.member));
+Duration Tree::patience(const Member& member) const { return std::max(patience(), 3 * zones_.crossing_time(member)); }
+
+// --- ids in pings ---
+
+// For a far member: the time in which this zone sends kNotes pings to others.
+Duration Tree::noted_for(const Member& to) const {
+  if (zones_.is_near(to)) return kNotedAgeMost;
+  constexpr std::int64_t kPeriods{kNotes * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast};
+  return s_.config.probe_interval * kPeriods / static_cast<std::int64_t>(zones_.size(zones_.own()));
 }
 
-// --- ids across zones ---
-
-// The time in which this zone sends kNotes pings to others. A receiver must still remember the rumors that it has.
-Duration Tree::noted_for() const {
-  constexpr std::size_t kPeriods = kNotes * (Zones::kHomeProbes + Zones::kVisitLeast) / Zones::kVisitLeast;
-  const Duration time =
-      s_.config.probe_interval * std::int64_t{kPeriods} / static_cast<std::int64_t>(zones_.size(zones_.own()));
-  return std::min(time, RecentRumors::kKept / 2);
-}
-
+// Lists the newest of the rumors that the tree has had time to bring.
 void Tree::fill_notes(const Member& to, MessageKind kind, Notes& notes) {
-  if (kind != MessageKind::ping || recent_.empty() || s_.without.zone_repair || zones_.is_near(to)) return;
-  const Instant oldest = s_.now - noted_for();
+  if (kind != MessageKind::ping || recent_.empty() || s_.without.zone_repair || !zones_.is_on()) return;
+  const Instant newest = s_.now - patience(to);
+  const Instant oldest = std::max(newest - noted_for(to), s_.now - kNotedAgeMost);
   ByteArray<kNotedMost * sizeof(RumorId)> buffer;
   Writer ids(buffer);
   std::size_t count = 0;
   for (auto at = recent_.end(); at > recent_.begin() && count < kNotedMost; --at) {
     const RecentRumors::Entry& entry = recent_.at(at - 1);
     if (entry.arrived < oldest) break;
-    if (entry.record.empty()) continue;
+    if (entry.arrived > newest || entry.record.empty()) continue;
     ids.u64(entry.id);
     ++count;
   }
@@ -194,8 +193,8 @@ void Tree::on_ids(Member& sender, const TreeMessage& message) {
       missing.ids.push_back(id);
     } else if (link->offers.size() < kOffersMost) {
       if (link->offers.empty()) link->graft_at.reset();
-      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience(*link)});
-      keep_earlier(link->graft_at, std::max(s_.now + patience(*link), link->grafted_at + kGraftPause));
+      link->offers.try_emplace(id, Neighbour::Offer{s_.now + patience(sender)});
+      keep_earlier(link->graft_at, std::max(s_.now + patience(sender), link->grafted_at + kGraftPause));
     }
   }
   // Without a link nothing is remembered, so the request goes at once. It is no larger than the announcement.
@@ -255,10 +254,10 @@ void Tree::graft(Neighbour& link) {
         continue;
       }
       if (offer.tries == 0 && is_requested(at->first)) {
-        offer.due = s_.now + patience(link);
+        offer.due = s_.now + patience(*link.member);
       } else if (request.ids.size() < request.ids.capacity()) {
         request.ids.push_back(at->first);
-        offer.due = s_.now + ++offer.tries * patience(link);
+        offer.due = s_.now + ++offer.tries * patience(*link.member);
       }
     }
     keep_earlier(link.graft_at, std::max(offer.due, s_.now + kGraftPause));
@@ -286,7 +285,7 @@ std::size_t Tree::room_for(Neighbour& link) {
     if (s_.now >= link.knock_at) {
       send(*link.member, {TreeMessage::Kind::knock});
       link.knocks = std::min(link.knocks + 1, kKnocksMost + 1);
-      link.knock_at = s_.now + patience(link) * (1U << link.knocks);
+      link.knock_at = s_.now + patience(*link.member) * (1U << link.knocks);
       if (link.knocks > kKnocksMost) neighbours_.draw_again(link);
     }
     keep_earlier(push_at_, link.knock_at);

@@ -7,8 +7,9 @@
 // * An announced rumor that has not come after three round trips is requested from that link, which becomes eager
 //   (graft). So a silent or slow parent is replaced. Other links wait for the result, unless that link is doubted.
 // * Nothing but a knock goes to an address that is not validated. Pushes wait for the validation.
-// * Each zone has its own tree, and an origin pushes to the other zones itself (crossings.h). Ids cross only in pings,
-//   so any two honest members of different zones can repair. Such a graft leaves the link lazy.
+// * Each zone has its own tree, and an origin pushes to the other zones itself (crossings.h). With zones, pings carry
+//   ids too. So any two honest members can repair, even if liars hold all of a node's links. A graft across zones
+//   leaves the link lazy.
 //
 // What a neighbour can cost: kOffersMost ids in memory; one graft in kGraftPause; each rumor three times. Frames to it
 // are paced well below its budget, so probes always have room.
@@ -39,6 +40,7 @@ class Tree final : public Broadcast {
   static constexpr std::chrono::milliseconds kFresh{5000};  // only rumors that were signed this close to now may prune
   static constexpr std::size_t kNotedMost = 12;             // ids in one ping
   static constexpr std::size_t kNotes = 12;                 // pings that leave a zone with one id, on average
+  static constexpr Duration kNotedAgeMost = RecentRumors::kKept / 2;  // a receiver must still remember what it has
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts,
                                 ReadsVerdicts, UsesQuotas, ReadsAblation, ReadsSilent, UsesOutputs>;
@@ -78,13 +80,13 @@ class Tree final : public Broadcast {
   bool has_pushes(Neighbour& link);
   bool has_pushes(Crossings::Crossing& crossing);
   Neighbour* link_of(Member& sender);
-  Duration noted_for() const;
+  Duration noted_for(const Member& to) const;
   void announce();
   bool announce(Neighbour& link);
   std::size_t room_for(Neighbour& link);
   bool send(Member& to, const TreeMessage& message, const std::optional<Endpoint>& at = std::nullopt);
   Duration patience() const noexcept;
-  Duration patience(const Neighbour& link) const;
+  Duration patience(const Member& member) const;
 
   Needs s_;
   OwnCounters<kCounters> counters_;

@@ -10,13 +10,15 @@ bool is_available(const Member& member) noexcept { return member.is_live() && !m
 }  // namespace
 
 // Long enough for a fetcher to connect and pass on its first chunk.
-Duration PayloadSwarm::crossing_timeout() const { return kRetryLeast + kCrossingRoundTrips * zones_.far_round_trip(); }
+Duration PayloadSwarm::crossing_timeout() const {
+  return kRetryLeast + kCrossingRoundTrips * zones_.longest_crossing_time();
+}
 
 void PayloadSwarm::plan_crossing(const PayloadKey& key, Holding& holding) {
   const std::size_t chunks = chunk_count(key.manifest.size);
   holding.may_cross = ChunkSet::first(chunks);
   if (!zones_.is_on() || holding.content.is_complete()) return;
-  if (!s_.without.zone_repair) {
+  if (!s_.without.zone_repair && s_.now > holding.progress_at) {
     const auto timeouts = static_cast<std::size_t>((s_.now - holding.progress_at) / crossing_timeout());
     holding.timeouts = std::max(holding.timeouts, timeouts);
   }

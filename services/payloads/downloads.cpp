@@ -29,7 +29,7 @@ bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKe
   if (partner == holding.partners.end()) return false;
   ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
   peer.is_far = !zones_.is_near(member);
-  peer.round_trip = zones_.round_trip(member);
+  peer.round_trip = zones_.crossing_time(member);
   if (peer.is_far && !key.sender) wanted = wanted & holding.may_cross;
   for (const Request& open : peer.requests) {
     if (open.key == key) wanted.remove(open.index);

@@ -14,7 +14,7 @@
 //    between such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the
 //    rate kStrangers at most. The chunks stay when a connection breaks.
 //  * Neighbours are in this node's zone. A node requests from other zones only the chunks that fetchers.h gives it, and
-//    invites one member of the owner's zone for them. Timeouts are at least four of the peer's round trips.
+//    invites one member of the owner's zone for them. Timeouts are at least four round trips to that zone.
 //
 // Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
 // `decline` as for an unknown payload.
@@ -131,7 +131,7 @@ class PayloadSwarm final : public Payloads {
     Gcra offers;
     std::optional<Instant> resume_at;  // its channel is paused
     PayloadKey asked_last;             // downloads take turns
-    Duration round_trip{};             // zero without zones
+    Duration round_trip{};             // zero for a near peer
     bool is_far = false;
     bool is_full = false;  // until on_channel_room
   };
