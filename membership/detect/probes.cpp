@@ -60,13 +60,17 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   if (!address) return false;
   const Sequence sequence = return_path_.next(target.id(), address);
   Sender::Options options;
-  options.introduce = may_introduce(target);
+  // A far member is probed so rarely that first pings would be much of the traffic across zones. If it was heard, it
+  // most likely holds this node's core, and otherwise the second ping brings that.
+  const Zones& zones = s_.services.get<Zones>();
+  const bool is_known = s_.contacts[target].last_heard != Instant{} && !s_.contacts[target].unanswered_since;
+  options.introduce = may_introduce(target) && !(kind == ProbeKind::cycle && is_known && !zones.is_near(target));
   if (!sender_.send(target, sender_.blank(MessageKind::ping, sequence), options)) return false;
   Contact& contact = s_.contacts.own(target);
   contact.answered_last_ping = false;
   if (!contact.unanswered_since) contact.unanswered_since = s_.now;
 
-  const Duration timeout = s_.services.get<Zones>().probe_timeout(target);
+  const Duration timeout = zones.probe_timeout(target);
   const Duration usual = round_trips_[target].timeout(s_.config.probe_timeout_min, timeout);
   const Duration fixed = stretch(timeout, target, kind);
   Flight probe;

@@ -81,7 +81,12 @@ TEST_CASE("crossings: ids in pings reach a member whose links bring nothing") {
   withhold(lab, [&](Index from, Index to) { return to == 1 && (from == 16 || links.contains(from)); });
   lab.world.clear_events();
   REQUIRE_FALSE(lab.world.broadcast(16, "news", std::string(400, 'x')));
-  lab.world.run_for(Tree::kNotedAgeMost);
+  lab.world.run_for(200ms);
+  REQUIRE(lab.delivered() == 19);
+  Index stranger = 2;
+  while (links.contains(stranger)) ++stranger;
+  sim::with_core(lab.world, stranger, [&](auto& core) { core.probes.ping(lab.member(1, stranger), {}); });
+  lab.world.run_for(200ms);
   CHECK(lab.delivered() == 20);
 }
 
