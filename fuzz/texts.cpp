@@ -1,7 +1,7 @@
 // Configurations, scenarios and other texts: '0' an agent's configuration, '1' a scenario, '2' a trace, '3' an
 // address, '4' a cluster's passphrase, '5' a DNS server's reply that names a service's addresses, '6' a node's file of
-// tags. Nothing of them is trusted to be short, sane or UTF-8. A configuration that is accepted prints as one that
-// means the same.
+// tags, '7' its list of pools, '8' a matrix of latencies. Nothing of them is trusted to be short, sane or UTF-8. A
+// configuration that is accepted prints as one that means the same.
 #include "agent/config_text.h"
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
@@ -26,7 +26,8 @@ using namespace quorumor;
 namespace {
 
 fuzz::Outcomes configurations("parse_config"), scenarios("parse_scenario"), traces("TraceReader::open"),
-    addresses("parse_host_port"), srv_replies("hosts_in_srv_reply"), tag_files("decode_tag_changes");
+    addresses("parse_host_port"), srv_replies("hosts_in_srv_reply"), tag_files("decode_tag_changes"),
+    matrices("LatencyMatrix::parse");
 
 void check_problems(const std::vector<std::string>& problems) {
   QUORUMOR_ASSERT(!problems.empty());
@@ -134,8 +135,17 @@ void read_pools(std::string_view text) {
   QUORUMOR_ASSERT(lines.empty() || text == "quorumor pools 1\n" + lines);
 }
 
-constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario,  read_trace, read_address,
-                                                read_passphrase,    read_srv_reply, read_tags,  read_pools};
+void read_matrix(std::string_view text) {
+  const auto matrix = matrices.note(sim::LatencyMatrix::parse(text, "FILE"));
+  if (!matrix) return QUORUMOR_ASSERT(matrix.error().find('\n') == std::string::npos);
+  const std::size_t last = matrix.value().hosts() - 1;
+  QUORUMOR_ASSERT(last > 0 && !matrix.value().round_trip(last, last));
+  QUORUMOR_ASSERT(matrix.value().round_trip(0, last).has_value() == matrix.value().round_trip(last, 0).has_value());
+}
+
+constexpr void (*kTexts[])(std::string_view) = {read_configuration, read_scenario,   read_trace,
+                                                read_address,       read_passphrase, read_srv_reply,
+                                                read_tags,          read_pools,      read_matrix};
 
 std::string head_of(std::string_view table, bool is_array) {
   if (table.empty()) return {};

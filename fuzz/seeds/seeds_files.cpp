@@ -176,6 +176,11 @@ void make_texts() {
                            "set r/le web\n", "set role a\tb\n", "unset role\n"}) {
     save_chosen("texts/tags_" + std::to_string(n++), 6, as_bytes(std::string_view(tags)));
   }
+  n = 0;
+  for (const char* matrix :
+       {"0\t1.5\n-1\t0\n", "title\r\n;a;b\r\na;0;\"1,5\"\r\nb;NA;0 # c\r\n", "0,1\n", "0 1\n2 3\n"}) {
+    save_chosen("texts/matrix_" + std::to_string(n++), 8, as_bytes(std::string_view(matrix)));
+  }
 }
 
 // More records than count, with falling priorities; the last has port 0. Their names point into the question's.

@@ -13,6 +13,7 @@
 #include "sim/scenario/scenario.h"
 #include "sim/world/world.h"
 
+#include <functional>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -28,6 +29,8 @@ struct AdversaryContext {
   std::vector<World::Index> targets;    // may be empty: the behaviour chooses
   std::vector<World::Index> colluders;  // all members that lie in this run, whatever they do
   std::vector<World::Index> twins{};    // with Behaviour::needs_twins: a second machine for each of `liars`
+  // Tells the run that the adversary has cut or mended links of this member.
+  std::function<void(World::Index)> note_cut = [](World::Index) {};
 };
 
 class Adversary {

@@ -38,6 +38,14 @@ constexpr Behaviour on_data(Behaviour b) {
   b.needs_data = true;
   return drawn_apart(b);
 }
+constexpr Behaviour on_views(Behaviour b) {
+  b.needs_views = true;
+  return drawn_apart(b);
+}
+constexpr Behaviour twinned(Behaviour b) {
+  b.needs_twins = true;
+  return on_views(b);
+}
 
 constexpr Behaviour kBehaviours[] = {
     // --- accusers ---
@@ -194,6 +202,22 @@ constexpr Behaviour kBehaviours[] = {
         "lying-gateway", "forges, alters, replays and drops the events of another pool, once every `delay`",
         "the origin's signature and credential; more than B signers; the record of deliveries; a second gateway",
         "delay", make_lying_gateway)),
+    // --- agreed views ---
+    on_views(insider("silent-proposer", "never proposes a view", "each round has another proposer", "",
+                     make_silent_proposer)),
+    on_views(insider("equivocating-proposer",
+                     "proposes two changes in one round, each to half of the voters, and votes for both",
+                     "any two quorums share an honest voter; locks", "", make_equivocating_proposer)),
+    on_views(insider("join-censor", "leaves all joins out of its proposals",
+                     "each round and each view has another proposer", "", make_join_censor)),
+    on_views(insider("removal-forger", "adds the removal of a target (or of any healthy member) to its proposals",
+                     "each voter demands evidence, and a failed probe of its own", "target", make_removal_forger)),
+    on_views(insider("vote-withholder", "withholds its votes from `share` of the voters in each round",
+                     "the honest voters alone are a quorum", "share", make_vote_withholder)),
+    on_views(outsider("vote-splitter", "in `share` of the rounds, drops the prevotes to half of the voters",
+                      "locks; later rounds", "share", make_vote_splitter)),
+    twinned(insider("twins", "runs as two copies with one key, in partitions that change every `delay`",
+                    "any two quorums share an honest voter", "delay", make_twins)),
     // --- zones ---
     on_data(insider("zone-blocker", "answers pings, but passes on no event, id, chunk or sync between or inside zones",
                     "two random links into each zone, ids in pings, timeouts for chunks", "", make_zone_blocker)),

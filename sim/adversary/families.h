@@ -15,11 +15,14 @@ Maker make_equivocator, make_incarnation_inflator, make_generation_inflator;   /
 Maker make_proof_forger;                                                       // proofs.cpp
 Maker make_frame_flooder, make_rumor_flooder, make_accusation_flooder;         // flooders.cpp
 Maker make_hint_flooder, make_relay_flooder, make_event_flooder;
-Maker make_silent_parent, make_slow_parent, make_id_flooder, make_graft_flooder;   // tree_liars.cpp
-Maker make_chunk_staller, make_chunk_forger, make_chunk_withholder;                // payload_liars.cpp
-Maker make_state_equivocator;                                                      // state_liars.cpp
-Maker make_zone_blocker;                                                           // zone_liars.cpp
-Maker make_lying_gateway;                                                          // gateway_liars.cpp
+Maker make_silent_parent, make_slow_parent, make_id_flooder, make_graft_flooder;  // tree_liars.cpp
+Maker make_chunk_staller, make_chunk_forger, make_chunk_withholder;               // payload_liars.cpp
+Maker make_state_equivocator;                                                     // state_liars.cpp
+Maker make_zone_blocker;                                                          // zone_liars.cpp
+Maker make_lying_gateway;                                                         // gateway_liars.cpp
+Maker make_silent_proposer, make_equivocating_proposer, make_join_censor;         // view_liars.cpp
+Maker make_removal_forger, make_vote_withholder, make_vote_splitter;
+Maker make_twins;                                                                  // twins.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp

@@ -41,6 +41,7 @@ class Scheme : public Adversary {
   const std::vector<Index>& liars() const noexcept { return context_.liars; }
   const std::vector<Index>& targets() const noexcept { return context_.targets; }
   const std::vector<Index>& twins() const noexcept { return context_.twins; }
+  void note_cut(Index member) const { context_.note_cut(member); }
   bool is_colluder(Index node) const;
   bool is_active(Index liar) const;  // runs, and is not paused
   bool is_on() const noexcept { return on_; }

@@ -17,6 +17,7 @@ class Agreed final : public QuorumChecker {
     if (!stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_event(stage, r);
+    if (!r.event.origin_pool.empty()) return;  // its signers are not in this world
     if (r.event.kind != Event::Kind::user_event || !r.event.needs_quorum || !state.policy->probes_itself()) return;
     const Committee quorum = required(stage, r);
     const auto& signers = r.event.signers;

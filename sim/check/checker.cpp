@@ -10,7 +10,7 @@ void Checker::violated(const Stage& stage, std::string what, std::vector<std::st
   violations_.push_back({std::string(promise()), stage.world.now(), std::move(what), std::move(trace)});
 }
 
-std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage&) {
+std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   const auto shared = std::make_shared<Shared>();
   std::vector<std::unique_ptr<Checker>> out;
   // First, because it tells the others what the owners have signed.
@@ -39,6 +39,9 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage&) {
   out.push_back(memory_bound_checker(shared));
   out.push_back(no_oversize_checker(shared));
   out.push_back(no_reflection_checker(shared));
+  if (stage.scenario.cluster.views) {
+    for (auto& checker : view_checkers(shared)) out.push_back(std::move(checker));
+  }
   return out;
 }
 

@@ -38,6 +38,8 @@ std::unique_ptr<Checker> unheard_checker(SharedPtr shared);
 std::unique_ptr<Checker> crash_is_failed_checker(SharedPtr shared);
 std::unique_ptr<Checker> on_disk_checker(SharedPtr shared);
 std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
+std::unique_ptr<Checker> honest_votes_checker(SharedPtr shared);
+std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared);  // with honest_votes_checker
 
 // The member that an event is about, if it is one of those that tell a member's state or claim.
 std::optional<World::Index> subject_of(const Stage& stage, const Event& event);

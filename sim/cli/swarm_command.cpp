@@ -18,14 +18,19 @@ namespace {
 struct AskedSwarm {
   std::uint64_t first = 1;
   unsigned seeds = 100;
-  std::size_t nodes_most = SwarmOptions{}.nodes_most;
+  SwarmOptions options;
   bool first_only = false;
   std::string trace;
   Output output;
 };
 
+std::string words_of(const SwarmOptions& options) {
+  const bool is_default = options.nodes_most == SwarmOptions{}.nodes_most;
+  return (is_default ? "" : " --nodes-most " + std::to_string(options.nodes_most)) + (options.views ? " --views" : "");
+}
+
 // What a person needs to see it again.
-void print_failure(const Scenario& scenario, const RunResult& run, std::size_t nodes_most) {
+void print_failure(const Scenario& scenario, const RunResult& run, const SwarmOptions& options) {
   std::printf("seed %llu: NOT passed (%s)\n", static_cast<unsigned long long>(run.seed), describe(scenario).c_str());
   std::size_t shown = 0;
   for (const Violation& v : run.violations) {
@@ -35,7 +40,7 @@ void print_failure(const Scenario& scenario, const RunResult& run, std::size_t n
     std::printf("  and %llu more\n", static_cast<unsigned long long>(run.violation_count - 3));
   if (!run.settled) std::printf("  MISSED  liveness: not everybody saw the truth in time\n");
   std::printf("  again: quorumor-sim swarm --first-seed %llu --seeds 1%s\n", static_cast<unsigned long long>(run.seed),
-              nodes_most == SwarmOptions{}.nodes_most ? "" : (" --nodes-most " + std::to_string(nodes_most)).c_str());
+              words_of(options).c_str());
   std::fflush(stdout);
 }
 
@@ -43,19 +48,16 @@ int swarm(const AskedSwarm& asked) {
   if (!asked.trace.empty() && asked.seeds != 1)
     return sim_report(misuse("--trace records one seed; add --seeds 1, and --first-seed N to choose it"));
   if (const auto able = begin_output(asked.output); !able) return sim_report(able.error());
-  SwarmOptions options;
-  options.nodes_most = asked.nodes_most;
   std::vector<Scenario> scenarios;
   std::vector<Job> jobs;
   scenarios.reserve(asked.seeds);
   for (unsigned i = 0; i < asked.seeds; ++i) {
-    scenarios.push_back(swarm_scenario(asked.first + i, options));
+    scenarios.push_back(swarm_scenario(asked.first + i, asked.options));
     jobs.push_back({&scenarios.back(), asked.first + i, i < 16});
   }
   ResultSet results;
-  results.command =
-      "quorumor-sim swarm --first-seed " + std::to_string(asked.first) + " --seeds " + std::to_string(asked.seeds) +
-      (asked.nodes_most == SwarmOptions{}.nodes_most ? "" : " --nodes-most " + std::to_string(asked.nodes_most));
+  results.command = "quorumor-sim swarm --first-seed " + std::to_string(asked.first) + " --seeds " +
+                    std::to_string(asked.seeds) + words_of(asked.options);
   results.runs_wanted = asked.seeds;
   results.points.push_back({true, {}, {}, {}});
   Point& point = results.points.front();
@@ -73,7 +75,7 @@ int swarm(const AskedSwarm& asked) {
     if (!passed && !r.interrupted) {
       ++failed;
       bar.clear();
-      print_failure(scenarios[job], r, asked.nodes_most);
+      print_failure(scenarios[job], r, asked.options);
     }
     r.drawn = describe(scenarios[job]);
     point.runs.push_back(std::move(r));
@@ -82,7 +84,7 @@ int swarm(const AskedSwarm& asked) {
   if (asked.trace.empty()) {
     run_pool(jobs, asked.output.jobs, stop, on_done, [&](const PoolProgress& p) { bar.show(p); });
   } else {
-    auto result = run_traced(scenarios.front(), header_of(asked.first, swarm_text(asked.nodes_most), {}), asked.trace);
+    auto result = run_traced(scenarios.front(), header_of(asked.first, swarm_text(asked.options), {}), asked.trace);
     if (!result) return sim_report(result.error());
     on_done(0, std::move(result).value());
   }
@@ -103,7 +105,9 @@ void add_swarm_command(CLI::App& app, Chosen& chosen) {
   command->add_option("--seeds", asked->seeds, "Number of seeds (100)")->check(CLI::Range(1, 1'000'000));
   command->add_option("--first-seed", asked->first, "The first seed (1)")
       ->check(CLI::Range(std::uint64_t{0}, kSeedMost));
-  command->add_option("--nodes-most", asked->nodes_most, "The largest cluster drawn")->check(CLI::Range(4, 200));
+  command->add_option("--nodes-most", asked->options.nodes_most, "The largest cluster drawn")
+      ->check(CLI::Range(4, 200));
+  command->add_flag("--views", asked->options.views, "Give every seed agreed views, and attack them");
   command->add_flag("--first-failure", asked->first_only, "Stop at the first seed that does not pass");
   command
       ->add_option("--trace", asked->trace,

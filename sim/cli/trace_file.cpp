@@ -12,6 +12,7 @@ namespace quorumor::sim {
 namespace {
 
 constexpr std::string_view kSwarm = "swarm nodes-most ";
+constexpr std::string_view kWithViews = " views";
 
 }  // namespace
 
@@ -63,12 +64,15 @@ TraceHeader header_of(std::uint64_t seed, const std::string& scenario_text, cons
   return out;
 }
 
-std::string swarm_text(std::size_t nodes_most) { return std::string(kSwarm) + std::to_string(nodes_most); }
+std::string swarm_text(const SwarmOptions& options) {
+  return std::string(kSwarm) + std::to_string(options.nodes_most) + std::string(options.views ? kWithViews : "");
+}
 
 Fallible<Scenario> scenario_of(const TraceHeader& header, const std::string& trace_name) {
   if (header.scenario.compare(0, kSwarm.size(), kSwarm) == 0) {
     SwarmOptions options;
     options.nodes_most = std::strtoul(header.scenario.c_str() + kSwarm.size(), nullptr, 10);
+    options.views = header.scenario.ends_with(kWithViews);
     if (options.nodes_most < 4 || options.nodes_most > 200)
       return fail(trace_name + ": names a swarm that this program cannot draw");
     return swarm_scenario(header.seed, options);

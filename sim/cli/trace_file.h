@@ -3,6 +3,7 @@
 
 #include "base/failure.h"
 #include "sim/run/runner.h"
+#include "sim/run/swarm.h"
 #include "sim/scenario/scenario_file.h"
 #include "sim/world/trace.h"
 
@@ -35,7 +36,7 @@ Fallible<TraceReader> read_trace(const std::string& path);
 
 // What a replay needs. A swarm's scenario follows from its seed, so its text names the swarm instead of being TOML.
 TraceHeader header_of(std::uint64_t seed, const std::string& scenario_text, const std::vector<Override>& overrides);
-std::string swarm_text(std::size_t nodes_most);
+std::string swarm_text(const SwarmOptions& options);
 // The scenario that a header names. A failure says why it cannot be run by this program.
 Fallible<Scenario> scenario_of(const TraceHeader& header, const std::string& trace_name);
 

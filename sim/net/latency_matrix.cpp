@@ -44,7 +44,7 @@ Cells cells_of(std::string_view line) {
 std::optional<double> millis_of(std::string_view cell) {
   char text[32];
   if (cell.empty() || cell.size() > sizeof text) return std::nullopt;
-  if (cell == "-") return 0.0;
+  if (cell == "-" || cell == "NA" || cell == "N/A") return 0.0;
   char* const end = std::ranges::replace_copy(cell, text, ',', '.').out;
   double value = 0;
   const auto [stop, error] = std::from_chars(text + (text[0] == '+' ? 1 : 0), end, value);
@@ -68,8 +68,8 @@ class MatrixRows {
     Cells cells = cells_of(line.substr(0, line.find('#')));
     const auto numbers = static_cast<std::size_t>(std::ranges::count_if(cells, is_number));
     const bool is_title = rows == 0 && (numbers < 2 || numbers * 2 <= cells.size());
-    if (cells.empty() || is_title) return {};
-    if (rows == 0) has_names_ = !is_number(cells.front());
+    if (cells.empty() || is_title || line.starts_with("```")) return {};
+    if (rows == 0) has_names_ = !is_number(cells[0]) && millis_of(cells[1]) == 0.0;
     if (has_names_) cells.erase(cells.begin());
     if (rows == 0) columns = cells.size();
     if (columns > LatencyMatrix::kHostsMax) return "more than " + std::to_string(LatencyMatrix::kHostsMax) + " hosts";

@@ -6,7 +6,7 @@
 //
 // Cells are separated by spaces, tabs, commas or semicolons, and may be quoted. A decimal comma works where it cannot
 // be a separator. Empty lines, comments (#), titles, a row of column names and a column of row names are skipped. A
-// cell that is 0, negative, "nan" or "-" was not measured.
+// cell that is 0, negative, "nan", "NA" or "-" was not measured.
 #pragma once
 
 #include "base/result.h"

@@ -46,6 +46,7 @@ class Run : private Watcher {
   void set_pause(Index i, bool paused);
   void set_block(Index i, bool blocked);
   void ablate(Index i);
+  void add_twins(AdversaryContext& context);
   void hire();  // chooses the liars and makes their behaviours
 
   // actions.cpp
@@ -84,6 +85,7 @@ class Run : private Watcher {
   void on_state_changed(const Action& action);
 
   // view_actions.cpp
+  void begin_views();
   void on_order_views(const Action& action);
   void order_views(const std::vector<Index>& told);
 

@@ -44,10 +44,11 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   if (scenario_.cluster.protocol != Protocol::quorumor && !scenario_.nats.empty()) {
     std::erase_if(checkers_, [](const auto& checker) { return checker->promise() == "no-reflection"; });
   }
-  // Likewise, `payloads_corrupt` and `states_split` show what liars achieve without the defenses of application data.
+  // Likewise, `payloads_corrupt`, `states_split` and `view_false_removals` show what liars achieve without defenses.
   if (!scenario_.cluster.is_defended() && !scenario_.adversaries.empty()) {
     std::erase_if(checkers_, [](const auto& checker) {
-      return checker->promise() == "data-intact" || checker->promise() == "states-agree";
+      const std::string_view promise = checker->promise();
+      return promise == "data-intact" || promise == "states-agree" || promise == "no-false-removal";
     });
   }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
@@ -226,6 +227,8 @@ std::vector<std::string> find_run_problems(const Scenario& scenario) {
           (behaviour->insider ? " needs `who`: the members that lie" : " is an outsider, so it takes no `who`"));
     } else if (behaviour->needs_target && part.target.kind == Picks::Kind::none) {
       out.push_back(where + ": \"" + part.behaviour + "\" needs `target`");
+    } else if (behaviour->needs_views && !scenario.cluster.views) {
+      out.push_back(where + ": \"" + part.behaviour + "\" needs views = true in [cluster]");
     }
   }
   return out;

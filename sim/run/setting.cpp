@@ -148,6 +148,8 @@ void Run::form() {
     parameters.beta_ppm = 0;
     parameters.path_attacker = false;
   }
+  const bool is_formed = c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty();
+  if (c.views && !is_formed) parameters.features |= kViews;  // a formed cluster gets them by an order
   world_.set_parameters(parameters);
   world_.set_reserved_kinds(c.reserved_kinds);
   world_.set_shared_secret(c.shared_secret);
@@ -161,7 +163,7 @@ void Run::form() {
     world_.network().set_between(z.to, z.from, z.profile);
   }
   for (std::size_t i = 0; i < c.nodes; ++i) cast_.add();
-  if (c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty()) {
+  if (is_formed) {
     for (Index i = 0; i < c.nodes; ++i) cast_.note_started(i, world_.now());
     start_formed(world_, c.nodes, c.config, static_cast<std::uint32_t>(c.zones), c.keymasters);
     for (Index i = 0; i < c.nodes; ++i) {
@@ -169,6 +171,7 @@ void Run::form() {
       ablate(i);
       note("start", i);
     }
+    if (c.views) begin_views();
     return;
   }
   for (Index i = 0; i < c.nodes; ++i) add_member(i == 0);
@@ -181,6 +184,18 @@ void Run::form() {
   for (int tenths = 0; tenths < 6000 && !world_.all_alive() && !is_stopped(); ++tenths) audience_.run_for(100ms);
 }
 
+void Run::add_twins(AdversaryContext& context) {
+  for (const Index liar : context.liars) {
+    cast_.add_twin();
+    context.twins.push_back(world_.add_clone_of(liar));
+  }
+  context.note_cut = [this](Index i) {
+    cast_.note_at_fault(i);
+    disturb(i);
+    note("cut", i);
+  };
+}
+
 // Liars are cast at the beginning of the measured time and lie at once or later: until then they are spies.
 void Run::hire() {
   for (const AdversaryPart& part : scenario_.adversaries) {
@@ -191,6 +206,7 @@ void Run::hire() {
     context.targets = pick(part.target, world_, cast_, Eligible::any, rng_);
     for (const Index i : context.liars) cast_.corrupt(i);
     if (find_behaviour(part.behaviour)->insider && context.liars.empty()) continue;  // a share of nobody
+    if (find_behaviour(part.behaviour)->needs_twins) add_twins(context);
     hired_.push_back({&part, nullptr, false});
     contexts_.push_back(std::move(context));
   }

@@ -297,7 +297,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   c.parameters.suite = draw.chance(30) ? Suite::aes256_gcm : Suite::chacha20_poly1305;
   if (draw.chance(25)) c.links_active = draw.between(1, std::max<std::uint64_t>(2, c.nodes / 2));
   Draws versions(seed, "swarm versions");
-  c.parameters.features = initial_features(versions.chance(70) ? 2 : 1);
+  c.parameters.features = initial_features(versions.chance(70) || options.views ? 2 : 1);
   c.reserved_kinds = versions.chance(70);
   s.network = draw_network(draw);
   s.warm_up = draw.between(1s, 5s);
@@ -322,11 +322,13 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_networks(seed, s);
   draw_application_data(seed, s);
   draw_zones(seed, s);
+  if (options.views) draw_views(seed, s);
   return s;
 }
 
 std::string describe(const Scenario& s) {
   std::string out = "n=" + std::to_string(s.cluster.nodes);
+  if (s.cluster.views) out += ", views";
   if (s.cluster.signed_zones) out += ", " + std::to_string(s.cluster.zones) + " signed zones";
   if (s.cluster.config.reap_after < 1min) out += ", forgets";
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";

@@ -21,5 +21,8 @@ void draw_networks(std::uint64_t seed, Scenario& scenario);
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.
 void draw_zones(std::uint64_t seed, Scenario& scenario);
+// Agreed views, with joins and leaves, and with twins, lying voters, split votes or crashes of voters. Requires:
+// protocol 2.
+void draw_views(std::uint64_t seed, Scenario& scenario);
 
 }  // namespace quorumor::sim

@@ -1,10 +1,17 @@
 // The authority's orders for agreed views.
 #include "node/core/view_calls.h"
 #include "services/views/chain/view_order.h"
-#include "sim/cast/inspect.h"
 #include "sim/run/run_parts.h"
 
+#include <numeric>
+
 namespace quorumor::sim {
+
+void Run::begin_views() {
+  std::vector<Index> all(cast_.size());
+  std::iota(all.begin(), all.end(), Index{0});
+  order_views(all);
+}
 
 void Run::on_order_views(const Action& action) { order_views(pick_senders(action)); }
 

@@ -114,6 +114,23 @@ constexpr Figure kFigures[] = {
     {"payload_crossings", "", true,
      "bytes on streams between two zones from one large payload to the next, per byte of the payload; one sample per "
      "payload and link that it uses"},
+    // Agreed views. A member is healthy if it is honest, runs, and no fault was aimed at it.
+    {"view_changes", "", false, "new agreed views in the measured time; all view figures need views = true"},
+    {"view_sizes", "", false, "distinct sizes of the agreed views since the first start"},
+    {"view_removed", "", false, "members that a view has removed"},
+    {"view_removed_times", "", false, "the most times that one member was removed"},
+    {"view_false_removals", "", false, "removals of healthy members: honest, running, and no fault was aimed at them"},
+    {"view_faulty_members", "", false,
+     "members that a fault was aimed at, and that are in the last view of the measured time"},
+    {"view_missing_members", "", false, "healthy members that are not in that view"},
+    {"view_lagging_members", "", false, "healthy members that do not hold that view at the end of the measured time"},
+    {"view_removal_s", "s", true, "from a crash to the first view without the member"},
+    {"view_spread_s", "s", true, "from the first honest member that holds a view to the last healthy one"},
+    {"view_datagrams", "", false, "datagrams of agreed views that honest members sent"},
+    {"view_note_bytes", "bytes", false,
+     "bytes of view numbers in pings and acks per member and probe period, without padding"},
+    {"view_voter_bytes", "bytes", true, "bytes sent and received per view change; one sample per healthy voter"},
+    {"view_nonvoter_bytes", "bytes", true, "the same for healthy members that did not vote; only above 100 members"},
     // Partners and isolation.
     {"byzantine_partners", "", true,
      "share of an honest member's unrequested messages (probes, relay requests, gossip) that went to liars; one sample "

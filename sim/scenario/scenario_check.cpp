@@ -77,8 +77,9 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   if (a.what != What::disk && a.disk != Disk::Fault::none) out.push_back(where + ": `fault` belongs to disk");
   if (a.what != What::fall && !(a.fall == Fall{})) out.push_back(where + ": `during` and `where` belong to fall");
   if (a.fall.during == Fall::During::call && a.fall.where != Fall::Where::before) {
-    out.push_back(where + ": `where` needs `during`: \"write\" or \"urgent-write\"");
+    out.push_back(where + ": `where` needs `during`: \"write\", \"urgent-write\" or \"vote\"");
   }
+  if (a.fall.during == Fall::During::vote && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
   if (a.what != What::roam && a.nat) out.push_back(where + ": `nat` belongs to roam");
   if ((a.what == What::close) == (a.ports == Ports{})) {
     out.push_back(where + (a.what == What::close ? ": give block_udp = true or close_tcp = true"

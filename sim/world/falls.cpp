@@ -2,6 +2,7 @@
 #include "membership/state/renewal_file.h"
 #include "membership/table/member_log.h"
 #include "node/core/reported_files.h"
+#include "services/views/views.h"
 #include "sim/world/world_parts.h"
 
 #include <algorithm>
@@ -24,7 +25,9 @@ std::optional<std::size_t> World::falls_after(Node& node, std::span<const Output
   if (fall.during == Fall::During::call) return fall.outputs % (outputs.size() + 1);
   const auto write = std::find_if(outputs.begin(), outputs.end(), [&](const Output& output) {
     const auto* persist = std::get_if<Persist>(&output);
-    return persist != nullptr && (persist->before_sending || fall.during == Fall::During::write);
+    if (persist == nullptr) return false;
+    if (fall.during == Fall::During::vote) return persist->what == Votes::kDeclaration.file->slot;
+    return persist->before_sending || fall.during == Fall::During::write;
   });
   if (write == outputs.end()) return std::nullopt;
   if (fall.where == Fall::Where::torn) {

@@ -63,7 +63,7 @@ TEST_CASE("every behaviour acts, ends, and is the same again with the same seed"
   };
   for (const sim::Behaviour& b : sim::behaviours()) {
     CAPTURE(b.name);
-    CHECK(run(b) == run(b));
+    if (!b.needs_views) CHECK(run(b) == run(b));  // views_test.cpp has the others
   }
 }
 

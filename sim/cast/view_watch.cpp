@@ -1,0 +1,59 @@
+#include "sim/cast/view_watch.h"
+
+#include "node/core/view_calls.h"
+
+#include <algorithm>
+
+namespace quorumor::sim {
+
+std::optional<ViewMessage> view_message_in(const Message* message) {
+  if (message == nullptr || (message->kind != kViewMessage && message->kind != kViewPartMessage)) return std::nullopt;
+  return decode_view_message(message->payload);
+}
+
+ViewPtr view_of(const World& world, World::Index node) {
+  return world.is_running(node) ? view_status(world.peek(node)).view : nullptr;
+}
+
+bool ViewHistory::note(const Stage& stage, const Recorded& r) {
+  if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return false;
+  return views_.try_emplace(r.event.view->number, r.event.view).second;
+}
+
+void ViewHistory::on_phase(Phase phase) {
+  if (phase == Phase::measured && !views_.empty()) first_measured_ = views_.rbegin()->first;
+}
+
+ViewPtr ViewHistory::find(const ViewNumber& number) const {
+  const auto found = views_.find(number);
+  return found == views_.end() ? nullptr : found->second;
+}
+
+ViewPtr ViewHistory::before(const AgreedView& view) const { return find({view.number.era, view.number.count - 1}); }
+
+std::vector<World::Index> ViewHistory::removed_by(const World& world, const AgreedView& view) const {
+  std::vector<World::Index> out;
+  const ViewPtr previous = before(view);
+  if (!previous) return out;
+  for (const ViewMember& member : previous->members) {
+    const auto machine = world.find(member.id);
+    if (machine && view.find(member.id) == nullptr) out.push_back(*machine);
+  }
+  return out;
+}
+
+bool ViewHistory::is_within_bounds(const Stage& stage, const ViewNumber& number) const {
+  const auto is_faulty = [&](const ViewVoter& voter) {
+    const auto machine = stage.world.find(voter.id);
+    return !machine || !stage.cast.is_honest(*machine) || stage.world.disk(*machine).wipes() > 0;
+  };
+  for (auto at = views_.lower_bound({number.era, 0}); at != views_.end() && at->first <= number; ++at) {
+    const AgreedView& view = *at->second;
+    // Nobody lies before the measured time, and the small views of a bootstrap tolerate nobody.
+    if (first_measured_ && view.number < *first_measured_) continue;
+    if (static_cast<std::size_t>(std::ranges::count_if(view.voters, is_faulty)) > view.tolerated) return false;
+  }
+  return true;
+}
+
+}  // namespace quorumor::sim

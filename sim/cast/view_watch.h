@@ -1,0 +1,43 @@
+// What watchers and adversaries of agreed views share: the messages in datagrams, and the views that members report.
+#pragma once
+
+#include "services/views/view_message.h"
+#include "sim/cast/own_frames.h"
+#include "sim/cast/watcher.h"
+
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace quorumor::sim {
+
+// Empty if `message` is null or of another kind. The result points into `message`.
+std::optional<ViewMessage> view_message_in(const Message* message);
+
+// Null if the machine does not run or has no view.
+ViewPtr view_of(const World& world, World::Index node);
+
+// The views that honest members have reported; of two under one number, the first. Bound: one for each view change.
+class ViewHistory {
+ public:
+  // Returns true if the event reports a view whose number is new.
+  bool note(const Stage& stage, const Recorded& r);
+  void on_phase(Phase phase);
+  ViewPtr find(const ViewNumber& number) const;
+  ViewPtr before(const AgreedView& view) const;  // null for the first of an era
+  ViewPtr newest() const { return views_.empty() ? nullptr : views_.rbegin()->second; }
+  // The machines that are members of the view before this one, and not of this one.
+  std::vector<World::Index> removed_by(const World& world, const AgreedView& view) const;
+  // False if this view or an earlier one of its era has more faulty voters than it tolerates. Then nothing is promised
+  // of later views. A voter whose disk was wiped is faulty too, because it has forgotten its votes.
+  bool is_within_bounds(const Stage& stage, const ViewNumber& number) const;
+
+ private:
+  std::map<ViewNumber, ViewPtr> views_;
+  std::optional<ViewNumber> first_measured_;
+};
+
+// Computed here, so that a checker does not rely on the code that it checks.
+inline std::size_t least_safe_quorum(const AgreedView& view) { return (view.voters.size() + view.tolerated) / 2 + 1; }
+
+}  // namespace quorumor::sim

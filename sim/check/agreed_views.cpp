@@ -1,0 +1,213 @@
+// The promises of agreed views that members' events show. Nothing is promised once a view has had more faulty voters
+// than it tolerates (ViewHistory::is_within_bounds).
+#include "services/views/view_limits.h"
+#include "sim/cast/inspect.h"
+#include "sim/cast/view_watch.h"
+#include "sim/check/parts.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorumor::sim {
+namespace {
+
+class ViewChecker : public Checker {
+ public:
+  explicit ViewChecker(SharedPtr shared) : shared_(std::move(shared)) {}
+  void on_phase(const Stage&, Phase phase) override { history_.on_phase(phase); }
+
+ protected:
+  void complain(const Stage& stage, World::Index reader, World::Index subject, std::string what) {
+    violated(stage, std::move(what), shared_->trace.window(stage, reader, subject));
+  }
+
+  ViewHistory history_;
+
+ private:
+  SharedPtr shared_;
+};
+
+// No two honest members hold different views under one number, and no process goes back to an earlier number.
+class OneView final : public ViewChecker {
+ public:
+  using ViewChecker::ViewChecker;
+  std::string_view promise() const noexcept override { return "one-view"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return;
+    const AgreedView& view = *r.event.view;
+    const std::string holds = name_of(stage, r.node) + " holds view " + to_string(view.number);
+    if (r.event.view_before && r.event.view_before->number >= view.number) {
+      complain(stage, r.node, r.node, holds + " after " + to_string(r.event.view_before->number));
+    }
+    if (history_.note(stage, r)) first_holders_[view.number] = r.node;
+    if (history_.find(view.number)->digest == view.digest) return;
+    if (!history_.is_within_bounds(stage, {view.number.era, view.number.count - 1})) return;
+    const World::Index other = first_holders_[view.number];
+    complain(stage, r.node, other, holds + ", but " + name_of(stage, other) + " had another view under that number");
+  }
+
+ private:
+  std::map<ViewNumber, World::Index> first_holders_;
+};
+
+// No honest, reachable member is removed. A member counts as reachable unless a fault has touched it in this run, or
+// the voters that lie or may have lost its answers could be a quorum.
+class NoFalseRemoval final : public ViewChecker {
+ public:
+  static constexpr std::uint32_t kHarmlessLossPpm = 20'000;
+
+  using ViewChecker::ViewChecker;
+  std::string_view promise() const noexcept override { return "no-false-removal"; }
+
+  void on_action(const Stage&, const std::string& what, World::Index node) override {
+    if (what == "leave") leavers_.push_back(node);
+  }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (!history_.note(stage, r)) return;
+    const AgreedView& view = *r.event.view;
+    for (const World::Index member : history_.removed_by(stage.world, view)) {
+      const ViewPtr before = history_.before(view);
+      if (!is_reachable(stage, *before, member) || !history_.is_within_bounds(stage, before->number)) continue;
+      complain(stage, r.node, member,
+               "view " + to_string(view.number) + " removes " + name_of(stage, member) +
+                   ", which is honest and reachable");
+    }
+  }
+
+ private:
+  bool is_reachable(const Stage& stage, const AgreedView& view, World::Index member) const {
+    const auto attacks_paths = [](const AdversaryPart& part) { return part.behaviour.starts_with("path-"); };
+    if (std::ranges::any_of(stage.scenario.adversaries, attacks_paths)) return false;
+    if (!is_untouched(stage, member) || std::ranges::count(leavers_, member) > 0) return false;
+    const auto may_accuse = [&](const ViewVoter& voter) {
+      const auto machine = stage.world.find(voter.id);
+      return !machine || !is_untouched(stage, *machine) || !is_good_link(stage, *machine, member);
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(view.voters, may_accuse)) < least_safe_quorum(view);
+  }
+
+  static bool is_untouched(const Stage& stage, World::Index node) {
+    const Cast::Role& role = stage.cast[node];
+    const World& world = stage.world;
+    const bool is_direct = !world.router_of(node) && world.ports(node) == Ports{} && !world.readdressed_at(node);
+    return is_direct && !role.byzantine && !role.disturbed && !role.revoked;
+  }
+
+  static bool is_good_link(const Stage& stage, World::Index a, World::Index b) {
+    const NetworkModel::Link there = stage.world.network().link(a, b), back = stage.world.network().link(b, a);
+    const Duration held_back = stage.scenario.network.reorder_delay.value_or(Duration{});
+    const Duration round_trip = there.latency.most + back.latency.most + 2 * held_back;
+    // Healing has removed the loss of [network] from the links.
+    const std::uint32_t loss = std::max({there.loss_ppm, back.loss_ppm, stage.scenario.network.loss_ppm.value_or(0)});
+    return loss <= kHarmlessLossPpm && round_trip < stage.scenario.cluster.config.probe_timeout;
+  }
+
+  std::vector<World::Index> leavers_;
+};
+
+// After healing, and if a quorum of the newest view's voters is honest and runs: all honest members hold that view, it
+// contains each of them, and it contains no member that all of them know to be gone.
+class ViewsCatchUp final : public ViewChecker {
+ public:
+  static constexpr Duration kReturn = 45s;  // after the quarantine
+
+  using ViewChecker::ViewChecker;
+  std::string_view promise() const noexcept override { return "views-catch-up"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (!history_.note(stage, r)) return;
+    for (const World::Index member : history_.removed_by(stage.world, *r.event.view)) ++removals_[member];
+  }
+
+  void on_phase(const Stage& stage, Phase phase) override {
+    ViewChecker::on_phase(stage, phase);
+    if (phase == Phase::healed) caught_up_at_ = stage.world.now();
+    if (phase != Phase::over || !caught_up_at_) return;
+    const auto lag = find_lag(stage);
+    if (!lag || stage.world.now() - *caught_up_at_ < liveness_limit(stage) - 2s) return;
+    complain(stage, lag->member, lag->member, name_of(stage, lag->member) + " " + lag->what);
+  }
+
+  void on_second(const Stage& stage) override {
+    if (caught_up_at_ && !find_lag(stage)) caught_up_at_ = stage.world.now();
+  }
+
+  bool is_waiting(const Stage& stage) const override { return find_lag(stage).has_value(); }
+
+ private:
+  struct Lag {
+    World::Index member = 0;
+    std::string what;
+  };
+
+  static bool takes_part(const Stage& stage, World::Index node) {
+    return stage.cast.is_reader(node) && look_into(stage.world, node).joined;
+  }
+
+  std::optional<Lag> find_lag(const Stage& stage) const {
+    std::vector<World::Index> readers;
+    ViewPtr newest;
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (!takes_part(stage, i)) continue;
+      readers.push_back(i);
+      const ViewPtr held = view_of(stage.world, i);
+      if (held && (!newest || held->number > newest->number)) newest = held;
+    }
+    if (!newest || !has_quorum(stage, *newest) || !history_.is_within_bounds(stage, newest->number))
+      return std::nullopt;
+    const std::string view = "view " + to_string(newest->number);
+    for (const World::Index i : readers) {
+      const ViewPtr held = view_of(stage.world, i);
+      if (!held || held->number != newest->number) {
+        return Lag{i, "holds " + (held ? "view " + to_string(held->number) : "no view") + ", and others hold " + view};
+      }
+      if (newest->find(stage.world.id(i)) == nullptr && is_due_back(stage, i))
+        return Lag{i, "runs, but is not in " + view};
+    }
+    for (const ViewMember& member : newest->members) {
+      const auto i = stage.world.find(member.id);
+      if (i && is_gone(stage, readers, *i)) return Lag{*i, "is gone, but is still in " + view};
+    }
+    return std::nullopt;
+  }
+
+  static bool has_quorum(const Stage& stage, const AgreedView& view) {
+    const auto votes = [&](const ViewVoter& voter) {
+      const auto machine = stage.world.find(voter.id);
+      return machine && takes_part(stage, *machine) && stage.world.disk(*machine).wipes() == 0;
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(view.voters, votes)) >= least_safe_quorum(view);
+  }
+
+  bool is_due_back(const Stage& stage, World::Index member) const {
+    const auto found = removals_.find(member);
+    if (found == removals_.end()) return true;
+    return view_quarantine(stage.scenario.cluster.config) * (1 << std::min(found->second - 1, 16)) + kReturn <=
+           liveness_limit(stage);
+  }
+
+  static bool is_gone(const Stage& stage, const std::vector<World::Index>& readers, World::Index member) {
+    return std::ranges::all_of(readers, [&](World::Index reader) {
+      const MemberState state = stage.world.state_of(member, reader);
+      return state == MemberState::dead || state == MemberState::left || state == MemberState::evicted;
+    });
+  }
+
+  std::map<World::Index, int> removals_;
+  std::optional<Instant> caught_up_at_;  // since healing
+};
+
+}  // namespace
+
+std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared) {
+  std::vector<std::unique_ptr<Checker>> out;
+  out.push_back(std::make_unique<OneView>(shared));
+  out.push_back(std::make_unique<NoFalseRemoval>(shared));
+  out.push_back(std::make_unique<ViewsCatchUp>(shared));
+  out.push_back(honest_votes_checker(shared));
+  return out;
+}
+
+}  // namespace quorumor::sim
