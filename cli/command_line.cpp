@@ -98,7 +98,7 @@ void group_commands(CLI::App& app) {
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads"}},
       {"Manage keys and admission",
-       {"keys", "evict", "authority", "node", "renew", "revoke", "close", "force-leave", "enable"}},
+       {"keys", "evict", "authority", "node", "renew", "revoke", "close", "force-leave", "enable", "start-views"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/suggest.h"
+#include "base/text.h"
 #include "crypto/identity/passphrase.h"
 #include "crypto/identity/record.h"
 #include "pki/authority_formats.h"
@@ -21,6 +22,7 @@ namespace fs = std::filesystem;
 constexpr const char* kAuthority = "authority";
 constexpr const char* kKey = "key";
 constexpr const char* kLedger = "ledger";
+constexpr const char* kEra = "era";
 constexpr const char* kBadClock = "the clock is outside 1970 to 2200; set the clock";
 constexpr std::size_t kSmallFileMax = 4096;  // the description, and the key sealed or not
 
@@ -407,6 +409,54 @@ Fallible<void> AuthorityDirectory::write_order(const fs::path& file, const Signi
                                                bool as_text) const {
   if (!std::visit([](const auto& order) { return is_valid(order); }, what)) return fail(kBadClock);
   return write_carried({file.string(), as_text}, "ORDER", encode_record(sign(key, what)));
+}
+
+Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::vector<std::string>& words,
+                                                                   WallTime now) const {
+  BOOST_OUTCOME_TRY(const auto known, ledger());
+  std::vector<ViewMember> members;
+  std::set<NodeId> named;
+  for (const std::string& word : words) {
+    const auto id = array_from_hex<16>(word);
+    const LedgerEntry* const entry = id ? known.find_id(*id) : known.find_name(word);
+    if (entry == nullptr) {
+      BOOST_OUTCOME_TRYV(find_member(word));
+      return fail("the ledger has no key of " + word + "; run `quorumor authority learn --from NODEDIR` first");
+    }
+    if (known.is_revoked(*entry)) return fail(entry->name + " is revoked; leave it out");
+    if (entry->not_after < now) return fail("the credential of " + entry->name + " has expired; renew it first");
+    if (named.insert(entry->id).second) members.push_back(ViewMember::of(credential_of(*entry)));
+  }
+  return members;
+}
+
+Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, const SigningKey& key, WallTime now,
+                                                   Rng& rng, const Handover<EraOrder>& hand_over) const {
+  const FeatureOrder features{kViews, wall_from_seconds(unix_seconds(now))};
+  if (!is_valid(features)) return fail(kBadClock);
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(auto members, view_members(request.members, now));
+  BOOST_OUTCOME_TRY(const auto stored, read_file(path_ / kEra, kSmallFileMax, Privacy::secret));
+  const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");
+  if (!last || *last > kEraMax) {
+    return fail((path_ / kEra).string() + " is damaged; delete it, and give --era a number above all that were used");
+  }
+  const std::uint32_t era = std::max({*last + 1, request.era_least, kOrderedEraLeast});
+  if (era > kEraMax) return fail("all eras are used; move the nodes to a new cluster label");
+  Digest seed{};
+  rng.fill(seed);
+  ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members));
+  if (!view) return fail("a view has 1 to " + std::to_string(kViewMembersMax) + " members");
+  const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
+  Finish finish;
+  if (hand_over) {
+    BOOST_OUTCOME_TRY(finish, hand_over(order));
+  }
+  BOOST_OUTCOME_TRYV(write_file_atomically(path_ / kEra, as_bytes(std::to_string(era)), Privacy::secret));
+  if (finish) {
+    BOOST_OUTCOME_TRYV(finish());
+  }
+  return order;
 }
 
 Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const {

@@ -5,6 +5,7 @@
 //   key          authority_key.h
 //   ledger       the nodes that it has admitted (ledger.h)
 //   log          what it has done, for people (authority_log.h)
+//   era          the latest era of agreed views that it has signed; missing if there is none
 //   lock         held while the ledger changes
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
@@ -17,6 +18,7 @@
 #include "pki/admission.h"
 #include "pki/authority_formats.h"
 #include "pki/authority_record.h"
+#include "pki/era_order.h"
 #include "pki/files/passphrase_source.h"
 #include "pki/handover.h"
 #include "pki/invitations.h"
@@ -41,6 +43,12 @@ struct RenewalResult {
   std::vector<std::string> renewed;
   std::vector<std::string> revoked;  // skipped
   std::vector<std::string> expired;  // renewed, or skipped on request
+};
+
+struct EraRequest {
+  std::vector<std::string> members;  // names or ids; the first one leads
+  std::uint32_t beta_ppm = 0;
+  std::uint32_t era_least = 0;  // above the cluster's present era, if that is known
 };
 
 class AuthorityDirectory {
@@ -97,6 +105,10 @@ class AuthorityDirectory {
                                    Rng& secret_rng, const Handover<InvitationToken>& hand_over = {}) const;
   Fallible<AuthorityRecord> close(const std::string& invitation, const Voiding& voiding, const SigningKey& key,
                                   WallTime now, const Handover<AuthorityRecord>& hand_over = {}) const;
+  // Holds the lock. Signs the first view of a new era, with the members as the ledger has them. The era is on disk
+  // before the order leaves, so this directory never signs two views under one number.
+  Fallible<EraOrder> start_views(const EraRequest& request, const SigningKey& key, WallTime now, Rng& rng,
+                                 const Handover<EraOrder>& hand_over = {}) const;
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
@@ -138,6 +150,7 @@ class AuthorityDirectory {
   Fallible<LedgerEntry> plan(const Ledger& ledger, const Admission& admission, WallTime now, Rng& rng) const;
   Bundle issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const;
   Fallible<void> add_closures(AuthorityRecord& order, std::span<const Closure> closures, const SigningKey& key) const;
+  Fallible<std::vector<ViewMember>> view_members(const std::vector<std::string>& words, WallTime now) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
   Fallible<void> write(Bytes key_file, const Ledger& ledger) const;

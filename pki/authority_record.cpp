@@ -2,6 +2,7 @@
 
 #include "crypto/identity/endorsement_list.h"
 #include "crypto/identity/record.h"
+#include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
 #include "pki/handover.h"
@@ -126,8 +127,8 @@ Fallible<void> check_order_place(const std::string& path) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   if (!may_exist(path)) return success();
-  const auto bytes = read_carried(path, kAuthorityRecordMax);
-  if (bytes && decode_record(bytes.value(), path)) return success();
+  const auto bytes = read_carried(path, std::max(kAuthorityRecordMax, kEraOrderMax));
+  if (bytes && (decode_record(bytes.value(), path) || decode_era_order(bytes.value()))) return success();
   return fail(path + " exists and is not an authority's order; give another name");
 }
 

@@ -168,6 +168,7 @@ void add_authority_commands(CLI::App& app, Chosen& chosen) {
   add_authority_renewal(group, chosen);
   add_authority_views(group, chosen);
   add_authority_orders(group, chosen);
+  add_authority_eras(group, chosen);
   add_authority_standby(group, chosen);
   add_backup_and_restore(group, chosen);
   add_authority_learn(group, chosen);

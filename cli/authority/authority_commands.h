@@ -17,6 +17,7 @@ namespace quorumor {
 void add_authority_admission(CLI::App* group, Chosen& chosen);    // admit
 void add_authority_views(CLI::App* group, Chosen& chosen);        // show | list
 void add_authority_orders(CLI::App* group, Chosen& chosen);       // revoke | force-leave | enable
+void add_authority_eras(CLI::App* group, Chosen& chosen);         // start-views
 void add_authority_standby(CLI::App* group, Chosen& chosen);      // endorse
 void add_authority_learn(CLI::App* group, Chosen& chosen);        // learn
 void add_authority_renewal(CLI::App* group, Chosen& chosen);      // renew

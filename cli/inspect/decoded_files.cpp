@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "base/utf8.h"
 #include "cli/inspect/decoded.h"
+#include "cli/inspect/decoded_views.h"
 #include "crypto/identity/authority.h"
 #include "crypto/identity/request.h"
 #include "defense/certificate/certificate.h"
@@ -245,6 +246,11 @@ const FileFormat* format_of(Bytes file) noexcept {
       {"QGENR", "a generation", decoded_generation},
       {"QSTAT1", "a member's state", decoded_state},
       {"QCERT", "a certificate", decoded_certificate},
+      {"QVIEW", "a chain of views", decoded_view_chain},
+      {"QVERA", "an order to start views", decoded_era_order},
+      {"QVORD", "the first view of an era", decoded_view_order},
+      {"QVLOG", "a node's views", decoded_view_log},
+      {"QVOTE", "a node's votes", decoded_vote_file},
   };
   for (const FileFormat& format : kFormats) {
     if (as_text(file).starts_with(format.magic)) return &format;

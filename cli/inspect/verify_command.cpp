@@ -1,12 +1,15 @@
-// `quorumor verify`: checks a certificate on a machine that need not know the cluster.
+// `quorumor verify`: checks a certificate or a chain of views on a machine that need not know the cluster.
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
 #include "cli/inspect/certificate_view.h"
+#include "cli/inspect/chain_report.h"
 #include "pki/authority_directory.h"
+#include "pki/files/carried.h"
 #include "pki/files/file.h"
 #include "wire/links.h"
 
+#include <algorithm>
 #include <memory>
 
 namespace quorumor {
@@ -15,6 +18,7 @@ namespace {
 struct VerifyOptions {
   std::string file, authority;
   std::optional<int> members;
+  std::optional<std::size_t> liars;
   bool json = false;
 };
 
@@ -42,11 +46,31 @@ Fallible<PublicKey> read_authority(const std::string& given) {
                 "authority's directory; `quorumor authority show` prints the key");
 }
 
+// An authority's directory knows how many members it has admitted.
+Fallible<int> verify_chain(const VerifyOptions& o, const PublicKey& key, Bytes file) {
+  LiarBound bound{o.liars};
+  if (o.members) bound.members = static_cast<std::size_t>(*o.members);
+  if (std::error_code ignored; !o.members && std::filesystem::is_directory(o.authority, ignored)) {
+    BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+    BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+    bound.members = ledger.entries().size();
+  }
+  const ChainReport report = report_chain(file, key, bound);
+  const int printed = print_answer(o.json, report.text, report.json);
+  return printed != 0 || report.is_proved ? printed : 1;
+}
+
 Fallible<int> verify_file(const VerifyOptions& o) {
   if (o.members && (*o.members < 1 || *o.members > static_cast<int>(kLinksMax))) {
     return misuse("--members takes 1 to " + std::to_string(kLinksMax));
   }
   BOOST_OUTCOME_TRY(const auto authority, read_authority(o.authority));
+  if (const auto carried = read_carried(o.file, kViewChainBytesMax)) {
+    if (as_text(carried.value()).starts_with(kViewChainMagic)) return verify_chain(o, authority, carried.value());
+  }
+  if (is_stream_place(o.file))
+    return fail(input_name(o.file) + " has no intact chain of views; give a certificate as a file");
+  if (o.liars) return misuse("--liars applies to a chain of views, and " + o.file + " is none");
   BOOST_OUTCOME_TRY(const auto file, read_file(o.file, kCertificateMax, Privacy::open));
   if (!file) return fail("there is no file " + o.file);
   const CertificateReport report = check_certificate(authority, *file, o.members);
@@ -57,14 +81,17 @@ Fallible<int> verify_file(const VerifyOptions& o) {
 }  // namespace
 
 void add_verify_command(CLI::App& app, Chosen& chosen) {
-  auto* const command = app.add_subcommand("verify", "Check a certificate that `quorumor audit` wrote, offline");
+  auto* const command = app.add_subcommand("verify", "Check a certificate or a chain of views, offline");
   const auto o = std::make_shared<VerifyOptions>();
-  add_path(command, "FILE", o->file, "The certificate")->required();
+  add_path(command, "FILE", o->file, "The file from `quorumor audit`, or from `quorumor view --export`")->required();
   add_path(command, "--authority", o->authority, "The authority's public key, a file with it, or its directory")
       ->required();
   command->add_option_function<int>(
       "--members", [o](const int& members) { o->members = members; },
-      "The cluster's size at the time of a death, if you know it; replaces the census in the file");
+      "The cluster's size at the time, if you know it; replaces a certificate's census, and gives a chain's --liars");
+  command->add_option_function<std::uint16_t>(
+      "--liars", [o](const std::uint16_t& liars) { o->liars = liars; },
+      "The most members that may lie; a chain needs more signers, unless the authority has signed its first view");
   command->footer("Exits with 0 if the verdict follows from the file, with 1 if it does not.");
   run_with(command, o, chosen, verify_file);
 }

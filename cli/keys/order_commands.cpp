@@ -9,6 +9,7 @@
 #include "node/api/json/requests.h"
 #include "node/io/store/state_directory.h"
 #include "pki/authority_record.h"
+#include "pki/era_order.h"
 #include "pki/files/carried.h"
 
 #include <algorithm>
@@ -36,6 +37,18 @@ OrderWords words_of(RumorKind kind) noexcept {
   return {"a forced leave", "force-leave", "NAME"};
 }
 
+Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord& record) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
+  if (status.cluster != to_hex(record.cluster())) {
+    constexpr std::size_t kShown = 16;  // digits of a cluster's id
+    return fail(o.file + " is for another cluster ('" + record.label + "', " +
+                to_hex(record.cluster()).substr(0, kShown) + ") than that of the agent in " + o.dir + " ('" +
+                text(status.label) + "', " + text(status.cluster).substr(0, kShown) +
+                "); check --authority or the shared secret, or use a node of that cluster");
+  }
+  return success();
+}
+
 // The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
 Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   std::error_code ignored;
@@ -48,14 +61,7 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
     const OrderWords given = words_of(record.kind());
     return fail(o.file + " is " + given.noun + "; pass it to `quorumor " + given.command + "`");
   }
-  BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
-  if (status.cluster != to_hex(record.cluster())) {
-    constexpr std::size_t kShown = 16;  // digits of a cluster's id
-    return fail(o.file + " is for another cluster ('" + record.label + "', " +
-                to_hex(record.cluster()).substr(0, kShown) + ") than that of the agent in " + o.dir + " ('" +
-                text(status.label) + "', " + text(status.cluster).substr(0, kShown) +
-                "); check --authority or the shared secret, or use a node of that cluster");
-  }
+  BOOST_OUTCOME_TRYV(check_order_cluster(o, record));
   return record;
 }
 
@@ -182,6 +188,21 @@ Fallible<int> enable(const OrderOptions& o) {
   return print_answer(o.json, said, out);
 }
 
+// The feature order goes first: it checks the members' versions, and carries the endorsements that the view may need.
+Fallible<int> publish_era(const OrderOptions& o) {
+  BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kEraOrderMax));
+  const auto order = decode_era_order(content);
+  if (!order) {
+    return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority start-views`");
+  }
+  BOOST_OUTCOME_TRYV(check_order_cluster(o, order->features));
+  BOOST_OUTCOME_TRYV(hand_in(o, order->features, o.force ? "/v1/enable?force=true" : "/v1/enable"));
+  BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/view/order", as_text(encode_view_order(order->first))));
+  const std::string view = to_string(order->first.view->number);
+  return print_answer(o.json, "Views continue from view " + view + " here, and every member will hear of it.\n",
+                      {{"accepted", true}, {"view", view}});
+}
+
 // A running agent that refuses a credential, and still uses another, goes on with that one at its next start too.
 Fallible<void> take_back(const OrderOptions& o, const std::optional<ByteVector>& before, const std::string& refused) {
   const auto status = ask_status(o.dir);
@@ -246,6 +267,10 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
   auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
   OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
   c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
+  auto* const starting = app.add_subcommand("start-views", "Publish the order that starts or restarts agreed views");
+  OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views --out`", publish_era);
+  starting->add_flag("--force", era.force,
+                     "Publish it even if live members are too old; they are cut off until upgraded");
   add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
             chosen, "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
   add_order(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),

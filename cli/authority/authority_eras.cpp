@@ -1,0 +1,124 @@
+// `authority start-views`: signs the first view of a new era.
+#include "base/text.h"
+#include "cli/authority/authority_commands.h"
+#include "cli/client/asking.h"
+#include "cli/common/answer.h"
+#include "cli/common/number_option.h"
+#include "cli/common/value_options.h"
+#include "node/api/cluster_options.h"
+#include "node/api/json/view_objects.h"
+#include "pki/files/system_rng.h"
+#include "pki/times.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <tuple>
+
+namespace quorumor {
+namespace {
+
+struct EraOptions {
+  CarriedOut out;
+  std::string authority, passphrase_file, from, beta;
+  std::vector<std::string> members;
+  std::uint32_t era = 0;
+  bool json = false;
+};
+
+// The ids of the members that the agent holds for alive. Those of its view keep their order, so a live leader stays.
+Fallible<std::vector<std::string>> live_members_by_rank(const std::string& dir, const api::WholeView& view) {
+  BOOST_OUTCOME_TRY(auto members, ask_members(dir));
+  std::erase_if(members, [](const api::Member& m) { return m.state != "alive" || m.failed || m.lapsed; });
+  std::map<std::string, std::uint64_t> ranks;
+  for (const api::ViewEntry& member : view.members) ranks[member.id] = member.rank;
+  const auto order = [&ranks](const api::Member& m) {
+    const auto held = ranks.find(m.id);
+    return std::tuple(held == ranks.end() ? std::numeric_limits<std::uint64_t>::max() : held->second, m.name);
+  };
+  std::ranges::sort(members, {}, order);
+  return api::list_of(members, &api::Member::id);
+}
+
+// Takes the era, beta and, unless they are named, the members from a running agent.
+Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const std::string& dir, EraRequest& request) {
+  BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
+  if (status.cluster != to_hex(authority.cluster())) return fail("the agent of " + dir + " is in another cluster");
+  BOOST_OUTCOME_TRYV(exit_if_joined(dir, status));
+  BOOST_OUTCOME_TRYV(learn_from(authority, dir));
+  api::WholeView view;
+  if (status.views && status.views->view) {
+    BOOST_OUTCOME_TRY(view, ask_for<api::WholeView>(dir, "/v1/view"));
+  } else {
+    BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(dir, "/v1/keys"));
+    const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
+    view.beta = newest == keys.epochs.end() ? beta_text(request.beta_ppm) : newest->beta;
+  }
+  BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(view.beta, "the agent's beta"));
+  request.era_least = std::max(request.era_least, view.era + 1);
+  if (request.members.empty()) {
+    BOOST_OUTCOME_TRY(request.members, live_members_by_rank(dir, view));
+  }
+  return success();
+}
+
+int print_era_order(const EraOptions& o, const AgreedView& view) {
+  std::vector<ViewMember> members = view.members;
+  std::ranges::sort(members, {}, &ViewMember::rank);
+  const api::Texts names = api::list_of(members, &ViewMember::name);
+  boost::json::object out;
+  out["view"] = to_string(view.number);
+  out["token"] = view.number.token();
+  out["beta"] = beta_text(view.beta_ppm);
+  out["members"] = to_array(names);
+  out["order"] = o.out.place;
+  const std::string said = "View " + to_string(view.number) + ", beta " + beta_text(view.beta_ppm) + ", leader " +
+                           names.front() + ", members: " + comma_list(names) + ".\nWrote " +
+                           (o.out.is_standard() ? "the order" : o.out.place) +
+                           " (no secret); pass it to any running node:\n  quorumor start-views " +
+                           shell_word(o.out.place) + " --dir NODEDIR\n";
+  return print_answer_beside(o.out, o.json, said, out);
+}
+
+Fallible<int> sign_era(const EraOptions& o) {
+  if (o.members.empty() && o.from.empty()) return misuse("name the members of the first view, or give --from NODEDIR");
+  if (o.era > kEraMax) return misuse("--era takes at most " + std::to_string(kEraMax));
+  BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
+  BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
+  EraRequest request{o.members, ClusterParameters{}.beta_ppm, o.era};
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRYV(complete_from_agent(authority, o.from, request));
+  }
+  if (!o.beta.empty()) {
+    BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(o.beta));
+  }
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  const auto hand_over = [&o](const EraOrder& order) { return stage_carried(o.out, "ORDER", encode_era_order(order)); };
+  SystemRng rng;
+  BOOST_OUTCOME_TRY(const auto order, authority.start_views(request, key, wall_now(), rng, hand_over));
+  return print_era_order(o, *order.first.view);
+}
+
+}  // namespace
+
+void add_authority_eras(CLI::App* group, Chosen& chosen) {
+  auto* c = group->add_subcommand("start-views", "Sign an order that starts or restarts agreed views in a new era");
+  const auto o = std::make_shared<EraOptions>();
+  c->add_option("NAME", o->members, "The members of the first view, the leader first; others are added as usual")
+      ->transform(typed_member);
+  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_carried_out(c, o->out, "Where to write the signed order")->required();
+  add_path(c, "--from", o->from,
+           "A running node's directory, for its era, its beta and, without NAME, its live members");
+  c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
+  c->add_option("--era", o->era, "The least era to use; a standby or a restored authority needs it without --from")
+      ->check(whole_number());
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key ('-': standard input)");
+  c->footer(
+      "Members that are cut off continue the old era until the order reaches them.\n"
+      "Example:\n  quorumor authority start-views --from /var/lib/quorumor --authority ~/authority --out views.order");
+  run_with(c, o, chosen, sign_era);
+}
+
+}  // namespace quorumor
