@@ -37,7 +37,7 @@ Fallible<std::vector<std::string>> live_members_by_rank(const std::string& dir, 
     return std::tuple(held == ranks.end() ? std::numeric_limits<std::uint64_t>::max() : held->second, m.name);
   };
   std::ranges::sort(members, {}, order);
-  return api::list_of(members, &api::Member::id);
+  return api::list_of(members, [](const api::Member& m) { return m.id; });
 }
 
 // Takes the era, beta and, unless they are named, the members from a running agent.
@@ -65,7 +65,7 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
 int print_era_order(const EraOptions& o, const AgreedView& view) {
   std::vector<ViewMember> members = view.members;
   std::ranges::sort(members, {}, &ViewMember::rank);
-  const api::Texts names = api::list_of(members, &ViewMember::name);
+  const api::Texts names = api::list_of(members, [](const ViewMember& m) { return m.name; });
   boost::json::object out;
   out["view"] = to_string(view.number);
   out["token"] = view.number.token();
