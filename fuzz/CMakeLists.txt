@@ -14,6 +14,7 @@ set(fuzz_targets
   "files|quorumor_cli_offline"
   "state|quorumor_services_state"
   "view_chain|quorumor_services_views_chain"
+  "federation|quorumor_services_federation|quorumor_sim_world"
   "pending|quorumor_agent_handlers"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"

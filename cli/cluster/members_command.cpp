@@ -15,7 +15,7 @@ namespace quorumor {
 namespace {
 
 struct MembersOptions {
-  std::string dir, state, name, zone, role;
+  std::string dir, state, name, zone, role, near;
   std::vector<std::string> tags;
   bool json = false, detailed = false, watch = false, failed = false, not_failed = false;
 };
@@ -52,6 +52,16 @@ Fallible<MemberFilter> filter_of(const MembersOptions& o) {
   return out;
 }
 
+Fallible<std::string> listing_of(const MembersOptions& o, const api::Members& shown, MembersWatch& watch) {
+  if (!o.near.empty()) {
+    BOOST_OUTCOME_TRYV(check_member_name(o.near));
+    BOOST_OUTCOME_TRY(const auto distances, ask_for<api::MemberDistances>(o.dir, "/v1/distances?from=" + o.near));
+    return o.json ? near_members_json(shown, distances) + "\n" : near_members_text(shown, distances, o.detailed);
+  }
+  if (o.json) return api::json_text(shown) + "\n";
+  return o.watch ? watch.next(shown, o.detailed) : members_text(shown, o.detailed);
+}
+
 Fallible<int> list_members(const MembersOptions& o) {
   constexpr std::chrono::seconds kPause{2};
   BOOST_OUTCOME_TRY(const MemberFilter filter, filter_of(o));
@@ -60,9 +70,7 @@ Fallible<int> list_members(const MembersOptions& o) {
   MembersWatch watch;
   for (;;) {
     BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir));
-    const api::Members shown = filter_members(all, filter);
-    const auto table = [&] { return o.watch ? watch.next(shown, o.detailed) : members_text(shown, o.detailed); };
-    const std::string text = o.json ? api::json_text(shown) + "\n" : table();
+    BOOST_OUTCOME_TRY(const std::string text, listing_of(o, filter_members(all, filter), watch));
     if (!o.watch) {
       BOOST_OUTCOME_TRYV(print_all(text));
       break;
@@ -122,6 +130,7 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--zone", m->zone, "Only members of this zone");
   auto* const failed = c->add_flag("--failed", m->failed, "Only failed members: dead, or not answering this node");
   c->add_flag("--not-failed", m->not_failed, "Leave out failed members")->excludes(failed);
+  c->add_option("--near", m->near, "Sort by round-trip time from this member, and show it")->transform(typed_member);
   c->add_flag("--detailed", m->detailed, "Show ids, tags, protocol versions and releases too");
   c->add_flag("--watch", m->watch, "Refresh every two seconds and show changes, until Ctrl-C");
 

@@ -44,6 +44,15 @@ Row header(bool in_detail, bool with_flags) {
   return out;
 }
 
+template <class Visit>
+void for_each_by_distance(const api::Members& members, const api::MemberDistances& distances, const Visit& visit) {
+  std::map<std::string_view, const api::Member*> by_id;
+  for (const api::Member& member : members) by_id.emplace(member.id, &member);
+  for (const api::MemberDistance& distance : distances) {
+    if (const auto found = by_id.find(distance.id); found != by_id.end()) visit(*found->second, distance);
+  }
+}
+
 }  // namespace
 
 // Members choose the texts. With backtracking, a liar's tag could keep an ordinary expression busy for years.
@@ -86,6 +95,31 @@ std::string members_text(const api::Members& members, bool in_detail) {
   std::sort(rows.begin(), rows.end());
   std::stable_partition(rows.begin(), rows.end(), [](const Row& row) { return row.front().back() == '*'; });
   return render_table(header(in_detail, with_flags), rows);
+}
+
+std::string near_members_text(const api::Members& members, const api::MemberDistances& distances, bool in_detail) {
+  const bool with_flags = has_flags(members);
+  const auto widened = [](Row row, std::string time, std::string source) {
+    row.insert(row.begin() + 1, {std::move(time), std::move(source)});
+    return row;
+  };
+  std::vector<Row> rows;
+  for_each_by_distance(members, distances, [&](const api::Member& member, const api::MemberDistance& to) {
+    const Row row = row_of(member, in_detail, with_flags);
+    const char* const source = to.measured ? "measured" : "estimated";
+    rows.push_back(to.round_trip_us ? widened(row, rtt_text(*to.round_trip_us), source) : widened(row, "-", "-"));
+  });
+  return render_table(widened(header(in_detail, with_flags), "RTT", "SOURCE"), rows);
+}
+
+std::string near_members_json(const api::Members& members, const api::MemberDistances& distances) {
+  boost::json::array out;
+  for_each_by_distance(members, distances, [&out](const api::Member& member, const api::MemberDistance& to) {
+    boost::json::object& object = out.emplace_back(api::to_json(member)).as_object();
+    object["distance_us"] = api::to_json(to.round_trip_us);
+    object["distance_measured"] = to.measured;
+  });
+  return api::json_text(boost::json::value(std::move(out)));
 }
 
 std::string MembersWatch::next(const api::Members& members, bool in_detail) {

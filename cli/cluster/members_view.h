@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/failure.h"
+#include "node/api/json/distance_objects.h"
 #include "node/api/json/objects.h"
 
 #include <map>
@@ -26,6 +27,12 @@ api::Members filter_members(api::Members members, const MemberFilter& filter);
 // NAME STATE ADDRESS ZONE ROLE GENERATION INCARNATION SINCE, this node marked with '*'; in detail, the id and the tags
 // too.
 std::string members_text(const api::Members& members, bool in_detail = false);
+
+// The members in the order of `distances`, with the columns RTT and SOURCE after the name. A member that is not among
+// the distances has joined since, and is left out.
+std::string near_members_text(const api::Members& members, const api::MemberDistances& distances, bool in_detail);
+// The same as JSON: each member also has `distance_us` and `distance_measured`.
+std::string near_members_json(const api::Members& members, const api::MemberDistances& distances);
 
 // The same again and again, for somebody who watches: members that are gone come last, and a last column says what has
 // changed at each member, for kMarked tables.

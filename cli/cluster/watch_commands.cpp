@@ -8,8 +8,10 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "node/api/json/distance_objects.h"
 #include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
+#include "node/api/url_query.h"
 #include "pki/files/file.h"
 #include "services/events/event_rules.h"
 
@@ -35,6 +37,7 @@ struct ReachOptions {
   std::string dir, name, other;
   bool json = false;
   bool any_path = false;
+  bool measure = false;
 };
 
 struct MonitorOptions {
@@ -131,12 +134,13 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
     out["from"] = o.name;
     out["member"] = o.other;
     out["round_trip_us"] = us;
+    out["measured"] = true;
     return print_answer(o.json, rtt_text(us) + " (as " + o.name + " says)\n", out);
   }
 }
 
-Fallible<int> rtt(const ReachOptions& o) {
-  if (!o.other.empty()) return claimed_rtt(o);
+// The agent's mean round trip to the member `o.name`, or why it has none.
+Fallible<int> own_rtt(const ReachOptions& o) {
   BOOST_OUTCOME_TRY(const auto member, ask_why(o.dir, o.name));
   if (member.self) {
     return fail(o.name + " is this node; `quorumor members --dir " + shell_word(o.dir) + "` lists the others");
@@ -151,7 +155,28 @@ Fallible<int> rtt(const ReachOptions& o) {
   boost::json::object out;
   out["member"] = text(member.name);
   out["round_trip_us"] = us;
+  out["measured"] = true;
   return print_answer(o.json, rtt_text(us) + "\n", out);
+}
+
+// An agent has no figure while coordinates are off or unsettled, and an older agent lacks the route. Then the command
+// does what --measure does, which also explains a wrong name.
+Fallible<int> rtt(const ReachOptions& o) {
+  const bool is_pair = !o.other.empty();
+  if (is_pair && o.measure) return claimed_rtt(o);
+  const UrlQuery ends = is_pair ? UrlQuery{{"from", o.name}, {"member", o.other}} : UrlQuery{{"member", o.name}};
+  const auto known = ask_for<api::MemberDistance>(o.dir, "/v1/rtt" + url_query_text(ends));
+  if (!known || !known.value().round_trip_us || (o.measure && !known.value().measured)) {
+    return is_pair ? claimed_rtt(o) : own_rtt(o);
+  }
+  const api::MemberDistance& figure = known.value();
+  boost::json::object out;
+  if (is_pair) out["from"] = text(figure.from);
+  out["member"] = text(figure.member);
+  out["round_trip_us"] = *figure.round_trip_us;
+  out["measured"] = figure.measured;
+  const char* const source = !figure.measured ? " (estimated)" : is_pair ? " (measured)" : "";
+  return print_answer(o.json, rtt_text(*figure.round_trip_us) + source + "\n", out);
 }
 
 Fallible<int> monitor(const MonitorOptions& o) {
@@ -204,11 +229,15 @@ void add_watch_commands(CLI::App& app, Chosen& chosen) {
       "Show how this node reaches each member; exit 1 if a live member is not directly reachable", reachability);
   app.get_subcommand("reachability")
       ->add_flag("--any-path", reach->any_path, "Also accept members that answer by a relay or TCP");
-  const auto r = add_question<ReachOptions>(app, chosen, "rtt", "Print the mean round-trip time to a member", rtt);
+  const auto r =
+      add_question<ReachOptions>(app, chosen, "rtt", "Print the round-trip time to a member, or between two", rtt);
   c = app.get_subcommand("rtt");
   c->add_option("NAME", r->name, "A member's name")->transform(typed_member)->required();
-  c->add_option("OTHER", r->other, "Ask NAME for its round-trip time to this member; the answer cannot be verified")
-      ->transform(typed_member);
+  c->add_option("OTHER", r->other, "The other end of the path (this node)")->transform(typed_member);
+  c->add_flag("--measure", r->measure, "Never estimate: ask NAME for its time to OTHER; the answer cannot be verified");
+  c->footer(
+      "A time between two other members is estimated from network coordinates. Without coordinates, NAME is asked.\n"
+      "Example: quorumor rtt n2 n3 --dir n1");
   const auto m = add_question<MonitorOptions>(app, chosen, "monitor", "Follow the agent's log until Ctrl-C", monitor);
   app.get_subcommand("monitor")
       ->add_option("--level", m->level, "Lowest level to show, regardless of log_level")

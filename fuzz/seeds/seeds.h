@@ -29,9 +29,10 @@ void make_stream_seeds();             // insider: whole syncs, and what a sessio
 void make_payload_seeds();            // payloads, and a large answer for message
 void make_tree_seeds();
 void make_state_seeds();
-void make_view_chain_seeds();  // state
-void make_path_seeds();        // paths
-void make_argument_seeds();    // arguments
-void make_refused_seeds();     // message, stream: whole, and wrong in one value
+void make_view_chain_seeds();
+void make_federation_seeds();
+void make_path_seeds();      // paths
+void make_argument_seeds();  // arguments
+void make_refused_seeds();   // message, stream: whole, and wrong in one value
 
 }  // namespace quorumor::fuzz

@@ -42,7 +42,7 @@ struct ConfigKey {
     const auto* own = std::get_if<OfService>(&member);
     return own != nullptr ? own->is_duration : std::holds_alternative<Duration Config::*>(member);
   }
-  bool is_flag() const noexcept { return std::holds_alternative<bool Config::*>(member); }
+  bool is_flag() const noexcept { return !is_duration() && least == 0 && most == 1; }
   std::int64_t read(const Config& config) const noexcept;  // in the unit of `least`; saturates at the maximum
   void write(Config& config, std::int64_t value) const;    // requires: least <= value <= most
   bool allows(std::int64_t value) const noexcept { return value >= least && value <= most; }

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "node/api/admin_command.h"
 #include "node/api/data_routes.h"
+#include "node/api/distance_routes.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
@@ -291,6 +292,7 @@ std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
   add(data_commands());
   add(route::view_commands());
   add(route::site_commands());
+  add(route::distance_commands());
   for (const ServiceDeclaration* service : declared_services()) {
     for (const ServiceCommand& command : service->commands) {
       const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {

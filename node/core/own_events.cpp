@@ -18,7 +18,7 @@ std::pair<AnswerStatus, std::string> OwnEvents::answer(const Event& query) const
     if (member->credential->credential.name != name && to_hex(member->id()) != name) continue;
     failure = member == s_.self ? "that is itself" : "it has measured too few round trips to that member yet";
     const RoundTrips& trips = probes_.round_trips(*member);
-    if (member == s_.self || trips.samples() < RoundTrips::kFew) continue;
+    if (member == s_.self || trips.samples() == 0) continue;
     const auto mean = std::chrono::duration_cast<std::chrono::microseconds>(trips.mean());
     return {AnswerStatus::answered, std::to_string(mean.count())};
   }

@@ -221,6 +221,14 @@ constexpr Behaviour kBehaviours[] = {
     // --- zones ---
     on_data(insider("zone-blocker", "answers pings, but passes on no event, id, chunk or sync between or inside zones",
                     "two random links into each zone, ids in pings, timeouts for chunks", "", make_zone_blocker)),
+    // --- coordinates ---
+    on_data(insider("coordinate-liar",
+                    "states and reports random coordinates, up to `delay` from the origin on each axis",
+                    "bounds on position, error and step; outliers have no weight; the median of reports", "delay",
+                    make_coordinate_liar)),
+    on_data(insider("coordinate-drifter", "shifts the coordinates that it states and reports, by `delay` in 1000 s",
+                    "samples that contradict the majority have no weight; the median of reports", "delay",
+                    make_coordinate_drifter)),
 };
 
 }  // namespace

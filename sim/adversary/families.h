@@ -23,6 +23,7 @@ Maker make_lying_gateway;                                                       
 Maker make_silent_proposer, make_equivocating_proposer, make_join_censor;         // view_liars.cpp
 Maker make_removal_forger, make_vote_withholder, make_vote_splitter;
 Maker make_twins;                                                                  // twins.cpp
+Maker make_coordinate_liar, make_coordinate_drifter;                               // coordinate_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp
 Maker make_zombie;                                                                 // zombie.cpp
 Maker make_hoarder, make_insider_replayer;                                         // hoarders.cpp

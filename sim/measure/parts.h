@@ -19,6 +19,7 @@ std::unique_ptr<Measure> zones_measure();         // bytes inside and across zon
 std::unique_ptr<Measure> paths_measure();         // hidden members, and traffic to third parties
 std::unique_ptr<Measure> partners_measure();      // which partners honest members choose, and isolated members
 std::unique_ptr<Measure> view_changes_measure();  // agreed views
+std::unique_ptr<Measure> estimates_measure();     // round trips by network coordinates
 std::unique_ptr<Measure> costs_measure();         // counters, signatures, memory
 
 // With up to this many members, each pair is followed; with more, figures that need this are absent.

@@ -141,6 +141,9 @@ constexpr Figure kFigures[] = {
     {"isolated_warned", "", false, "those of the isolated that report that they know too few members"},
     {"removed_all_s", "s", false,
      "from the beginning until every member that a fault was aimed at is dead at every other member"},
+    // Network coordinates, at the end of the measured time.
+    {"rtt_error", "", true, "the relative error of an honest member's estimate for two other honest members"},
+    {"rtt_estimated_share", "", false, "the share of such pairs for which the member has an estimate"},
     // The instrument and the cost.
     {"adversary_acts", "", false, "how often adversaries did something"},
     {"adversary_successes", "", false, "acts that gave an adversary what the threat model denies it"},

@@ -156,7 +156,7 @@ TEST_CASE("a message of an unknown kind keeps its header and its rumors") {
   test::RawSegment raw;
   const std::size_t root = raw.add_root(7, 2);
   raw.words[root] = 9;                                           // newest epoch
-  raw.words[root + 6] = std::uint64_t{kMessageKinds + 2} << 16;  // after a service's message and a large answer
+  raw.words[root + 6] = std::uint64_t{kMessageKinds + 4} << 16;  // after the four forms of protocol 2
   raw.add_bytes(root + 7, as_bytes("content of a later release"));
   raw.add_small_rumors(root + 8, 2);
   Message read;
