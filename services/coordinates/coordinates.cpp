@@ -84,7 +84,7 @@ void Coordinates::on_round_trip(const Member& member, Duration took) {
                                .position = ack->own.position(),
                                .error = stated_error(ack->own),
                                .round_trip = std::chrono::duration<double, std::micro>(took).count()};
-  if (s_.ablation.coordinate_bounds) return vivaldi_.observe_plainly(sample);
+  if (s_.without.coordinate_bounds) return vivaldi_.observe_plainly(sample);
   vivaldi_.observe(sample);
 }
 
@@ -104,7 +104,7 @@ const CoordinateNote* Coordinates::just_heard(const Member& sender) const noexce
 }
 
 bool Coordinates::believes(const PackedPosition& position) noexcept {
-  if (s_.ablation.coordinate_bounds || position.position().is_in_bounds()) return true;
+  if (s_.without.coordinate_bounds || position.position().is_in_bounds()) return true;
   ++counters_[0];
   return false;
 }
@@ -168,7 +168,7 @@ void Coordinates::take_report(const Member& sender, const CoordinateNote::Report
 
   const Held held = held_[*subject], reported{report.position, period() - (1U << report.position.grade())};
   auto& first = inquiry_->first_report;
-  if (s_.ablation.coordinate_bounds) {
+  if (s_.without.coordinate_bounds) {
     hold(*subject, reported);
   } else if (held.stated == kNever) {
     hold(*subject, {report.position, kUnconfirmed});
