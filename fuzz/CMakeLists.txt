@@ -13,7 +13,7 @@ set(fuzz_targets
   "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
   "files|quorumor_cli_offline"
   "state|quorumor_services_state"
-  "view_chain|quorumor_services_views_chain"
+  "view_chain|quorumor_services_views"
   "federation|quorumor_services_federation|quorumor_sim_world"
   "pending|quorumor_agent_handlers"
   "texts|quorumor_agent|quorumor_sim_run"
@@ -21,6 +21,7 @@ set(fuzz_targets
   "arguments|quorumor_command_line"
   "decode|quorumor_cli_offline"
   "tree|quorumor_sim_check|quorumor_sim_memo"
+  "views|quorumor_sim_check|quorumor_sim_memo"
   "insider|quorumor_sim_check|quorumor_sim_memo"
   "paths|quorumor_sim_check|quorumor_sim_memo"
   "core|quorumor_sim_run|quorumor_sim_memo")

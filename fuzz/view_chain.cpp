@@ -1,7 +1,9 @@
-// The decoders of views, changes, steps, orders and chains, chosen by the first byte. Whatever one accepts must encode
-// to the same bytes. The last choice applies any change to any view: the result must keep the bounds on its voters.
+// The decoders of views, steps, orders, chains, changes and the files `views` and `votes`, chosen by the first byte.
+// Whatever one accepts must encode again. A change is applied to any view, and must keep the bounds on its voters.
 #include "services/views/chain/view_chain.h"
 #include "input.h"
+#include "services/views/view_log.h"
+#include "services/views/vote_file.h"
 #include "target.h"
 
 using namespace quorumor;
@@ -51,10 +53,27 @@ void check_change(Bytes input) {
   check_voters(*after);
 }
 
+// Both files are of the cluster whose id is zero.
+void check_log(Bytes input) {
+  const ByteVector file = fuzz::with_checksum(input, [](Bytes body) { return hash("quorumor view log", {body}); });
+  const auto log = ViewLog::decode({}, file);
+  if (!log) return;
+  const auto again = ViewLog::decode({}, log->encode());
+  QUORUMOR_ASSERT(again && again->view()->digest == log->view()->digest);
+}
+
+void check_votes(Bytes input) {
+  const ByteVector file = fuzz::with_checksum(input, [](Bytes body) { return hash("quorumor vote file", {body}); });
+  const auto votes = decode_vote_file({}, file);
+  if (!votes) return;
+  const auto again = decode_vote_file({}, encode_vote_file({}, *votes));
+  QUORUMOR_ASSERT(again && again->state.locked == votes->state.locked && again->proposed == votes->proposed);
+}
+
 }  // namespace
 
 FUZZ_TARGET(view_chain) {
-  constexpr std::array kChecks{check_view, check_step, check_order, check_chain, check_change};
+  constexpr std::array kChecks{check_view, check_step, check_order, check_chain, check_change, check_log, check_votes};
   const std::size_t chosen = fuzz::choose(input, kChecks.size());
   kChecks[chosen](input);
 }

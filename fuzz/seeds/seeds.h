@@ -30,6 +30,7 @@ void make_payload_seeds();            // payloads, and a large answer for messag
 void make_tree_seeds();
 void make_state_seeds();
 void make_view_chain_seeds();
+void make_view_seeds();
 void make_federation_seeds();
 void make_path_seeds();      // paths
 void make_argument_seeds();  // arguments

@@ -1,5 +1,7 @@
 // Seeds of the target `view_chain`.
 #include "seeds.h"
+#include "services/views/view_log.h"
+#include "services/views/vote_file.h"
 #include "support/view_cast.h"
 
 namespace quorumor::fuzz {
@@ -32,6 +34,18 @@ void make_view_chain_seeds() {
   out.bytes16(view);
   out.raw(step.change);
   save_chosen("view_chain/change", 4, both);
+
+  ViewLog log(ClusterId{});
+  log.begin(first);
+  log.append(step, second);
+  save_chosen("view_chain/log", 5, log.encode());
+  save("decode/views", log.encode());
+  VoteFile votes{second->number, first->digest, {}, step.change, step};
+  votes.state.round = step.round;
+  votes.state.locked = votes.state.valid = agreement::Backed{step.round, change_value(*first, step.change)};
+  save_chosen("view_chain/votes", 6, encode_vote_file({}, votes));
+  save("decode/votes", encode_vote_file({}, votes));
+  save("decode/view_order", encode_view_order(sign_view_order(cast.authority, cast.cluster, cast.view(4, 100'000, 2))));
 }
 
 }  // namespace quorumor::fuzz

@@ -1,0 +1,82 @@
+// Messages of a lying voter, and the notes on its pings, written as for `insider`. A datagram is a message of agreed
+// views: it gets the listener's view number if it states none, and a valid signature. Every other way is a ping with
+// these notes. No input may end a process, or make honest members hold different views under one number.
+#include "services/views/views.h"
+#include "node/core/view_calls.h"
+#include "services/coordinates/coordinate_note.h"
+#include "sim/world/authority.h"
+
+#include "path_peer.h"
+#include "sim/memo/memo.h"
+#include "sim/world/process.h"
+#include "target.h"
+
+using namespace quorumor;
+
+namespace {
+
+constexpr std::size_t kViewMessagesMax = 32;
+
+ViewPtr view_held_by(const sim::World& world, sim::World::Index node) {
+  return CoreAccess::impl(world.peek(node)).state.services.get<Views>().view();
+}
+
+void order_views(sim::World& world) {
+  std::vector<ViewMember> members;
+  for (sim::World::Index i = 0; i < world.size(); ++i)
+    members.push_back(ViewMember::of(world.credential(i).credential));
+  const ViewPtr first = first_view(kOrderedEraLeast, 100'000, {}, members);
+  const ByteVector order = encode_view_order(sign_view_order(world.authority(), world.cluster(), first));
+  QUORUMOR_ASSERT(
+      !sim::bring(world, fuzz::kListener, [&](NodeCore& core) { return take_view_order(core, world.now(), order); }));
+  world.run_for(200ms);
+}
+
+void say_to_voter(sim::World& world, Bytes payload) {
+  auto message = decode_view_message(payload);
+  if (!message) return;
+  QUORUMOR_ASSERT(equal(encode_view_message(*message), payload));
+  const ViewPtr view = view_held_by(world, fuzz::kListener);
+  if (message->held.era == 0) message->held = view->number;
+  sim::with_core(world, fuzz::kInsider, [&](auto& core) {
+    if (auto* const proposal = std::get_if<ViewMessage::Proposal>(&message->body)) {
+      if (!proposal->change.empty()) proposal->value = change_value(*view, proposal->change);
+      proposal->signature = statement_of(message->held, *proposal).sign(core.state.identity, world.cluster());
+    } else if (auto* const vote = std::get_if<ViewMessage::Vote>(&message->body)) {
+      vote->signature = statement_of(message->held, *vote).sign(core.state.identity, world.cluster());
+    }
+    core.state.services.template get<Views>().send(world.id(fuzz::kListener), *message);
+  });
+}
+
+void ping_with_notes(sim::World& world, Bytes encoded) {
+  Notes notes;
+  if (!notes.assign(encoded)) return;
+  if (const auto note = decode_coordinate_note(notes.find(NoteTag::coordinate))) {
+    ByteArray<CoordinateNote::kBytesMax> buffer{};
+    QUORUMOR_ASSERT(equal(encode_coordinate_note(*note, buffer), notes.find(NoteTag::coordinate)));
+  }
+  sim::with_core(world, fuzz::kInsider, [&](auto& core) {
+    // Services add a note only if its tag is free, so these stay.
+    Message& ping = core.sender.blank(MessageKind::ping);
+    ping.notes = notes;
+    core.sender.send(*core.state.table.find(world.id(fuzz::kListener)), ping, Sender::bare());
+  });
+}
+
+}  // namespace
+
+FUZZ_TARGET(views) {
+  sim::set_fast_crypto(true);
+  sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
+  fuzz::form_paths_cluster(world);
+  order_views(world);
+  for (const fuzz::Said& said : fuzz::read_said(input, kViewMessagesMax)) {
+    (said.way == fuzz::Said::Way::datagram ? say_to_voter : ping_with_notes)(world, said.plain);
+    world.run_for(20ms * (1 + said.again % 8));
+  }
+  world.run_for(1s);
+  const ViewPtr one = view_held_by(world, fuzz::kListener), other = view_held_by(world, 2);
+  QUORUMOR_ASSERT(one && other && (one->number != other->number || one->digest == other->digest));
+  fuzz::note_outcome(world.trace_hash());
+}
