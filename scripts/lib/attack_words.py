@@ -1,7 +1,8 @@
 """What docs/ATTACKS.md says beside figures and descriptions: families of attacks, names of figures, opening and end."""
 
 # Figures that say by themselves that an attack has reached its aim, and those that may if a scenario expects them high.
-HARMS = ["false_deaths", "undetected", "isolated", "adversary_successes", "payloads_corrupt", "states_split"]
+HARMS = ["false_deaths", "undetected", "isolated", "adversary_successes", "payloads_corrupt", "states_split",
+         "view_false_removals", "view_missing_members"]
 AIMED = [*HARMS, "suspicions", "suspect_share", "full_detection_s", "join_s", "event_missed_share",
          "byzantine_partners", "byzantine_drawn"]
 
@@ -52,6 +53,10 @@ LABELS = {
     "payloads_incomplete": "incomplete payloads at all members",
     "state_delivery_s": "until a change of state is everywhere",
     "states_split": "members with two states at the end",
+    "rtt_error": "relative error of estimated round trips",
+    "view_false_removals": "healthy members removed from the view",
+    "view_missing_members": "healthy members missing from the last view",
+    "view_lagging_members": "members that lack the last view",
     "violations": "broken promises",
     "settle_s": "until all agree after the attack",
 }
@@ -77,6 +82,13 @@ FAMILIES = [
      "has the\nsame services without ids and grafts, chunk timeouts, chunk proofs and the tie-break between states.",
      ["silent-parent", "slow-parent", "id-flooder", "graft-flooder", "chunk-staller", "chunk-forger", "chunk-withholder",
       "state-equivocator"]),
+    ("Attacks on sites", "Liars attack the links between zones, forwarded events or coordinates. Here, SWIM + Lifeguard "
+     "has no\nrepair across zones, believes gateways, and follows the rules of the Vivaldi paper.",
+     ["zone-bridges", "zone-of-liars", "zone-surrounded", "lying-gateway", "absurd-coordinates", "drifting-coordinates"]),
+    ("Attacks on agreed views", "Voters lie. Here, SWIM + Lifeguard has one proposer for each view, and removes members "
+     "without\nevidence.",
+     ["twins", "equivocating-proposer", "silent-proposer", "join-censor", "removal-forger", "vote-withholder",
+      "vote-splitter"]),
     ("Outsiders", "The attacker has no credential, but may be on the path or have a stolen epoch key.",
      ["garbage", "replayer", "spoofer", "epoch-thief", "handshake-flooder", "path-dropper", "path-delayer",
       "path-reflector"]),

@@ -18,6 +18,8 @@ NOTICES = {
     "message": "A message to this node arrived.",
     "state": "Keys of a member's state changed.",
     "undeliverable": "This node signed a quorum event, but too few others did, or it cannot act on a quorum.",
+    "view": "This node holds a new agreed view. `member` is its leader.",
+    "view_alarm": "Agreed views have stopped at this node, or a voter has contradicted itself.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",
     "join_refused": "A seed refused this node.",

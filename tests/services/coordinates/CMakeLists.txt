@@ -1,0 +1,1 @@
+quorumor_test(services_coordinates MEMO LINKS quorumor_test_labs)
