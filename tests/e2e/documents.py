@@ -32,13 +32,14 @@ PROGRAM = ""
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", ".."))
 RUNBOOK = "docs/RECOVERY.md"
-ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md"]
+ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md",
+         "docs/SITES.md", "docs/VIEWS.md"]
 AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md",
            "docs/DEPLOYMENT.md", "docs/KEYS.md", "docs/EVENTS.md", "docs/MONITORING.md",
            "docs/TROUBLESHOOTING.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/FUZZING.md", "docs/ATTACKS.md"]
-PAGE_MAX, MANUAL_MAX = 12_500, 180_000  # bytes of hand-written pages
+PAGE_MAX, MANUAL_MAX = 12_500, 200_000  # bytes of hand-written pages
 SECONDS = 300  # for one page; all together take about 25 s on an idle machine
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
