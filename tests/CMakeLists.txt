@@ -71,7 +71,7 @@ endforeach()
 # What the tests with the labels `e2e` and `release` run.
 get_property(compat_programs DIRECTORY compat PROPERTY BUILDSYSTEM_TARGETS)
 add_custom_target(products)
-add_dependencies(products quorumor_installed example_registry ${compat_programs})
+add_dependencies(products quorumor_installed example_registry example_leader ${compat_programs})
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})
