@@ -18,9 +18,12 @@ inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noe
 }
 
 // True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and
-// drops its frames. An upgraded member returns with a new claim.
+// drops its frames. An upgraded member returns with a new claim. A claim of incarnation 0 is from before the member had
+// a keyring, so it shows only the protocol version.
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
-  return member.body && !has_all(member.body->features, cluster_features(own));
+  if (!member.body) return false;
+  const bool states_features = !member.core || member.core->core.at.incarnation != Incarnation{0};
+  return !has_all(member.body->features, cluster_features(own) & (states_features ? ~Features{0} : kProtocol2));
 }
 
 // True while the cluster may have members of protocol 1. A node without a key does not know yet, and assumes not.

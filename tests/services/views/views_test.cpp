@@ -1,4 +1,5 @@
 // Agreed views among honest members that join, leave, crash and lose packets.
+#include "membership/parts/cluster_features.h"
 #include "views_lab.h"
 
 using namespace quorumor;
@@ -21,6 +22,20 @@ TEST_CASE("views: a bootstrap of 20 takes few views, and the founder leads") {
   const auto checked = check_view_chain(*chain, lab.world.authority().public_key());
   REQUIRE(checked.has_value());
   CHECK(checked.value().vouchers.size() >= 12);
+}
+
+TEST_CASE("views: a newcomer's first claim, which states no features, does not make it too old") {
+  ViewsLab lab(3, ViewsLab::Start::bootstrap);
+  lab.world.set_latency(20ms, 20ms);
+  const auto newcomer = lab.add();
+  const Member* first_claim = nullptr;
+  for (int i = 0; i < 1000 && (first_claim == nullptr || !first_claim->body); ++i) {
+    lab.world.run_for(1ms);
+    first_claim = lab.parts(0).table.find(lab.world.id(newcomer));
+  }
+  REQUIRE(first_claim != nullptr);
+  REQUIRE_FALSE(has_all(first_claim->body->features, kViews));
+  CHECK_FALSE(is_too_old(lab.parts(0), *first_claim));
 }
 
 TEST_CASE("views: they are off unless switched on, and an order reaches all members and later ones") {
