@@ -1,6 +1,7 @@
 // Messages of a lying voter, and the notes on its pings, written as for `insider`. A datagram is a message of agreed
-// views: it gets the listener's view number if it states none, and a valid signature. Every other way is a ping with
-// these notes. No input may end a process, or make honest members hold different views under one number.
+// views: it gets the listener's view number if it states none, and a valid signature. Every other way is a ping, and
+// sets the notes of pings and acks. No input may end a process, or make honest members hold different views under one
+// number.
 #include "services/views/views.h"
 #include "node/core/view_calls.h"
 #include "services/coordinates/coordinate_note.h"
@@ -49,17 +50,21 @@ void say_to_voter(sim::World& world, Bytes payload) {
   });
 }
 
-void ping_with_notes(sim::World& world, Bytes encoded) {
+// Runs after the liar's honest services, and replaces their notes.
+struct NoteForger final : Service {
+  static constexpr ServiceDeclaration kDeclaration{.name = "note-forger"};
+  void fill_notes(const Member& /*to*/, MessageKind /*kind*/, Notes& honest) override { honest = notes; }
   Notes notes;
+};
+
+void ping_with_notes(sim::World& world, Notes& notes, Bytes encoded) {
   if (!notes.assign(encoded)) return;
   if (const auto note = decode_coordinate_note(notes.find(NoteTag::coordinate))) {
     ByteArray<CoordinateNote::kBytesMax> buffer{};
     QUORUMOR_ASSERT(equal(encode_coordinate_note(*note, buffer), notes.find(NoteTag::coordinate)));
   }
   sim::with_core(world, fuzz::kInsider, [&](auto& core) {
-    // Services add a note only if its tag is free, so these stay.
     Message& ping = core.sender.blank(MessageKind::ping);
-    ping.notes = notes;
     core.sender.send(*core.state.table.find(world.id(fuzz::kListener)), ping, Sender::bare());
   });
 }
@@ -68,11 +73,17 @@ void ping_with_notes(sim::World& world, Bytes encoded) {
 
 FUZZ_TARGET(views) {
   sim::set_fast_crypto(true);
+  NoteForger forger;
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
   fuzz::form_paths_cluster(world);
   order_views(world);
+  CoreAccess::impl(world.core(fuzz::kInsider)).state.services.add(NoteForger::kDeclaration, forger);
   for (const fuzz::Said& said : fuzz::read_said(input, kViewMessagesMax)) {
-    (said.way == fuzz::Said::Way::datagram ? say_to_voter : ping_with_notes)(world, said.plain);
+    if (said.way == fuzz::Said::Way::datagram) {
+      say_to_voter(world, said.plain);
+    } else {
+      ping_with_notes(world, forger.notes, said.plain);
+    }
     world.run_for(20ms * (1 + said.again % 8));
   }
   world.run_for(1s);

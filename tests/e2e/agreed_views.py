@@ -240,7 +240,7 @@ class Commands(Case):
         self.order("second", "--from", c.path("n4"), "--beta", "0", "--text", authority="standby")
         c.at("n1", "start-views", c.path("second"))
         view = c.agree(names, era=3)
-        self.assertEqual((view["leader"], view["beta"], view["tolerated"]), ("n2", "0", 0))
+        self.assertEqual((view["leader"], view["beta"], view["tolerated"]), ("n2", "0.0", 0))
         self.assertEqual(json.loads(c.run("decode", c.path("second"), "--json"))["first"]["view"], "3.1")
         self.refused(1, "already holds view 3.1", "start-views", c.path("first"), *here)
         self.assertEqual(self.order("first", "n1", authority="standby")["view"], "4.1")

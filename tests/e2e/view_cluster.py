@@ -14,6 +14,8 @@ class ViewCluster(Place):
         if isinstance(network, networks.Proxy):
             network.pids = lambda: {name: agent.pid for name, agent in self.agents.items()}
         self.authority()
+        with open(self.path("views.toml"), "w", encoding="utf-8") as file:
+            file.write('view_quarantine = "1s"\n')
 
     def address(self, name):
         return self.network.address(name) if self.network else super().address(name)
@@ -32,7 +34,8 @@ class ViewCluster(Place):
         self.at(name, "authority", "admit", "--authority", self.path("authority"), "--name", name, *options)
 
     def launch(self, name, join=(), more=()):
-        self.start(name, join=join, more=["--preset", self.preset, *more])
+        settings = ["--config", self.path("views.toml")]
+        self.start(name, join=join, more=["--preset", self.preset, *([] if "--config" in more else settings), *more])
         wait(lambda: self.ask(name, "status"), 20, f"{name} to start")
 
     def add(self, name, *options, more=()):

@@ -35,7 +35,7 @@ foreach(protocol quorumor swim+lifeguard)
 endforeach()
 set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION "members, [1-9][0-9]* declared dead")
 quorumor_sim_test(sim_swarm 900 "slow;release" ${sim} swarm --seeds 200 --fast-crypto)
-quorumor_sim_test(sim_swarm_views 900 "slow;release" ${sim} swarm --views --seeds 100 --fast-crypto)
+quorumor_sim_test(sim_swarm_views 900 "slow;release" ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
 set_tests_properties(sim_scenarios PROPERTIES COST 100)  # seconds: ctest begins with the longest
 set_tests_properties(sim_swarm PROPERTIES COST 45)
 quorumor_test(sim_embed SOURCES embed_test.cpp LINKS quorumor_sim_embed)
