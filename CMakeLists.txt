@@ -22,7 +22,7 @@ include(Dependencies)
 include(Rooms)
 
 # The layers, lowest first. A folder may include only its own layer and those before it.
-quorumor_layers(base crypto wire membership defense services pki node agent cli sim)
+quorumor_layers(base crypto wire membership defense services pki node bindings agent cli sim)
 
 if(QUORUMOR_TESTS)
   enable_testing()

@@ -1,5 +1,6 @@
 # What `cmake --install` puts where: the programs with their man pages and completions, the public headers, the
-# libraries, and a CMake package with two targets for users: quorumor::quorumor, and quorumor::fuzz for their fuzz targets.
+# libraries, and a CMake package with three targets for users: quorumor::quorumor, quorumor::c for the C interface, and
+# quorumor::fuzz for their fuzz targets.
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/quorumor)
@@ -23,6 +24,8 @@ function(quorumor_closure target result)
   endif()
   set(${result} ${found} PARENT_SCOPE)
 endfunction()
+
+include(CLibrary)
 
 set(quorumor_targets "")
 if(QUORUMOR_SHARED)
@@ -74,7 +77,8 @@ install(TARGETS quorumor-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONE
 
 # Everything that `cmake --install` needs, without the tests.
 add_custom_target(quorumor_installed)
-add_dependencies(quorumor_installed quorumor quorumor-sim quorumor_quorumor quorumor_node_embed quorumor_sim_embed)
+add_dependencies(quorumor_installed quorumor quorumor-sim quorumor_quorumor quorumor_c quorumor_node_embed
+  quorumor_sim_embed)
 
 # Each program writes its own man pages and completions, so a cross build has none.
 if(NOT CMAKE_CROSSCOMPILING)

@@ -13,6 +13,15 @@
 // block. Queries from another thread wait for the node's thread: never call a query while holding a lock that a
 // callback takes. `close` (and the destructor) returns after the last callback has returned; called from a callback, it
 // only starts the shutdown. After `close`, queries return the last known values.
+//
+// With NodeOptions::polled, callbacks run in Node::dispatch instead, on the thread that calls it. They may then block,
+// and may call the methods that other callbacks must not call. The node's threads block all signals.
+//
+// Fork rules. A node stays with the process that started it. In a child of fork(), its methods throw Error, `close` and
+// the destructor do nothing, and a Reply must not be used. The child holds the node's ports and directory lock until it
+// calls exec or exits. A child may start its own node only if no node was running at the fork. Close every node before
+// the process exits.
+//
 // This header includes only the standard library.
 #pragma once
 
@@ -34,6 +43,27 @@ namespace quorumor {
 class Error : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+};
+
+// The Error for an argument or an option that can never work, so a retry is useless.
+class UsageError : public Error {
+ public:
+  using Error::Error;
+};
+
+// A line of the node's log (Callbacks::on_log), as an agent would write it.
+struct LogEntry {
+  enum class Level { debug, info, warning, error };
+  std::chrono::system_clock::time_point at{};
+  Level level = Level::info;
+  std::string kind{};     // as Notice::kind; for data: user_event, query, message, ...
+  std::string member{};   // name of the member that the line is about, if any
+  std::string message{};  // one line without control characters
+
+  const char* level_name() const noexcept {
+    constexpr const char* kNames[] = {"debug", "info", "warning", "error"};
+    return kNames[static_cast<int>(level)];
+  }
 };
 
 // Another cluster whose events and queries this node accepts when a gateway forwards them.
@@ -71,6 +101,12 @@ struct NodeOptions {
   // Exchange network coordinates. Without them, Node::round_trip knows only this node's own measurements.
   bool coordinates = true;
   std::vector<AcceptedPool> accepted_pools{};  // at most 64; an entry for this node's own cluster is ignored
+  // Timings and limits that replace those of the preset, with the names and values of an agent's configuration file:
+  // {{"probe_interval", "500ms"}, {"suspicion_mult", "6"}}. Only the protocol's settings exist here.
+  std::map<std::string, std::string> settings{};
+  LogEntry::Level log_level = LogEntry::Level::info;  // the lowest level that Callbacks::on_log gets
+  // Callbacks wait in a queue until the program calls Node::dispatch. See also Callbacks::on_overflow.
+  bool polled = false;
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -281,6 +317,16 @@ struct QuorumInfo {
   std::string reason{};  // one line that says why there is no view or no quorum
 };
 
+// The cluster's keys as this node knows them. It never contains a key.
+struct KeysInfo {
+  std::uint64_t epoch = 0;                          // of the newest key that this node holds; 0: none yet
+  std::uint64_t retired_through = 0;                // all epochs up to this one are retired
+  std::size_t alive = 0, holders = 0;               // live members, and how many of them hold `epoch`
+  std::vector<std::string> laggards{};              // names of live members that are not known to hold it; at most 32
+  bool keymaster = false;                           // this node may rotate
+  std::chrono::milliseconds rotation_allowed_in{};  // the rest of the cluster's minimum time between rotations
+};
+
 // The result of Node::send_async: empty if the member has acknowledged the message, otherwise one line that says why
 // not.
 using SendDone = std::function<void(const std::optional<std::string>& failure)>;
@@ -309,6 +355,12 @@ struct Callbacks {
   std::function<void(const UserEvent&, Reply)> on_question{};
   // This node holds a new agreed view. Views may be skipped, but tokens only rise.
   std::function<void(const ViewInfo&)> on_view{};
+  // The node's log, from NodeOptions::log_level up. Each kind is limited to 10 lines in 10 seconds.
+  std::function<void(const LogEntry&)> on_log{};
+  // Only with NodeOptions::polled. The queue holds 65,536 calls and 64 MiB of payloads for each callback, and this many
+  // further calls were dropped at this point. Read `members`, `states` and `view` again. Dropped events and messages
+  // are lost, and dropped queries fail. Without this callback, on_notice gets an `error`.
+  std::function<void(std::uint64_t dropped)> on_overflow{};
 };
 
 // You may derive from Node, for a test double. Methods that were added after the first release are not pure, so that
@@ -410,6 +462,22 @@ class Node {
   // The members that own a key (any bytes), spread over zones. A new member takes only its share of the keys.
   virtual OwnersInfo owners(const std::string& key, std::size_t replicas = 1, const AmongOptions& among = {}) const;
   virtual QuorumInfo quorum() const;
+
+  virtual KeysInfo keys() const;
+  // Gives the cluster a new key, waits until every live member holds it, retires the older keys, and returns the new
+  // epoch. Throws Error if this node is no keymaster, or if the last rotation is too recent (`keys`). Also throws after
+  // `timeout` (at most 1 h): then the new key keeps spreading, and this call retires nothing. Must not be called from a
+  // callback.
+  virtual std::uint64_t rotate_key(std::chrono::milliseconds timeout = std::chrono::seconds{60});
+
+  // These two need NodeOptions::polled.
+
+  // For poll, select or level-triggered epoll: readable while callbacks wait, and for ever once the node has ended.
+  // The node owns the descriptor until it is destroyed: do not read or close it.
+  virtual int descriptor() const;
+  // Runs at most `most` waiting callbacks on this thread, in order, and does not wait for more. A callback's exception
+  // reaches the caller. Concurrent calls take turns. Returns false once the node has ended and all callbacks have run.
+  virtual bool dispatch(std::size_t most = 64);
 };
 
 inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
@@ -489,5 +557,15 @@ inline OwnersInfo Node::owners(const std::string& /*key*/, std::size_t /*replica
 }
 
 inline QuorumInfo Node::quorum() const { throw Error("this subclass of Node does not override quorum"); }
+
+inline KeysInfo Node::keys() const { throw Error("this subclass of Node does not override keys"); }
+
+inline std::uint64_t Node::rotate_key(std::chrono::milliseconds /*timeout*/) {
+  throw Error("this subclass of Node does not override rotate_key");
+}
+
+inline int Node::descriptor() const { throw Error("this subclass of Node does not override descriptor"); }
+
+inline bool Node::dispatch(std::size_t /*most*/) { throw Error("this subclass of Node does not override dispatch"); }
 
 }  // namespace quorumor

@@ -1,18 +1,30 @@
 #include "node/embed/facade.h"
 
+#include "base/text.h"
 #include "node/api/member_lookup.h"
 #include "node/core/coordinate_calls.h"
 #include "node/embed/library_words.h"
+#include "node/embed/mailbox.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/store/first_release.h"
 
 #include <utility>
 
 namespace quorumor {
 
+namespace {
+
+[[noreturn]] void throw_failure(const Failure& failure) {
+  if (failure.usage) throw UsageError(failure.message);
+  throw Error(failure.message);
+}
+
+}  // namespace
+
 void require(const Fallible<void>& result) {
-  if (!result) throw Error(in_library_words(result.error().message));
+  if (!result) throw_failure({in_library_words(result.error().message), result.error().usage});
 }
 
 class Facade final : public Node {
@@ -21,15 +33,17 @@ class Facade final : public Node {
   ~Facade() override { host_->close(); }
 
   void join(const std::vector<std::string>& endpoints) override {
+    host_->check_process();
     std::vector<Endpoint> numeric;
     std::vector<HostPort> named;
     if (const auto sorted = sort_seeds(endpoints, numeric, named); !sorted) {
-      require(fail(sorted.error().message + "; nothing was joined"));
+      require(misuse(sorted.error().message + "; nothing was joined"));
     }
     driver_.post([&driver = driver_, endpoints] { driver.join(endpoints); });
   }
 
   bool leave(std::chrono::milliseconds timeout) override {
+    host_->check_process();
     if (host_->is_in_callback()) return false;  // it would wait for itself
     driver_.post([&driver = driver_] { driver.leave(); });
     host_->wait(to_wait(timeout), [this] { return host_->has_left(); });
@@ -72,15 +86,16 @@ class Facade final : public Node {
     start_message({0, member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
     // The driver ends every message, at the latest when the node closes.
     while (!outcome->is_known) host_->wait(1h, [&] { return outcome->is_known.load(); });
-    if (!outcome->result) throw Error(outcome->result.error().message);
+    if (!outcome->result) throw_failure(outcome->result.error());
   }
 
   void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
                   std::chrono::milliseconds timeout) override {
+    const SendDone tell = host_->mailbox_ ? host_->mailbox_->queueing(done) : done;
     // The driver may call its sink in the middle of another callback, so the result is posted.
-    start_message({0, member, name, payload, timeout}, [&host = *host_, name, done](const Fallible<void>& result) {
+    start_message({0, member, name, payload, timeout}, [&host = *host_, name, tell](const Fallible<void>& result) {
       if (host.driver().is_closed()) return;
-      host.driver().post([&host, name, done, result] { host.tell_sent(done, name, result); });
+      host.driver().post([&host, name, tell, result] { host.tell_sent(tell, name, result); });
     });
   }
 
@@ -194,8 +209,59 @@ class Facade final : public Node {
 
   QuorumInfo quorum() const override { return to_quorum(views().first); }
 
+  KeysInfo keys() const override {
+    return ask([this] { return keys_of(driver_.core()); });
+  }
+
+  std::uint64_t rotate_key(std::chrono::milliseconds timeout) override {
+    if (host_->is_in_callback()) {
+      throw Error(std::string("a callback cannot wait for a rotation; rotate from ") + host_->outside_callbacks());
+    }
+    Epoch epoch;
+    submit([&]() -> Fallible<void> {
+      if (const auto problem = rotation_problem(driver_.core().credential())) return fail(*problem);
+      auto begun = host_->announce("no epoch has begun", [](NodeCore& core, Instant now) { return core.rotate(now); });
+      epoch = driver_.core().stats().epoch;
+      return begun;
+    });
+    wait_for_holders(epoch.value, to_wait(timeout));
+    submit([&]() -> Fallible<void> {
+      const Epoch through{epoch.value - 1};
+      if (driver_.core().keys().retired_floor >= through) return success();
+      return host_->announce("no epoch retires",
+                             [&](NodeCore& core, Instant now) { return core.retire(now, through); });
+    });
+    return epoch.value;
+  }
+
+  int descriptor() const override { return mailbox()->descriptor(); }
+
+  // The copy of the pointer lets a callback destroy the node.
+  bool dispatch(std::size_t most) override { return mailbox()->dispatch(most); }
+
  private:
   static constexpr Duration kDiskWait = 60s;  // as for a command (AdminLimits::disk)
+  static constexpr Duration kHoldersPause = 50ms;
+
+  std::shared_ptr<Mailbox> mailbox() const {
+    host_->check_process();
+    if (!host_->mailbox_) throw UsageError("this node runs its callbacks itself; set NodeOptions::polled to poll it");
+    return host_->mailbox_;
+  }
+
+  // The core reports no event when a member states a new epoch, so this asks repeatedly.
+  void wait_for_holders(std::uint64_t epoch, Duration left) const {
+    for (;; left -= kHoldersPause) {
+      const KeysInfo now = keys();
+      if (now.epoch >= epoch && now.holders >= now.alive) return;
+      if (ask([this] { return driver_.is_closed(); })) throw Error("this node was closed during the rotation");
+      if (left <= 0s) {
+        throw Error("epoch " + std::to_string(epoch) + " has not reached " + comma_list(now.laggards) +
+                    " in time; it keeps spreading, and the older keys stay valid");
+      }
+      host_->wait(kHoldersPause, [] { return false; });
+    }
+  }
 
   // A result that the caller's thread waits for.
   struct Awaited {
@@ -219,13 +285,13 @@ class Facade final : public Node {
 
   // Without `require`: these messages quote the program's own names, and no flags.
   void submit(const std::function<Fallible<void>()>& command) const {
-    if (const auto sent = ask(command); !sent) throw Error(sent.error().message);
+    if (const auto sent = ask(command); !sent) throw_failure(sent.error());
   }
 
   // The core would take an empty zone for all zones.
   void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                     std::chrono::milliseconds ttl, EventPolicy policy) const {
-    if (zone.empty()) throw Error("the zone is empty; to reach all members, use broadcast or propose");
+    if (zone.empty()) throw UsageError("the zone is empty; to reach all members, use broadcast or propose");
     const Payload shared = share(payload, "an event's");
     submit([&] { return driver_.broadcast_payload(name, shared, ttl, policy, zone); });
   }
@@ -254,8 +320,8 @@ class Facade final : public Node {
   // Copies on the caller's thread, and refuses a payload that is too large before that.
   static Payload share(const std::string& payload, const char* whose) {
     if (payload.size() <= limits::kLargePayload) return make_payload(payload);
-    throw Error(std::string(whose) + " payload is at most " + std::to_string(limits::kLargePayload >> 20) +
-                " MiB; this one has " + std::to_string(payload.size()) + " bytes");
+    throw UsageError(std::string(whose) + " payload is at most " + std::to_string(limits::kLargePayload >> 20) +
+                     " MiB; this one has " + std::to_string(payload.size()) + " bytes");
   }
 
   std::shared_ptr<Host> host_;

@@ -12,9 +12,13 @@
 
 namespace quorumor {
 
+class Mailbox;
+
 class Host : public std::enable_shared_from_this<Host> {
  public:
   using Work = std::function<void()>;
+  using Announced = Result<std::span<const Output>, KeysError>;
+  using Announce = std::function<Announced(NodeCore& core, Instant now)>;
 
   virtual ~Host() = default;
 
@@ -32,6 +36,12 @@ class Host : public std::enable_shared_from_this<Host> {
   // exception from it.
   virtual bool guard(const char* callback, const Work& work) = 0;
   virtual void close() = 0;
+  virtual void check_process() const {}  // throws Error in a child of fork()
+  virtual void log(const Notice& /*about_process*/) {}
+  // Rotates or retires keys as Runtime::command does. Requires: called inside `run`, not from a callback.
+  virtual Fallible<void> announce(const char* /*without_disk*/, const Announce& /*make*/) {
+    return fail("a simulated node does not rotate keys");
+  }
 
   // Passes an event of the core to the program, and answers it if it is a query.
   void tell(const Event& event, WallTime at);
@@ -42,6 +52,7 @@ class Host : public std::enable_shared_from_this<Host> {
   const Callbacks* callbacks_ = nullptr;  // set before the first event
   bool hyphenates_ = false;               // NodeOptions::hyphenated_notices
   std::uint64_t callback_failures_ = 0;
+  std::shared_ptr<Mailbox> mailbox_;  // only with NodeOptions::polled
 
  private:
   friend class Facade;
@@ -63,7 +74,7 @@ class Host : public std::enable_shared_from_this<Host> {
 // The node shares its host, because a callback may destroy the node while the host still runs.
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host);
 
-// Throws the failure as an Error that names options instead of flags (library_words.h).
+// Throws the failure as an Error or a UsageError that names options instead of flags (library_words.h).
 void require(const Fallible<void>& result);
 
 }  // namespace quorumor

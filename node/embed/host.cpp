@@ -50,6 +50,7 @@ void Host::say(const char* kind, const std::string& line) {
   out.at = std::chrono::system_clock::time_point{driver().wall_now().time_since_epoch()};
   out.kind = kind;
   out.reason = in_library_words(line);
+  log(out);
   notice(out);
 }
 

@@ -7,11 +7,16 @@
 #include "node/api/admin_socket.h"
 #include "node/api/runtime_admin.h"
 #include "node/embed/facade.h"
+#include "node/embed/mailbox.h"
+#include "node/embed/node_log.h"
+#include "node/embed/node_settings.h"
 #include "node/io/blocked_signals.h"
 #include "services/coordinates/coordinates.h"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <condition_variable>
@@ -27,18 +32,20 @@ namespace {
 
 std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accepted) {
   if (accepted.size() > kForeignPoolsMax) {
-    throw Error("NodeOptions::accepted_pools has more than " + std::to_string(kForeignPoolsMax) + " entries");
+    throw UsageError("NodeOptions::accepted_pools has more than " + std::to_string(kForeignPoolsMax) + " entries");
   }
   std::vector<ForeignPool> out;
   for (const AcceptedPool& pool : accepted) {
     const std::string entry = "NodeOptions::accepted_pools, '" + one_line(pool.name) + "': ";
-    if (!is_valid_name(pool.name)) throw Error(entry + "the name must be 1 to 64 of a-z, 0-9, '.', '_' and '-'");
+    if (!is_valid_name(pool.name)) throw UsageError(entry + "the name must be 1 to 64 of a-z, 0-9, '.', '_' and '-'");
     const auto authority = array_from_hex<sizeof(PublicKey)>(pool.authority);
-    if (!authority) throw Error(entry + "the authority must be 64 hex digits; `quorumor authority show` prints them");
-    if (!is_valid_label(pool.label)) throw Error(entry + "the label is invalid; `quorumor authority show` prints it");
+    if (!authority)
+      throw UsageError(entry + "the authority must be 64 hex digits; `quorumor authority show` prints them");
+    if (!is_valid_label(pool.label))
+      throw UsageError(entry + "the label is invalid; `quorumor authority show` prints it");
     const ClusterId cluster = make_cluster_id(*authority, pool.label);
     const auto repeats = [&](const ForeignPool& other) { return other.name == pool.name || other.cluster == cluster; };
-    if (std::ranges::any_of(out, repeats)) throw Error(entry + "this name or cluster is listed twice; remove one");
+    if (std::ranges::any_of(out, repeats)) throw UsageError(entry + "this name or cluster is listed twice; remove one");
     out.push_back({pool.name, *authority, cluster, pool.liars});
   }
   return out;
@@ -54,9 +61,9 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.join = options.join;
   out.bootstrap = options.bootstrap;
   if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
-    throw Error("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
+    throw UsageError("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
   }
-  if (options.views && options.protocol < 2) throw Error("NodeOptions::views needs NodeOptions::protocol 2");
+  if (options.views && options.protocol < 2) throw UsageError("NodeOptions::views needs NodeOptions::protocol 2");
   out.parameters.features = initial_features(options.protocol) | (options.views ? kViews : 0);
   out.foreign_pools = to_foreign_pools(options.accepted_pools);
   out.tags = options.tags;
@@ -66,6 +73,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
     case NodeOptions::Preset::local: out.config = Config::local(); break;
   }
   Coordinates::kEnabled.write(out.config, options.coordinates ? 1 : 0);
+  require(apply_settings(options.settings, out.config));
   return out;
 }
 
@@ -86,6 +94,9 @@ class ThreadHost final : public Host {
   void wake() override;
   bool guard(const char* callback, const Work& work) override;
   void close() override;
+  void check_process() const override;
+  void log(const Notice& about_process) override;
+  Fallible<void> announce(const char* without_disk, const Announce& make) override;
 
   void on_event(const Event& event, WallTime at);
   void leave_by_command();
@@ -95,7 +106,9 @@ class ThreadHost final : public Host {
 
   asio::io_context loop_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{loop_.get_executor()};
+  const pid_t process_ = ::getpid();
   Callbacks own_callbacks_;
+  std::optional<NodeLog> log_;  // only with Callbacks::on_log
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<RuntimeAdmin> admin_;  // only with NodeOptions::admin_socket
   bool asked_to_leave_ = false;          // by a command
@@ -111,7 +124,15 @@ class ThreadHost final : public Host {
 };
 
 ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_callbacks_(std::move(callbacks)) {
+  if (options.polled) {
+    mailbox_ = std::make_shared<Mailbox>(std::move(own_callbacks_));
+    own_callbacks_ = mailbox_->queueing();
+  }
   callbacks_ = &own_callbacks_;
+  if (own_callbacks_.on_log) {
+    log_.emplace(options.directory, options.log_level,
+                 [this](const LogEntry& entry) { guard("on_log", [&] { own_callbacks_.on_log(entry); }); });
+  }
   hyphenates_ = options.hyphenated_notices;
   const auto sink = [this](const char* kind) {
     return [this, kind](const std::string& line) {
@@ -146,6 +167,7 @@ void ThreadHost::start_thread() {
 
 // Once the loop has ended, `work` runs on the caller's thread.
 void ThreadHost::run(const Work& work) {
+  check_process();
   if (is_in_callback()) return work();
   std::packaged_task<void()> task(work);
   auto done = task.get_future();
@@ -187,7 +209,26 @@ bool ThreadHost::guard(const char* callback, const Work& work) {
   return false;
 }
 
+// The child has no node thread, and may have inherited a locked mutex.
+void ThreadHost::check_process() const {
+  if (::getpid() != process_) throw Error("this node belongs to the parent process; start nodes after fork()");
+}
+
+void ThreadHost::log(const Notice& about_process) {
+  if (!log_) return;
+  const auto level = about_process.kind == "error" ? LogEntry::Level::error : LogEntry::Level::warning;
+  log_->write({about_process.at, level, about_process.kind, "", about_process.reason}, runtime_->now());
+}
+
+// First repeats a failed write that the announcement would wait for, in case the disk has room again.
+Fallible<void> ThreadHost::announce(const char* without_disk, const Announce& make) {
+  const Announce write_again = [](NodeCore& core, Instant now) { return Announced(core.write_again(now)); };
+  if (auto written = runtime_->command(without_disk, write_again); !written) return written;
+  return runtime_->command(without_disk, make);
+}
+
 void ThreadHost::on_event(const Event& event, WallTime at) {
+  if (log_) log_->on_event(event, at, runtime_->credential(), runtime_->now());
   if (admin_) static_cast<void>(admin_->on_event(event, at));
   tell(event, at);
   if (event.kind == Event::Kind::left && asked_to_leave_) stop_after_leave();
@@ -206,6 +247,7 @@ void ThreadHost::stop_after_leave() {
 }
 
 void ThreadHost::close() {
+  if (::getpid() != process_) return;  // the thread's reference to this object remains, so nothing is destroyed
   if (is_in_callback()) return end();
   const std::lock_guard lock{join_mutex_};
   if (!thread_.joinable()) return;
@@ -234,6 +276,7 @@ void ThreadHost::run_loop() {
   do {
     loop_.restart();
   } while (loop_.poll() > 0);
+  if (mailbox_) mailbox_->end();
   changed_.notify_all();
 }
 

@@ -140,6 +140,23 @@ std::vector<MemberInfo> members_of(const NodeCore& core) {
   return out;
 }
 
+KeysInfo keys_of(const NodeCore& core) {
+  constexpr std::size_t kNamesMax = 16;  // in each of two lists
+  const KeysView view = core.keys();
+  KeysInfo out{.retired_through = view.retired_floor.value,
+               .alive = view.alive,
+               .keymaster = view.keymaster,
+               .rotation_allowed_in = std::chrono::ceil<std::chrono::milliseconds>(view.rotation_allowed_in)};
+  const auto newest = std::ranges::find(view.epochs, true, &EpochView::is_newest);
+  if (newest == view.epochs.end()) return out;
+  out.epoch = newest->epoch.value;
+  out.holders = newest->holders;
+  const Laggards laggards = core.laggards(newest->epoch, kNamesMax);
+  out.laggards = laggards.lacking;
+  out.laggards.insert(out.laggards.end(), laggards.unheard.begin(), laggards.unheard.end());
+  return out;
+}
+
 std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>& figure) {
   if (!figure) return std::nullopt;
   return RoundTripInfo{std::chrono::duration_cast<std::chrono::microseconds>(figure->time), figure->is_measured};

@@ -1,0 +1,56 @@
+#include "bindings/c/errors.h"
+
+#include "quorumor/version.h"
+#include "wire/limits.h"
+
+namespace quorumor::c {
+namespace {
+
+thread_local char last_error[2048];  // without a destructor, so it also works while a thread exits
+
+}  // namespace
+
+quorumor_status report(quorumor_status status, std::string_view text) noexcept {
+  // Messages of the C++ interface name an option as a field.
+  constexpr std::string_view kField = "NodeOptions::", kOption = "the option ";
+  std::size_t size = 0;
+  const auto append = [&size](std::string_view part) {
+    size += part.copy(last_error + size, sizeof last_error - 1 - size);
+  };
+  for (std::size_t at = text.find(kField); at != std::string_view::npos; at = text.find(kField)) {
+    append(text.substr(0, at));
+    append(kOption);
+    text.remove_prefix(at + kField.size());
+  }
+  append(text);
+  last_error[size] = '\0';
+  return status;
+}
+
+std::string bytes_from(const void* bytes, std::size_t size, const char* name) {
+  if (size == 0) return {};
+  if (size > limits::kLargePayload) {
+    throw UsageError(std::string("the argument '") + name + "' has " + std::to_string(size) + " bytes; the limit is " +
+                     std::to_string(limits::kLargePayload >> 20) + " MiB");
+  }
+  return {&required(static_cast<const char*>(bytes), name), size};
+}
+
+}  // namespace quorumor::c
+
+const char* quorumor_version() { return quorumor::kVersionText; }
+
+const char* quorumor_last_error() { return quorumor::c::last_error; }
+
+const char* quorumor_status_text(quorumor_status status) {
+  switch (status) {
+    case QUORUMOR_OK: return "ok";
+    case QUORUMOR_INVALID: return "invalid argument";
+    case QUORUMOR_FAILED: return "operation failed";
+    case QUORUMOR_TIMEOUT: return "timed out";
+    case QUORUMOR_CLOSED: return "node is closed";
+    case QUORUMOR_FORKED: return "node belongs to the parent process";
+    case QUORUMOR_NO_MEMORY: return "out of memory";
+  }
+  return "unknown status";
+}

@@ -1,0 +1,322 @@
+// quorumor for C, and for every language that can call C. Link with `pkg-config --cflags --libs quorumor-c`.
+// docs/C.md has an example. quorumor/node.h describes the same operations in more detail.
+//
+// Errors. A function that can fail returns a status, and quorumor_last_error has the reason. A pointer result is then
+// NULL. No exception crosses this interface. Pointer arguments must not be NULL unless stated otherwise.
+//
+// Memory. The library copies its arguments. A result stays valid until you pass it to quorumor_free, even after the
+// node is destroyed. Texts in results are never NULL unless stated otherwise. Bytes in results are followed by a NUL
+// that their size does not count. Everything that other members send is untrusted input.
+//
+// Threads. A node runs the protocol on threads of its own, which block all signals. Any thread may call any function,
+// also concurrently, with two exceptions: nothing else may use a node during or after quorumor_destroy, and only one
+// thread at a time may use a quorumor_options. By default, your code never runs on the node's thread: items wait in a
+// queue for quorumor_next. Close every node before the process exits.
+//
+// Fork. A node stays with the process that started it. In a child of fork(), its functions return QUORUMOR_FORKED,
+// and quorumor_close and quorumor_destroy do nothing. The child holds the node's ports and directory lock until it
+// calls exec or exits. A child may start its own node only if no node was running at the fork.
+//
+// Compatibility. Later releases only add functions, statuses, kinds of items, and fields at the end of the structs
+// that are reached through a pointer to one. Never allocate those structs yourself.
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+// NOLINTBEGIN(readability-identifier-naming)
+
+typedef enum quorumor_status {
+  QUORUMOR_OK = 0,
+  QUORUMOR_INVALID = 1,  // an argument or an option can never work
+  QUORUMOR_FAILED = 2,   // a port is in use, a member does not answer, the disk is full, ...
+  QUORUMOR_TIMEOUT = 3,  // only from quorumor_next and quorumor_leave
+  QUORUMOR_CLOSED = 4,
+  QUORUMOR_FORKED = 5,
+  QUORUMOR_NO_MEMORY = 6,
+} quorumor_status;
+
+const char* quorumor_version(void);  // "0.1.0"
+const char* quorumor_status_text(quorumor_status status);
+// One line about this thread's last failure. It is valid until the next call on this thread.
+const char* quorumor_last_error(void);
+// Frees a result of this library, with everything that it points to. NULL is allowed.
+void quorumor_free(const void* result);
+
+// --- Values. The layout of these four never changes. ---
+
+typedef struct quorumor_texts {
+  size_t count;
+  const char* const* items;
+} quorumor_texts;
+
+typedef struct quorumor_pair {
+  const char* key;
+  const char* value;  // `size` bytes; in a change of state, NULL deletes the key
+  size_t size;
+} quorumor_pair;
+
+typedef struct quorumor_pairs {
+  size_t count;
+  const quorumor_pair* items;
+} quorumor_pairs;
+
+// The members that a query asks. Zero-initialise it: an empty field matches all members.
+typedef struct quorumor_filter {
+  quorumor_texts names;
+  quorumor_pairs tags;  // each key must match; if a key is repeated, one of its values must
+  const char* zone;
+} quorumor_filter;
+
+// --- Results ---
+
+typedef struct quorumor_member {
+  const char *id, *name, *zone;
+  const char* state;  // alive, unconfirmed, suspect, unreachable, dead, left or evicted
+  const char* path;   // direct, punched, relayed, tcp or none; empty for this node
+  quorumor_texts endpoints;
+  quorumor_pairs tags;
+  uint64_t generation, incarnation;
+  bool self;
+  bool failed;  // stop using this member; this needs no quorum, so `state` may still be alive
+} quorumor_member;
+
+typedef struct quorumor_members {
+  size_t count;
+  const quorumor_member* const* items;  // this node first
+} quorumor_members;
+
+// A change or a problem. quorumor/node.h lists the kinds: alive, failed, left, joined, error, stopped, ...
+typedef struct quorumor_notice {
+  int64_t time_ms;  // since 1970, as all times
+  const char *kind, *member, *id, *reason, *endpoint, *cause;
+  quorumor_texts accusers;
+} quorumor_notice;
+
+// An event, a message or a query, signed by `member`.
+typedef struct quorumor_event {
+  int64_t sent_ms;  // by the sender's clock
+  const char *name, *member, *id;
+  const char* zone;                   // the only zone that gets it; empty: all
+  const char *origin_pool, *gateway;  // empty unless it comes from another cluster
+  const char* payload;
+  size_t size;
+  uint64_t generation, sequence;
+  quorumor_texts signers;  // of an event that needed a quorum
+} quorumor_event;
+
+typedef struct quorumor_answer {
+  const char *member, *pool;
+  const char* payload;  // NULL: the member does not answer this query
+  size_t size;
+  bool failed, truncated;
+} quorumor_answer;
+
+typedef struct quorumor_answers {
+  size_t count;
+  const quorumor_answer* const* items;
+  quorumor_texts missing;  // the members that did not answer in time
+} quorumor_answers;
+
+// A member's state. In an item, it has only the keys that have changed.
+typedef struct quorumor_state {
+  const char *member, *id;
+  quorumor_pairs values;
+} quorumor_state;
+
+typedef struct quorumor_states {
+  size_t count;
+  const quorumor_state* const* items;
+} quorumor_states;
+
+typedef struct quorumor_view_member {
+  const char *id, *name, *zone;
+  quorumor_texts roles;
+  bool self, voter;
+} quorumor_view_member;
+
+// An agreed view, or some of its members. Without a view, `token` and `count` are 0.
+typedef struct quorumor_view {
+  uint64_t token;  // the fencing token, which rises with every view
+  size_t count;
+  const quorumor_view_member* const* items;
+} quorumor_view;
+
+typedef struct quorumor_quorum {
+  const char* reason;  // why there is no view or no quorum
+  size_t voters, voters_reachable, voters_needed;
+  bool enabled;   // the cluster has agreed views
+  bool in_touch;  // this node reaches a quorum of the voters
+} quorumor_quorum;
+
+typedef struct quorumor_keys {
+  uint64_t epoch, retired_through, rotation_allowed_in_ms;
+  size_t alive, holders;    // live members, and how many of them hold `epoch`
+  quorumor_texts laggards;  // at most 32
+  bool keymaster;
+} quorumor_keys;
+
+typedef struct quorumor_stats {
+  quorumor_texts names;
+  const uint64_t* values;  // one for each name
+} quorumor_stats;
+
+typedef struct quorumor_log_entry {
+  int64_t time_ms;
+  const char* level;  // debug, info, warning or error
+  const char *kind, *member, *message;
+} quorumor_log_entry;
+
+// Bits, so that quorumor_options_receive can take several.
+enum quorumor_kind {
+  QUORUMOR_NOTICE = 1,
+  QUORUMOR_EVENT = 2,
+  QUORUMOR_MESSAGE = 4,
+  QUORUMOR_QUERY = 8,  // answer it with quorumor_reply
+  QUORUMOR_STATE = 16,
+  QUORUMOR_VIEW = 32,
+  QUORUMOR_LOG = 64,
+  // The queue holds 65,536 items and 64 MiB of each kind, and further items were dropped here. Read the members, the
+  // states and the view again. You always get this kind.
+  QUORUMOR_OVERFLOW = 128,
+};
+
+// What a node delivers to your program. Only the field of its kind is set.
+typedef struct quorumor_item {
+  uint32_t kind;
+  const quorumor_notice* notice;
+  const quorumor_event* event;  // also for a message and a query
+  const quorumor_state* state;
+  const quorumor_view* view;
+  const quorumor_log_entry* log;
+  uint64_t dropped;  // the number of items, for QUORUMOR_OVERFLOW
+} quorumor_item;
+
+// --- Options ---
+
+typedef struct quorumor_options quorumor_options;
+typedef struct quorumor_node quorumor_node;
+
+quorumor_status quorumor_options_create(quorumor_options** options);
+void quorumor_options_destroy(quorumor_options* options);  // NULL is allowed
+
+// Sets an option:
+//   directory, advertise, passphrase_file        text
+//   bind, join                                   HOST:PORT; each call adds one
+//   quorum_events, refused_events                an event's name, or a prefix and `*`; each call adds one
+//   bootstrap, views, admin_socket, coordinates  true or false
+//   preset                                       lan, wan or local
+//   protocol                                     1 or 2
+//   log_level                                    debug, info, warning or error
+// Any other name is a timing or a limit of the protocol, as in an agent's configuration file: "probe_interval" and
+// "500ms". quorumor_start checks those.
+quorumor_status quorumor_options_set(quorumor_options* options, const char* name, const char* value);
+quorumor_status quorumor_options_set_tag(quorumor_options* options, const char* key, const char* value);
+// Accepts another cluster's events and queries from a gateway. `quorumor authority show` prints `authority` and
+// `label`. A quorum event from there needs more than `liars` signers.
+quorumor_status quorumor_options_accept_pool(quorumor_options* options, const char* name, const char* authority,
+                                             const char* label, size_t liars);
+// Chooses the kinds of items. The default is all except QUORUMOR_QUERY and QUORUMOR_LOG. Without QUORUMOR_QUERY, the
+// node declines queries.
+quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);
+
+// Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before
+// quorumor_start returns. The handler owns each item. It must not block, throw or longjmp, and must not call
+// quorumor_leave, quorumor_query, quorumor_send or quorumor_rotate_key, which fail there.
+typedef void (*quorumor_handler)(void* context, quorumor_node* node, const quorumor_item* item);
+quorumor_status quorumor_options_set_handler(quorumor_options* options, quorumor_handler handler, void* context);
+
+// Passes the node's log to `logger`, in place of QUORUMOR_LOG items. It runs inside quorumor_next or, if there is a
+// handler, on the node's thread. The entry is valid only during the call.
+typedef void (*quorumor_logger)(void* context, const quorumor_log_entry* entry);
+quorumor_status quorumor_options_set_logger(quorumor_options* options, quorumor_logger logger, void* context);
+
+// --- A node's life ---
+
+// Returns once the sockets are bound. The node joins in the background. You may destroy or reuse `options` afterwards.
+quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** node);
+quorumor_status quorumor_join(quorumor_node* node, const char* endpoint);
+// Adopts the credential that `quorumor node renew` has put into the directory.
+quorumor_status quorumor_renew(quorumor_node* node);
+// Tells the other members that this node leaves. QUORUMOR_TIMEOUT: too few of them have acknowledged that.
+quorumor_status quorumor_leave(quorumor_node* node, uint32_t timeout_ms);
+// Stops the node and ends waiting calls. Without a leave, the other members see a failure. Afterwards, only
+// quorumor_descriptor and quorumor_next work, and the other functions return QUORUMOR_CLOSED. NULL is allowed.
+void quorumor_close(quorumor_node* node);
+// Closes and frees the node. The handler is not called afterwards. NULL is allowed.
+void quorumor_destroy(quorumor_node* node);
+
+// --- Receive. The first two are for nodes without a handler. ---
+
+// For poll, select or level-triggered epoll: readable when quorumor_next has work. Do not read or close it.
+quorumor_status quorumor_descriptor(quorumor_node* node, int* descriptor);
+// Takes the next item, and waits for `timeout_ms` at most; a negative value means for ever. QUORUMOR_TIMEOUT: no item
+// came in time, or a signal has ended the wait. QUORUMOR_CLOSED: the node has ended, and the queue is empty.
+quorumor_status quorumor_next(quorumor_node* node, int timeout_ms, const quorumor_item** item);
+// Answers a QUORUMOR_QUERY item, at any time before the asker's timeout. Only the first reply counts. A NULL payload
+// declines the query, unless `failed` is set. If you free the item without a reply, the asker gets a failure.
+quorumor_status quorumor_reply(const quorumor_item* query, const void* payload, size_t size, bool failed);
+
+// --- Members and tags ---
+
+quorumor_status quorumor_get_members(quorumor_node* node, const quorumor_members** members);
+quorumor_status quorumor_get_endpoints(quorumor_node* node, const quorumor_texts** endpoints);  // with actual ports
+quorumor_status quorumor_get_stats(quorumor_node* node, const quorumor_stats** stats);
+// Replaces all tags of this node: at most 512 bytes of text.
+quorumor_status quorumor_set_tags(quorumor_node* node, const quorumor_pair* tags, size_t count);
+
+// --- Events, messages and queries. A payload may be NULL if its size is 0. Times range from 1 ms to 1 h. ---
+
+// Sends an event of at most 16 MiB to the members of `zone`, or to all members if `zone` is NULL.
+quorumor_status quorumor_broadcast(quorumor_node* node, const char* name, const void* payload, size_t size,
+                                   uint32_t ttl_ms, const char* zone);
+// The same, but members get the event only when a quorum has proposed the same name and payload.
+quorumor_status quorumor_propose(quorumor_node* node, const char* name, const void* payload, size_t size,
+                                 uint32_t ttl_ms, const char* zone);
+// Sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment.
+quorumor_status quorumor_send(quorumor_node* node, const char* member, const char* name, const void* payload,
+                              size_t size, uint32_t timeout_ms);
+// The same without waiting. A failure becomes a notice of the kind `note`.
+quorumor_status quorumor_send_async(quorumor_node* node, const char* member, const char* name, const void* payload,
+                                    size_t size, uint32_t timeout_ms);
+// Asks members, and waits for all answers or the timeout. The payload and the filter have 512 bytes together. An answer
+// has 900 bytes at most, or 16 MiB with `large_answers`. A NULL filter asks all members, including this node: if it
+// receives queries, another thread must answer.
+quorumor_status quorumor_query(quorumor_node* node, const char* name, const void* payload, size_t size,
+                               uint32_t timeout_ms, const quorumor_filter* filter, bool large_answers,
+                               const quorumor_answers** answers);
+
+// --- Member state ---
+
+// Changes this node's state, all keys or none, and returns when the change is on disk. In a handler it does not wait.
+quorumor_status quorumor_change_state(quorumor_node* node, const quorumor_pair* changes, size_t count);
+// The keys that begin with `prefix`, of each member that has one. NULL means all keys.
+quorumor_status quorumor_get_states(quorumor_node* node, const char* prefix, const quorumor_states** states);
+
+// --- Agreed views. `role` and `zone` limit the choice of members, and may be NULL. ---
+
+// All members in order of entry.
+quorumor_status quorumor_get_view(quorumor_node* node, const quorumor_view** view);
+// At most one member.
+quorumor_status quorumor_get_leader(quorumor_node* node, const char* role, const char* zone,
+                                    const quorumor_view** leader);
+// At most `replicas` members that own a key, the primary first.
+quorumor_status quorumor_get_owners(quorumor_node* node, const void* key, size_t size, size_t replicas,
+                                    const char* role, const char* zone, const quorumor_view** owners);
+quorumor_status quorumor_get_quorum(quorumor_node* node, const quorumor_quorum** quorum);
+
+// --- Keys ---
+
+quorumor_status quorumor_get_keys(quorumor_node* node, const quorumor_keys** keys);
+// Gives the cluster a new key, waits until every live member holds it, and retires the older keys. It needs the role
+// keymaster. If it fails at the timeout, the new key keeps spreading. `epoch` may be NULL.
+quorumor_status quorumor_rotate_key(quorumor_node* node, uint32_t timeout_ms, uint64_t* epoch);
+
+// NOLINTEND(readability-identifier-naming)
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,133 @@
+#include "node/embed/mailbox.h"
+
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+
+namespace quorumor {
+namespace {
+
+// The memory that a callback's argument holds, where that can be much.
+template <class Small>
+std::size_t held_bytes(const Small& /*argument*/) {
+  return 0;
+}
+
+std::size_t held_bytes(const Payload& payload) { return payload->size(); }
+std::size_t held_bytes(const ViewInfo& view) { return view.members.size() * sizeof(ViewMemberInfo); }
+
+std::size_t held_bytes(const StateUpdate& update) {
+  std::size_t out = 0;
+  for (const auto& change : update.changes) {
+    out += sizeof change + change.first.size() + (change.second ? change.second->size() : 0);
+  }
+  return out;
+}
+
+}  // namespace
+
+Mailbox::Mailbox(Callbacks program)
+    : program_(std::move(program)), descriptor_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  if (descriptor_ < 0) throw std::system_error(errno, std::generic_category(), "eventfd");
+  if (program_.on_question || !program_.on_query) return;
+  // The node's thread cannot wait for the result of on_query.
+  program_.on_question = [this](const UserEvent& query, const Reply& reply) {
+    auto answer = program_.on_query(query);
+    answer ? reply.answer(std::move(*answer)) : reply.decline();
+  };
+}
+
+Mailbox::~Mailbox() { ::close(descriptor_); }
+
+template <class... Arguments>
+std::function<void(Arguments...)> Mailbox::queueing(Lane lane, const std::function<void(Arguments...)>& callback) {
+  if (!callback) return {};
+  return [this, lane, &callback](const Arguments&... arguments) {
+    push({lane, (held_bytes(arguments) + ...), [&callback, arguments...] { callback(arguments...); }});
+  };
+}
+
+Callbacks Mailbox::queueing() {
+  return {.on_notice = queueing(Lane::notice, program_.on_notice),
+          .on_event = queueing(Lane::event, program_.on_event),
+          .on_payload = queueing(Lane::event, program_.on_payload),
+          .on_message = queueing(Lane::message, program_.on_message),
+          .on_state = queueing(Lane::state, program_.on_state),
+          .on_question = queueing(Lane::query, program_.on_question),
+          .on_view = queueing(Lane::view, program_.on_view),
+          .on_log = queueing(Lane::log, program_.on_log)};
+}
+
+SendDone Mailbox::queueing(SendDone done) {
+  if (!done) return {};
+  return [this, done = std::move(done)](const std::optional<std::string>& failure) {
+    push({Lane::result, 0, [done, failure] { done(failure); }});
+  };
+}
+
+void Mailbox::push(Call call) {
+  const std::lock_guard lock{mutex_};
+  Load& load = loads_[static_cast<std::size_t>(call.lane)];
+  if (call.lane == Lane::result || (load.calls < kCallsMax && load.bytes + call.bytes <= kBytesMax)) {
+    calls_.push_back(std::move(call));
+    ++load.calls;
+    load.bytes += calls_.back().bytes;
+  } else {
+    if (calls_.empty() || calls_.back().lane != Lane::gap) calls_.emplace_back();
+    ++calls_.back().dropped;
+  }
+  update_descriptor();
+}
+
+std::optional<Mailbox::Call> Mailbox::pop() {
+  const std::lock_guard lock{mutex_};
+  if (calls_.empty()) return std::nullopt;
+  Call out = std::move(calls_.front());
+  calls_.pop_front();
+  if (out.lane != Lane::gap) {
+    Load& load = loads_[static_cast<std::size_t>(out.lane)];
+    --load.calls;
+    load.bytes -= out.bytes;
+  }
+  update_descriptor();
+  return out;
+}
+
+void Mailbox::end() {
+  const std::lock_guard lock{mutex_};
+  has_ended_ = true;
+  update_descriptor();
+}
+
+bool Mailbox::dispatch(std::size_t most) {
+  const std::lock_guard turn{dispatching_};
+  for (; most > 0; --most) {
+    const std::optional<Call> call = pop();
+    if (!call) break;
+    call->lane == Lane::gap ? tell_gap(call->dropped) : call->run();
+  }
+  const std::lock_guard lock{mutex_};
+  return !has_ended_ || !calls_.empty();
+}
+
+void Mailbox::tell_gap(std::uint64_t dropped) const {
+  if (program_.on_overflow) return program_.on_overflow(dropped);
+  if (!program_.on_notice) return;
+  Notice notice;
+  notice.at = std::chrono::system_clock::now();
+  notice.kind = "error";
+  notice.reason = std::to_string(dropped) + " callbacks were dropped from a full queue; call Node::dispatch more often";
+  program_.on_notice(notice);
+}
+
+// Requires: `mutex_` is held. The counter is only ever 0 or 1, so neither call can fail.
+void Mailbox::update_descriptor() {
+  const bool is_due = has_ended_ || !calls_.empty();
+  if (std::exchange(is_readable_, is_due) == is_due) return;
+  eventfd_t count = 0;
+  static_cast<void>(is_due ? ::eventfd_write(descriptor_, 1) : ::eventfd_read(descriptor_, &count));
+}
+
+}  // namespace quorumor

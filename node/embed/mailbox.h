@@ -1,0 +1,67 @@
+// Holds the callbacks of a polled node (NodeOptions::polled) until the program runs them on a thread of its own.
+//
+// The node's thread never waits for the program, so the queue must drop calls when it is full. Each callback has its
+// own limits: a member that floods this node with events cannot displace the notice of a failure. The program learns of
+// a gap at the place where it is, so that it applies no older call after it has read the node's state again.
+//
+// Thread-safe.
+#pragma once
+
+#include "quorumor/node.h"
+
+#include <array>
+#include <deque>
+#include <mutex>
+
+namespace quorumor {
+
+class Mailbox {
+ public:
+  static constexpr std::size_t kCallsMax = 65'536;  // four notices for each member of the largest cluster
+  static constexpr std::size_t kBytesMax = std::size_t{64} << 20;  // four of the largest payloads
+
+  explicit Mailbox(Callbacks program);  // throws std::system_error if the process has no free descriptor
+  ~Mailbox();
+  Mailbox(const Mailbox&) = delete;
+  Mailbox& operator=(const Mailbox&) = delete;
+
+  // Callbacks that queue a call of the program's callbacks. They must not outlive this object.
+  Callbacks queueing();
+  // The same for the result of a message. It is never dropped: the program's own calls limit the number of results.
+  SendDone queueing(SendDone done);
+  void end();  // no further call will be queued
+
+  int descriptor() const noexcept { return descriptor_; }
+  bool dispatch(std::size_t most);  // as Node::dispatch
+
+ private:
+  enum class Lane : std::uint8_t { notice, log, event, message, query, state, view, result, gap };
+  struct Call {
+    Lane lane = Lane::gap;
+    std::size_t bytes = 0;
+    std::function<void()> run{};
+    std::uint64_t dropped = 0;  // only for a gap
+  };
+  struct Load {
+    std::size_t calls = 0, bytes = 0;
+  };
+
+  template <class... Arguments>
+  std::function<void(Arguments...)> queueing(Lane lane, const std::function<void(Arguments...)>& callback);
+  void push(Call call);
+  std::optional<Call> pop();
+  void tell_gap(std::uint64_t dropped) const;
+  void update_descriptor();
+
+  Callbacks program_;
+  int descriptor_;
+  std::recursive_mutex dispatching_;  // a callback may call `dispatch`
+
+  std::mutex mutex_;  // guards the members below
+  std::deque<Call> calls_;
+  std::array<Load, static_cast<std::size_t>(Lane::gap) + 1> loads_{};
+  bool has_ended_ = false;
+  bool is_readable_ = false;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,15 @@
+// Reads NodeOptions::settings with the table that also reads an agent's configuration file.
+#pragma once
+
+#include "base/failure.h"
+#include "membership/parts/config.h"
+
+#include <map>
+#include <string>
+
+namespace quorumor {
+
+// Checks each value alone. The node checks the relations between values when it starts.
+Fallible<void> apply_settings(const std::map<std::string, std::string>& settings, Config& config);
+
+}  // namespace quorumor
