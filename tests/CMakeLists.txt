@@ -61,7 +61,7 @@ function(quorumor_test name)
   set_tests_properties(${name} PROPERTIES LABELS "${TEST_LABELS}" TIMEOUT 900 PROCESSORS 2)
 endfunction()
 
-foreach(room base crypto wire membership defense services pki node agent cli sim scenarios e2e compat)
+foreach(room base crypto wire membership defense services pki node bindings agent cli sim scenarios e2e compat)
   add_subdirectory(${room})
 endforeach()
 foreach(folder e2e compat)
@@ -71,7 +71,7 @@ endforeach()
 # What the tests with the labels `e2e` and `release` run.
 get_property(compat_programs DIRECTORY compat PROPERTY BUILDSYSTEM_TARGETS)
 add_custom_target(products)
-add_dependencies(products quorumor_installed example_registry example_leader ${compat_programs})
+add_dependencies(products quorumor_installed example_registry example_leader c_cycles c_interface ${compat_programs})
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})

@@ -1,7 +1,9 @@
 """Runs the linters for scripts/lint, from the root of the checkout.
 
 C++ gets clang-format and clang-tidy, shell scripts get shellcheck, and Python gets flake8. Python outside tests/ also
-gets mypy --strict. Files listed in lint_exempt.txt are left out; when you move such a file, move its line too.
+gets mypy --strict. C gets clang-format and clang-tidy's analyzer, and JavaScript gets tsc and eslint. Go gets gofmt;
+`go vet` needs the built library, so the test go_module runs it. Files listed in lint_exempt.txt are left out; when you
+move such a file, move its line too.
 """
 import argparse
 import concurrent.futures
@@ -30,11 +32,22 @@ def is_python(path: str) -> bool:
 
 
 def commands_for(path: str) -> list[list[str]]:
-    """The checks of one file, except clang-tidy."""
+    """The checks of one file, except clang-tidy for C++."""
+    if path.endswith((".js", ".mjs")):
+        return [["scripts/lib/lint_js/run"]]  # checks all of them at once
+    if path.endswith(".go"):
+        return [["sh", "-c", '! gofmt -d "$0" 2>&1 | grep .', path]]  # gofmt's exit code ignores differences
+    clang_format = [lint_tidy.llvm_tool("clang-format"), "--dry-run", "-Werror", path]
     if path.endswith(lint_tidy.SUFFIXES):
-        return [[lint_tidy.llvm_tool("clang-format"), "--dry-run", "-Werror", path]]
+        return [clang_format]
+    if path.endswith(".c"):
+        # One check demands C11's optional functions such as snprintf_s, which glibc lacks.
+        config = "{Checks: '-clang-analyzer-security.insecureAPI.DeprecatedOrUnsafeBufferHandling'}"
+        return [clang_format, [lint_tidy.llvm_tool("clang-tidy"), "--quiet", f"--config={config}",
+                               "--warnings-as-errors=*", path, "--", "-std=c99", "-Iinclude", "-Wall", "-Wextra"]]
     if is_python(path):
-        mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir=build/mypy/{path}", path]
+        mypy = ["env", "MYPYPATH=bindings/python", "mypy", "--strict", "--follow-imports=silent",
+                f"--cache-dir=build/mypy/{path}", path]
         return [["flake8", "--max-line-length=120", path]] + ([] if path.startswith("tests/") else [mypy])
     return [["shellcheck", "--external-sources", path]] if is_shell(path) else []
 
@@ -65,7 +78,8 @@ def main() -> int:
     paths = options.files or files_to_lint()
     checks: list[Callable[[], str]] = []
     if options.only != "tidy":
-        checks += [functools.partial(findings_of, command) for path in paths for command in commands_for(path)]
+        distinct = dict.fromkeys(tuple(command) for path in paths for command in commands_for(path))
+        checks += [functools.partial(findings_of, list(command)) for command in distinct]
     if options.only != "fast":
         checks += [functools.partial(lint_tidy.findings_of, batch) for batch in lint_tidy.batches(paths)]
     failed = 0

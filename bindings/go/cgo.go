@@ -1,0 +1,145 @@
+package quorumor
+
+// This file passes arguments and errors between Go and C.
+
+// #cgo pkg-config: quorumor-c
+// #include <stdlib.h>
+// #include <quorumor/quorumor.h>
+import "C"
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"time"
+	"unsafe"
+)
+
+// Every error of this package matches one of these with errors.Is. Its text is one line that says what to do.
+var (
+	ErrInvalid = errors.New("quorumor: invalid argument") // an argument or an option can never work
+	ErrFailed  = errors.New("quorumor: operation failed")
+	ErrTimeout = errors.New("quorumor: timed out") // only from Node.Leave
+	ErrClosed  = errors.New("quorumor: node is closed")
+)
+
+type failure struct {
+	kind error
+	text string
+}
+
+func (f *failure) Error() string { return "quorumor: " + f.text }
+func (f *failure) Unwrap() error { return f.kind }
+
+// Version returns the version of the C library.
+func Version() string { return C.GoString(C.quorumor_version()) }
+
+// check runs one C function. The library keeps the text of an error for each thread, so the goroutine must not move.
+func check(call func() C.quorumor_status) error {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	kind := ErrFailed
+	switch call() {
+	case C.QUORUMOR_OK:
+		return nil
+	case C.QUORUMOR_INVALID:
+		kind = ErrInvalid
+	case C.QUORUMOR_TIMEOUT:
+		kind = ErrTimeout
+	case C.QUORUMOR_CLOSED:
+		kind = ErrClosed
+	}
+	return &failure{kind, C.GoString(C.quorumor_last_error())}
+}
+
+// arguments holds the C copies of a call's arguments, and the first error in converting them.
+type arguments struct {
+	blocks []unsafe.Pointer
+	err    error
+}
+
+// check runs the C function unless an earlier step has failed.
+func (a *arguments) check(call func() C.quorumor_status) {
+	if a.err == nil {
+		a.err = check(call)
+	}
+}
+
+// finish frees the copies and returns the first error.
+func (a *arguments) finish() error {
+	for _, block := range a.blocks {
+		C.free(block)
+	}
+	a.blocks = nil
+	return a.err
+}
+
+func (a *arguments) refuse(format string, values ...any) {
+	if a.err == nil {
+		a.err = &failure{ErrInvalid, fmt.Sprintf(format, values...)}
+	}
+}
+
+func (a *arguments) data(text string) *C.char {
+	copied := C.CString(text)
+	a.blocks = append(a.blocks, unsafe.Pointer(copied))
+	return copied
+}
+
+func (a *arguments) text(text string) *C.char {
+	if strings.ContainsRune(text, 0) {
+		a.refuse("%.64q contains a NUL character; remove it", text)
+	}
+	return a.data(text)
+}
+
+func (a *arguments) optionalText(text string) *C.char {
+	if text == "" {
+		return nil
+	}
+	return a.text(text)
+}
+
+// milliseconds converts a duration. Zero stands for the fallback.
+func (a *arguments) milliseconds(duration, fallback time.Duration) C.uint32_t {
+	if duration == 0 {
+		duration = fallback
+	}
+	if duration < 0 || duration > time.Hour {
+		a.refuse("%v is out of range; give 1ms to 1h", duration)
+	}
+	return C.uint32_t((duration + time.Millisecond - 1) / time.Millisecond)
+}
+
+func (a *arguments) count(number int) C.size_t {
+	if number < 0 {
+		a.refuse("%d is negative; give 0 or more", number)
+	}
+	return C.size_t(number)
+}
+
+func (a *arguments) pair(key, value string) C.quorumor_pair {
+	return C.quorumor_pair{key: a.text(key), value: a.data(value), size: C.size_t(len(value))}
+}
+
+// array copies values to C memory, because a struct that is passed to C must not point to Go memory.
+func array[T any](a *arguments, values []T) (*T, C.size_t) {
+	if len(values) == 0 {
+		return nil, 0
+	}
+	block := C.malloc(C.size_t(len(values)) * C.size_t(unsafe.Sizeof(values[0])))
+	a.blocks = append(a.blocks, block)
+	size := len(values) * int(unsafe.Sizeof(values[0]))
+	// As bytes, because a typed copy would show the uninitialised pointers to the garbage collector.
+	copy(unsafe.Slice((*byte)(block), size), unsafe.Slice((*byte)(unsafe.Pointer(&values[0])), size))
+	return (*T)(block), C.size_t(len(values))
+}
+
+// address is never nil, because C gives NULL a meaning of its own.
+func address(payload []byte) unsafe.Pointer {
+	if len(payload) == 0 {
+		return unsafe.Pointer(new(byte))
+	}
+	return unsafe.Pointer(&payload[0])
+}

@@ -1,0 +1,3 @@
+module quorumor
+
+go 1.19

@@ -1,0 +1,295 @@
+// Package quorumor makes a Go program a member of a quorumor cluster. It uses the C library libquorumor-c.
+//
+// All methods are safe for concurrent use. A duration of zero selects the stated default. Everything that other members
+// send is untrusted input.
+package quorumor
+
+// #include <quorumor/quorumor.h>
+import "C"
+
+import (
+	"errors"
+	"sync"
+	"time"
+	"unsafe"
+)
+
+// Node is a running member. Close it before the program exits.
+type Node struct {
+	mutex   sync.RWMutex // calls share it, and Close takes it to destroy the handle
+	handle  *C.quorumor_node
+	items   chan Item
+	closing chan struct{}
+	once    sync.Once
+}
+
+// EventOptions are the options of Broadcast and Propose.
+type EventOptions struct {
+	TTL  time.Duration // how long members pass the event on; default 1 minute
+	Zone string        // the only zone that gets it; empty: all
+}
+
+// QueryOptions selects the members that a query asks. The zero value asks all of them, including this node.
+type QueryOptions struct {
+	Timeout      time.Duration // default 10 seconds
+	Names        []string
+	Tags         map[string][]string // each key must have one of its values
+	Zone         string
+	LargeAnswers bool // accept 16 MiB instead of 900 bytes
+}
+
+// Among limits a choice to the members with this role and this zone. An empty text matches all.
+type Among struct{ Role, Zone string }
+
+// Start returns once the node's sockets are bound. The node joins in the background.
+func Start(options Options) (*Node, error) {
+	var a arguments
+	var converted *C.quorumor_options
+	var handle *C.quorumor_node
+	a.check(func() C.quorumor_status { return C.quorumor_options_create(&converted) })
+	defer C.quorumor_options_destroy(converted)
+	options.apply(&a, converted)
+	a.check(func() C.quorumor_status { return C.quorumor_start(converted, &handle) })
+	if err := a.finish(); err != nil {
+		return nil, err
+	}
+	n := &Node{handle: handle, items: make(chan Item), closing: make(chan struct{})}
+	go n.receive()
+	return n, nil
+}
+
+// Items returns the channel of everything that the node delivers. It is closed when the node has ended. Unread items
+// wait in a bounded queue: see Overflow.
+func (n *Node) Items() <-chan Item { return n.items }
+
+func (n *Node) receive() {
+	defer close(n.items)
+	for {
+		var item *C.quorumor_item
+		err := n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_next(h, -1, &item) })
+		if errors.Is(err, ErrTimeout) {
+			continue // a signal
+		}
+		if err != nil {
+			return
+		}
+		select {
+		case n.items <- takeItem(item):
+		case <-n.closing:
+			return
+		}
+	}
+}
+
+// Close stops the node, ends waiting calls and discards unread items. Without Leave, the other members see a failure.
+// It always returns nil.
+func (n *Node) Close() error {
+	n.once.Do(func() {
+		close(n.closing)
+		C.quorumor_close(n.handle)
+		n.mutex.Lock()
+		defer n.mutex.Unlock()
+		C.quorumor_destroy(n.handle)
+		n.handle = nil
+	})
+	return nil
+}
+
+func (n *Node) call(a *arguments, function func(*C.quorumor_node) C.quorumor_status) error {
+	n.mutex.RLock()
+	defer n.mutex.RUnlock()
+	if n.handle == nil {
+		a.err = ErrClosed
+	}
+	a.check(func() C.quorumor_status { return function(n.handle) })
+	return a.finish()
+}
+
+// get calls a C function that has a result, and converts and frees that.
+func get[From, To any](n *Node, a *arguments, convert func(*From) To,
+	function func(*C.quorumor_node, **From) C.quorumor_status) (out To, err error) {
+	var result *From
+	if err = n.call(a, func(h *C.quorumor_node) C.quorumor_status { return function(h, &result) }); err != nil {
+		return out, err
+	}
+	defer C.quorumor_free(unsafe.Pointer(result))
+	return convert(result), nil
+}
+
+// Join also joins through this HOST:PORT, in the background.
+func (n *Node) Join(endpoint string) error {
+	var a arguments
+	text := a.text(endpoint)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_join(h, text) })
+}
+
+// Renew adopts the credential that `quorumor node renew` has put into the directory.
+func (n *Node) Renew() error {
+	return n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_renew(h) })
+}
+
+// Leave tells the other members that this node leaves. It returns ErrTimeout if too few of them acknowledge that. The
+// default timeout is 6 seconds.
+func (n *Node) Leave(timeout time.Duration) error {
+	var a arguments
+	wait := a.milliseconds(timeout, 6*time.Second)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_leave(h, wait) })
+}
+
+// Members returns all members, this node first.
+func (n *Node) Members() ([]Member, error) {
+	return get(n, new(arguments), toMembers, func(h *C.quorumor_node, out **C.quorumor_members) C.quorumor_status {
+		return C.quorumor_get_members(h, out)
+	})
+}
+
+// Endpoints returns HOST:PORT of each socket, with its actual port.
+func (n *Node) Endpoints() ([]string, error) {
+	return get(n, new(arguments), toTexts, func(h *C.quorumor_node, out **C.quorumor_texts) C.quorumor_status {
+		return C.quorumor_get_endpoints(h, out)
+	})
+}
+
+// Stats returns counters and gauges by name.
+func (n *Node) Stats() (map[string]uint64, error) {
+	return get(n, new(arguments), toStats, func(h *C.quorumor_node, out **C.quorumor_stats) C.quorumor_status {
+		return C.quorumor_get_stats(h, out)
+	})
+}
+
+// SetTags replaces all tags of this node: at most 512 bytes.
+func (n *Node) SetTags(tags map[string]string) error {
+	var a arguments
+	var pairs []C.quorumor_pair
+	for key, value := range tags {
+		pairs = append(pairs, a.pair(key, value))
+	}
+	items, count := array(&a, pairs)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_set_tags(h, items, count) })
+}
+
+// Broadcast sends an event of at most 16 MiB.
+func (n *Node) Broadcast(name string, payload []byte, options EventOptions) error {
+	var a arguments
+	text, ttl, zone := a.text(name), a.milliseconds(options.TTL, time.Minute), a.optionalText(options.Zone)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
+		return C.quorumor_broadcast(h, text, address(payload), C.size_t(len(payload)), ttl, zone)
+	})
+}
+
+// Propose is like Broadcast, but members get the event only when a quorum has proposed the same name and payload.
+func (n *Node) Propose(name string, payload []byte, options EventOptions) error {
+	var a arguments
+	text, ttl, zone := a.text(name), a.milliseconds(options.TTL, time.Minute), a.optionalText(options.Zone)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
+		return C.quorumor_propose(h, text, address(payload), C.size_t(len(payload)), ttl, zone)
+	})
+}
+
+// Send sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The default
+// timeout is 10 seconds.
+func (n *Node) Send(member, name string, payload []byte, timeout time.Duration) error {
+	var a arguments
+	to, text, wait := a.text(member), a.text(name), a.milliseconds(timeout, 10*time.Second)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
+		return C.quorumor_send(h, to, text, address(payload), C.size_t(len(payload)), wait)
+	})
+}
+
+// Query asks members, and waits for all answers or the timeout.
+func (n *Node) Query(name string, payload []byte, options QueryOptions) (Answers, error) {
+	var a arguments
+	var names []*C.char
+	for _, member := range options.Names {
+		names = append(names, a.text(member))
+	}
+	var tags []C.quorumor_pair
+	for key, values := range options.Tags {
+		if len(values) == 0 {
+			a.refuse("tag %.64q of the query has no values, so no member can match; list at least one", key)
+		}
+		for _, value := range values {
+			tags = append(tags, a.pair(key, value))
+		}
+	}
+	filter := C.quorumor_filter{zone: a.optionalText(options.Zone)}
+	filter.names.items, filter.names.count = array(&a, names)
+	filter.tags.items, filter.tags.count = array(&a, tags)
+	text, wait, large := a.text(name), a.milliseconds(options.Timeout, 10*time.Second), C.bool(options.LargeAnswers)
+	return get(n, &a, toAnswers, func(h *C.quorumor_node, out **C.quorumor_answers) C.quorumor_status {
+		return C.quorumor_query(h, text, address(payload), C.size_t(len(payload)), wait, &filter, large, out)
+	})
+}
+
+// ChangeState changes all of these keys or none, and returns when they are on disk. A nil value deletes its key.
+func (n *Node) ChangeState(changes map[string][]byte) error {
+	var a arguments
+	var pairs []C.quorumor_pair
+	for key, value := range changes {
+		pair := a.pair(key, string(value))
+		if value == nil {
+			pair.value = nil
+		}
+		pairs = append(pairs, pair)
+	}
+	items, count := array(&a, pairs)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_change_state(h, items, count) })
+}
+
+// States returns the keys that begin with prefix, of each member that has one. That includes failed members.
+func (n *Node) States(prefix string) ([]State, error) {
+	var a arguments
+	text := a.text(prefix)
+	return get(n, &a, toStates, func(h *C.quorumor_node, out **C.quorumor_states) C.quorumor_status {
+		return C.quorumor_get_states(h, text, out)
+	})
+}
+
+// View returns the agreed view, with its members in order of entry.
+func (n *Node) View() (View, error) {
+	return get(n, new(arguments), toView, func(h *C.quorumor_node, out **C.quorumor_view) C.quorumor_status {
+		return C.quorumor_get_view(h, out)
+	})
+}
+
+// Leader returns the view's token, and the one matching member that has been in the view longest, if there is one.
+func (n *Node) Leader(among Among) (View, error) {
+	var a arguments
+	role, zone := a.text(among.Role), a.text(among.Zone)
+	return get(n, &a, toView, func(h *C.quorumor_node, out **C.quorumor_view) C.quorumor_status {
+		return C.quorumor_get_leader(h, role, zone, out)
+	})
+}
+
+// Owners returns the view's token, and the members that own a key, the primary first.
+func (n *Node) Owners(key []byte, replicas int, among Among) (View, error) {
+	var a arguments
+	most, role, zone := a.count(replicas), a.text(among.Role), a.text(among.Zone)
+	return get(n, &a, toView, func(h *C.quorumor_node, out **C.quorumor_view) C.quorumor_status {
+		return C.quorumor_get_owners(h, address(key), C.size_t(len(key)), most, role, zone, out)
+	})
+}
+
+// Quorum says whether this node can expect further views.
+func (n *Node) Quorum() (Quorum, error) {
+	return get(n, new(arguments), toQuorum, func(h *C.quorumor_node, out **C.quorumor_quorum) C.quorumor_status {
+		return C.quorumor_get_quorum(h, out)
+	})
+}
+
+// Keys returns the newest epoch, and which members hold its key.
+func (n *Node) Keys() (Keys, error) {
+	return get(n, new(arguments), toKeys, func(h *C.quorumor_node, out **C.quorumor_keys) C.quorumor_status {
+		return C.quorumor_get_keys(h, out)
+	})
+}
+
+// RotateKey gives the cluster a new key, and returns its epoch once every live member holds it. It needs the role
+// keymaster. The default timeout is 1 minute.
+func (n *Node) RotateKey(timeout time.Duration) (uint64, error) {
+	var a arguments
+	var epoch C.uint64_t
+	wait := a.milliseconds(timeout, time.Minute)
+	err := n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_rotate_key(h, wait, &epoch) })
+	return uint64(epoch), err
+}

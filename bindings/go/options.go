@@ -1,0 +1,75 @@
+package quorumor
+
+// #include <quorumor/quorumor.h>
+import "C"
+
+import "strconv"
+
+// Options says how a node starts. Addresses are HOST:PORT.
+type Options struct {
+	Directory      string   // an admitted node's directory
+	Bind           []string // port 0 picks a free port
+	Advertise      string
+	Join           []string
+	Bootstrap      bool              // start a new cluster; needs the role keymaster
+	Views          bool              // with Bootstrap: the members agree on views
+	Preset         string            // lan (the default), wan or local
+	Settings       map[string]string // timings and limits, such as "probe_interval": "500ms"
+	Tags           map[string]string
+	PassphraseFile string
+	QuorumEvents   []string
+	RefusedEvents  []string
+	AcceptedPools  []AcceptedPool
+	AdminSocket    bool   // commands such as `quorumor members` work on this node
+	Queries        bool   // receive *Query items; otherwise the node declines queries
+	LogLevel       string // debug, info, warning or error: receive *LogEntry items from this level up
+}
+
+// AcceptedPool is another cluster whose forwarded events and queries a node accepts.
+type AcceptedPool struct {
+	Name             string
+	Authority, Label string // `quorumor authority show` prints them
+	Liars            int    // a quorum event from there needs more signers than this
+}
+
+func (o *Options) apply(a *arguments, to *C.quorumor_options) {
+	set := func(name, value string) {
+		key, text := a.text(name), a.text(value)
+		a.check(func() C.quorumor_status { return C.quorumor_options_set(to, key, text) })
+	}
+	for name, value := range map[string]string{
+		"directory": o.Directory, "advertise": o.Advertise, "preset": o.Preset, "passphrase_file": o.PassphraseFile,
+		"log_level": o.LogLevel, "bootstrap": strconv.FormatBool(o.Bootstrap), "views": strconv.FormatBool(o.Views),
+		"admin_socket": strconv.FormatBool(o.AdminSocket),
+	} {
+		if value != "" {
+			set(name, value)
+		}
+	}
+	for name, values := range map[string][]string{
+		"bind": o.Bind, "join": o.Join, "quorum_events": o.QuorumEvents, "refused_events": o.RefusedEvents,
+	} {
+		for _, value := range values {
+			set(name, value)
+		}
+	}
+	for name, value := range o.Settings {
+		set(name, value)
+	}
+	for name, value := range o.Tags {
+		key, text := a.text(name), a.text(value)
+		a.check(func() C.quorumor_status { return C.quorumor_options_set_tag(to, key, text) })
+	}
+	for _, pool := range o.AcceptedPools {
+		name, authority, label, liars := a.text(pool.Name), a.text(pool.Authority), a.text(pool.Label), a.count(pool.Liars)
+		a.check(func() C.quorumor_status { return C.quorumor_options_accept_pool(to, name, authority, label, liars) })
+	}
+	var kinds C.uint32_t = C.QUORUMOR_NOTICE | C.QUORUMOR_EVENT | C.QUORUMOR_MESSAGE | C.QUORUMOR_STATE | C.QUORUMOR_VIEW
+	if o.Queries {
+		kinds |= C.QUORUMOR_QUERY
+	}
+	if o.LogLevel != "" {
+		kinds |= C.QUORUMOR_LOG
+	}
+	a.check(func() C.quorumor_status { return C.quorumor_options_receive(to, kinds) })
+}

@@ -1,0 +1,18 @@
+"""Makes a Python program a member of a quorumor cluster.
+
+    with quorumor.Node(quorumor.Options("web-1", bind=["192.0.2.7:7947"], join=["192.0.2.1:7947"])) as node:
+        for item in node:
+            print(item)
+
+AsyncNode offers the same for asyncio. Times are in seconds. Everything that other members send is untrusted input.
+"""
+from ._async_node import AsyncNode
+from ._library import ClosedError, Error, ForkedError, UsageError, library_version
+from ._node import Node
+from ._options import AcceptedPool, Options
+from ._values import (Answer, Answers, Event, Item, Keys, Member, Message, Notice, Overflow, Query, Quorum, State,
+                      StateUpdate, View, ViewMember)
+
+__all__ = ["AcceptedPool", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError", "Item",
+           "Keys", "Member", "Message", "Node", "Notice", "Options", "Overflow", "Query", "Quorum", "State",
+           "StateUpdate", "UsageError", "View", "ViewMember", "library_version"]

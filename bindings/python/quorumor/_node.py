@@ -1,0 +1,192 @@
+"""A node with blocking methods."""
+import atexit
+import contextlib
+import ctypes
+import math
+import time
+import weakref
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, TypeVar
+
+from . import _library as lib
+from . import _values as values
+from ._library import ClosedError, ForkedError, c, check, decode, encode, encode_optional, milliseconds, to_bytes
+from ._options import LOG_LEVELS, Options, c_options
+from ._values import Answers, Item, Keys, Member, Quorum, State, View
+
+T = TypeVar("T")
+
+
+class Node:
+    """A member of a cluster. It starts at once, and joins in the background.
+
+    The end of a `with` block leaves the cluster and closes the node. Any thread may call any method, and waiting
+    methods release the GIL. In a child of fork(), methods raise ForkedError.
+    """
+
+    def __init__(self, options: Options) -> None:
+        self._logger = options.logger
+        self._handle = ctypes.c_void_p()
+        # Other threads may still use the handle after `close`, so only the garbage collector destroys it.
+        weakref.finalize(self, c.quorumor_destroy, self._handle).atexit = False
+        with c_options(options) as converted:
+            check(c.quorumor_start(converted, ctypes.byref(self._handle)))
+        _nodes.add(self)
+
+    def __enter__(self) -> "Node":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        try:
+            with contextlib.suppress(ClosedError, ForkedError):
+                self.leave()
+        finally:
+            self.close()
+
+    def __iter__(self) -> Iterator[Item]:
+        """Yields items until the node has ended."""
+        with contextlib.suppress(ClosedError):
+            while (item := self.receive()) is not None:
+                yield item
+                del item  # an unanswered query fails once nothing refers to it
+
+    def receive(self, timeout: float | None = None) -> Item | None:
+        """Returns the next item, or None at the timeout. Raises ClosedError after the last item of a closed node."""
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        while True:
+            result = values.Result(lib.ITEM)
+            # Python runs signal handlers only between calls.
+            wait = milliseconds(min(max(deadline - time.monotonic(), 0), 1))
+            status = c.quorumor_next(self._handle, wait, ctypes.byref(result.pointer))
+            if status == lib.TIMEOUT:
+                if time.monotonic() >= deadline:
+                    return None
+                continue
+            check(status)
+            if result.pointer.contents.kind != lib.LOG:
+                return values.to_item(result)
+            if self._logger is not None:
+                entry = result.pointer.contents.log.contents
+                self._logger.log(LOG_LEVELS[decode(entry.level)], "%s", decode(entry.message),
+                                 extra={"kind": decode(entry.kind), "member": decode(entry.member)})
+
+    def fileno(self) -> int:
+        """For select: readable when `receive(0)` has work. Do not read or close it."""
+        descriptor = ctypes.c_int()
+        check(c.quorumor_descriptor(self._handle, ctypes.byref(descriptor)))
+        return descriptor.value
+
+    def join(self, endpoint: str) -> None:
+        """Also joins through this HOST:PORT, in the background."""
+        check(c.quorumor_join(self._handle, encode(endpoint)))
+
+    def renew(self) -> None:
+        """Adopts the credential that `quorumor node renew` has put into the directory."""
+        check(c.quorumor_renew(self._handle))
+
+    def leave(self, timeout: float = 6) -> bool:
+        """Tells the other members that this node leaves. Returns whether enough of them have acknowledged that."""
+        status: int = c.quorumor_leave(self._handle, milliseconds(timeout))
+        if status != lib.TIMEOUT:
+            check(status)
+        return status != lib.TIMEOUT
+
+    def close(self) -> None:
+        """Stops the node and ends waiting calls. Without a leave, the other members see a failure."""
+        c.quorumor_close(self._handle)
+
+    def members(self) -> list[Member]:
+        """This node comes first."""
+        return self._get(c.quorumor_get_members, lib.MEMBERS, values.to_members)
+
+    def endpoints(self) -> list[str]:
+        """HOST:PORT of each socket, with its actual port."""
+        return self._get(c.quorumor_get_endpoints, lib.TEXTS, values.to_texts)
+
+    def stats(self) -> dict[str, int]:
+        return self._get(c.quorumor_get_stats, lib.STATS, values.to_stats)
+
+    def set_tags(self, tags: Mapping[str, str]) -> None:
+        """Replaces all tags of this node: at most 512 bytes."""
+        check(c.quorumor_set_tags(self._handle, lib.pair_array(tags.items()), len(tags)))
+
+    def broadcast(self, name: str, payload: bytes | str = b"", *, ttl: float = 60, zone: str | None = None) -> None:
+        """Sends an event of at most 16 MiB to all members, or to those of one zone."""
+        data = to_bytes(payload)
+        check(c.quorumor_broadcast(self._handle, encode(name), data, len(data), milliseconds(ttl),
+                                   encode_optional(zone)))
+
+    def propose(self, name: str, payload: bytes | str = b"", *, ttl: float = 60, zone: str | None = None) -> None:
+        """As `broadcast`, but members get the event only when a quorum has proposed the same name and payload."""
+        data = to_bytes(payload)
+        check(c.quorumor_propose(self._handle, encode(name), data, len(data), milliseconds(ttl), encode_optional(zone)))
+
+    def send(self, member: str, name: str, payload: bytes | str = b"", *, timeout: float = 10) -> None:
+        """Sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment."""
+        data = to_bytes(payload)
+        check(c.quorumor_send(self._handle, encode(member), encode(name), data, len(data), milliseconds(timeout)))
+
+    def query(self, name: str, payload: bytes | str = b"", *, timeout: float = 10, names: Sequence[str] = (),
+              tags: Mapping[str, Sequence[str]] | None = None, zone: str | None = None,
+              large_answers: bool = False) -> Answers:
+        """Asks the matching members, including this node, and waits for all answers or the timeout."""
+        data = to_bytes(payload)
+        asked = [encode(member) for member in lib.several(names)]
+        if tags and not all(value or isinstance(value, str) for value in tags.values()):
+            raise lib.UsageError("a tag of the query has no values, so no member can match; list at least one")
+        pairs = lib.pair_array((key, value) for key, some in (tags or {}).items() for value in lib.several(some))
+        chosen = lib.FILTER(lib.TEXTS(len(asked), (ctypes.c_char_p * len(asked))(*asked)), lib.PAIRS(len(pairs), pairs),
+                            encode_optional(zone))
+        return self._get(c.quorumor_query, lib.ANSWERS, values.to_answers, encode(name), data, len(data),
+                         milliseconds(timeout), ctypes.byref(chosen), large_answers)
+
+    def change_state(self, changes: Mapping[str, bytes | str | None]) -> None:
+        """Changes all of these keys or none, and returns when they are on disk. None deletes a key."""
+        check(c.quorumor_change_state(self._handle, lib.pair_array(changes.items()), len(changes)))
+
+    def states(self, prefix: str = "") -> list[State]:
+        """The keys that begin with `prefix`, of each member that has one. That includes failed members."""
+        return self._get(c.quorumor_get_states, lib.STATES, values.to_states, encode(prefix))
+
+    def view(self) -> View | None:
+        """None until this node has an agreed view. `quorum` says why."""
+        view = self._get(c.quorumor_get_view, lib.ONE_VIEW, values.to_view)
+        return view if view.members else None
+
+    def leader(self, *, role: str = "", zone: str = "") -> View | None:
+        """The view's token, and the one matching member that has been in the view longest."""
+        view = self._get(c.quorumor_get_leader, lib.ONE_VIEW, values.to_view, encode(role), encode(zone))
+        return view if view.members else None
+
+    def owners(self, key: bytes | str, replicas: int = 1, *, role: str = "", zone: str = "") -> View:
+        """The view's token, and the members that own a key, the primary first."""
+        data = to_bytes(key)
+        return self._get(c.quorumor_get_owners, lib.ONE_VIEW, values.to_view, data, len(data), lib.count(replicas),
+                         encode(role), encode(zone))
+
+    def quorum(self) -> Quorum:
+        return self._get(c.quorumor_get_quorum, lib.QUORUM, values.to_quorum)
+
+    def keys(self) -> Keys:
+        return self._get(c.quorumor_get_keys, lib.KEYS, values.to_keys)
+
+    def rotate_key(self, timeout: float = 60) -> int:
+        """On a keymaster: gives the cluster a new key, and returns its epoch once every live member holds it."""
+        epoch = ctypes.c_uint64()
+        check(c.quorumor_rotate_key(self._handle, milliseconds(timeout), ctypes.byref(epoch)))
+        return epoch.value
+
+    def _get(self, function: Any, struct: Any, convert: Callable[[Any], T], *arguments: object) -> T:
+        result = values.Result(struct)
+        check(function(self._handle, *arguments, ctypes.byref(result.pointer)))
+        return convert(result.pointer.contents)
+
+
+_nodes: "weakref.WeakSet[Node]" = weakref.WeakSet()
+
+
+@atexit.register
+def _close_nodes() -> None:
+    """A node's thread must not run while the process's libraries are torn down."""
+    for node in list(_nodes):
+        node.close()

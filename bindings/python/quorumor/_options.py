@@ -1,0 +1,79 @@
+"""The options of a node, and their form for the C library."""
+import contextlib
+import ctypes
+import logging
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from typing import Literal
+
+from . import _library as lib
+from ._library import c, check, encode
+
+LOG_LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
+
+
+@dataclass(frozen=True)
+class AcceptedPool:
+    """Another cluster whose forwarded events and queries a node accepts. See `quorumor authority show`."""
+    name: str
+    authority: str
+    label: str
+    liars: int = 1
+
+
+@dataclass(frozen=True)
+class Options:
+    """How a node starts. Addresses are HOST:PORT, and port 0 in `bind` picks a free port."""
+    directory: str | os.PathLike[str]
+    _: KW_ONLY
+    bind: Sequence[str] = ()
+    advertise: str | None = None
+    join: Sequence[str] = ()
+    bootstrap: bool = False  # start a new cluster; needs the role keymaster
+    views: bool = False  # with `bootstrap`: the members agree on views
+    preset: Literal["lan", "wan", "local"] = "lan"
+    settings: Mapping[str, str | int] = field(default_factory=dict)  # {"probe_interval": "500ms"}
+    tags: Mapping[str, str] = field(default_factory=dict)
+    passphrase_file: str | os.PathLike[str] = ""
+    quorum_events: Sequence[str] = ()
+    refused_events: Sequence[str] = ()
+    accepted_pools: Sequence[AcceptedPool] = ()
+    admin_socket: bool = False  # commands such as `quorumor members` work on this node
+    queries: bool = False  # receive Query items; otherwise the node declines queries
+    logger: logging.Logger | None = None  # gets the node's log while the program receives items
+
+
+def _named_values(options: Options) -> Iterator[tuple[str, str]]:
+    yield "directory", os.fspath(options.directory)
+    yield "passphrase_file", os.fspath(options.passphrase_file)
+    for name in ("bind", "join", "quorum_events", "refused_events"):
+        yield from ((name, value) for value in lib.several(getattr(options, name)))
+    for name in ("bootstrap", "views", "preset", "admin_socket"):
+        yield name, str(getattr(options, name))
+    if options.advertise is not None:
+        yield "advertise", options.advertise
+    if options.logger is not None:
+        least = options.logger.getEffectiveLevel()
+        yield "log_level", next((name for name, level in LOG_LEVELS.items() if level >= least), "error")
+    yield from ((name, str(value)) for name, value in options.settings.items())
+
+
+@contextlib.contextmanager
+def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
+    handle = ctypes.c_void_p()
+    check(c.quorumor_options_create(ctypes.byref(handle)))
+    try:
+        for name, value in _named_values(options):
+            check(c.quorumor_options_set(handle, encode(name), encode(value)))
+        for key, value in options.tags.items():
+            check(c.quorumor_options_set_tag(handle, encode(key), encode(value)))
+        for pool in options.accepted_pools:
+            check(c.quorumor_options_accept_pool(handle, encode(pool.name), encode(pool.authority), encode(pool.label),
+                                                 lib.count(pool.liars)))
+        kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW
+        kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
+        check(c.quorumor_options_receive(handle, kinds))
+        yield handle
+    finally:
+        c.quorumor_options_destroy(handle)

@@ -1,0 +1,232 @@
+"""What a node reports, and the conversion from the C structs. Times are seconds since 1970, as from time.time()."""
+import ctypes
+import weakref
+from dataclasses import dataclass, field
+from typing import Any
+
+from . import _library as lib
+from ._library import c, check, decode
+
+
+@dataclass(frozen=True)
+class Member:
+    name: str
+    id: str
+    zone: str
+    state: str  # alive, unconfirmed, suspect, unreachable, dead, left or evicted
+    path: str  # direct, punched, relayed, tcp or none; empty for this node
+    endpoints: list[str]
+    tags: dict[str, str]
+    generation: int
+    incarnation: int
+    is_self: bool
+    failed: bool  # stop using this member; this needs no quorum, so `state` may still be alive
+
+
+@dataclass(frozen=True)
+class Notice:
+    """A change or a problem."""
+    kind: str  # alive, failed, recovered, left, joined, error, stopped, ...
+    member: str
+    id: str
+    reason: str
+    endpoint: str
+    cause: str
+    accusers: list[str]
+    time: float
+
+
+@dataclass(frozen=True)
+class _Signed:
+    name: str
+    payload: bytes
+    member: str  # the sender
+    id: str
+    zone: str  # the only zone that gets it; empty: all
+    origin_pool: str  # empty unless it comes from another cluster
+    gateway: str
+    signers: list[str]  # of an event that needed a quorum
+    generation: int
+    sequence: int
+    sent: float  # by the sender's clock
+
+
+@dataclass(frozen=True)
+class Event(_Signed):
+    """An event from any member, including this node."""
+
+
+@dataclass(frozen=True)
+class Message(_Signed):
+    """A message to this node alone."""
+
+
+@dataclass(frozen=True)
+class Query(_Signed):
+    """A member's question. Reply on any thread. Only the first reply counts, and a dropped query fails."""
+    _item: Any = field(repr=False, compare=False)
+
+    def answer(self, payload: bytes | str) -> None:
+        self._reply(lib.to_bytes(payload), False)
+
+    def fail(self, payload: bytes | str = b"") -> None:
+        self._reply(lib.to_bytes(payload), True)
+
+    def decline(self) -> None:
+        """Says that this node does not answer queries of this name."""
+        self._reply(None, False)
+
+    def _reply(self, payload: bytes | None, failed: bool) -> None:
+        check(c.quorumor_reply(self._item.pointer, payload, len(payload or b""), failed))
+
+
+@dataclass(frozen=True)
+class Answer:
+    member: str
+    payload: bytes | None  # None: the member does not answer this query
+    failed: bool
+    truncated: bool
+    pool: str
+
+
+@dataclass(frozen=True)
+class Answers:
+    answers: list[Answer]
+    missing: list[str]  # the members that did not answer in time
+
+
+@dataclass(frozen=True)
+class State:
+    member: str
+    id: str
+    values: dict[str, bytes]
+
+
+@dataclass(frozen=True)
+class StateUpdate:
+    member: str
+    id: str
+    changes: dict[str, bytes | None]  # None: the key is deleted
+
+
+@dataclass(frozen=True)
+class ViewMember:
+    name: str
+    id: str
+    zone: str
+    roles: list[str]
+    is_self: bool
+    voter: bool
+
+
+@dataclass(frozen=True)
+class View:
+    """An agreed view, or some of its members."""
+    token: int  # the fencing token, which rises with every view
+    members: list[ViewMember]
+
+
+@dataclass(frozen=True)
+class Quorum:
+    enabled: bool  # the cluster has agreed views
+    in_touch: bool  # this node reaches a quorum of the voters
+    voters: int
+    voters_reachable: int
+    voters_needed: int
+    reason: str
+
+
+@dataclass(frozen=True)
+class Keys:
+    epoch: int
+    retired_through: int
+    alive: int
+    holders: int  # live members that hold `epoch`
+    laggards: list[str]
+    keymaster: bool
+    rotation_allowed_in: float  # seconds
+
+
+@dataclass(frozen=True)
+class Overflow:
+    """The program has received too slowly, and items were dropped here. Read members, states and the view again."""
+    dropped: int
+
+
+Item = Notice | Event | Message | Query | StateUpdate | View | Overflow
+
+
+class Result:
+    """Owns a result of the C library, and frees it when this object is collected."""
+
+    def __init__(self, struct: Any) -> None:
+        self.pointer = ctypes.POINTER(struct)()
+        weakref.finalize(self, c.quorumor_free, self.pointer).atexit = False  # a daemon thread may still read it
+
+
+def _elements(raw: Any) -> list[Any]:
+    return [pointer.contents for pointer in raw.items[:raw.count]]
+
+
+def _pairs(raw: Any) -> dict[str, Any]:
+    return {decode(pair.key): ctypes.string_at(pair.value, pair.size) if pair.value else None
+            for pair in raw.items[:raw.count]}
+
+
+def to_texts(raw: Any) -> list[str]:
+    return [decode(text) for text in raw.items[:raw.count]]
+
+
+def to_members(raw: Any) -> list[Member]:
+    return [Member(decode(m.name), decode(m.id), decode(m.zone), decode(m.state), decode(m.path), to_texts(m.endpoints),
+                   {key: decode(value) for key, value in _pairs(m.tags).items()}, m.generation, m.incarnation, m.self,
+                   m.failed) for m in _elements(raw)]
+
+
+def to_stats(raw: Any) -> dict[str, int]:
+    return dict(zip(to_texts(raw.names), raw.values[:raw.names.count]))
+
+
+def to_answers(raw: Any) -> Answers:
+    return Answers([Answer(decode(a.member), ctypes.string_at(a.payload, a.size) if a.payload else None, a.failed,
+                           a.truncated, decode(a.pool)) for a in _elements(raw)], to_texts(raw.missing))
+
+
+def to_states(raw: Any) -> list[State]:
+    return [State(decode(state.member), decode(state.id), _pairs(state.values)) for state in _elements(raw)]
+
+
+def to_view(raw: Any) -> View:
+    return View(raw.token, [ViewMember(decode(m.name), decode(m.id), decode(m.zone), to_texts(m.roles), m.self, m.voter)
+                            for m in _elements(raw)])
+
+
+def to_quorum(raw: Any) -> Quorum:
+    return Quorum(raw.enabled, raw.in_touch, raw.voters, raw.voters_reachable, raw.voters_needed, decode(raw.reason))
+
+
+def to_keys(raw: Any) -> Keys:
+    return Keys(raw.epoch, raw.retired_through, raw.alive, raw.holders, to_texts(raw.laggards), raw.keymaster,
+                raw.rotation_allowed_in_ms / 1000)
+
+
+def to_item(result: Result) -> Item:
+    """Requires: it is not a log entry."""
+    raw = result.pointer.contents
+    if raw.kind == lib.NOTICE:
+        n = raw.notice.contents
+        return Notice(decode(n.kind), decode(n.member), decode(n.id), decode(n.reason), decode(n.endpoint),
+                      decode(n.cause), to_texts(n.accusers), n.time_ms / 1000)
+    if raw.kind == lib.STATE:
+        state = raw.state.contents
+        return StateUpdate(decode(state.member), decode(state.id), _pairs(state.values))
+    if raw.kind == lib.VIEW:
+        return to_view(raw.view.contents)
+    if raw.kind == lib.OVERFLOW:
+        return Overflow(raw.dropped)
+    e = raw.event.contents
+    fields = (decode(e.name), ctypes.string_at(e.payload, e.size), decode(e.member), decode(e.id), decode(e.zone),
+              decode(e.origin_pool), decode(e.gateway), to_texts(e.signers), e.generation, e.sequence, e.sent_ms / 1000)
+    if raw.kind == lib.QUERY:
+        return Query(*fields, result)
+    return Event(*fields) if raw.kind == lib.EVENT else Message(*fields)
