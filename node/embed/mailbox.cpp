@@ -50,14 +50,16 @@ std::function<void(Arguments...)> Mailbox::queueing(Lane lane, const std::functi
 }
 
 Callbacks Mailbox::queueing() {
-  return {.on_notice = queueing(Lane::notice, program_.on_notice),
-          .on_event = queueing(Lane::event, program_.on_event),
-          .on_payload = queueing(Lane::event, program_.on_payload),
-          .on_message = queueing(Lane::message, program_.on_message),
-          .on_state = queueing(Lane::state, program_.on_state),
-          .on_question = queueing(Lane::query, program_.on_question),
-          .on_view = queueing(Lane::view, program_.on_view),
-          .on_log = queueing(Lane::log, program_.on_log)};
+  Callbacks out;
+  out.on_notice = queueing(Lane::notice, program_.on_notice);
+  out.on_event = queueing(Lane::event, program_.on_event);
+  out.on_payload = queueing(Lane::event, program_.on_payload);
+  out.on_message = queueing(Lane::message, program_.on_message);
+  out.on_state = queueing(Lane::state, program_.on_state);
+  out.on_question = queueing(Lane::query, program_.on_question);
+  out.on_view = queueing(Lane::view, program_.on_view);
+  out.on_log = queueing(Lane::log, program_.on_log);
+  return out;
 }
 
 SendDone Mailbox::queueing(SendDone done) {
