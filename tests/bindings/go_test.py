@@ -26,15 +26,17 @@ class Module(support.Case):
         place = self.cluster()
         _, environment = support.install(place)
         environment.update(GOPROXY="off", GOFLAGS="-buildvcs=false", CGO_ENABLED="1")
+        # Go caches the output of pkg-config for each source directory, and the prefix is new in each run.
+        module, example = (shutil.copytree(SOURCE / name, place.path(name)) for name in ("bindings/go", "examples/go"))
         place.admit("go", "--role", "keymaster")
-        run("go", "vet", ".", cwd=SOURCE / "bindings/go", env=environment)
-        run("go", "test", "-count=1", "-timeout=300s", ".", cwd=SOURCE / "bindings/go",
+        run("go", "vet", ".", cwd=module, env=environment)
+        run("go", "test", "-count=1", "-timeout=300s", ".", cwd=module,
             env=dict(environment, QUORUMOR_TEST_DIRECTORY=place.path("go"), QUORUMOR_TEST_SEED=place.address("n1")))
-        run("go", "vet", ".", cwd=SOURCE / "examples/go", env=environment)
-        run("go", "build", "-o", place.path("balancer"), ".", cwd=SOURCE / "examples/go", env=environment)
+        run("go", "vet", ".", cwd=example, env=environment)
+        run("go", "build", "-o", place.path("balancer"), ".", cwd=example, env=environment)
         page = Path(place.path("page.go"))
         page.write_text(support.first_block("GO.md", "go"))
-        run("go", "vet", page, cwd=SOURCE / "examples/go", env=environment)
+        run("go", "vet", page, cwd=example, env=environment)
         self.check_example(place, environment["LD_LIBRARY_PATH"])
 
     def check_example(self, place, libraries):
