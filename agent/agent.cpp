@@ -189,6 +189,7 @@ Fallible<void> Agent::start() {
   std::size_t descriptors = options_.settings.http.empty() ? 0 : kHttpConnectionsMax + 2;
   for (const AgentSettings& settings : nodes_of(options_.settings)) {
     descriptors += settings.config.streams_max + kDescriptorsBeside;
+    if (!settings.serf_rpc.empty()) descriptors += serf::kConnectionsMax + 2;
     add_node(settings);
   }
   BOOST_OUTCOME_TRY(harden_process(descriptors));

@@ -3,6 +3,7 @@
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
 #include "agent/pool_settings.h"
+#include "agent/serf/access.h"
 #include "agent/variables.h"
 #include "base/suggest.h"
 #include "node/core/services.h"
@@ -223,6 +224,9 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
                        ": keys.passphrase_credential: cannot be combined with passphrase_file, which comes from " +
                        out.origins["keys.passphrase_file"] + "; set only one of them");
   }
+  if (out.settings.serf_rpc_auth_file.empty() && serf::is_known_to_need_key(out.settings.serf_rpc)) {
+    problems.push_back(out.origins["serf_rpc"] + ": " + serf::missing_key_problem(out.settings.serf_rpc));
+  }
   const ClusterParameters& cluster = out.settings.parameters;
   if (cluster.path_attacker && (!cluster.defense || cluster.beta_ppm > kBetaMaxOnPath)) {
     problems.push_back(out.origins["bootstrap.path_attacker"] +
@@ -260,7 +264,9 @@ Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, 
   if (!parsed) {
     const std::size_t begin = text.find_first_not_of(" \t\r\n");
     if (begin != std::string_view::npos && text[begin] == '{') {  // as Serf has it
-      return Problems{name + " is JSON; write it in TOML: `quorumor config example` prints a file with every setting"};
+      return Problems{name +
+                      " is JSON; write it in TOML: `quorumor config example` prints a file with every setting, and "
+                      "`quorumor config from-serf` converts Serf's files"};
     }
     const TomlProblem& p = parsed.error();
     return Problems{place(name, p.line, p.column) + ": " + p.message};

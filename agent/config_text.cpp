@@ -53,7 +53,8 @@ constexpr const char* kHandlerExample =
 constexpr const char* kPoolsDoc =
     "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/SITES.md). A pool has a name, and "
     "takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings above "
-    "the tables apply to every pool; dir, bind, advertise, join and invitation apply only to the first.";
+    "the tables apply to every pool; dir, bind, advertise, join, invitation and serf_rpc apply only to the "
+    "first.";
 constexpr const char* kPoolsExample =
     "#\n"
     "# [[pool]]\n"

@@ -55,6 +55,9 @@ void PoolNode::arm_limit_timer() {
 }
 
 Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
+  if (!settings_.serf_rpc.empty()) {  // before a cluster is started
+    BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
+  }
   RuntimeOptions options = runtime_options(settings_, bootstrap);
   options.release = release;
   if (options.join.empty()) options.join = seeds_from_invitation(settings_);
@@ -66,7 +69,12 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
   const auto on_problem = [this](const std::string& line) { on_error(line); };
   BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
-  handlers_ = std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, name());
+  const auto answer = [this](const Event& query, AnswerStatus status, Bytes payload) {
+    if (serf_) return serf_->on_handler_answer(query, status, payload);
+    runtime_->answer(query, status, payload);
+  };
+  handlers_ =
+      std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, answer, name());
   RuntimeAdmin::Program program{.leave = [this] { begin_leave("asked to leave by the admin API"); },
                                 .renewed = [this] { on_renewed(); },
                                 .handlers = [this] { return handlers_->counters(); },
@@ -81,6 +89,11 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
   note(LogLevel::info, "start",
        "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
            runtime_->label() + " listens on " + where);
+  if (serf_) {
+    const auto warn = [this](const std::string& line) { note(LogLevel::warning, "serf_rpc", line); };
+    serf_->serve({*admin_, settings_.handlers, settings_.config.gossip_interval, warn});
+    note(LogLevel::info, "start", "serves Serf's RPC at " + serf_->address());
+  }
   if (bootstrap && has_all(runtime_->core().stats().features, kProtocol2)) {
     note(LogLevel::info, "note",
          "this cluster has the feature protocol-2 on, so nodes of release f2065456 cannot join");
@@ -157,6 +170,7 @@ void PoolNode::end(int code) {
 // In this order: a client that follows the events and sees their end may start the next agent at once.
 void PoolNode::finish() {
   hooks_.on_closing();
+  if (serf_) std::exchange(serf_, nullptr)->close();
   admin_->stop_accepting();
   close_runtime();
   admin_->finish([this] {
@@ -166,6 +180,7 @@ void PoolNode::finish() {
 }
 
 void PoolNode::close() {
+  serf_.reset();
   admin_.reset();
   close_runtime();
   handlers_->flush();
@@ -190,6 +205,7 @@ void PoolNode::close_runtime() {
 void PoolNode::on_event(const Event& event, WallTime at) {
   const Sentence sentence = admin_->on_event(event, at);
   note(sentence.level, event_name(event.kind), sentence.text, event.name);
+  if (serf_) serf_->on_event(event);
   handlers_->on_event(event);
   if (event.kind == Event::Kind::clone_alarm) end(kExitCloned);
   if (event.kind == Event::Kind::revoked) end(kExitRevoked);

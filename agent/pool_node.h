@@ -1,9 +1,11 @@
-// One node of an agent: a Runtime with its log, its handlers and its admin socket. An agent has one for each [[pool]],
-// or a single one without a name. The nodes share the loop and nothing else, and each ends by itself.
+// One node of an agent: a Runtime with its log, its handlers, its admin socket and perhaps Serf's RPC port. An agent
+// has one for each [[pool]], or a single one without a name. The nodes share the loop and nothing else, and each ends
+// by itself.
 #pragma once
 
 #include "agent/handlers/handlers.h"
 #include "agent/log.h"
+#include "agent/serf/rpc_port.h"
 #include "agent/settings.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/runtime_admin.h"
@@ -71,6 +73,7 @@ class PoolNode {
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<Handlers> handlers_;
   std::unique_ptr<RuntimeAdmin> admin_;
+  std::unique_ptr<serf::RpcPort> serf_;  // null: off, or closed
   bool is_leaving_ = false;
   bool is_finishing_ = false;
   bool is_limit_armed_ = false;

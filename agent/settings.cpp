@@ -1,5 +1,6 @@
 #include "agent/settings.h"
 
+#include "agent/serf/access.h"
 #include "base/address_range.h"
 #include "base/duration_text.h"
 #include "base/suggest.h"
@@ -24,6 +25,7 @@ constexpr std::string_view kKeys = "keys";
 constexpr std::string_view kEvents = "events";
 constexpr std::string_view kBootstrap = "bootstrap";
 constexpr std::string_view kHttp = "http";
+constexpr std::string_view kSerfRpc = "serf_rpc";
 constexpr std::string_view kNetworks = "networks";
 constexpr std::string_view kAsnDatabase = "asn_database";
 constexpr std::size_t kQuotedMax = 64;  // of a wrong value, in a message
@@ -65,6 +67,13 @@ constexpr Setting kAgentSettings[] = {
      "HOST[:PORT] at which to serve /metrics, /healthz and /readyz, or :PORT for all addresses. The port is 9947 "
      "unless "
      "given. It is read-only, and has no TLS and no authentication. \"\" for none."},
+    {"", kSerfRpc, &AgentSettings::serf_rpc,
+     "HOST[:PORT] at which to serve Serf's RPC, for the serf command and Serf's client libraries. The port is 7373 "
+     "unless given. Clients control this node, and the port has no TLS. Any address but loopback needs "
+     "serf_rpc_auth_file. \"\" for none."},
+    {"", "serf_rpc_auth_file", &AgentSettings::serf_rpc_auth_file,
+     "The file (mode 0600) with the key that clients of serf_rpc must send. Without it, every user of this machine "
+     "can use the port. \"\" for none."},
     {"", "log", &AgentSettings::log,
      "The format of log lines on stderr: text for people, json for log collectors, journal for systemd, "
      "which adds the time and can filter by level: journalctl -p warning."},
@@ -135,7 +144,8 @@ std::vector<Setting> make_all() {
 
 // An empty text is a value: none.
 bool may_be_empty(std::string_view table, std::string_view key) {
-  return table == kKeys || key == kAsnDatabase || key == kHttp || key == "invitation" || key == "name";
+  return table == kKeys || key == kAsnDatabase || key == kHttp || key.starts_with(kSerfRpc) || key == "invitation" ||
+         key == "name";
 }
 
 // The words that a setting of text is limited to; none: any text.
@@ -250,7 +260,7 @@ std::string Setting::takes() const {
   if (!words.empty()) return listed(words);
   const auto* cluster = std::get_if<Cluster>(&member_);
   if (cluster == nullptr && key_ == "passphrase_credential") return "a name";
-  if (cluster == nullptr) return key_ == "advertise" || key_ == kHttp ? "an address" : "a path";
+  if (cluster == nullptr) return key_ == "advertise" || key_ == kHttp || key_ == kSerfRpc ? "an address" : "a path";
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
   if (*cluster == Cluster::protocol) return "1 or 2";
   if (*cluster == Cluster::epsilon) return "a power of ten from 1e-2 to 1e-18";
@@ -386,10 +396,11 @@ Problem Setting::set(AgentSettings& out, const TomlValue& value, const std::stri
   if (table_ == kEvents) return placed(set_patterns(out, value));
   if (key_ == kNetworks) return placed(set_networks(out, value));
   if (is_list || key_ == "advertise") return set_address(out, value, what);
-  if (key_ == kHttp && !value.text.empty()) {
-    auto address = complete_http_address(value.text, what);
+  if ((key_ == kHttp || key_ == kSerfRpc) && !value.text.empty()) {
+    auto address =
+        key_ == kHttp ? complete_http_address(value.text, what) : serf::complete_rpc_address(value.text, what);
     if (!address) return address.error().message;
-    out.http = std::move(address).value();
+    out.*std::get<std::string AgentSettings::*>(member_) = std::move(address).value();
     return std::nullopt;
   }
   return placed(set_word(out, value));

@@ -33,6 +33,7 @@ struct AgentSettings {
   std::vector<std::string> networks;                                 // ADDRESS/LENGTH
   std::string asn_database;                                          // a file; empty: none
   std::string http;                                                  // [HOST]:PORT, completed; empty: no port
+  std::string serf_rpc, serf_rpc_auth_file;                          // HOST:PORT, completed, and a file; empty: none
   std::string invitation, name;                                      // empty: none; the host name
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two

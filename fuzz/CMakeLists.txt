@@ -16,6 +16,7 @@ set(fuzz_targets
   "view_chain|quorumor_services_views"
   "federation|quorumor_services_federation|quorumor_sim_world"
   "pending|quorumor_agent_handlers"
+  "serf|quorumor_agent"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"
   "arguments|quorumor_command_line"

@@ -35,12 +35,13 @@ bool wants_roster(const Handler& handler) {
 }  // namespace
 
 Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory,
-                   std::vector<Handler> handlers, Tell tell, std::string pool)
+                   std::vector<Handler> handlers, Tell tell, Answer answer, std::string pool)
     : loop_(loop),
       runtime_(runtime),
       directory_(absolute(directory)),
       pool_(std::move(pool)),
       tell_(std::move(tell)),
+      answer_(std::move(answer)),
       timer_(loop),
       runner_([this](HandlerReport report) {
         const std::lock_guard lock{mutex_};
@@ -99,7 +100,7 @@ void Handlers::tell_reports() {
   }
   for (const HandlerReport& report : reports) {
     tell_(report);
-    if (report.query) runtime_.answer(*report.query, report.answer.status, as_bytes(report.answer.text));
+    if (report.query) answer_(*report.query, report.answer.status, as_bytes(report.answer.text));
   }
 }
 
@@ -114,7 +115,7 @@ void Handlers::on_event(const Event& event) {
   if (event.kind == Event::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
     const AnswerStatus begun = has_room ? AnswerStatus::working : AnswerStatus::failed;
-    return runtime_.answer(event, is_wanted ? begun : AnswerStatus::received);
+    return answer_(event, is_wanted ? begun : AnswerStatus::received, {});
   }
   if (event.kind == Event::Kind::user_event && journal_->is_repeat(event)) return;
   roster_.on_notice(event);

@@ -15,10 +15,11 @@ namespace quorumor {
 class Handlers {
  public:
   using Tell = std::function<void(const HandlerReport&)>;  // called on the loop's thread
+  using Answer = std::function<void(const Event& query, AnswerStatus status, Bytes payload)>;  // as Runtime::answer
 
   // Requires: loop and runtime outlive this object. `directory` is NODEDIR. `pool` is empty without pools.
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
-           Tell tell, std::string pool = {});
+           Tell tell, Answer answer, std::string pool = {});
 
   // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
   // disk. Requires: called once, before the first event.
@@ -50,6 +51,7 @@ class Handlers {
   Runtime& runtime_;
   std::string directory_, pool_;
   Tell tell_;
+  Answer answer_;
   SharedEnvironment own_environment_;
   std::shared_ptr<EventJournal> journal_;
   MemberNews news_;

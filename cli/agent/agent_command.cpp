@@ -19,10 +19,12 @@ TomlValue text_value(const std::string& text) { return {TomlValue::Kind::text, t
 // What the command line says, in the terms of the table of settings. A flag that was not given is empty.
 std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   std::vector<GivenSetting> out;
-  const std::pair<const char*, const std::string&> texts[] = {{"preset", o.preset},         {"dir", o.dir},
-                                                              {"advertise", o.advertise},   {"log", o.log},
-                                                              {"log_level", o.log_level},   {"http", o.http},
-                                                              {"invitation", o.invitation}, {"name", o.name}};
+  const std::pair<const char*, const std::string&> texts[] = {
+      {"preset", o.preset},         {"dir", o.dir},
+      {"advertise", o.advertise},   {"log", o.log},
+      {"log_level", o.log_level},   {"http", o.http},
+      {"invitation", o.invitation}, {"name", o.name},
+      {"serf_rpc", o.serf_rpc},     {"serf_rpc_auth_file", o.serf_rpc_auth_file}};
   for (const auto& [key, text] : texts) {
     if (!text.empty()) out.push_back(given_by_flag("", key, text_value(text)));
   }
@@ -130,6 +132,10 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--http", o.http,
                 "HOST[:PORT] or :PORT at which to serve /metrics, /healthz and /readyz (off; port 9947)")
       ->check(not_empty);
+  c->add_option("--serf-rpc", o.serf_rpc, "HOST[:PORT] at which to serve Serf's RPC (off; port 7373)")
+      ->check(not_empty);
+  add_path(c, "--serf-rpc-auth-file", o.serf_rpc_auth_file,
+           "File with the key that clients of --serf-rpc must send; required off loopback");
   c->add_option("--preset", o.preset, "Timing: lan, wan or local (lan)")->check(not_empty);
   c->add_option("--log", o.log, "Format of log lines: text, json or journal (text)")->check(not_empty);
   c->add_option("--log-level", o.log_level, "debug, info, warning or error (info)")->check(not_empty);

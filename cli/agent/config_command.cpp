@@ -1,5 +1,6 @@
 #include "agent/config_text.h"
 #include "agent/pool_settings.h"
+#include "agent/serf_config.h"
 #include "agent/variables.h"
 #include "cli/agent/agent_flags.h"
 #include "cli/agent/settings_report.h"
@@ -16,6 +17,7 @@ namespace {
 
 struct ConfigOptions {
   std::string file, preset;
+  std::vector<std::string> serf_files;
 };
 
 int check(const AgentFlags& o) {
@@ -33,6 +35,15 @@ int show(const ConfigOptions& o) {
   const auto settings = load_settings(o.file, flags);
   if (!settings) return report_all(settings.error());
   return print_answer(false, effective_text(settings.value()), {});
+}
+
+int convert_from_serf(const ConfigOptions& o) {
+  const auto files = read_serf_files(o.serf_files);
+  if (!files) return report(misuse(files.error().message));
+  const auto converted = convert_serf_config(files.value());
+  if (!converted) return report(converted.error());
+  for (const std::string& note : converted.value().notes) warn(note);
+  return print_answer(false, converted.value().toml, {});
 }
 
 }  // namespace
@@ -66,6 +77,7 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
       "Examples:\n"
       "  quorumor config example > agent.toml\n"
       "  quorumor config check agent.toml\n"
+      "  quorumor config from-serf serf.json > agent.toml\n"
       "  quorumor config show --config agent.toml --preset wan");
   auto o = std::make_shared<ConfigOptions>();
 
@@ -83,6 +95,12 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
 
   c = group->add_subcommand("example", "Print a commented file with every setting and its default");
   c->callback([&chosen] { chosen = [] { return print_answer(false, example_text(), {}); }; });
+
+  c = group->add_subcommand("from-serf", "Convert Serf's JSON configuration, and list what was not carried over");
+  c->add_option("FILE", o->serf_files, "Serf's file, or a directory of *.json files; later files override earlier ones")
+      ->required();
+  c->footer("Prints TOML. The list is on standard error, and in the file as comments. Keys are never printed.");
+  c->callback([o, &chosen] { chosen = [o] { return convert_from_serf(*o); }; });
 }
 
 }  // namespace quorumor

@@ -46,6 +46,7 @@ int main() {
   quorumor::fuzz::make_view_chain_seeds();
   quorumor::fuzz::make_view_seeds();
   quorumor::fuzz::make_federation_seeds();
+  quorumor::fuzz::make_serf_seeds();
   quorumor::fuzz::make_path_seeds();
   quorumor::fuzz::make_argument_seeds();
   return 0;

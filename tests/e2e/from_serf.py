@@ -42,6 +42,8 @@ preset = "local"
 log_level = "info"
 reap_after = "72h"
 reap_left_after = "24h"
+serf_rpc = ""
+serf_rpc_auth_file = ""
 
 [tags]
 role = "web"
@@ -134,7 +136,7 @@ def start(place, out):
     with open(place.path("epochs.toml"), "w", encoding="utf-8") as file:
         file.write("[bootstrap]\nepoch_interval_min = '1s'\n")
     flags = ["--advertise", place.bind_words("n1")[1], "--preset", "local", "--log-level", "info", "--config",
-             place.path("epochs.toml")]
+             place.path("epochs.toml"), "--serf-rpc", "127.0.0.1:0"]
     place.start("n1", bootstrap=True, more=flags)
     wait(lambda: place.ask("n1", "status"), 10)
     file = place.path("n2.toml")

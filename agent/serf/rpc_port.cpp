@@ -1,0 +1,140 @@
+#include "agent/serf/rpc_port.h"
+
+#include "agent/serf/commands.h"
+#include "node/io/asio_endpoint.h"
+#include "node/io/close_on_exec.h"
+#include "node/io/store/host_port.h"
+
+#include <algorithm>
+
+namespace quorumor::serf {
+namespace {
+
+using Tcp = boost::asio::ip::tcp;
+using ErrorCode = boost::system::error_code;
+
+ErrorCode listen_at(Tcp::acceptor& acceptor, const Tcp::endpoint& at) {
+  ErrorCode error;
+  acceptor.open(at.protocol(), error);
+  if (error) return error;
+  close_on_exec(acceptor);
+  acceptor.set_option(Tcp::acceptor::reuse_address(true), error);
+  if (!error) acceptor.bind(at, error);
+  if (!error) acceptor.listen(Tcp::acceptor::max_listen_connections, error);
+  return error;
+}
+
+}  // namespace
+
+struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
+  Impl(boost::asio::io_context& loop, const AuthKey& auth_key) : acceptor(loop), timer(loop), key(auth_key) {}
+
+  void accept() {
+    is_accepting = true;
+    acceptor.async_accept([self = shared_from_this()](ErrorCode error, Tcp::socket socket) {
+      if (!self->acceptor.is_open()) return;
+      self->is_accepting = false;
+      self->arm();
+      if (error) return;  // out of descriptors, most likely: the next tick tries again
+      self->admit(std::move(socket));
+      self->accept();
+    });
+  }
+
+  void admit(Tcp::socket socket) {
+    forget_closed();
+    if (clients.size() == kConnectionsMax) {
+      const auto stranger = std::find_if(clients.begin(), clients.end(), [](auto& c) { return !c->is_admitted(); });
+      if (stranger == clients.end()) {
+        return warn("a Serf RPC client is refused, because " + std::to_string(kConnectionsMax) + " are connected");
+      }
+      (*stranger)->close();
+      clients.erase(stranger);
+    }
+    const auto run = [this](Connection& from, const Request& request) {
+      commands->run(from.shared_from_this(), request);
+    };
+    clients.push_back(std::make_shared<Connection>(std::move(socket), key, Connection::Hooks{run, warn}));
+    clients.back()->begin();
+  }
+
+  void forget_closed() {
+    std::erase_if(clients, [](const Client& client) { return client->is_closed(); });
+  }
+
+  void arm() {
+    if (std::exchange(is_armed, true)) return;
+    timer.expires_after(ClientStreams::kTick);
+    timer.async_wait([self = shared_from_this()](ErrorCode /*error*/) {
+      if (!self->acceptor.is_open()) return;
+      self->is_armed = false;
+      self->forget_closed();
+      self->commands->on_tick();
+      if (!self->is_accepting) self->accept();
+      if (!self->clients.empty()) self->arm();
+    });
+  }
+
+  void close_sockets() {
+    ErrorCode ignored;
+    acceptor.close(ignored);
+    for (const Client& client : clients) client->close();
+    clients.clear();
+    commands.reset();
+  }
+
+  Tcp::acceptor acceptor;
+  boost::asio::steady_timer timer;
+  AuthKey key;
+  std::function<void(const std::string&)> warn{};
+  std::optional<Commands> commands{};
+  std::vector<Client> clients{};  // oldest first
+  bool is_accepting = false, is_armed = false;
+};
+
+RpcPort::RpcPort(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
+RpcPort::~RpcPort() { impl_->close_sockets(); }
+
+Fallible<std::unique_ptr<RpcPort>> RpcPort::open(boost::asio::io_context& loop, const std::string& address,
+                                                 const std::string& key_file) {
+  AuthKey key;
+  if (!key_file.empty()) {
+    BOOST_OUTCOME_TRY(key, AuthKey::read(key_file));
+  }
+  BOOST_OUTCOME_TRY(const HostPort name, parse_host_port(address, "--serf-rpc"));
+  BOOST_OUTCOME_TRY(const std::vector<Endpoint> found, resolve(name));
+  // A name with both kinds of address, such as localhost, means IPv4 to most clients.
+  const auto v4 = std::find_if(found.begin(), found.end(), [](auto& e) { return e.family == Endpoint::Family::v4; });
+  const Endpoint at = v4 == found.end() ? found.front() : *v4;
+  if (!at.is_loopback() && !key.is_required()) return misuse(missing_key_problem(address));
+  auto impl = std::make_shared<Impl>(loop, key);
+  if (const ErrorCode error = listen_at(impl->acceptor, to_asio<Tcp>(at))) {
+    return fail("--serf-rpc '" + address + "': cannot listen: " + error.message() +
+                "; stop Serf if it has this port, or give a free port at an address of this machine");
+  }
+  return std::unique_ptr<RpcPort>(new RpcPort(std::move(impl)));
+}
+
+std::string RpcPort::address() const {
+  ErrorCode ignored;
+  return from_asio(impl_->acceptor.local_endpoint(ignored)).to_string();
+}
+
+void RpcPort::serve(const ServedNode& node) {
+  impl_->warn = node.warn;
+  impl_->commands.emplace(node);
+  impl_->accept();
+}
+
+void RpcPort::on_event(const Event& event) { impl_->commands->streams().on_event(event); }
+
+void RpcPort::on_handler_answer(const Event& query, AnswerStatus status, Bytes payload) {
+  impl_->commands->streams().on_handler_answer(query, status, payload);
+}
+
+void RpcPort::close() {
+  impl_->commands->finish();
+  impl_->close_sockets();
+}
+
+}  // namespace quorumor::serf

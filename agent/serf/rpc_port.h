@@ -1,0 +1,47 @@
+// The port of --serf-rpc: Serf's RPC protocol over TCP, for the `serf` command and Serf's client libraries
+// (docs/MIGRATING_FROM_SERF.md). Everything runs on the loop's thread.
+//
+// If all places are taken, a new connection replaces the oldest that is not admitted, so strangers cannot take the
+// place of a client with the key. An attacker can still: read the key on the path, because Serf's protocol has no
+// encryption; keep new clients out by connecting faster than they can send their key.
+#pragma once
+
+#include "agent/handlers/handler.h"
+#include "node/api/runtime_admin.h"
+
+namespace quorumor::serf {
+
+inline constexpr std::size_t kConnectionsMax = 64;
+
+// The references stay valid until RpcPort::close.
+struct ServedNode {
+  RuntimeAdmin& admin;  // requires: its program has a log, and tells whether it is leaving
+  const std::vector<Handler>& handlers;
+  Duration gossip_interval;
+  std::function<void(const std::string& line)> warn;
+};
+
+class RpcPort {
+ public:
+  // Reads the key and listens. Fails for an address outside loopback without `key_file`. Blocks while a host name is
+  // resolved. Clients wait until `serve`.
+  static Fallible<std::unique_ptr<RpcPort>> open(boost::asio::io_context& loop, const std::string& address,
+                                                 const std::string& key_file);
+  ~RpcPort();
+
+  std::string address() const;  // HOST:PORT, as bound
+  // Requires: called once, before the runtime's first event and before the functions below.
+  void serve(const ServedNode& node);
+  // See ClientStreams. Requires: not closed.
+  void on_event(const Event& event);
+  void on_handler_answer(const Event& query, AnswerStatus status, Bytes payload);
+  // Sends what the sockets still take, and closes them. Call it before the runtime closes.
+  void close();
+
+ private:
+  struct Impl;
+  explicit RpcPort(std::shared_ptr<Impl> impl);
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace quorumor::serf

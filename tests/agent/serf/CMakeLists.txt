@@ -1,0 +1,1 @@
+quorumor_test(agent_serf LINKS quorumor_agent_serf)

@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Runs the unchanged tests of npm's node-serf against quorumor agents.
+
+    node_serf.py PATH_TO_QUORUMOR
+
+The package is installed into a temporary directory. Its tests start `serf agent` from PATH and use fixed ports, so they
+run in a network namespace of their own, with a `serf` that starts quorumor. Exit code 77: npm, the package or the
+namespace is not available.
+"""
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+from agents import Place, die_with_parent, end_well_on_signals
+from networks import Refused, own_namespace
+
+PACKAGES = ["node-serf@2.0.0", "mocha@6.1.4", "power-assert@1.6.1"]
+# The package has no test bodies for these. All but auth are commands that quorumor forbids.
+PENDING = ["auth", "force-leave", "install-key", "list-keys", "remove-key", "use-key"]
+# agent-two starts the cluster. agent-one needs a seed to start, and gets a closed port, so the tests' join is real.
+WRAPPER = """#!/bin/sh
+for word; do
+  case $word in
+    -node=*) name=${word#*=} ;;
+    -bind=*) bind=${word#*=} ;;
+    -rpc-addr=*) rpc=${word#*=} ;;
+  esac
+done
+if [ "$name" = agent-two ]; then start=--bootstrap; else start=--join=127.0.0.1:7999; fi
+exec setpriv --pdeathsig KILL "$AGENT" agent --dir "$name" --bind "$bind" --serf-rpc "$rpc" $start 2> "$name.log"
+"""
+
+
+def skip(reason):
+    print(f"skipped: {reason}")
+    sys.exit(77)
+
+
+def main():
+    end_well_on_signals()
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    for tool in ("npm", "ip", "setpriv"):
+        if not shutil.which(tool):
+            skip(f"{tool} is not installed")
+    place = Place(os.path.abspath(sys.argv[1]))
+    installed = subprocess.run(["npm", "install", "--prefix", place.root, "--ignore-scripts", "--no-audit", "--no-fund",
+                                "--fetch-retries=0", *PACKAGES], capture_output=True, text=True, timeout=300)
+    if installed.returncode != 0:
+        skip(f"npm cannot install {PACKAGES}: {installed.stderr}")
+    try:
+        own_namespace()
+    except (Refused, OSError) as error:
+        skip(f"no network namespace: {error}")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True, timeout=20)
+    place.authority()
+    place.node("agent-one")
+    place.node("agent-two", roles=["keymaster"])
+    with open(place.path("serf"), "w", encoding="ascii") as wrapper:
+        wrapper.write(WRAPPER)
+    os.chmod(wrapper.name, 0o700)
+
+    done = subprocess.run(["node", "node_modules/mocha/bin/_mocha", "--timeout=10000", "--reporter=json", "--exit",
+                           "node_modules/node-serf/test/serf.js"], cwd=place.root, capture_output=True, text=True,
+                          env=dict(os.environ, AGENT=place.program, PATH=place.root + ":" + os.environ["PATH"]),
+                          timeout=200, preexec_fn=die_with_parent)
+    assert done.returncode == 0, done.stdout + done.stderr + place.log("agent-one") + place.log("agent-two")
+    report = json.loads(done.stdout)
+    assert len(report["passes"]) == 12 and sorted(test["title"] for test in report["pending"]) == PENDING, done.stdout
+    print("ok    all 12 tests of node-serf pass")
+
+
+if __name__ == "__main__":
+    main()
