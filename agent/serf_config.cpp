@@ -197,7 +197,7 @@ class SerfConversion {
     set("log_level", "log_level", level == "trace" ? "debug" : level);
     set("reconnect_timeout", "reap_after", text("reconnect_timeout"));
     set("tombstone_timeout", "reap_left_after", text("tombstone_timeout"));
-    if (given_.disables_coordinates) add("disable_coordinates", &Draft::settings, "coordinates = 0\n");
+    if (given_.disables_coordinates) add("disable_coordinates", &Draft::settings, "coordinates = false\n");
   }
 
   // Both programs can run side by side only on different ports.

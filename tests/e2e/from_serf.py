@@ -42,6 +42,7 @@ preset = "local"
 log_level = "info"
 reap_after = "72h"
 reap_left_after = "24h"
+coordinates = true
 serf_rpc = ""
 serf_rpc_auth_file = ""
 

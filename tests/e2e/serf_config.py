@@ -18,7 +18,7 @@ SERF = {"node_name": "Web1", "role": "web", "tags": {"dc": "east"}, "bind": "0.0
         "log_level": "TRACE", "reconnect_timeout": "1h30m", "tombstone_timeout": "2h", "disable_coordinates": True,
         "event_handlers": ["all.sh", "user:deploy,member-join=deploy.sh \"x=1\""]}
 OURS = {"name": "web1", "preset": "wan", "log_level": "debug", "reap_after": "1h30m", "reap_left_after": "2h",
-        "coordinates": 0, "bind": "eth0:7947", "advertise": "192.0.2.7:5000", "serf_rpc": "0.0.0.0:7373",
+        "coordinates": False, "bind": "eth0:7947", "advertise": "192.0.2.7:5000", "serf_rpc": "0.0.0.0:7373",
         "serf_rpc_auth_file": "/etc/quorumor/serf-rpc.key", "join": ["192.0.2.1:7947", "192.0.2.2"],
         "tags": {"dc": "east", "role": "web"},
         "handler": [{"on": "*", "shell": "all.sh"}, {"on": "user:deploy,member-join", "shell": 'deploy.sh "x=1"'}]}
