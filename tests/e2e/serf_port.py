@@ -3,7 +3,6 @@
 
     serf_port.py PATH_TO_QUORUMOR
 """
-import json
 import os
 import socket
 import subprocess
@@ -83,7 +82,7 @@ class SerfPort(unittest.TestCase):
             self.assertEqual(next(records), ("ack", "n2", None))
             self.assertRaisesRegex(OSError, "No pending", other.call, "respond", {"ID": query["ID"], "Payload": "no"})
             if name == "quiet":
-                wait(lambda: "query:quiet" in self.place.log("n2") or "quiet" in self.place.log("n2"), 10)
+                wait(lambda: ": done after" in self.place.log("n2"), 10)  # the first handler has ended
             if name != "loud":
                 responder.call("respond", {"ID": query["ID"], "Payload": expected})
             self.assertEqual(list(records), [("response", "n2", expected), ("done", "", None)])
@@ -172,7 +171,7 @@ class SerfPort(unittest.TestCase):
             done = self.place.call(*self.place.agent_words("n3", bootstrap=True, more=flags)[1:])
             self.assertIn(error, done.stderr)
             self.assertFalse(os.path.exists(self.place.path("n3/ring")))
-        self.assertIn("serf_rpc = " + json.dumps(""), self.place.run("config", "show"))
+        self.assertIn('serf_rpc = ""', self.place.run("config", "show"))
 
 
 if __name__ == "__main__":
