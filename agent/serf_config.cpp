@@ -102,7 +102,7 @@ Fallible<void> merge_serf_file(SerfValues& out, const SerfFile& file) {
   const std::optional<std::string> text = saved_text(file.text);
   if (!text) return misuse(file.name + " is not valid UTF-16; save it as UTF-8");
   boost::json::parse_options options;
-  options.allow_comments = options.allow_trailing_commas = true;
+  options.allow_trailing_commas = true;  // not allow_comments: Boost 1.81 loses its place after a stray slash
   boost::json::parser parser({}, options);
   boost::system::error_code error;
   const std::size_t read = parser.write(*text, error);

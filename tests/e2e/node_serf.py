@@ -20,6 +20,7 @@ PACKAGES = ["node-serf@2.0.0", "mocha@6.1.4", "power-assert@1.6.1"]
 # The package has no test bodies for these. All but auth are commands that quorumor forbids.
 PENDING = ["auth", "force-leave", "install-key", "list-keys", "remove-key", "use-key"]
 # agent-two starts the cluster. agent-one needs a seed to start, and gets a closed port, so the tests' join is real.
+# Serf does not leave on SIGTERM, and the tests rely on that. So a shell takes the signal, and its agent is killed.
 WRAPPER = """#!/bin/sh
 for word; do
   case $word in
@@ -29,7 +30,8 @@ for word; do
   esac
 done
 if [ "$name" = agent-two ]; then start=--bootstrap; else start=--join=127.0.0.1:7999; fi
-exec setpriv --pdeathsig KILL "$AGENT" agent --dir "$name" --bind "$bind" --serf-rpc "$rpc" $start 2> "$name.log"
+exec setpriv --pdeathsig KILL sh -c 'setpriv --pdeathsig KILL "$@"; exit' sh \\
+  "$AGENT" agent --dir "$name" --bind "$bind" --serf-rpc "$rpc" $start 2> "$name.log"
 """
 
 

@@ -55,7 +55,7 @@ class FromSerf(unittest.TestCase):
         self.write("d/2.json", {"Profile": "wan", "log_level": "", "tags": {"a": "2"}, "start_join": ["192.0.2.2"]})
         self.write("d/1.json", {"profile": "lan", "log_level": "info", "tags": {"a": "1", "b": "1"}})
         self.write("d/notes.txt", "no JSON")
-        last = self.write("last.json", '// a comment\n{"start_join": ["192.0.2.3"], "bind": null,}')
+        last = self.write("last.json", '{"start_join": ["192.0.2.3"], "bind": null,}')
         self.assertEqual(self.convert(self.place.path("d"), last)[0], {
             "preset": "wan", "log_level": "info", "join": ["192.0.2.2", "192.0.2.3"], "tags": {"a": "2", "b": "1"}})
 
@@ -67,6 +67,7 @@ class FromSerf(unittest.TestCase):
 
     def test_wrong_files_get_one_line(self):
         for content, error in (("", "not JSON"), ('{\n"bind" 1}', "serf.json:2: not JSON"), ("[]", "not a JSON object"),
+                               ('{"tags": {"a":/"c"}}', "not JSON"),
                                ({"start_join": "a"}, "start_join must be an array of strings"),
                                ({"tags": {"a": 1}}, "tags must be an object of strings"),
                                ({"start_join": ["a"] * 600}, "more than 512 values"), (" " * 70_000, "serf.json")):
