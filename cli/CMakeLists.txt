@@ -1,6 +1,6 @@
 find_package(CLI11 REQUIRED)
-quorumor_room(cli COLD FOLDERS agent authority client cluster data keys manual
-  LINKS quorumor_cli_offline quorumor_agent CLI11::CLI11)
+quorumor_room(cli COLD FOLDERS agent authority client cluster data keys manual dashboard
+  LINKS quorumor_cli_offline quorumor_agent CLI11::CLI11 PRIVATE_LINKS quorumor_cli_dashboard_page)
 
 # Only the program links the commit, so a new commit recompiles one line and relinks no test.
 set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cpp)

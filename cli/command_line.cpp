@@ -5,6 +5,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/mistakes.h"
 #include "cli/common/value_options.h"
+#include "cli/dashboard/dashboard_command.h"
 #include "cli/manual/manual_commands.h"
 #include "quorumor/version.h"
 
@@ -46,6 +47,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_join_command(app, chosen);
   add_sync_command(app, chosen);
   add_watch_commands(app, chosen);
+  add_dashboard_command(app, chosen);
   add_service_commands(app, chosen);
   add_key_commands(app, chosen);
   add_authority_commands(app, chosen);
@@ -94,7 +96,7 @@ void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
       {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners"}},
-      {"Monitor a node", {"status", "check", "metrics", "monitor", "events"}},
+      {"Monitor a node", {"status", "check", "metrics", "monitor", "events", "dashboard"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads"}},
       {"Manage keys and admission",

@@ -5,6 +5,7 @@
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
+#include "cli/dashboard/server.h"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -32,6 +33,7 @@ struct DevOptions {
   std::string dir;
   std::string preset = "local";
   bool views = false;
+  bool dashboard = false;
 };
 
 // Ctrl-C, SIGTERM or a closed terminal, waited for instead of handled: no code runs in a handler.
@@ -192,20 +194,24 @@ bool show_pool(const std::string& name, const WatchedPool& pool, std::string& sh
   return filter_members(members.value(), is_alive).size() == pool.size;
 }
 
-// Prints each pool's table whenever it changes, until interrupted or until all agents have ended.
-int watch(DevCluster& cluster, const Interrupt& interrupt) {
+// Prints each pool's table whenever it changes, until interrupted or until all agents have ended. The dashboard, if
+// there is one, shows the first agent that still runs.
+Fallible<int> watch(DevCluster& cluster, const Interrupt& interrupt, dashboard::Server* page) {
   std::map<std::string, std::string> shown;
   bool told = false;
   while (!interrupt.wait(kTick)) {
     tell_ended(cluster);
     const auto& nodes = cluster.nodes();
-    if (std::none_of(nodes.begin(), nodes.end(), [](const DevCluster::Node& node) { return node.pid > 0; })) {
-      return report(fail("all agents have ended"));
+    const auto first = std::find_if(nodes.begin(), nodes.end(), [](const auto& node) { return node.pid > 0; });
+    if (first == nodes.end()) return report(fail("all agents have ended"));
+    if (page != nullptr) {
+      BOOST_OUTCOME_TRYV(page->show(first->directory));
     }
     bool all_alive = true;
     for (const auto& [name, pool] : pools_of(cluster)) all_alive = show_pool(name, pool, shown[name]) && all_alive;
     if (!all_alive || std::exchange(told, true)) continue;
     nodes.front().site.empty() ? tell_commands(cluster) : tell_site_commands(cluster);
+    if (page != nullptr) say("Open " + page->url() + " in a browser.\n\n");
   }
   return 0;
 }
@@ -242,7 +248,12 @@ Fallible<int> dev(const DevOptions& o) {
       (home->is_temporary() ? " (removed at the end)\n" : " (kept)\n"));
   BOOST_OUTCOME_TRY(const bool has_started, start_agents(cluster, o, interrupt));
   if (!has_started) return 0;
-  const int code = watch(cluster, interrupt);
+  std::unique_ptr<dashboard::Server> page;
+  if (o.dashboard) {
+    BOOST_OUTCOME_TRY(page, dashboard::Server::start({}, cluster.nodes().front().directory));
+    say("Dashboard: " + page->url() + "\n");
+  }
+  Fallible<int> code = watch(cluster, interrupt, page.get());
   say("Ending the agents.\n");
   cluster.stop();
   return code;
@@ -264,6 +275,7 @@ void add_dev_command(CLI::App& app, Chosen& chosen) {
       ->capture_default_str()
       ->check(CLI::IsMember({"lan", "wan", "local"}));
   c->add_flag("--views", o->views, "Start the cluster with agreed views");
+  c->add_flag("--dashboard", o->dashboard, "Also serve a web page about the cluster, and print its address");
   run_with(c, o, chosen, dev);
 }
 

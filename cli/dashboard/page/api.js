@@ -1,0 +1,96 @@
+// Reads the dashboard's routes. The types list the fields that the page uses; node/api/json/objects.h defines them.
+// 64-bit numbers arrive as strings.
+
+/**
+ * @typedef {{id: string, name: string, state: string, zone: string, endpoints: string[], roles: string[],
+ *   tags: Record<string, string>, self: boolean, failed: boolean, lapsed: boolean, since_ms: number,
+ *   round_trip_us: ?number, path: ?string, relay: ?string, release: string, generation: string,
+ *   incarnation: string}} Member
+ * @typedef {{view: ?string, leader: ?string, size: number, member: boolean, in_touch: boolean, voters: number,
+ *   voters_reachable: number, quorum: number, reason: ?string}} Views
+ * @typedef {{id: string, name: string, label: string, generation: string, joined: boolean, uptime_ms: number,
+ *   often_accused: boolean, keymasters_alive: ?number, rotation_problem: ?string, foreign_chains: number,
+ *   observers: {m: number, k: number, tolerated: number}, census: ?{members: number, knows_enough: boolean},
+ *   declares_deaths: ?{allowed: boolean, message: ?string}, credential: {days_left: number, warning: string},
+ *   disk: {failing: boolean}, address_conflicts: {silent: string, other: string, address: string}[],
+ *   counters: {bytes_in: string, bytes_out: string}, views?: Views}} Status
+ * @typedef {{epoch: string, state: string, age_ms: number, signer: string, holders: number}} Epoch
+ * @typedef {{epochs: Epoch[], alive: number, rotates_in_ms: ?number, laggards: string[], unheard: string[],
+ *   expired: string[]}} Keys
+ * @typedef {{id: string, name: string, refused: number, share: number,
+ *   channels: Record<string, {refused: number}>}} Peer
+ * @typedef {{name: string, mode: string}} UserEvent
+ * @typedef {{seq: string, time: string, event: string, member: ?string, id: ?string, endpoint: ?string,
+ *   reason: ?string, cause: ?{accusers: string[], needed: number}, user_event: ?UserEvent, message: ?UserEvent,
+ *   state: ?{set: string[], deleted: string[]},
+ *   view: ?{view: string, size: number, leader: string, added: string[], removed: string[]}}} ClusterEvent
+ * @typedef {{id: string, name: string, self: boolean, heard_ms: number, counts: boolean, why_not: ?string,
+ *   muted: boolean}} Accuser
+ * @typedef {{id: string, name: string, self: boolean, state: string, failed: boolean, since_ms: number,
+ *   defense: boolean, missing: string[], accusers: Accuser[], tally: {counting: number, needed: number},
+ *   silent_observers: {id: string, name: string, state: string, self: boolean}[],
+ *   history: {time: string, state: string, reason: string}[], last_heard_ms: ?number,
+ *   last_probe: {result: string}}} Why
+ * @typedef {{status: Status, members: Member[], keys: Keys, peers: Peer[], events: ClusterEvent[]}} Snapshot
+ */
+
+const TIMEOUT_MS = 10_000;
+const TOKEN_KEY = "quorumor-token";
+
+export class ApiError extends Error {
+  /** @param {number} status the HTTP status, or 0 if there was no answer */
+  constructor(status) {
+    super(`HTTP status ${status}`);
+    this.status = status;
+  }
+}
+
+/** Storage throws if the browser blocks site data. The token then lasts until the next reload. */
+function storage() {
+  try {
+    return window.sessionStorage;
+  } catch {
+    return null;
+  }
+}
+
+let token = storage()?.getItem(TOKEN_KEY) ?? "";
+
+export function hasToken() {
+  return token !== "";
+}
+
+/** @param {string} value */
+export function setToken(value) {
+  token = value;
+  storage()?.setItem(TOKEN_KEY, value);
+}
+
+/** @param {string} route */
+async function get(route) {
+  let status = 0;
+  try {
+    const headers = new Headers(token ? {Authorization: `Bearer ${token}`} : {});
+    const response = await fetch(`api/${route}`, {headers, signal: AbortSignal.timeout(TIMEOUT_MS)});
+    if (response.ok) return await response.json();
+    status = response.status;
+  } catch {
+    // No complete answer: the status stays 0.
+  }
+  throw new ApiError(status);
+}
+
+/** @returns {Promise<Snapshot>} */
+export async function fetchSnapshot() {
+  const status = await get("status");  // first and alone, so that an outage costs one request
+  const [members, keys, {peers}, events] = await Promise.all(["members", "keys", "peers", "events"].map(get));
+  return {status, members, keys, peers, events};
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<Why>}
+ */
+export function fetchWhy(id) {
+  return get(`why?name=${encodeURIComponent(id)}`);
+}

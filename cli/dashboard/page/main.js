@@ -1,0 +1,96 @@
+// Polls the agent and shows the result, or why there is none.
+import {ApiError, fetchSnapshot, hasToken, setToken} from "./api.js";
+import {showDetails} from "./details.js";
+import {el, find, show} from "./dom.js";
+import {showEvents} from "./events.js";
+import {clock} from "./format.js";
+import {showMembers} from "./members.js";
+import {showKeys, showPeers, showView} from "./panels.js";
+import {badge, note, withCode} from "./parts.js";
+import {showSummary} from "./summary.js";
+import {showTraffic} from "./traffic.js";
+
+/** @import {Member} from "./api.js" */
+
+const POLL_MS = 1000;
+const PANELS = [showSummary, showMembers, showEvents, showTraffic, showView, showKeys, showPeers];
+
+const cluster = find("cluster", HTMLElement);
+const login = find("login", HTMLFormElement);
+const token = find("token", HTMLInputElement);
+const pause = find("pause", HTMLButtonElement);
+
+/** @type {Member[]} */
+let members = [];
+/** @type {?Date} */
+let updated = null;
+let isPaused = false;
+
+async function update() {
+  const snapshot = await fetchSnapshot();
+  if (isPaused) return;
+  members = snapshot.members;
+  updated = new Date();
+  for (const panel of PANELS) panel(snapshot);
+  show("connection", badge("Live", "good"));
+  show("outage");
+  cluster.hidden = pause.hidden = false;
+  cluster.classList.remove("stale");
+  await showDetails(members);
+}
+
+/** @param {unknown} error */
+function outageText(error) {
+  if (!(error instanceof ApiError)) return "The agent's answer has an unknown format. Use the same release for both.";
+  if (error.status === 0) return "The dashboard does not answer. Check that `quorumor dashboard` is running.";
+  if (error.status === 502) return "The agent does not answer. Check that `quorumor agent` is running.";
+  return `The request failed with HTTP status ${error.status}.`;
+}
+
+/** @param {unknown} error */
+function showOutage(error) {
+  if (!(error instanceof ApiError)) console.error(error);
+  document.title = "Disconnected · quorumor";
+  show("connection", badge("Disconnected", "bad"));
+  show("outage", el("div", {class: "notice"}, note("bad", withCode(outageText(error)),
+    updated && ` The data below is from ${clock(updated)}.`, " This page reconnects by itself.")));
+  cluster.classList.add("stale");
+}
+
+function askForToken() {
+  show("connection");
+  show("outage");
+  show("login-error", hasToken() && "That token is wrong.");
+  find("member", HTMLDialogElement).close();
+  cluster.hidden = pause.hidden = true;
+  login.hidden = false;
+  token.select();
+}
+
+/** A large cluster's answers take longer, and are then requested less often. */
+async function poll() {
+  const begun = performance.now();
+  try {
+    if (!isPaused && !(document.hidden && updated)) await update();
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 401) return askForToken();
+    showOutage(error);
+  }
+  setTimeout(poll, Math.min(Math.max(POLL_MS, 4 * (performance.now() - begun)), 5 * POLL_MS));
+}
+
+login.addEventListener("submit", (event) => {
+  event.preventDefault();
+  setToken(token.value.trim());
+  login.hidden = true;
+  poll();
+});
+pause.addEventListener("click", () => {
+  isPaused = !isPaused;
+  show("pause", isPaused ? "Resume" : "Pause");
+  show("connection", badge(isPaused ? "Paused" : "Connecting", "quiet"));
+});
+window.addEventListener("hashchange", () => showDetails(members));
+
+show("connection", badge("Connecting", "quiet"));
+poll();

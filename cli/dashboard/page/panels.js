@@ -1,0 +1,93 @@
+// The small panels: the agreed view, the cluster keys, and the members that exceed a rate limit.
+import {el, show} from "./dom.js";
+import {compareNames, count, duration, names, plural} from "./format.js";
+import {badge, chip, facts, memberLink, note, withCode} from "./parts.js";
+
+/** @import {Epoch, Peer, Snapshot} from "./api.js" */
+
+const PEERS_SHOWN = 10;
+
+/** @param {string} text */
+function hint(text) {
+  return el("p", {class: "muted"}, withCode(text));
+}
+
+/** @param {Snapshot} snapshot */
+export function showView({status: {views}}) {
+  if (!views) {
+    return show("view", hint("Agreed views are off, so there is no leader. To try them, run `quorumor dev --views`."));
+  }
+  if (!views.view) return show("view", note("quiet", withCode(`There is no view yet: ${views.reason}.`)));
+  show("view",
+    facts({
+      "Leader": el("strong", {}, views.leader),
+      "View": `${views.view}, with ${plural(views.size, "member")}`,
+      "Voters": `${count(views.voters_reachable)} of ${count(views.voters)} reachable, ${count(views.quorum)} needed`,
+      "Quorum": views.in_touch ? badge("in touch", "good") : badge("lost", "bad"),
+    }),
+    !views.member && note("warn", "This node is not in the view."),
+    views.reason && note("warn", withCode(views.reason)));
+}
+
+/**
+ * The agent counts the holders of the newest key, and names up to 16 members that lack it. The other members are named
+ * as holders only if their number equals that count.
+ * @param {Epoch} epoch
+ * @param {Snapshot} snapshot
+ */
+function holders(epoch, {keys: {laggards, unheard, expired}, members}) {
+  const lacking = new Set([...laggards, ...unheard]);
+  const holding = members
+    .filter(({name, state, lapsed}) => (state === "alive" || state === "unconfirmed") && !lapsed && !lacking.has(name))
+    .map(({name}) => name).sort(compareNames);
+  return [
+    holding.length === epoch.holders && hint(`Held by ${names(holding)}.`),
+    laggards.length > 0 && note("warn", `Still on an older key: ${names(laggards)}`),
+    unheard.length > 0 && note("quiet", `Not heard yet: ${names(unheard)}`),
+    expired.length > 0 && note("bad", `Credential expired: ${names(expired)}`),
+  ];
+}
+
+/**
+ * @param {Epoch} epoch
+ * @param {Snapshot} snapshot
+ */
+function epochRow(epoch, snapshot) {
+  const {alive} = snapshot.keys;
+  const isRetired = epoch.state === "retired";
+  return el("li", {"data-key": epoch.epoch},
+    el("div", {class: "spread"},
+      el("span", {class: "chips"}, el("strong", {}, `Epoch ${epoch.epoch}`), chip(epoch.state)),
+      !isRetired && el("span", {}, `${count(epoch.holders)} of ${count(alive)} hold it`)),
+    !isRetired && el("progress", {value: epoch.holders, max: Math.max(alive, 1), "aria-label": "Holders"}),
+    epoch.state === "newest" && holders(epoch, snapshot),
+    hint(`Started ${duration(epoch.age_ms)} ago${epoch.signer && ` by ${epoch.signer}`}.`));
+}
+
+/** @param {Snapshot} snapshot */
+export function showKeys(snapshot) {
+  const {epochs, rotates_in_ms: next} = snapshot.keys;
+  if (epochs.length === 0) return show("keys", hint("This node gets the cluster key when it joins."));
+  const newestFirst = [...epochs].sort((a, b) => compareNames(b.epoch, a.epoch));
+  show("keys",
+    el("ul", {class: "stack"}, newestFirst.map((epoch) => epochRow(epoch, snapshot))),
+    next !== null && hint(`Next rotation in ${duration(next)}.`));
+}
+
+/** @param {Peer} peer */
+function peerRow(peer) {
+  const channels = Object.entries(peer.channels).filter(([, {refused}]) => refused > 0);
+  return el("li", {"data-key": peer.id},
+    el("div", {class: "spread"}, memberLink(peer), badge(`${count(peer.refused)} refused`, "warn")),
+    hint(`${channels.map(([name, {refused}]) => `${name} ${count(refused)}`).join(", ")}; ` +
+      `now at ${Math.round(100 * peer.share)} % of its limit`));
+}
+
+/** @param {Snapshot} snapshot */
+export function showPeers({peers}) {
+  const over = peers.filter(({refused}) => refused > 0);  // the agent lists the worst first
+  if (over.length === 0) return show("peers", note("good", "No member has exceeded a rate limit."));
+  show("peers",
+    el("ul", {class: "stack"}, over.slice(0, PEERS_SHOWN).map(peerRow)),
+    over.length > PEERS_SHOWN && hint(`\`quorumor peers\` lists ${count(over.length - PEERS_SHOWN)} more.`));
+}

@@ -1,0 +1,108 @@
+// Small elements that several panels use.
+import {el} from "./dom.js";
+import {clock} from "./format.js";
+
+/**
+ * @import {Child} from "./dom.js"
+ * @import {Member} from "./api.js"
+ * @typedef {"good" | "warn" | "bad" | "quiet" | "info"} Tone
+ */
+
+/** @type {Map<string, Tone>} The states of a member, and the flag `failed`, in the order of display. */
+export const STATE_TONES = new Map([
+  ["alive", "good"], ["unconfirmed", "quiet"], ["suspect", "warn"], ["unreachable", "warn"], ["failed", "bad"],
+  ["dead", "bad"], ["left", "quiet"], ["evicted", "quiet"],
+]);
+
+/** @param {string} state */
+export function toneOf(state) {
+  return STATE_TONES.get(state) ?? "quiet";
+}
+
+/** @param {Tone} tone */
+export function icon(tone) {
+  return el("svg", {class: `icon ${tone}`, "aria-hidden": "true"}, el("use", {href: `#icon-${tone}`}));
+}
+
+/**
+ * @param {string} word
+ * @param {Tone} tone
+ */
+export function badge(word, tone = toneOf(word)) {
+  return el("span", {class: `state ${tone}`}, icon(tone), word);
+}
+
+/**
+ * A member's state, and `failed` unless the state implies it.
+ * @param {{state: string, failed: boolean}} member
+ */
+export function statesOf({state, failed}) {
+  return failed && state !== "dead" ? [state, "failed"] : [state];
+}
+
+/** @param {{state: string, failed: boolean}} member */
+export function stateBadges(member) {
+  return el("span", {class: "states"}, statesOf(member).map((state) => badge(state)));
+}
+
+/**
+ * `bdi` keeps right-to-left characters in a member's text from reordering the text around it.
+ * @param {string} text
+ */
+export function chip(text) {
+  return el("bdi", {class: "chip"}, text);
+}
+
+/** @param {Member} member */
+export function tagTexts(member) {
+  return Object.entries(member.tags).map(([key, value]) => `${key}=${value}`);
+}
+
+/** @param {Member} member */
+export function pathText({path, relay}) {
+  if (path === "relayed" && relay) return `relayed by ${relay}`;
+  return !path || path === "none" ? "–" : path;
+}
+
+/** @param {{id: string, name: string}} member */
+export function memberLink({id, name}) {
+  return el("a", {href: `#member=${encodeURIComponent(id)}`}, name || id);
+}
+
+/**
+ * A sentence with an icon.
+ * @param {Tone} tone
+ * @param {...(Child | Child[])} children
+ */
+export function note(tone, ...children) {
+  return el("p", {class: "note"}, icon(tone), el("span", {}, ...children));
+}
+
+/**
+ * Shows the parts of `text` between backticks as code.
+ * @param {string} text
+ */
+export function withCode(text) {
+  return text.split("`").map((part, index) => (index % 2 ? el("code", {}, part) : part));
+}
+
+/**
+ * A list of labelled values, without the empty ones.
+ * @param {Record<string, Child>} values
+ */
+export function facts(values) {
+  const rows = Object.entries(values).filter(([, value]) => value || value === 0);
+  return el("dl", {}, rows.flatMap(([label, value]) => [el("dt", {}, label), el("dd", {}, value)]));
+}
+
+/**
+ * One row of a timeline.
+ * @param {string} key
+ * @param {string} time RFC 3339
+ * @param {Tone} tone
+ * @param {...(Child | Child[])} children
+ */
+export function moment(key, time, tone, ...children) {
+  return el("li", {"data-key": key},
+    el("time", {datetime: time, title: time}, clock(new Date(time))), icon(tone), el("span", {}, ...children));
+}

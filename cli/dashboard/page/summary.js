@@ -1,0 +1,67 @@
+// The top of the page: the cluster's state in one sentence, and this node's warnings.
+import {el, show} from "./dom.js";
+import {count, plural} from "./format.js";
+import {STATE_TONES, icon, note, toneOf, withCode} from "./parts.js";
+
+/**
+ * @import {Snapshot, Status} from "./api.js"
+ * @import {Tone} from "./parts.js"
+ */
+
+/**
+ * Members that left or were evicted are not expected to be alive, so they are not counted.
+ * @param {Snapshot} snapshot
+ * @returns {[Tone, string]}
+ */
+function headline({status, members}) {
+  if (!status.joined) return ["warn", `${status.name} has not joined a cluster`];
+  const states = members
+    .filter(({state}) => state !== "left" && state !== "evicted")
+    .map(({state, failed}) => (state === "alive" && failed ? "failed" : state));
+  const problems = [...STATE_TONES.keys()].filter((state) => state !== "alive" && states.includes(state));
+  const worst = problems.at(-1);
+  if (states.length === 1 && !worst) return ["good", `${status.name} is the only member`];
+  if (!worst) return ["good", `All ${count(states.length)} members are alive`];
+  const having = (/** @type {string} */ wanted) => count(states.filter((state) => state === wanted).length);
+  const rest = problems.map((state) => `${having(state)} ${state}`).join(", ");
+  return [toneOf(worst), `${having("alive")} of ${plural(states.length, "member")} alive, ${rest}`];
+}
+
+/** @param {Status} status */
+function quorumText({joined, observers: {k, m, tolerated}}) {
+  if (!joined) return "`quorumor status` shows what each seed answered.";
+  if (k <= 1) return "One accusation is enough to declare a member dead, so no lying member is tolerated.";
+  const liars = tolerated > 0 ? `, which tolerates ${plural(tolerated, "lying member")}` : "";
+  return `${k} of a member's ${m} observers must agree that it is dead${liars}.`;
+}
+
+/** @param {Status} status */
+function warnings(status) {
+  const {joined, census, declares_deaths: deaths, credential} = status;
+  const expiry = credential.days_left < 0 ? "has expired" : `expires in ${plural(credential.days_left, "day")}`;
+  return [
+    joined && census?.knows_enough === false &&
+      `This node may be eclipsed: it knows few of about ${count(census.members)} members. Run \`quorumor join\`.`,
+    joined && deaths?.allowed === false && `This node cannot declare deaths: ${deaths.message}.`,
+    joined && status.keymasters_alive === 0 && "No keymaster is alive, so the cluster key cannot rotate.",
+    status.rotation_problem && `The cluster key cannot rotate: ${status.rotation_problem}.`,
+    status.often_accused && "Other members often cannot reach this node. Check its advertised address.",
+    status.foreign_chains > 0 && "Some members hold keys of another chain. See `quorumor keys list`.",
+    status.disk.failing && "This node cannot write to its directory. See `quorumor status`.",
+    credential.days_left < 7 && `This node's credential ${expiry}. Renew it.`,
+    ...status.address_conflicts.map(({silent, address, other}) =>
+      `${silent} does not answer at ${address}, which ${other} also claims.`),
+  ].filter((text) => typeof text === "string");
+}
+
+/** @param {Snapshot} snapshot */
+export function showSummary(snapshot) {
+  const {status} = snapshot;
+  const [tone, text] = headline(snapshot);
+  document.title = `${text} · ${status.label} · quorumor`;
+  show("identity", "Cluster ", el("strong", {}, status.label), " as seen by ", el("strong", {}, status.name));
+  show("headline", icon(tone), text);
+  show("summary",
+    el("p", {class: "muted"}, withCode(quorumText(status))),
+    warnings(status).map((warning) => el("div", {class: "notice"}, note("warn", withCode(warning)))));
+}

@@ -1,0 +1,200 @@
+#!/usr/bin/env python3
+"""The dashboard's page in headless Chromium, with real agents. Exits with 77 without Chromium.
+
+    dashboard_page.py PATH_TO_QUORUMOR
+"""
+import os
+import pathlib
+import re
+import sys
+import unittest
+
+from agents import end_well_on_signals, wait
+from dashboards import Browser, Dashboard, SimulatedAgent, require_browser
+from view_cluster import ViewCluster
+
+TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
+MARKUP = "<script>document.title='x'</script><img src=x onerror=alert(1)>"
+ZONES = {"n1": "east", "n2": "east", "n3": "west", "n4": "west"}
+
+
+class Page(unittest.TestCase):
+    """The tests run in the order of their names, and share one cluster."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = ViewCluster(PROGRAM)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.browser = Browser()
+        cls.addClassCleanup(cls.browser.close)
+        config = pathlib.Path(cls.cluster.path("first.toml"))
+        config.write_text("[bootstrap]\nepoch_interval_min = '1s'\n")
+        for name, zone in ZONES.items():
+            cls.cluster.add(name, "--zone", zone, more=["--views", "--config", str(config)] if name == "n1" else [])
+        cls.cluster.agree(list(ZONES))
+        cls.dashboard = Dashboard.of(cls.cluster, "n1")
+
+    def setUp(self):
+        self.browser.open(self.dashboard.url)
+        self.browser.wait_for("#connection", "Live")
+
+    def tearDown(self):
+        self.assertEqual(self.browser.console(), [])
+
+    def ask(self, route):
+        return self.cluster.ask("n1", route)
+
+    def click(self, selector):
+        self.browser.driver.find_element("css selector", selector).click()
+
+    def select(self, name):
+        self.click(f"#members a[href$='{self.cluster.states('n1')[name]['id']}']")
+        self.browser.wait_for("#member-name", name)
+
+    def names(self):
+        return self.browser.texts("#members a")
+
+    def ignore_failed_requests(self):
+        self.assertEqual([line for line in self.browser.console() if "Failed to load resource" not in line], [])
+
+    def test_1_figures_equal_the_apis(self):
+        browser = self.browser
+        browser.wait_for("#headline", "All 4 members are alive")
+        self.assertEqual(browser.texts(".zone th"), ["east · 2 of 2 alive", "west · 2 of 2 alive"])
+        for member in self.ask("members"):
+            browser.wait_for(f"tr[data-key='{member['id']}']", f"{member['state']} {member['path'] or '–'}")
+        browser.wait_for("#summary", "{k} of a member's {m} observers".format(**self.ask("status")["observers"]))
+        browser.wait_for("#view", lambda: "Leader {leader} View {view}, with {size} members Voters {voters_reachable} "
+                         "of {voters} reachable, {quorum} needed".format(**self.ask("status")["views"]))
+        browser.wait_for("#keys", "Epoch {epoch} newest {holders} of 4 hold it".format(**self.ask("keys")["epochs"][0]))
+        browser.wait_for("#keys", "Held by n1, n2, n3, n4.")
+        self.select("n2")
+        browser.wait_for("#member-details", "Generation {generation}".format(**self.ask("why?name=n2")))
+        wait(lambda: set(browser.texts("#observers a")) == {"n1", "n3", "n4"}, 20)
+
+    def test_1_traffic_follows_the_counters(self):
+        before = self.ask("status")["counters"]
+        wait(lambda: self.browser.chart_points() > 2, 20)
+        shown = re.search(r"([\d.]+) (k?)B in, ([\d.]+) (k?)B out", self.browser.text("#traffic"))
+        after = self.ask("status")["counters"]
+        for counter, (number, unit) in (("bytes_in", shown.group(1, 2)), ("bytes_out", shown.group(3, 4))):
+            size = float(number) * (1000 if unit else 1)
+            self.assertTrue(int(before[counter]) - 50 <= size <= int(after[counter]) + 50, shown[0])
+
+    def test_1_loads_little_and_only_from_the_dashboard(self):
+        loaded = self.browser.run("return [...performance.getEntriesByType('navigation'), "
+                                  "...performance.getEntriesByType('resource')].map(e => [e.name, e.decodedBodySize])")
+        self.assertTrue(all(url.startswith(self.dashboard.url) for url, _ in loaded), loaded)
+        self.assertTrue(10_000 < sum(size for url, size in loaded if "/api/" not in url) < 300_000, loaded)
+
+    def test_2_a_tag_stays_text(self):
+        self.cluster.at("n2", "tags", "--set", f"note={MARKUP}")
+        self.browser.wait_for("#members", "note=<script>")
+        self.select("n2")
+        self.browser.wait_for("#member-details", f"note={MARKUP}")
+        self.assertEqual(self.browser.run("return document.querySelectorAll('body script, img[onerror]').length"), 0)
+
+    def test_3_works_by_keyboard(self):
+        browser = self.browser
+        browser.press("/", "WEST n3")
+        self.assertEqual(self.names(), ["n3"])
+        for _ in range(6):
+            if browser.focused() != "n3":
+                browser.press(TAB)
+        self.cluster.at("n3", "tags", "--set", "rack=r7")
+        browser.wait_for("#members", "rack=r7")
+        self.assertEqual(browser.focused(), "n3")  # an update keeps the focus
+        browser.press(ENTER)
+        browser.wait_for("#member-details", "Why it is alive")
+        self.assertEqual(browser.focused(), "close")
+        browser.press(ESCAPE)
+        wait(lambda: not browser.texts("#member") and browser.focused() == "n3", 10)
+        browser.press("/", "zzz")
+        browser.wait_for("#members", "No member matches.")
+
+    def test_3_fits_a_phone_in_both_themes(self):
+        self.addCleanup(self.browser.emulate, 1280, 900)
+        backgrounds = set()
+        for theme in ("light", "dark"):
+            self.browser.emulate(340, 700, theme)
+            self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 340)
+            backgrounds.add(self.browser.run("return getComputedStyle(document.body).backgroundColor"))
+        self.assertEqual(len(backgrounds), 2)
+
+    def test_4_follows_a_crash(self):
+        browser = self.browser
+        self.select("n4")
+        self.cluster.kill("n4")
+        browser.wait_for("#member-state", "dead", 30)
+        browser.wait_for("#history", self.ask("why?name=n4")["history"][-1]["reason"])
+        browser.wait_for("#member-details", lambda: "Accusations that count: {counting}. Needed to declare it dead: "
+                         "{needed}.".format(**self.ask("why?name=n4")["tally"]))
+        browser.wait_for("#observers", "accused it")
+        self.click("#close")
+        browser.wait_for("#headline", "3 of 4 members alive, 1 dead")
+        browser.wait_for("#events", "n4 is dead")
+        browser.wait_for("#view", "with 3 members")
+        self.click("#filters [data-key=dead]")
+        self.assertEqual(self.names(), ["n4"])
+
+    def test_5_follows_a_rotation(self):
+        epoch = self.cluster.json_at("n1", "keys", "rotate")["epoch"]
+        self.browser.wait_for("#keys", f"Epoch {epoch} newest 3 of 3 hold it Held by n1, n2, n3.")
+        self.browser.wait_for("#events", "n1 started a new key epoch")
+
+    def test_6_asks_for_the_token(self):
+        token = pathlib.Path(self.cluster.path("token"))
+        token.touch(0o600)
+        token.write_text("0123456789abcdef\n")
+        self.browser.open(Dashboard.of(self.cluster, "n1", "--token-file", str(token)).url)
+        self.browser.wait_for("#login", "Enter the token")
+        self.browser.press("wrong", ENTER)
+        self.browser.wait_for("#login", "That token is wrong.")
+        self.browser.press("0123456789abcdef", ENTER)
+        self.browser.wait_for("#members", "n1")
+        self.browser.driver.refresh()
+        self.browser.wait_for("#members", "n1")
+        self.ignore_failed_requests()
+
+    def test_7_a_large_cluster_shows_its_problems_first(self):
+        browser = self.browser
+        agent = SimulatedAgent(self.cluster, "large", "n1")
+        agent.fill(1000)
+        agent.answers["members"][6].update(path="relayed", relay="web-1")
+        agent.answers["keys"].update(laggards=["web-9"])
+        agent.answers["peers"]["peers"][0].update(refused=1234, share=1, channels={"events": {"refused": 1234}})
+        browser.open(Dashboard.of(self.cluster, "large").url)
+        browser.wait_for("#headline", "999 of 1,000 members alive, 1 dead")
+        self.assertEqual((len(self.names()), len(browser.texts(".zone")), "web-1000" in self.names()), (50, 5, True))
+        browser.wait_for("#peers", "1,234 refused events 1,234; now at 100 % of its limit")
+        browser.wait_for("#keys", "Still on an older key: web-9")
+        browser.wait_for("#events", "No events yet.")
+        self.click("#more")
+        self.assertEqual(len(self.names()), 100)
+        browser.press("/", "relayed")
+        self.assertEqual(self.names(), ["web-7"])
+        browser.wait_for("#members", "relayed by web-1")
+
+    def test_8_reports_an_outage_and_recovers(self):
+        browser = self.browser
+        self.click("#pause")
+        browser.wait_for("#connection", "Paused")
+        self.click("#pause")
+        self.cluster.kill("n1")
+        browser.wait_for("#outage", "The agent does not answer.")
+        self.assertEqual((browser.text("#connection"), len(self.names())), ("Disconnected", 4))
+        self.cluster.launch("n1", ["n2"])
+        browser.wait_for("#connection", "Live")
+        self.cluster.at("n1", "event", "back-again")
+        browser.wait_for("#events", "back-again")
+        self.assertEqual(browser.text("#outage"), "")
+        self.dashboard.process.terminate()
+        browser.wait_for("#outage", "The dashboard does not answer.")
+        self.ignore_failed_requests()
+
+
+if __name__ == "__main__":
+    require_browser()
+    PROGRAM = os.path.abspath(sys.argv.pop(1))
+    end_well_on_signals()
+    unittest.main()
