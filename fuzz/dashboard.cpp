@@ -12,7 +12,7 @@ namespace {
 
 bool is_listed(std::string_view target) {
   constexpr std::string_view kWhy = "/v1/why?name=";
-  const std::set<std::string_view> plain{"/v1/status", "/v1/members", "/v1/keys", "/v1/peers", "/v1/view"};
+  const std::set<std::string_view> plain{"/v1/status", "/v1/members", "/v1/keys", "/v1/peers"};
   return plain.contains(target) || (target.starts_with(kWhy) && is_valid_member_name(target.substr(kWhy.size())));
 }
 

@@ -18,7 +18,7 @@ using Action = decltype(Decision::action);
 using RequestParser = http::request_parser<http::empty_body>;
 
 constexpr std::string_view kApiPrefix = "/api/";
-constexpr std::string_view kAgentRoutes[] = {"status", "members", "keys", "peers", "view"};
+constexpr std::string_view kAgentRoutes[] = {"status", "members", "keys", "peers"};
 constexpr std::string_view kWhyRoute = "why?name=";
 
 // The port is ignored, because a tunnel or a proxy changes it.
@@ -44,7 +44,7 @@ Action find_route(std::string_view route) {
   const bool is_listed = std::find(std::begin(kAgentRoutes), std::end(kAgentRoutes), route) != std::end(kAgentRoutes);
   const bool is_why = route.starts_with(kWhyRoute) && is_valid_member_name(route.substr(kWhyRoute.size()));
   if (is_listed || is_why) return AskAgent{"/v1/" + std::string(route)};
-  return Refused{404, "no such route; the dashboard has status, members, keys, peers, view, events and why?name=NAME"};
+  return Refused{404, "no such route; the dashboard has status, members, keys, peers, events and why?name=NAME"};
 }
 
 Action find_asset(std::string_view target) {

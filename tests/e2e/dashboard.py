@@ -73,7 +73,7 @@ class Served(unittest.TestCase):
     def test_only_listed_routes_reach_the_agent(self):
         agent = SimulatedAgent(self.place, "listed", "n1")
         dashboard = Dashboard.of(self.place, "listed")
-        for target in ("/api/log", "/api/history", "/api/state", "/api/leave", "/api/view?watch=true", "/v1/status",
+        for target in ("/api/log", "/api/history", "/api/state", "/api/leave", "/api/keys/rotate", "/v1/status",
                        "/api/status/../log", "/api/why?name=n1&x=1", "/api/why?name=%0d%0a", "/api/why?name=", "/api/",
                        "/../identity", "/assets.h"):
             self.assertEqual(dashboard.request(target).status, 404, target)
@@ -82,7 +82,7 @@ class Served(unittest.TestCase):
         self.assertEqual(dashboard.request("/api/keys", body=b"{}").status, 413)
         wait(lambda: "GET /v1/events?since=0" in agent.requests, 10)
         self.assertEqual(set(agent.requests), {"GET /v1/status", "GET /v1/events?since=0"})
-        routes = ["members", "keys", "peers", "view", "why?name=n1"]
+        routes = ["members", "keys", "peers", "why?name=n1"]
         for route in routes:
             self.assertEqual(dashboard.request(f"/api/{route}", Cookie="private").status, 200)
         self.assertEqual(agent.requests[2:], [f"GET /v1/{route}" for route in routes])

@@ -4,13 +4,15 @@
     dashboard_figures.py QUORUMOR screenshot docs/figures/dashboard.png [--all]
     dashboard_figures.py QUORUMOR search [--members 1000]
 
---all also saves the whole page and a member's details at two widths in both themes, next to the file.
+`screenshot` needs pngquant. --all also saves the whole page and a member's details at two widths in both themes.
 `search` exits with 1 if a result takes more than 200 ms.
 """
 import argparse
 import contextlib
 import os
+import shutil
 import statistics
+import subprocess
 import sys
 
 from agents import end_well_on_signals, wait
@@ -45,8 +47,11 @@ def save_all(browser, stem, member_id):
 
 def screenshot(cluster, browser, options):
     cluster.preset = "lan"
+    shutil.rmtree(cluster.path("authority"))
+    cluster.authority(label="demo")
     for i, (name, zone) in enumerate(MEMBERS.items()):
-        cluster.add(name, "--zone", zone, more=["--tag", f"role={name.split('-')[0]}", *([] if i else ["--views"])])
+        cluster.add(name, "--zone", zone, more=[] if i else ["--views"])
+        cluster.at(name, "tags", "--set", f"role={name.split('-')[0]}")
     cluster.agree(list(MEMBERS))
     browser.open(Dashboard.of(cluster, "db-1").url)
     browser.wait_for("#headline", "All 6 members are alive")
@@ -55,8 +60,9 @@ def screenshot(cluster, browser, options):
     browser.wait_for("#view", "with 5 members", 60)
     browser.wait_for("#headline", "1 dead", 60)
     wait(lambda: browser.chart_points() > 27, 90)
-    browser.emulate(1200, 900)
-    browser.driver.save_screenshot(options.file)
+    browser.emulate(1200, 950)
+    picture = browser.driver.get_screenshot_as_png()
+    subprocess.run(["pngquant", "--nofs", "--force", "--output", options.file, "64", "-"], input=picture, check=True)
     if options.all:
         save_all(browser, os.path.splitext(options.file)[0], cluster.states("db-1")["web-4"]["id"])
     return 0

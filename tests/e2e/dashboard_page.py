@@ -63,7 +63,7 @@ class Page(unittest.TestCase):
         self.assertEqual(browser.texts(".zone th"), ["east · 2 of 2 alive", "west · 2 of 2 alive"])
         for member in self.ask("members"):
             browser.wait_for(f"tr[data-key='{member['id']}']", f"{member['state']} {member['path'] or '–'}")
-        browser.wait_for("#summary", "{k} of a member's {m} observers".format(**self.ask("status")["observers"]))
+        browser.wait_for("#summary", "{k} observers must agree".format(**self.ask("status")["observers"]))
         browser.wait_for("#view", lambda: "Leader {leader} View {view}, with {size} members Voters {voters_reachable} "
                          "of {voters} reachable, {quorum} needed".format(**self.ask("status")["views"]))
         browser.wait_for("#keys", "Epoch {epoch} newest {holders} of 4 hold it".format(**self.ask("keys")["epochs"][0]))

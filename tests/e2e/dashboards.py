@@ -18,6 +18,7 @@ from agents import die_with_parent, wait
 SYSTEM_PYTHON = "/usr/bin/python3"
 CHROMIUM_FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
                   "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server",
+                  "--hide-scrollbars", "--disable-lcd-text",
                   "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 
 

@@ -10,8 +10,8 @@
  *   voters_reachable: number, quorum: number, reason: ?string}} Views
  * @typedef {{id: string, name: string, label: string, generation: string, joined: boolean, uptime_ms: number,
  *   often_accused: boolean, keymasters_alive: ?number, rotation_problem: ?string, foreign_chains: number,
- *   observers: {m: number, k: number, tolerated: number}, census: ?{members: number, knows_enough: boolean},
- *   declares_deaths: ?{allowed: boolean, message: ?string}, credential: {days_left: number, warning: string},
+ *   observers: {k: number, tolerated: number}, census: ?{members: number, knows_enough: boolean},
+ *   declares_deaths: ?{allowed: boolean, message: ?string}, credential: {days_left: number},
  *   disk: {failing: boolean}, address_conflicts: {silent: string, other: string, address: string}[],
  *   counters: {bytes_in: string, bytes_out: string}, views?: Views}} Status
  * @typedef {{epoch: string, state: string, age_ms: number, signer: string, holders: number}} Epoch
@@ -19,13 +19,12 @@
  *   expired: string[]}} Keys
  * @typedef {{id: string, name: string, refused: number, share: number,
  *   channels: Record<string, {refused: number}>}} Peer
- * @typedef {{name: string, mode: string}} UserEvent
+ * @typedef {{name: string}} UserEvent
  * @typedef {{seq: string, time: string, event: string, member: ?string, id: ?string, endpoint: ?string,
  *   reason: ?string, cause: ?{accusers: string[], needed: number}, user_event: ?UserEvent, message: ?UserEvent,
  *   state: ?{set: string[], deleted: string[]},
  *   view: ?{view: string, size: number, leader: string, added: string[], removed: string[]}}} ClusterEvent
- * @typedef {{id: string, name: string, self: boolean, heard_ms: number, counts: boolean, why_not: ?string,
- *   muted: boolean}} Accuser
+ * @typedef {{id: string, name: string, self: boolean, heard_ms: number, counts: boolean, why_not: ?string}} Accuser
  * @typedef {{id: string, name: string, self: boolean, state: string, failed: boolean, since_ms: number,
  *   defense: boolean, missing: string[], accusers: Accuser[], tally: {counting: number, needed: number},
  *   silent_observers: {id: string, name: string, state: string, self: boolean}[],

@@ -125,7 +125,7 @@ export async function showDetails(members) {
     show("member-details", since, sections.map((section) => el("section", {}, section)));
   } else {
     show("member-details", el("p", {class: "empty"},
-      member ? "The agent does not answer. Trying again." : "This node does not list this member."));
+      member ? "Cannot load the details. Trying again." : "This node does not list this member."));
   }
   if (!dialog.open) dialog.showModal();
 }

@@ -43,8 +43,8 @@ function describe({event: kind, view}, subject) {
 /** @param {ClusterEvent} event */
 function remarks({reason, cause, state, view}) {
   return [
-    reason,
-    cause?.accusers.length && `accused by ${names(cause.accusers)}`,
+    !view && reason,
+    cause?.accusers.length && `accusers: ${names(cause.accusers)}`,
     state && names([...state.set, ...state.deleted]),
     view?.added.length && `added ${names(view.added)}`,
     view?.removed.length && `removed ${names(view.removed)}`,

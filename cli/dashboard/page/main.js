@@ -55,6 +55,7 @@ function showOutage(error) {
   show("outage", el("div", {class: "notice"}, note("bad", withCode(outageText(error)),
     updated && ` The data below is from ${clock(updated)}.`, " This page reconnects by itself.")));
   cluster.classList.add("stale");
+  if (updated) showDetails(members);  // the dialog covers the notice
 }
 
 function askForToken() {

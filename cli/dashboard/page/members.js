@@ -88,13 +88,15 @@ function zoneRow(zone, list) {
  * @param {Set<Member>} rows
  */
 function table(zones, rows) {
+  const hasZones = members.some((member) => member.zone);
   const titles = ["Name", "State", "Path", "RTT", "Roles and tags"];
   const head = titles.map((title, index) => el("th", {scope: "col", class: index < 3 ? "" : "wide"}, title));
   return el("table", {},
     el("thead", {}, el("tr", {}, head)),
     zones.map(([zone, list]) => {
       const shown = list.filter((member) => rows.has(member));
-      return shown.length > 0 && el("tbody", {"data-key": `zone ${zone}`}, zoneRow(zone, list), shown.map(row));
+      const heading = hasZones && zoneRow(zone, list);
+      return shown.length > 0 && el("tbody", {"data-key": `zone ${zone}`}, heading, shown.map(row));
     }));
 }
 

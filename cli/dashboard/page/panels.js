@@ -15,7 +15,8 @@ function hint(text) {
 /** @param {Snapshot} snapshot */
 export function showView({status: {views}}) {
   if (!views) {
-    return show("view", hint("Agreed views are off, so there is no leader. To try them, run `quorumor dev --views`."));
+    return show("view", hint("Agreed views are off, so there is no leader."),
+      hint("Turn them on with `quorumor start-views`, or add `--views` to `quorumor dev`."));
   }
   if (!views.view) return show("view", note("quiet", withCode(`There is no view yet: ${views.reason}.`)));
   show("view",

@@ -58,10 +58,13 @@ export function tagTexts(member) {
   return Object.entries(member.tags).map(([key, value]) => `${key}=${value}`);
 }
 
-/** @param {Member} member */
-export function pathText({path, relay}) {
-  if (path === "relayed" && relay) return `relayed by ${relay}`;
-  return !path || path === "none" ? "–" : path;
+/**
+ * The agent remembers the last path of a member that is gone, which would mislead here.
+ * @param {Member} member
+ */
+export function pathText({state, path, relay}) {
+  if (!path || path === "none" || ["dead", "left", "evicted"].includes(state)) return "–";
+  return path === "relayed" && relay ? `relayed by ${relay}` : path;
 }
 
 /** @param {{id: string, name: string}} member */

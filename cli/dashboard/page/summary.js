@@ -28,11 +28,11 @@ function headline({status, members}) {
 }
 
 /** @param {Status} status */
-function quorumText({joined, observers: {k, m, tolerated}}) {
+function quorumText({joined, observers: {k, tolerated}}) {
   if (!joined) return "`quorumor status` shows what each seed answered.";
   if (k <= 1) return "One accusation is enough to declare a member dead, so no lying member is tolerated.";
   const liars = tolerated > 0 ? `, which tolerates ${plural(tolerated, "lying member")}` : "";
-  return `${k} of a member's ${m} observers must agree that it is dead${liars}.`;
+  return `${k} observers must agree before a member is declared dead${liars}.`;
 }
 
 /** @param {Status} status */
