@@ -14,6 +14,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import time
 
 from agents import end_well_on_signals, wait
 from dashboards import Browser, Dashboard, SimulatedAgent, require_browser
@@ -23,13 +24,15 @@ MEMBERS = {"db-1": "eu-west", "web-1": "eu-west", "web-2": "eu-west", "db-2": "u
            "web-4": "us-east"}
 SEARCHES = ["web-777", "w", "zone-3", "rack=r7", "dead", "10.0.2.", "no such member", "web-1 alive", ""]
 SEARCH_LIMIT_MS = 200
+SETTLE_SECONDS = 5  # Chromium is busy with its own start for a while
 
-# From the input event until the frame with the result has been painted.
+# Returns the milliseconds until the document is updated, and until the frame with the result has been painted.
 TIME_SEARCH = """
 const [text, done] = arguments, field = document.getElementById("search"), begun = performance.now();
 field.value = text;
 field.dispatchEvent(new Event("input"));
-requestAnimationFrame(() => setTimeout(() => done(performance.now() - begun)));
+const updated = performance.now() - begun;
+requestAnimationFrame(() => setTimeout(() => done([updated, performance.now() - begun])));
 """
 
 
@@ -62,7 +65,7 @@ def screenshot(cluster, browser, options):
     wait(lambda: browser.chart_points() > 27, 90)
     browser.emulate(1200, 950)
     picture = browser.driver.get_screenshot_as_png()
-    subprocess.run(["pngquant", "--nofs", "--force", "--output", options.file, "64", "-"], input=picture, check=True)
+    subprocess.run(["pngquant", "--nofs", "--force", "--output", options.file, "256", "-"], input=picture, check=True)
     if options.all:
         save_all(browser, os.path.splitext(options.file)[0], cluster.states("db-1")["web-4"]["id"])
     return 0
@@ -73,10 +76,12 @@ def search(cluster, browser, options):
     SimulatedAgent(cluster, "large", "n1").fill(options.members)
     browser.open(Dashboard.of(cluster, "large").url)
     browser.wait_for("#shown", f"of {options.members:,} members")
-    times = [browser.driver.execute_async_script(TIME_SEARCH, text) for text in SEARCHES * 5]
-    print(f"{len(times)} searches among {options.members} members: median {statistics.median(times):.0f} ms, "
-          f"slowest {max(times):.0f} ms")
-    return int(max(times) > SEARCH_LIMIT_MS)
+    time.sleep(SETTLE_SECONDS)
+    updated, painted = zip(*(browser.driver.execute_async_script(TIME_SEARCH, text) for text in SEARCHES * 5))
+    print(f"{len(painted)} searches among {options.members} members, at a load average of {os.getloadavg()[0]:.1f}")
+    for what, times in (("updated", updated), ("painted", painted)):
+        print(f"{what}: median {statistics.median(times):.0f} ms, slowest {max(times):.0f} ms")
+    return int(max(painted) > SEARCH_LIMIT_MS)
 
 
 def main():

@@ -57,10 +57,10 @@ function observerRow(observer, verdict) {
 }
 
 /** @param {Why} why */
-function observers({accusers, silent_observers: silent, tally, defense, self}) {
-  let summary = `Accusations that count: ${tally.counting}. Needed to declare it dead: ${tally.needed}.`;
-  if (!defense) summary = "The quorum defense is off, so one accusation is enough.";
-  if (self && accusers.length + silent.length === 0) summary = "Another node's dashboard lists this node's observers.";
+function observers({accusers, silent_observers: silent, tally, defense}) {
+  const summary = defense
+    ? `Accusations that count: ${tally.counting}. Needed to declare it dead: ${tally.needed}.`
+    : "The quorum defense is off, so one accusation is enough.";
   return [
     el("h3", {}, "Observers"),
     el("p", {class: "muted"}, summary),

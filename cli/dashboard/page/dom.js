@@ -5,7 +5,7 @@
  * @typedef {Record<string, string | number>} Attributes
  */
 
-const SVG_TAGS = new Set(["svg", "use", "path"]);
+const SVG_TAGS = new Set(["svg", "path"]);
 
 /** @param {(Child | Child[])[]} children */
 function toNodes(children) {

@@ -1,7 +1,9 @@
 // The member list: grouped by zone, with a search and a filter by state.
 import {el, find, show} from "./dom.js";
 import {compareNames, count, plural, roundTrip} from "./format.js";
-import {STATE_TONES, chip, icon, memberLink, pathText, stateBadges, statesOf, tagTexts, toneOf} from "./parts.js";
+import {
+  STATE_TONES, chip, conditionOf, icon, memberLink, pathText, stateBadges, statesOf, tagTexts, toneOf,
+} from "./parts.js";
 
 /** @import {Member, Snapshot} from "./api.js" */
 
@@ -22,7 +24,7 @@ let limit = PAGE_ROWS;
  * @param {string} state
  */
 function hasState(member, state) {
-  return state === "all" || statesOf(member).includes(state);
+  return state === "all" || conditionOf(member) === state;
 }
 
 /**
@@ -75,7 +77,7 @@ function row(member) {
  * @param {Member[]} list
  */
 function zoneRow(zone, list) {
-  const alive = list.filter((member) => member.state === "alive" && !member.failed).length;
+  const alive = list.filter((member) => hasState(member, "alive")).length;
   const total = el("span", {class: "muted"}, ` · ${count(alive)} of ${count(list.length)} alive`);
   // Narrow screens hide the last two columns, and a cell that spanned them would bring them back.
   return el("tr", {class: "zone"},

@@ -14,6 +14,25 @@ export const STATE_TONES = new Map([
   ["dead", "bad"], ["left", "quiet"], ["evicted", "quiet"],
 ]);
 
+const CIRCLE = "M1.5 8a6.5 6.5 0 1 0 13 0a6.5 6.5 0 1 0-13 0";
+
+/** @type {Record<Tone, string>} Each tone has a shape of its own, so that no state depends on colour. */
+const SHAPES = {
+  good: `${CIRCLE}M5.2 8.2l2 2 3.6-4`,
+  warn: "M8 1.8l6.8 12H1.2zM8 6.4v3M8 11.6v.1",
+  bad: "M5.2 1.3h5.6l3.9 3.9v5.6l-3.9 3.9H5.2l-3.9-3.9V5.2zM5.7 5.7l4.6 4.6m0-4.6l-4.6 4.6",
+  quiet: `${CIRCLE}M5.5 8h5`,
+  info: "M5.5 8a2.5 2.5 0 1 0 5 0a2.5 2.5 0 1 0-5 0",
+};
+
+/**
+ * The word under which a member is counted. A failed member does not count as alive.
+ * @param {Member} member
+ */
+export function conditionOf({state, failed}) {
+  return state === "alive" && failed ? "failed" : state;
+}
+
 /** @param {string} state */
 export function toneOf(state) {
   return STATE_TONES.get(state) ?? "quiet";
@@ -21,7 +40,7 @@ export function toneOf(state) {
 
 /** @param {Tone} tone */
 export function icon(tone) {
-  return el("svg", {class: `icon ${tone}`, "aria-hidden": "true"}, el("use", {href: `#icon-${tone}`}));
+  return el("svg", {class: `icon ${tone}`, viewBox: "0 0 16 16", "aria-hidden": "true"}, el("path", {d: SHAPES[tone]}));
 }
 
 /**

@@ -1,7 +1,7 @@
 // The top of the page: the cluster's state in one sentence, and this node's warnings.
 import {el, show} from "./dom.js";
 import {count, plural} from "./format.js";
-import {STATE_TONES, icon, note, toneOf, withCode} from "./parts.js";
+import {STATE_TONES, conditionOf, icon, note, toneOf, withCode} from "./parts.js";
 
 /**
  * @import {Snapshot, Status} from "./api.js"
@@ -15,15 +15,13 @@ import {STATE_TONES, icon, note, toneOf, withCode} from "./parts.js";
  */
 function headline({status, members}) {
   if (!status.joined) return ["warn", `${status.name} has not joined a cluster`];
-  const states = members
-    .filter(({state}) => state !== "left" && state !== "evicted")
-    .map(({state, failed}) => (state === "alive" && failed ? "failed" : state));
-  const problems = [...STATE_TONES.keys()].filter((state) => state !== "alive" && states.includes(state));
-  const worst = problems.at(-1);
+  const states = members.map(conditionOf).filter((state) => state !== "left" && state !== "evicted");
+  const problems = [...STATE_TONES.keys()].filter((state) => state !== "alive" && states.includes(state)).reverse();
+  const worst = problems.at(0);
   if (states.length === 1 && !worst) return ["good", `${status.name} is the only member`];
   if (!worst) return ["good", `All ${count(states.length)} members are alive`];
   const having = (/** @type {string} */ wanted) => count(states.filter((state) => state === wanted).length);
-  const rest = problems.map((state) => `${having(state)} ${state}`).join(", ");
+  const rest = problems.map((state) => `${having(state)}\u00a0${state}`).join(", ");
   return [toneOf(worst), `${having("alive")} of ${plural(states.length, "member")} alive, ${rest}`];
 }
 
