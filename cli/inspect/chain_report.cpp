@@ -16,10 +16,11 @@ ChainReport chain_refused(const std::string& reason) {
   return {false, "NOT PROVED: " + printable(reason) + ".\n", {{"follows", false}, {"reason", reason}}};
 }
 
-// The chain can raise the bound above the default beta, but never lower it.
+// The chain can raise the size and the default beta, but never lower them.
 std::optional<std::size_t> liars_assumed(const LiarBound& bound, const AgreedView& last) {
   if (bound.liars || !bound.members) return bound.liars;
-  return tolerated_liars(*bound.members, std::max(last.beta_ppm, ClusterParameters{}.beta_ppm));
+  return tolerated_liars(std::max(*bound.members, last.members.size()),
+                         std::max(last.beta_ppm, ClusterParameters{}.beta_ppm));
 }
 
 // Why the first view can be trusted, or why not.
@@ -28,6 +29,7 @@ std::string anchor_text(const CheckedChain& chain, std::optional<std::size_t> li
   const std::size_t count = chain.vouchers.size();
   const std::string vouch = std::to_string(count) + (count == 1 ? " admitted member has" : " admitted members have") +
                             " signed this chain" + (count == 0 ? "" : " (" + comma_list(chain.vouchers) + ")");
+  if (count == 0) return vouch + "; check that --authority is that of the chain's cluster";
   if (!liars) return vouch + ", and the file cannot tell how many may lie; give --members N or --liars B";
   if (count > *liars) return vouch + ", and at most " + std::to_string(*liars) + " may lie";
   return vouch + ", but " + std::to_string(*liars) + " may lie; export it again after the next view change";

@@ -46,15 +46,10 @@ Fallible<PublicKey> read_authority(const std::string& given) {
                 "authority's directory; `quorumor authority show` prints the key");
 }
 
-// An authority's directory knows how many members it has admitted.
+// The ledger cannot supply the cluster's size, because it lacks invited members.
 Fallible<int> verify_chain(const VerifyOptions& o, const PublicKey& key, Bytes file) {
   LiarBound bound{o.liars};
   if (o.members) bound.members = static_cast<std::size_t>(*o.members);
-  if (std::error_code ignored; !o.members && std::filesystem::is_directory(o.authority, ignored)) {
-    BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-    BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-    bound.members = ledger.entries().size();
-  }
   const ChainReport report = report_chain(file, key, bound);
   const int printed = print_answer(o.json, report.text, report.json);
   return printed != 0 || report.is_proved ? printed : 1;

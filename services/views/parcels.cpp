@@ -68,6 +68,16 @@ void ParcelFetcher::ask(Fetch& fetch) {
                ViewMessage::Request{fetch.ticket, static_cast<std::uint32_t>(fetch.bytes.size()), fetch.parcel});
 }
 
+// Requires: a fetch of this kind runs.
+void ParcelFetcher::drop_slowest(Parcel::Kind kind) {
+  const auto slowest = std::ranges::min_element(fetches_, {}, [&](const Fetch& fetch) {
+    const auto milliseconds = static_cast<std::size_t>((s_.now - fetch.began_at) / 1ms) + 1;
+    return std::pair(fetch.parcel.kind != kind, fetch.bytes.size() * 1000 / milliseconds);
+  });
+  report(slowest->from, false);
+  fetches_.erase(slowest);
+}
+
 // Returns when to try again, if an offer has to wait.
 std::optional<Instant> ParcelFetcher::start_next(Parcel::Kind kind) {
   std::map<NodeId, Parcel>& offers = offers_[kind];
@@ -78,7 +88,7 @@ std::optional<Instant> ParcelFetcher::start_next(Parcel::Kind kind) {
     busy.push_back(fetch.from);
     free_at = std::max(free_at, fetch.began_at + view_timeout(s_.config));
   }
-  if (offers.empty() || busy.size() >= kRunningMax) return std::nullopt;
+  if (offers.empty()) return std::nullopt;
   if (free_at > s_.now) return free_at;
   auto best = offers.end();
   Instant best_at;
@@ -91,6 +101,7 @@ std::optional<Instant> ParcelFetcher::start_next(Parcel::Kind kind) {
   }
   if (best == offers.end()) return std::nullopt;
   if (best_at > s_.now) return best_at;
+  if (busy.size() >= kRunningMax) drop_slowest(kind);
   ask(fetches_.emplace_back(Fetch{best->first, best->second, ++tickets_, s_.now}));
   offers.erase(best);
   return s_.now + view_timeout(s_.config);

@@ -3,7 +3,8 @@
 // members that are leaving.
 //
 //  * One fetch of each kind runs at first, so a parcel that many members offer arrives once. While the fetches take
-//    longer than a timeout, another starts, up to kRunningMax. So a slow source delays a parcel by one timeout.
+//    longer than a timeout, another starts. Beyond kRunningMax it replaces the slowest. So each slow source delays a
+//    parcel by one timeout.
 //  * A member whose fetch has failed goes last, and waits twice as long after each failure.
 //
 // Bound: one offer for each member and kind; kRunningMax parcels of each kind, which grow only as their parts arrive.
@@ -57,6 +58,7 @@ class ParcelFetcher {
   };
   std::optional<Instant> start_next(Parcel::Kind kind);
   void ask(Fetch& fetch);
+  void drop_slowest(Parcel::Kind kind);
 
   Needs<ReadsClock, ReadsConfig> s_;
   ViewOutbox& outbox_;

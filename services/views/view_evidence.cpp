@@ -142,6 +142,8 @@ void ViewEvidence::on_period(bool is_voter, bool in_touch) {
     const Member* const member = s_.table.find(id);
     end_check(record, in_touch);
     if (member != nullptr) age(id, record, *member);
+    const bool is_unmet = in_touch && view_->find(id) != nullptr && (member == nullptr || !member->core);
+    record.periods_unmet = is_unmet ? std::min(record.periods_unmet + 1, kLatelyPeriods) : 0;
     record.is_checked = is_voter && member != nullptr && needs_check(record, *member);
     record.has_replied = false;
     if (record.is_checked) checked.push_back(id);
@@ -196,7 +198,9 @@ std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, St
   const Member* const member = s_.table.find(id);
   if (const auto departure = departure_of(id, member)) return departure;
   if (!is_member) return std::nullopt;
-  if (member != nullptr) return failure_of(record_of(id), *member, standard);
+  const Record& record = record_of(id);
+  if (record.periods_unmet >= kLatelyPeriods / (standard == Standard::to_propose ? 1 : 2)) return RemovalReason::silent;
+  if (member != nullptr) return failure_of(record, *member, standard);
   // This node has forgotten the member, which it does only with members that are gone.
   return s_.floors.find(id) != nullptr ? std::optional(RemovalReason::silent) : std::nullopt;
 }

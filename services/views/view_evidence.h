@@ -4,9 +4,11 @@
 // A member may be removed
 //  * by its signed leave, or by a revocation, a force-leave or a proof;
 //  * if k observers accuse it now, and this voter's last two checks of it got no answer;
-//  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer.
+//  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer;
+//  * if no claim of it has reached this voter for half of kLatelyPeriods, although a quorum was in reach. Nobody can
+//    accuse such a member, which an order may have named.
 // A check is a ping of this service. A voter sends one a period to each member that k observers accused lately, so
-// fewer liars cause none. After the last two kinds of removal, the member stays out until it has been quiet for
+// fewer liars cause none. After the last three kinds of removal, the member stays out until it has been quiet for
 // `view_quarantine`, doubled for each earlier removal.
 //
 // A voter needs more evidence to propose a change than to accept it, so honest proposals pass although voters differ.
@@ -68,6 +70,7 @@ class ViewEvidence {
     unsigned removals = 0;
     bool is_quarantined = false;
     Instant quiet_since{};
+    int periods_unmet = 0;  // in which this voter had a quorum in reach, and no claim of this member of the view
   };
   const Record& record_of(const NodeId& id) const;
   void note_accusers(Record& record, const Member& member) const;

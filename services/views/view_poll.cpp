@@ -18,7 +18,9 @@ std::size_t ViewPoll::liars_among(std::size_t members) const {
 
 std::size_t ViewPoll::liars_feared() const {
   const std::size_t census = std::min(s_.ring.newest()->announcement.announcement.census, Census::kMost);
-  return liars_among(std::max({s_.live, s_.policy->basis(), census}));
+  const std::size_t members = std::max({s_.live, s_.policy->basis(), census});
+  if (!view_) return liars_among(members);
+  return std::max({liars_among(members), view_->liars, tolerated_liars(members, view_->beta_ppm)});
 }
 
 bool ViewPoll::is_founder(const Member& member) const {
@@ -49,7 +51,7 @@ std::optional<ViewPoll::Answer> ViewPoll::confirmed() const {
   }
   if (view_) return std::nullopt;
   for (const auto& [id, answer] : answers_) {
-    if (answer.number.era == 0 || !is_founder(*s_.table.find(id))) continue;
+    if (answer.number.era != 1 || !is_founder(*s_.table.find(id))) continue;
     const std::size_t support = holders[answer] + without_view;
     if (support > 2 * liars_among(s_.live) && 2 * support > answers_.size() + 1) return answer;
   }

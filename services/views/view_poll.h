@@ -1,11 +1,12 @@
 // Finds a view to start from, for a node that has none or is too far behind for certificates.
 //
 // A view counts once more than B members say that they hold it, because one of them is honest. B is taken from the
-// largest size of the cluster that this node knows of, the keymaster's census included.
+// largest size of the cluster that this node knows of, the keymaster's census included. It is at least the number
+// of liars that this node's own view assumes.
 //
 // A cluster that has just grown may have fewer holders than that: at a bootstrap there is one. So a node without any
-// view also takes the founder's, if most answers, and more than 2 B, name that view or none. When the founder is gone
-// or its epoch has retired, any keymaster takes its place.
+// view also takes the founder's view of era 1, if most answers, and more than 2 B, name that view or none. When the
+// founder is gone or its epoch has retired, any keymaster takes its place.
 //
 // An attacker can still: give a new node a false view, if it is that keymaster and lets the node hear only liars and
 // other new nodes.

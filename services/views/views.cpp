@@ -1,5 +1,6 @@
 #include "services/views/views.h"
 
+#include "base/text.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/sampler.h"
 #include "membership/state/transitions.h"
@@ -69,8 +70,18 @@ void Views::on_start() {
   if (view() && view()->number == ViewNumber{1, 1} && s_.ring.newest() == nullptr) log_ = ViewLog(s_.cluster);
   has_news_ = is_on();
   if (!view()) return;
+  check_origin();
   begin_voting();
   report(nullptr);
+}
+
+// Two bootstraps start two chains with the same numbers. When their keys merge, the losing side stops. It does not
+// take the other chain, because a keymaster could then replace all views by signing another first epoch.
+void Views::check_origin() {
+  const Keyring::Entry* const origin = s_.ring.find(Epoch{1});
+  if (!view() || origin == nullptr) return;
+  const AgreedView& first = *log_.chain().first;
+  if (first.number == ViewNumber{1, 1} && first.seed != origin->seed) has_foreign_origin_ = is_touch_stale_ = true;
 }
 
 // Only the process that has signed the first epoch begins era 1. The view goes to disk together with that epoch.
@@ -78,6 +89,7 @@ void Views::on_ring() {
   if (!is_started_ || !is_on()) return;
   has_news_ = true;
   planner_.on_evidence();
+  check_origin();
   const Keyring::Entry* const epoch = s_.ring.newest_with_key();
   if (view() || epoch == nullptr || epoch->epoch() != Epoch{1}) return;
   const Announcement& first = epoch->announcement.announcement;
@@ -283,9 +295,29 @@ void Views::report(const ViewPtr& before) {
 // --- the operator ---
 
 std::size_t Views::voters_reachable() const {
-  if (!view()) return 0;
+  if (!view() || is_orphaned()) return 0;
   const auto is_reachable = [this](const ViewVoter& voter) { return evidence_.is_reachable(voter); };
   return static_cast<std::size_t>(std::ranges::count_if(view()->voters, is_reachable));
+}
+
+// The first few, by name.
+std::string Views::missing_voters() const {
+  constexpr std::size_t kNamed = 5;
+  std::vector<std::string> names;
+  for (const ViewVoter& voter : view()->voters) {
+    if (evidence_.is_reachable(voter)) continue;
+    const ViewMember* const entry = view()->find(voter.id);
+    const Member* const member = s_.table.find(voter.id);
+    if (entry != nullptr) {
+      names.push_back(entry->name);
+    } else {
+      names.push_back(member != nullptr ? std::string(member->credential->credential.name) : to_hex(voter.id));
+    }
+  }
+  std::ranges::sort(names);
+  if (names.size() > kNamed) names[kNamed] = "...";
+  names.resize(std::min(names.size(), kNamed + 1));
+  return comma_list(names);
 }
 
 std::string Views::trouble() const {
@@ -294,14 +326,18 @@ std::string Views::trouble() const {
                      : "this node has no view, because it has not joined a cluster yet";
   }
   if (!view()) {
-    return "too few members have confirmed a view to this node so far; if no member has one, run `quorumor authority "
+    return "this node has no view yet; try again shortly, and if no member has one, run `quorumor authority "
+           "start-views`";
+  }
+  if (is_orphaned()) {
+    return "two nodes were bootstrapped, and this node's views are of the one whose keys lost; run `quorumor authority "
            "start-views`";
   }
   if (const std::size_t reachable = voters_reachable(); reachable < view()->quorum()) {
     return "views have stopped at " + to_string(view()->number) + ": this node reaches " + std::to_string(reachable) +
            " of " + std::to_string(view()->voters.size()) + " voters, and a change needs " +
-           std::to_string(view()->quorum()) +
-           "; bring voters back, or if they are lost for good, run `quorumor authority start-views`";
+           std::to_string(view()->quorum()) + "; bring voters back (" + missing_voters() +
+           "), or if they are lost for good, run `quorumor authority start-views`";
   }
   if (file_.is_failing() || votes_.file.is_failing()) {
     return "this node cannot write its views or votes to disk, so it does not vote; free some space";

@@ -66,6 +66,8 @@ class Views final : public Service {
 
  private:
   // views.cpp
+  void check_origin();
+  bool is_orphaned() const noexcept { return has_foreign_origin_ && view() && view()->number.era == 1; }
   void advance();
   void on_period();
   void watch_quorum();
@@ -77,6 +79,7 @@ class Views final : public Service {
   void begin_voting();
   void report(const ViewPtr& before);
   void notify_some();
+  std::string missing_voters() const;
   // view_exchange.cpp
   void on_stated(const Member& sender, const ViewNumber& held);
   bool dispatch(const Member& sender, const ViewMessage& message);
@@ -105,6 +108,7 @@ class Views final : public Service {
   std::pair<Digest, ByteVector> served_view_;  // the latest that a member asked for, encoded
 
   bool is_started_ = false;
+  bool has_foreign_origin_ = false;  // the views began with another first epoch than the keyring
   bool has_news_ = false;
   bool is_write_urgent_ = false;
   std::optional<Instant> due_;

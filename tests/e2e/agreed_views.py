@@ -197,11 +197,11 @@ class Commands(Case):
         c.form(4)
         chain, bad, authority = c.path("chain"), c.path("bad"), c.path("authority")
         c.at("n1", "view", "--export", chain)
-        report = json.loads(c.run("verify", chain, "--authority", authority, "--json"))
+        report = json.loads(c.run("verify", chain, "--authority", authority, "--members", "4", "--json"))
         self.assertEqual([view["size"] for view in report["views"]], [1, 2, 3, 4])
         self.assertEqual((report["digest"], report["ordered"], report["liars"]), (c.view("n4")["digest"], False, 1))
         key = json.loads(c.run("authority", "show", "--authority", authority, "--json"))["key"]
-        self.refused(1, "--liars B", "verify", chain, "--authority", key)
+        self.refused(1, "--liars B", "verify", chain, "--authority", authority)
         self.refused(0, "Proved", "verify", chain, "--authority", key, "--members", "4")
         self.refused(1, "NOT PROVED", "verify", chain, "--authority", key, "--liars", str(len(report["vouchers"])))
         c.authority("other")
@@ -209,9 +209,9 @@ class Commands(Case):
         whole = Path(chain).read_bytes()
         for tampered in (whole.replace(b"\x02n1", b"\x02n9", 1), whole.replace(b"\x02n4", b"\x02n9", 1), whole[:-1]):
             Path(bad).write_bytes(tampered)
-            self.refused(1, "NOT PROVED", "verify", bad, "--authority", authority)
+            self.refused(1, "NOT PROVED", "verify", bad, "--authority", authority, "--members", "4")
         Path(bad).write_text(c.at("n1", "view", "--export", "-"), encoding="ascii")
-        self.refused(0, "Proved", "verify", bad, "--authority", authority)
+        self.refused(0, "Proved", "verify", bad, "--authority", authority, "--members", "4")
         self.refused(1, "not a chain", "view", "--export", c.path("authority/key"), "--dir", c.path("n1"))
         for file, name in ((chain, "chain of views"), (c.path("n1/views"), "views of a node"),
                            (c.path("n1/votes"), "votes of a node")):

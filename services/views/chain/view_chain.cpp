@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -31,17 +32,21 @@ CheckedChain::Entry entry_of(const AgreedView& view, std::size_t signers, std::s
   return {view.number, view.members.size(), signers, voters, leader_of(view)->name};
 }
 
-// `signers`: by key, so that one key counts once. A signer without a credential in the chain does not count.
+// Each key, id and use of an invitation counts once, because a keymaster can sign many credentials for one use. A
+// signer without a credential in the chain does not count.
 std::vector<std::string> vouchers_of(const ViewChain& chain, const Authorities& authorities,
                                      std::map<PublicKey, NodeId> signers) {
   std::vector<std::string> names;
+  std::set<std::pair<decltype(Admitted::invitation), decltype(Admitted::number)>> admissions;
   for (const ByteVector& record : chain.credentials) {
     const auto verified = verify_credential(authorities, content_of(record), signature_of(record));
     if (!verified) continue;
     const Credential& credential = verified.value().credential;
     const auto signer = signers.find(credential.identity);
     if (signer == signers.end() || signer->second != credential.id) continue;
-    signers.erase(signer);
+    std::erase_if(signers, [&](const auto& other) { return other.second == credential.id; });
+    const auto& admitted = credential.admitted;
+    if (admitted && !admissions.emplace(admitted->invitation, admitted->number).second) continue;
     names.push_back(credential.name);
   }
   std::ranges::sort(names);

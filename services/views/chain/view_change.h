@@ -4,7 +4,7 @@
 //    tolerates fewer liars than there are. For the same reason a silent member keeps its vote while fewer than
 //    3 * liars + 1 candidates would remain.
 //  * Each signed departure lowers the number by one, but not below beta of the remaining members. So an orderly shrink
-//    works down to one member, and a liar that leaves gains nothing.
+//    works down to one member. A liar can use this too: it leaves and returns until the number is beta of the rest.
 //
 //   version u8 = 1 | seed 32 | count u16 | member ... (view.h) | count u16 | {id 16 | reason u8} ...
 #pragma once

@@ -143,6 +143,39 @@ TEST_CASE("views: a cluster that restarts whole goes on from its disks") {
   CHECK(lab.view(0)->previous == before->digest);
 }
 
+TEST_CASE("views: a member that does not return from a whole restart is removed") {
+  ViewsLab lab(5);
+  lab.world.run_for(15s);
+  for (ViewsLab::Index i = 0; i < 5; ++i) lab.world.crash(i);
+  for (ViewsLab::Index i = 1; i < 5; ++i) lab.world.start(i);
+  CHECK(lab.agree_on(4, 90s));
+}
+
+TEST_CASE("views: a member that an order names and that never starts is removed") {
+  ViewsLab lab(4, ViewsLab::Start::off);
+  const auto ghost = lab.world.add(spec("ghost", {0}));
+  std::vector<ViewMember> members{ViewMember::of(lab.world.credential(ghost).credential)};
+  for (const auto i : lab.running()) members.push_back(ViewMember::of(lab.world.credential(i).credential));
+  const ViewOrder order =
+      sign_view_order(lab.world.authority(), lab.world.cluster(), first_view(2, 100'000, {}, members));
+  REQUIRE_FALSE(lab.give(0, encode_view_order(order)).has_value());
+  REQUIRE(lab.agree_on(5, 10s));
+  CHECK(lab.agree_on(4, 90s));
+}
+
+TEST_CASE("views: after two bootstraps, one side stops and says why") {
+  ViewsLab lab(1, ViewsLab::Start::bootstrap);
+  sim::NodeSpec second = spec("n1", {0});
+  second.roles = {"keymaster"};
+  lab.world.start(lab.world.add(second), true);
+  const auto is_orphaned = [&](ViewsLab::Index i) { return lab.status(i).reason.starts_with("two nodes were"); };
+  REQUIRE(lab.within(120s, [&] { return is_orphaned(0) || is_orphaned(1); }));
+  CHECK(lab.status(0).in_touch != lab.status(1).in_touch);
+  REQUIRE_FALSE(lab.give(0, lab.order(2)).has_value());
+  REQUIRE(lab.agree_on(2, 20s));
+  CHECK(lab.within(20s, [&] { return lab.status(0).in_touch && lab.status(1).in_touch; }));
+}
+
 TEST_CASE("views: a founder that lost its disk does not begin them again") {
   ViewsLab lab(4, Start::bootstrap);
   lab.world.crash(0);
