@@ -20,7 +20,7 @@ namespace quorumor {
 namespace {
 
 struct InitOptions {
-  std::string dir, authority, label, name, address, passphrase_file, invitation;
+  std::string dir, authority, label, name, zone, address, passphrase_file, invitation;
   std::size_t uses = 10;
   bool json = false;
 };
@@ -46,6 +46,7 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
   const Credential& c = bundle->credential.credential;
   if (!o.name.empty() && member_name_from(o.name) != c.name)
     return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
+  if (!o.zone.empty() && o.zone != c.zone) return fail(o.dir + " is in another zone; leave --zone out");
   if (!c.has_role(kKeymasterRole)) return fail(o.dir + " is not a keymaster; give the --dir of the first node");
   return bundle;
 }
@@ -79,6 +80,7 @@ Fallible<Bundle> admit_first_node(const InitOptions& o, const std::string& name,
   if (request) admission.draw_tip = request->request.tip;
   const WallTime now = wall_now();
   admission.name = name;
+  admission.zone = o.zone;
   admission.roles = std::vector{std::string(kKeymasterRole)};
   admission.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24 * 365};
   const auto install = [&node](const Bundle& bundle) -> Fallible<Finish> {
@@ -113,6 +115,9 @@ Fallible<int> init_cluster(const InitOptions& o) {
   }
   if (is_within(o.authority, o.dir) || is_within(o.dir, o.authority)) {
     return misuse("--dir and --authority overlap; the authority belongs offline, so give it a directory of its own");
+  }
+  if (!o.zone.empty() && !is_valid_name(o.zone)) {
+    return misuse("--zone '" + o.zone + "' is not a valid zone; use 1 to 64 characters of a-z, 0-9, '.', '_', '-'");
   }
   BOOST_OUTCOME_TRY(const std::string flags, address_flags(o));
   BOOST_OUTCOME_TRY(auto bundle, earlier_bundle(o));
@@ -169,6 +174,7 @@ void add_init_command(CLI::App& app, Chosen& chosen) {
   add_node_directory(c, o->dir, "The first node's directory, to make")->required();
   add_path(c, "--authority", o->authority, "The authority's directory, to make")->required();
   c->add_option("--name", o->name, "The first node's name (default: the host name)");
+  c->add_option("--zone", o->zone, "The first node's failure zone");
   c->add_option("--label", o->label, "The cluster's name, such as prod/dc1 (cluster)");
   c->add_option("--address", o->address, "HOST:PORT at which other nodes reach this one");
   add_path(c, "--invitation", o->invitation, "Also write an invitation for other nodes to this file; needs --address");

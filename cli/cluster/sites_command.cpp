@@ -23,7 +23,9 @@ Row site_row(const api::Site& site) {
 
 std::string site_remark(const api::Site& site) {
   if (!site.live)
-    return "No gateway of " + site.name + " reports. Check its gateways, and the [[forward]] rules on the way.\n";
+    return "No gateway of " + site.name +
+           " reports. If that lasts, check the label and authority in its [[accept]], its gateways, and the "
+           "[[forward]] rules on the way.\n";
   if (!site.disagree) return {};
   std::string out = "The gateways of " + site.name + " disagree:\n";
   for (const api::SiteGateway& gateway : site.gateways) {

@@ -24,6 +24,7 @@ class ForeignAnswers {
 
   void add_roster(const Gateway& from, const std::vector<std::string>& members) {
     awaited_.erase(from);
+    heard_.insert(from.first);
     for (const std::string& member : members) {
       if (asked() < kMembersMost && !answered_.contains(key(from.first, member)))
         silent_.insert(key(from.first, member));
@@ -37,6 +38,14 @@ class ForeignAnswers {
   bool is_done() const noexcept { return !is_blind_ && awaited_.empty() && silent_.empty(); }
   std::size_t asked() const noexcept { return answered_.size() + silent_.size(); }
   const std::set<std::string>& silent() const noexcept { return silent_; }  // each "POOL/MEMBER"
+  // The pools of which no awaited gateway has sent a roster, each as "POOL/*".
+  std::set<std::string> unheard() const {
+    std::set<std::string> out;
+    for (const Gateway& gateway : awaited_) {
+      if (!heard_.contains(gateway.first)) out.insert(key(gateway.first, "*"));
+    }
+    return out;
+  }
 
  private:
   static std::string key(const std::string& pool, const std::string& member) { return pool + "/" + member; }
@@ -44,6 +53,7 @@ class ForeignAnswers {
   std::set<Gateway> awaited_;
   bool is_blind_ = false;
   std::set<std::string> answered_, silent_;
+  std::set<std::string> heard_;  // of the accepted pools
 };
 
 }  // namespace quorumor

@@ -202,6 +202,10 @@ void Queries::end(const Open& query) {
   news.is_over = true;
   news.asked = query.asked.size() + query.foreign.asked();
   news.missing.assign(query.foreign.silent().begin(), query.foreign.silent().end());
+  for (const std::string& pool : query.foreign.unheard()) {
+    news.missing.push_back(pool);
+    ++news.asked;
+  }
   for (const Asked& asked : query.asked) {
     if (asked.is_done()) continue;
     const Member* const member = s_.table.find(asked.id);

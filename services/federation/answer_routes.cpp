@@ -33,7 +33,12 @@ AnswerRoutes::Route* AnswerRoutes::find(const Digest& query) noexcept {
 }
 
 bool AnswerRoutes::charge(Route& route, std::size_t bytes) noexcept {
-  if (bytes > kBytesMost - bytes_) return false;
+  while (bytes > kBytesMost - bytes_) {
+    const auto largest = std::ranges::max_element(routes_, {}, [](const auto& entry) { return entry.second.bytes; });
+    if (largest->second.bytes <= route.bytes) return false;
+    bytes_ -= largest->second.bytes;
+    routes_.erase(largest);
+  }
   bytes_ += bytes;
   route.bytes += bytes;
   return true;

@@ -4,7 +4,8 @@
 // are kept until the query ends, so a gateway that brings it later gets them too. So a gateway that is first and then
 // drops the replies, or crashes, loses nothing.
 //
-// Bounds: kRoutesMost queries, of which the oldest gives way; kHopsMost gateways for each; kBytesMost of replies.
+// Bounds: kRoutesMost queries, of which the oldest gives way; kHopsMost gateways for each; kBytesMost of replies,
+// of which those of the largest other query give way.
 #pragma once
 
 #include "services/messages/messages.h"

@@ -3,7 +3,8 @@
 // * A statement counts only within its own TTL, so a gateway cannot prolong it. Other statements are skipped, so a
 //   signer cannot spoil a quorum with a short TTL.
 // * The statements of a quorum event must have the same name and payload, and different signers. The receiver cannot
-//   check the other pool's draw of signers, so it requires more than that pool's B.
+//   check the other pool's draw of signers, so it requires more than that pool's B. Each use of an invitation
+//   counts once, because a keymaster can sign many credentials for it.
 // * The checks stop at the first failure. So their cost is bounded by the number of genuine signers.
 #pragma once
 

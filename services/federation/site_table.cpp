@@ -30,6 +30,7 @@ bool SiteTable::take(const Event& event) {
     const auto report = decode_site_report(content_of(envelope.records.front().record));
     if (!report) return false;
     if (report->at > now + EventStore::kSkew) continue;
+    if (!pools_.verify(envelope, envelope.records.front(), now, true)) continue;  // revoked or expired since
     const auto signer = pools_.verify(envelope, envelope.records.front(), now);
     if (!signer || !signers.emplace(envelope.pool, signer->id).second) return false;
     if (envelope.pool == pools_.own() && signer->id != event.id) return false;

@@ -3,7 +3,8 @@
 // * A bulletin counts while its gateway is live and its TTL lasts. So the reports of a crashed gateway, and those that
 //   only it had relayed, disappear as fast as the failure detector works.
 // * A report is signed by a member of its pool and counts for kReportLife. A relay can drop it, but not change it.
-// * A bulletin is read up to its first invalid or repeated report. Reports of pools that are not accepted are skipped.
+// * A bulletin is read up to its first forged or repeated report. Reports of pools that are not accepted, and of
+//   revoked or expired signers, are skipped.
 //
 // Any member can send a bulletin. It can then report wrong counts for its own pool, which shows as a disagreement.
 // Bound: kGatewaysMost bulletins; a further one is ignored until one has ended.
