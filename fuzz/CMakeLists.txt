@@ -19,6 +19,7 @@ set(fuzz_targets
   "serf|quorumor_agent"
   "texts|quorumor_agent|quorumor_sim_run"
   "admin|quorumor_cli"
+  "dashboard|quorumor_cli"
   "arguments|quorumor_command_line"
   "decode|quorumor_cli_offline"
   "tree|quorumor_sim_check|quorumor_sim_memo"
