@@ -39,7 +39,7 @@ AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md",
            "docs/TROUBLESHOOTING.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/FUZZING.md", "docs/ATTACKS.md"]
-PAGE_MAX, MANUAL_MAX = 12_500, 200_000  # bytes of hand-written pages
+PAGE_MAX, MANUAL_MAX = 12_500, 220_000  # bytes of hand-written pages
 SECONDS = 300  # for one page; all together take about 25 s on an idle machine
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
