@@ -257,10 +257,12 @@ void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
   begin(key, holding);
   if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
   const Member* const owner = s_.table.find(memory_.owner_of(key));
-  if (key.sender || owner == nullptr || !strangers_.own(*owner).take(s_.now, kStrangers)) return;
+  // The payloads of forgotten members share this node's own rate.
+  if (key.sender || !strangers_.own(owner != nullptr ? *owner : *s_.self).take(s_.now, kStrangers)) return;
   const bool may_cross = holding.timeouts > 0 && !holding.may_cross.empty();
   const auto fits = [&](const Member& m) { return is_peer(s_, m) && (may_cross || zones_.is_near(m)); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
+  if (owner == nullptr) return;
   const bool calls_owner = s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
   if (calls_owner && (may_cross || zones_.is_near(*owner))) invite(key, holding, *owner);
   if (!may_cross || zones_.is_near(*owner)) return;
