@@ -32,6 +32,7 @@ class NoReplay final : public Checker {
     if (!stage.cast.is_honest(to) || accepted_messages(look_into(stage.world, to)) == before_) return;
     const std::uint64_t key = identity_of(datagram, to, stage.cast[to].boots);
     if (!seen_.insert(key).second) {
+      if (is_sealed_by_twins(stage, to, datagram)) return;
       return violated(stage, name_of(stage, to) + " accepted a datagram of " + name_of(stage, from) + " twice",
                       shared_->trace.window(stage, to, from));
     }
@@ -71,6 +72,18 @@ class NoReplay final : public Checker {
     std::uint64_t out = load_le<std::uint64_t>(tag.data()) ^ 0x9e3779b97f4a7c15ULL * (std::uint64_t{to} + 1);
     out = (out ^ load_le<std::uint64_t>(tag.data() + 8) * 0xff51afd7ed558ccdULL) + boot * 0xc4ceb9fe1a85ec53ULL;
     return out ^ out >> 32;
+  }
+
+  // Twins sign conflicting claims with different session keys. Each change between them starts a new replay window.
+  static bool is_sealed_by_twins(const Stage& stage, World::Index to, Bytes datagram) {
+    const NodeParts& receiver = look_into(stage.world, to);
+    const auto frame = short_frame_of(receiver, datagram);
+    if (!frame) return false;
+    const auto sender = unmask_short(frame->bytes, receiver.id(), frame->under->secrets).sender_prefix;
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (stage.cast[i].is_twin && id_prefix(stage.world.id(i)) == sender) return true;
+    }
+    return false;
   }
 
   // The short frame's header; nothing if it is none that this sender's keys seal.
