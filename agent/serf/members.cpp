@@ -1,5 +1,7 @@
 #include "agent/serf/members.h"
 
+#include "wire/limits.h"
+
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -94,7 +96,14 @@ Selection select_members(const MemberList& members, std::vector<std::string> nam
     }
   }
   if (!chosen.empty() && chosen.size() == members.size()) return {};
-  if (lacks_tag) return {.names = std::move(chosen), .tags = {}};  // no list of values can select such a member
+  std::size_t by_name = 0, by_value = 0;  // bytes in the query
+  for (const std::string& name : chosen) by_name += name.size() + 1;
+  for (const auto& tag : values) {
+    for (const std::string& value : tag.second) by_value += value.size() + 2;
+  }
+  // No list of values can select a member that lacks the tag. Values also select members of other pools.
+  const bool needs_names = lacks_tag || (by_value > limits::kEventPayload / 2 && by_name < by_value);
+  if (needs_names) return {.names = std::move(chosen), .tags = {}};
   Selection out{.names = std::move(names), .tags = {}};
   for (const auto& tag : tags) out.tags[tag.first].assign(values[tag.first].begin(), values[tag.first].end());
   return out;

@@ -110,7 +110,10 @@ quorumor_status take_next(quorumor_node& handle, int timeout_ms, const quorumor_
     const bool has_more = handle.node->dispatch(1);
     item = std::exchange(taken_item, nullptr);
     if (item != nullptr) return QUORUMOR_OK;
-    if (!has_more) return report(QUORUMOR_CLOSED, "this node is closed");
+    if (!has_more) {
+      handle.is_closed = true;  // the node may have ended by itself
+      return report(QUORUMOR_CLOSED, "this node is closed");
+    }
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
     const int ready = ::poll(&watched, 1, timeout_ms < 0 ? -1 : static_cast<int>(std::max<std::int64_t>(left, 0)));
     if (ready < 0 && errno != EINTR) throw std::system_error(errno, std::generic_category(), "poll");

@@ -136,10 +136,10 @@ func array[T any](a *arguments, values []T) (*T, C.size_t) {
 	return (*T)(block), C.size_t(len(values))
 }
 
-// address is never nil, because C gives NULL a meaning of its own.
+// address is never nil, because C gives NULL a meaning of its own. It points to a copy, because cgo refuses a slice that
+// is part of an object with pointers.
 func address(payload []byte) unsafe.Pointer {
-	if len(payload) == 0 {
-		return unsafe.Pointer(new(byte))
-	}
-	return unsafe.Pointer(&payload[0])
+	copied := make([]byte, len(payload)+1)
+	copy(copied, payload)
+	return unsafe.Pointer(&copied[0])
 }

@@ -2,9 +2,12 @@
 # its source comes from the build's context, the repository's root. Once it has one, OSS-Fuzz needs `git clone` there.
 FROM gcr.io/oss-fuzz-base/base-builder:ubuntu-24-04
 RUN apt-get update && apt-get install -y --no-install-recommends capnproto cmake libboost1.83-dev libc-ares-dev \
-    libcapnp-dev libcli11-dev libfmt-dev libsodium-dev libspdlog-dev libssl-dev libtomlplusplus-dev ninja-build pkg-config
+    libcapnp-dev libcli11-dev libfmt-dev libmsgpuck-dev libre2-dev libsodium-dev libspdlog-dev libssl-dev \
+    libtomlplusplus-dev ninja-build pkg-config
 # The version that the packages above have.
 RUN git clone --depth 1 --branch v1.0.1 https://github.com/capnproto/capnproto $SRC/capnproto
+# The last release that needs no Abseil.
+RUN git clone --depth 1 --branch 2023-03-01 https://github.com/google/re2 $SRC/re2
 COPY . $SRC/quorumor
 WORKDIR $SRC/quorumor
 COPY fuzz/oss-fuzz/build.sh $SRC/build.sh
