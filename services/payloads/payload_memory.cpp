@@ -111,8 +111,9 @@ void PayloadMemory::complete(const PayloadKey& key, Instant idle_at) {
   });
 }
 
-void PayloadMemory::end_leases(const NodeId& owner) {
+void PayloadMemory::end_leases(const NodeId& owner, bool keeps_complete) {
   for (auto& [key, entry] : entries_) {
+    if (keeps_complete && entry.is_complete) continue;
     if (const auto claim = entry.claims.find(owner); claim != entry.claims.end()) claim->second.until = Instant::min();
   }
 }

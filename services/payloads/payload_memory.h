@@ -59,8 +59,8 @@ class PayloadMemory {
   // Adds a claim of a payload that is not complete, or extends it.
   void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until);
   void drop(const PayloadKey& key, const NodeId& owner);
-  // The next `expire` drops all claims of this member.
-  void end_leases(const NodeId& owner);
+  // The next `expire` drops all claims of this member, or only those of incomplete payloads.
+  void end_leases(const NodeId& owner, bool keeps_complete = false);
   // These two require a resident payload.
   void on_progress(Instant now, const PayloadKey& key) { entries_.at(key).idle_at = now + kStalledAfter; }
   void on_arrival(Instant now, const PayloadKey& key);

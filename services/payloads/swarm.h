@@ -83,7 +83,8 @@ class PayloadSwarm final : public Payloads {
   void on_channel_room(const Member& member) override;
   void on_channel_closed(const NodeId& id) override;
   void on_member(const Member& member) override;
-  void on_erase(const Member& member) override { memory_.end_leases(member.id()); }
+  // An event outlives its origin's entry in the table, so newcomers still need its payload.
+  void on_erase(const Member& member) override { memory_.end_leases(member.id(), true); }
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 

@@ -204,6 +204,14 @@ TEST_CASE("manifests of payloads that nobody has cause few dials") {
   CHECK(lab.swarm(2).memory().empty());
 }
 
+TEST_CASE("a complete payload stays when its owner is forgotten") {
+  PayloadLab lab(3);
+  const Manifest manifest = lab.publish(0, sample_payload(1000), lab.lease(1));
+  sim::with_core(lab.world, 0, [&](auto& core) { core.forget(lab.member(1, 0)); });
+  lab.world.run_for(PayloadSwarm::kSweepPause);
+  CHECK(lab.swarm(0).find(manifest.root) != nullptr);
+}
+
 TEST_CASE("a flood of offers is read at a limited rate, and nothing is lost") {
   PayloadLab lab(2);
   const Manifest manifest = lab.publish(0, sample_payload(1000), lab.lease(0));
