@@ -85,7 +85,7 @@ constexpr const char* kAcceptExample =
     "# [[accept]]\n"
     "# name = \"dc2\"\n"
     "# label = \"prod/dc2\"\n"
-    "# authority = \"64 hexadecimal digits\"\n"
+    "# authority = \"3fa9c04d2e11b7a85d60e3c7f19b2a4e8d07c5b1639fe2a0d4c8b7e15a92f630\"\n"
     "# liars = 2\n";
 
 // The text in lines that begin with "# " and end before kColumns.

@@ -140,6 +140,7 @@ def configuration(programs: Path) -> str:
         rows.clear()
 
     parts.append("## Node")
+    pools = ""
     for block in re.split(r"\n\n+", output(programs / "quorumor", "config", "example").strip())[1:]:
         comment, _, example = block.partition("\n#\n")
         *lines, last = comment.split("\n")
@@ -148,6 +149,10 @@ def configuration(programs: Path) -> str:
             name = re.search(r"(?m)^(?:# )?(\[+\w+\]+)$", last + "\n" + example)
             parts.append(f"## `{name[1]}`" if name else "## Timing and limits")
             parts.append(" ".join(line[2:] for line in [*lines, last] if line.startswith("#")))
+            if name and name[1] == "[[pool]]":
+                pools = example
+            if name and name[1] == "[[forward]]":  # valid only with the pools that it names
+                example = f"{pools}\n#\n{example}"
             if example:
                 parts.append("```toml\n" + re.sub(r"(?m)^# ?", "", example) + "\n```")
         else:

@@ -96,9 +96,9 @@ def ask(place, *words):
 def check_round_trips(place):
     """Between two others: what one of them says."""
     wait(lambda: place.call("rtt", "n3", "--dir", place.path("n2")).returncode == 0, 30)  # after a few probes
-    code, out, _ = ask(place, "rtt", "n2", "n3")
+    code, out, _ = ask(place, "rtt", "n2", "n3", "--measure")
     assert code == 0 and re.fullmatch(r"\d+\.\d\dms \(as n2 says\)\n", out), out
-    said = json.loads(ask(place, "rtt", "n2", "n3", "--json")[1])
+    said = json.loads(ask(place, "rtt", "n2", "n3", "--measure", "--json")[1])
     assert (said["from"], said["member"]) == ("n2", "n3") and 0 < said["round_trip_us"] < 1e6, said
     for words, says in ((("n2", "n2"), "n2 cannot tell: that is itself"), (("n2", "n9"), "knows no such member"),
                         (("n9", "n2"), "no live member 'n9'")):
