@@ -28,7 +28,8 @@ class FederationTable {
   void optional(const std::string& key, const Read& read) {
     known_.push_back(key);
     const GivenSetting* const given = find(key);
-    const std::string problem = given != nullptr ? read(given->entry.value) : "";
+    if (given == nullptr) return;
+    const std::string problem = read(given->entry.value);
     if (!problem.empty()) problems_.push_back(given->at_value() + array_ + "." + key + ": " + problem);
   }
   void required(const std::string& key, const std::string& meaning, const Read& read) {

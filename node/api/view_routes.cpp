@@ -20,7 +20,7 @@ struct ViewQuestion {
 Fallible<ViewQuestion> parse_view_question(const Input& in, const std::vector<std::string>& known) {
   BOOST_OUTCOME_TRY(UrlQuery query, parse_url_query(in.query, known));
   for (const std::string name : {"role", "zone"}) {
-    if (query.contains(name) && !is_valid_name(query[name])) return misuse(name + " must be the name of a " + name);
+    if (query.contains(name) && !is_valid_name(query[name])) return misuse(name + " is not a valid name");
   }
   ViewQuestion out{.among = {query["role"], query["zone"]}, .key = query["key"]};
   if (query.contains("watch")) {
