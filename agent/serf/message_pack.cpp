@@ -25,7 +25,8 @@ bool is_whole_token(const std::string& bytes) {
     case MP_FLOAT: return mp_check_float(begin, end) <= 0;
     case MP_DOUBLE: return mp_check_double(begin, end) <= 0;
     case MP_STR: return mp_check_strl(begin, end) <= 0;
-    case MP_BIN: return mp_check_binl(begin, end) <= 0;
+    // MsgPuck asserts that a byte follows the first.
+    case MP_BIN: return bytes.size() > 1 && mp_check_binl(begin, end) <= 0;
     case MP_ARRAY: return mp_check_array(begin, end) <= 0;
     case MP_MAP: return mp_check_map(begin, end) <= 0;
     default: return true;
