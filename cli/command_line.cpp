@@ -121,6 +121,7 @@ Chosen printing(const std::string& text, std::FILE* stream, int code) {
 // With --pool, the words are parsed again once `pool_directory` is known.
 Chosen parse_words(const std::vector<std::string>& words, const Program& program, const std::string& pool_directory) {
   std::vector<const char*> pointers;
+  pointers.reserve(words.size());
   for (const std::string& word : words) pointers.push_back(word.c_str());
   const int argc = static_cast<int>(pointers.size());
   const char* const* const argv = pointers.data();

@@ -117,7 +117,7 @@ Result<LatencyMatrix, std::string> LatencyMatrix::parse(std::string_view bytes, 
   for (std::size_t line = 1; !rest.empty(); ++line) {
     const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
     const std::string wrong = read.take_line(rest.substr(0, end));
-    if (!wrong.empty()) return name + ":" + std::to_string(line) + ": " + wrong;
+    if (!wrong.empty()) return (name + ":").append(std::to_string(line)).append(": ").append(wrong);
     rest.remove_prefix(std::min(end + (rest.substr(end).starts_with("\r\n") ? 2 : 1), rest.size()));
   }
   if (read.rows == 0) return name + ": no row of numbers; give round-trip times in milliseconds, one row for each host";

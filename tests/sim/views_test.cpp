@@ -137,9 +137,9 @@ TEST_CASE("every adversary of views acts, breaks no promise, and is the same aga
     CAPTURE(b.name);
     const auto run = [&] {
       const std::string who = b.insider ? "who = \"" + proposer + "\"\n" : "";
-      return run_views("duration = \"15s\"\ncheck.liveness = false",
-                       "[[adversary]]\nbehaviour = \"" + std::string(b.name) + "\"\ndelay = \"5s\"\nshare = \"90%\"\n" +
-                           who + kJoins);
+      std::string parts = "[[adversary]]\nbehaviour = \"";
+      parts.append(b.name).append("\"\ndelay = \"5s\"\nshare = \"90%\"\n").append(who).append(kJoins);
+      return run_views("duration = \"15s\"\ncheck.liveness = false", parts);
     };
     const RunResult result = run();
     CHECK(result.violation_count == 0);
