@@ -60,7 +60,7 @@ struct Gateway::State : std::enable_shared_from_this<State> {
   std::optional<Forwarder> forwarder;
 };
 
-Gateway::Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, std::vector<ForwardRule> rules,
+Gateway::Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, const std::vector<ForwardRule>& rules,
                  Runtime::NoteSink on_note) {
   if (rules.empty()) return;
   state_ = std::make_shared<State>(loop, std::move(pools), std::move(on_note));

@@ -17,7 +17,7 @@ class Gateway {
   // Call once all runtimes have started, before the loop runs and outside any sink. The runtimes use `loop` and must
   // outlive this object; they may close earlier. `on_note` gets rate-limited warnings about what was not forwarded.
   // Requires: each rule has passed check_forward_rule, and names two of `pools`.
-  Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, std::vector<ForwardRule> rules,
+  Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, const std::vector<ForwardRule>& rules,
           Runtime::NoteSink on_note);
   ~Gateway();
   Gateway(const Gateway&) = delete;

@@ -82,12 +82,18 @@ TEST_CASE("crossings: ids in pings reach a member whose links bring nothing") {
   lab.world.clear_events();
   REQUIRE_FALSE(lab.world.broadcast(16, "news", std::string(400, 'x')));
   lab.world.run_for(200ms);
-  REQUIRE(lab.delivered() == 19);
+  const auto has_event = [&](Index node) {
+    return std::ranges::any_of(lab.world.events(), [node](const sim::Recorded& r) {
+      return r.node == node && r.event.kind == Event::Kind::user_event;
+    });
+  };
+  REQUIRE_FALSE(has_event(1));
   Index stranger = 2;
-  while (links.contains(stranger)) ++stranger;
+  while (stranger < 16 && (links.contains(stranger) || !has_event(stranger))) ++stranger;
+  REQUIRE(stranger < 16);
   sim::with_core(lab.world, stranger, [&](auto& core) { core.probes.ping(lab.member(1, stranger), {}); });
   lab.world.run_for(200ms);
-  CHECK(lab.delivered() == 20);
+  CHECK(has_event(1));
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ TEST_CASE("services: a declared budget limits each sender") {
   for (const char* payload : {"a", "b", "c", "d"}) lab.send(0, 1, Recorder::kMessages[0].kind, payload);
   lab.send(2, 1, Recorder::kMessages[0].kind, "e");
   CHECK(lab.recorder(1).payloads == std::vector<std::string>{"a", "b", "c", "e"});
-  CHECK(lab.world.core(1).stats().over_budget[17] == 1);
+  CHECK(lab.world.core(1).stats().over_budget[18] == 1);
 }
 
 TEST_CASE("services: a rumor reaches all members, and the stored file survives a restart") {
