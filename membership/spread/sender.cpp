@@ -122,7 +122,7 @@ void Sender::add_reserved(const Member& to, Message& message, std::size_t budget
 // `most`: the size that the sealed message may have.
 void Sender::add_notes(const Member& to, Message& message, std::size_t most) const {
   if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
-  if (!to.body || !has_all(to.body->features, kProtocol2)) return;
+  if (!to.body || !has_all(to.body->features & cluster_features(s_), kProtocol2)) return;
   s_.services.tell(&Service::fill_notes, to, message.kind, message.notes);
   if (limits::kShortOverhead + message_size(message) > most) message.notes.clear();
 }

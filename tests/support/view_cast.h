@@ -41,8 +41,8 @@ class ViewCast {
                 ViewStatement::Kind kind = ViewStatement::Kind::precommit) const {
     ViewStep step{encode_view_change(change), 3};
     const ViewStatement statement{kind, before.number.next(), step.round, change_value(before, step.change)};
-    for (std::uint16_t i = 0; i < before.quorum(); ++i) {
-      step.precommits.push_back({i, statement.sign(key(before.voters[i].id), cluster)});
+    for (std::size_t i = 0; i < before.quorum(); ++i) {
+      step.precommits.push_back({static_cast<std::uint16_t>(i), statement.sign(key(before.voters[i].id), cluster)});
     }
     return step;
   }

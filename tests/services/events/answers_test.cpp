@@ -19,7 +19,7 @@ std::vector<std::size_t> answers(Fixture& f, const Message& message) {
   return out;
 }
 
-constexpr std::size_t kAck = 117 + 16;            // with the node's coordinates
+constexpr std::size_t kAck = 117;
 constexpr std::size_t kCoreRumor = 8 + 24 + 184;  // list, pointers and kind, 178 bytes of record padded
 
 // The node's first claims go out with its first answers; after these it has no news left.

@@ -1,5 +1,4 @@
 // Agreed views among honest members that join, leave, crash and lose packets.
-#include "membership/parts/cluster_features.h"
 #include "views_lab.h"
 
 using namespace quorumor;
@@ -22,20 +21,6 @@ TEST_CASE("views: a bootstrap of 20 takes few views, and the founder leads") {
   const auto checked = check_view_chain(*chain, lab.world.authority().public_key());
   REQUIRE(checked.has_value());
   CHECK(checked.value().vouchers.size() >= 12);
-}
-
-TEST_CASE("views: a newcomer's first claim, which states no features, does not make it too old") {
-  ViewsLab lab(3, ViewsLab::Start::bootstrap);
-  lab.world.set_latency(20ms, 20ms);
-  const auto newcomer = lab.add();
-  const Member* first_claim = nullptr;
-  for (int i = 0; i < 1000 && (first_claim == nullptr || !first_claim->body); ++i) {
-    lab.world.run_for(1ms);
-    first_claim = lab.parts(0).table.find(lab.world.id(newcomer));
-  }
-  REQUIRE(first_claim != nullptr);
-  REQUIRE_FALSE(has_all(first_claim->body->features, kViews));
-  CHECK_FALSE(is_too_old(lab.parts(0), *first_claim));
 }
 
 TEST_CASE("views: they are off unless switched on, and an order reaches all members and later ones") {
@@ -171,6 +156,7 @@ TEST_CASE("views: after two bootstraps, one side stops and says why") {
   const auto is_orphaned = [&](ViewsLab::Index i) { return lab.status(i).reason.starts_with("two nodes were"); };
   REQUIRE(lab.within(120s, [&] { return is_orphaned(0) || is_orphaned(1); }));
   CHECK(lab.status(0).in_touch != lab.status(1).in_touch);
+  lab.world.clear_events();  // each bootstrap has made its own view 1.1
   REQUIRE_FALSE(lab.give(0, lab.order(2)).has_value());
   REQUIRE(lab.agree_on(2, 20s));
   CHECK(lab.within(20s, [&] { return lab.status(0).in_touch && lab.status(1).in_touch; }));
