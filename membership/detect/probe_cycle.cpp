@@ -59,10 +59,11 @@ Member* ProbeCycle::next_target() {
     return &m != s_.self && m.is_live() && s_.sampler.probes(m) && (endpoint_of(s_, m) || is_nowhere(m));
   };
   if (Member* const far = zones.next_visit([&](const Member& m) { return m.counts() && fits(m); })) return far;
-  const auto slot = transitions_.schedule().next(s_.secret_rng, [&](Member::Slot at) {
+  const auto has_turn = [&](Member::Slot at) {
     const Member& m = s_.table.at(at);
     return fits(m) && (!m.met || zones.has_turn(m));
-  });
+  };
+  const auto slot = transitions_.schedule().next(s_.secret_rng, std::cref(has_turn));  // a copy would allocate
   return slot ? &s_.table.at(*slot) : nullptr;
 }
 
