@@ -2,8 +2,8 @@
 
 #include "agent/serf/commands.h"
 #include "node/io/asio_endpoint.h"
-#include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
+#include "node/io/tcp_listener.h"
 
 #include <algorithm>
 
@@ -12,17 +12,6 @@ namespace {
 
 using Tcp = boost::asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
-
-ErrorCode listen_at(Tcp::acceptor& acceptor, const Tcp::endpoint& at) {
-  ErrorCode error;
-  acceptor.open(at.protocol(), error);
-  if (error) return error;
-  close_on_exec(acceptor);
-  acceptor.set_option(Tcp::acceptor::reuse_address(true), error);
-  if (!error) acceptor.bind(at, error);
-  if (!error) acceptor.listen(Tcp::acceptor::max_listen_connections, error);
-  return error;
-}
 
 }  // namespace
 
@@ -108,7 +97,7 @@ Fallible<std::unique_ptr<RpcPort>> RpcPort::open(boost::asio::io_context& loop, 
   const Endpoint at = v4 == found.end() ? found.front() : *v4;
   if (!at.is_loopback() && !key.is_required()) return misuse(missing_key_problem(address));
   auto impl = std::make_shared<Impl>(loop, key);
-  if (const ErrorCode error = listen_at(impl->acceptor, to_asio<Tcp>(at))) {
+  if (const ErrorCode error = listen_on_tcp(impl->acceptor, to_asio<Tcp>(at))) {
     return fail("--serf-rpc '" + address + "': cannot listen: " + error.message() +
                 "; stop Serf if it has this port, or give a free port at an address of this machine");
   }

@@ -9,6 +9,7 @@
 #include "node/io/blocked_signals.h"
 #include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
+#include "node/io/tcp_listener.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -81,19 +82,6 @@ Fallible<Binding> binding_of(const ServerSettings& settings) {
   return misuse((out.gate.is_loopback ? "--allow-host" : "--listen " + complete) +
                 " opens the dashboard to other machines, so it needs a token; run `(umask 077; openssl rand -hex 16 > "
                 "token)` and add --token-file token");
-}
-
-SocketError listen_at(Tcp::acceptor& acceptor, const Endpoint& address) {
-  const Tcp::endpoint at = to_asio<Tcp>(address);
-  SocketError error;
-  acceptor.close(error);
-  acceptor.open(at.protocol(), error);
-  if (error) return error;
-  close_on_exec(acceptor);
-  acceptor.set_option(Tcp::acceptor::reuse_address(true), error);
-  if (!error) acceptor.bind(at, error);
-  if (!error) acceptor.listen(Tcp::acceptor::max_listen_connections, error);
-  return error;
 }
 
 }  // namespace
@@ -235,10 +223,10 @@ Fallible<std::unique_ptr<Server>> Server::start(const ServerSettings& settings,
   BOOST_OUTCOME_TRY(Binding binding, binding_of(settings));
   std::unique_ptr<Server> server(new Server);
   Impl& impl = *server->impl_;
-  SocketError error = listen_at(impl.acceptor, binding.address);
+  SocketError error = listen_on_tcp(impl.acceptor, to_asio<Tcp>(binding.address));
   if (error && settings.listen.empty()) {
     binding.address.port = 0;
-    error = listen_at(impl.acceptor, binding.address);
+    error = listen_on_tcp(impl.acceptor, to_asio<Tcp>(binding.address));
   }
   if (error) {
     return fail("cannot listen on " + binding.address.to_string() + ": " + error.message() +

@@ -5,9 +5,9 @@
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
+#include "node/io/tcp_listener.h"
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ip/v6_only.hpp>
 
 #include <algorithm>
 #include <map>
@@ -26,19 +26,6 @@ constexpr AdminLimits kHttpLimits{.body = 1024,
 constexpr std::chrono::milliseconds kHttpAcceptRetry{100};
 constexpr std::chrono::milliseconds kAnswerReuse{100};
 constexpr std::string_view kAnyHost = "0.0.0.0";
-
-boost::system::error_code listen_on_tcp(HttpTcp::acceptor& acceptor, const HttpTcp::endpoint& at) {
-  boost::system::error_code error;
-  acceptor.close(error);
-  acceptor.open(at.protocol(), error);
-  if (error) return error;
-  close_on_exec(acceptor);
-  acceptor.set_option(HttpTcp::acceptor::reuse_address(true), error);
-  if (!error && at.address().is_v6()) acceptor.set_option(boost::asio::ip::v6_only(false), error);
-  if (!error) acceptor.bind(at, error);
-  if (!error) acceptor.listen(HttpTcp::acceptor::max_listen_connections, error);
-  return error;
-}
 
 Fallible<void> listen_for_http(HttpTcp::acceptor& acceptor, const std::string& address) {
   const bool is_any = address.starts_with(':');
