@@ -3,16 +3,16 @@
 #include "services/payloads/payload_message.h"
 #include "services/payloads/payloads.h"
 #include "sim/adversary/families.h"
+#include "sim/adversary/output_editor.h"
 
 #include <algorithm>
-#include <deque>
 
 namespace quorumor::sim {
 namespace {
 
-class PayloadLiar : public Scheme {
+class PayloadLiar : public OutputEditor {
  public:
-  using Scheme::Scheme;
+  using OutputEditor::OutputEditor;
 
  protected:
   // `bytes` is the encoding of `message`. Returns true if it has changed them.
@@ -30,24 +30,12 @@ class PayloadLiar : public Scheme {
   }
 
  private:
-  struct Rewritten {
-    std::vector<Output> outputs;
-    std::deque<ByteVector> bytes;
-  };
-
-  void begin() override {
-    for (const Index liar : liars()) {
-      meddle(liar, [this, out = Rewritten{}](NodeCore& core, std::span<const Output> outputs) mutable {
-        out = {{outputs.begin(), outputs.end()}, {}};
-        for (Output& output : out.outputs) {
-          auto* const request = std::get_if<StreamRequest>(&output);
-          if (request == nullptr || request->action != StreamRequest::Action::send) continue;
-          request->bytes = out.bytes.emplace_back(to_vector(request->bytes));
-          rewrite(core, out.bytes.back());
-        }
-        return std::span<const Output>(out.outputs);
-      });
-    }
+  bool edit_output(Index, const NodeCore& core, Output& output, Buffers& buffers) override {
+    auto* const request = std::get_if<StreamRequest>(&output);
+    if (request == nullptr || request->action != StreamRequest::Action::send) return true;
+    request->bytes = buffers.emplace_back(to_vector(request->bytes));
+    rewrite(core, buffers.back());
+    return true;
   }
 
   // One request holds whole frames.

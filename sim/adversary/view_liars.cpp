@@ -1,10 +1,10 @@
 // Voters that lie about the next view, and a network that splits the votes. A liar's core votes honestly. Its messages
 // are then rewritten and signed again with its own key.
 #include "sim/adversary/families.h"
+#include "sim/adversary/output_editor.h"
 #include "sim/cast/view_watch.h"
 
 #include <algorithm>
-#include <deque>
 #include <map>
 
 namespace quorumor::sim {
@@ -14,9 +14,9 @@ using Proposal = ViewMessage::Proposal;
 using Vote = ViewMessage::Vote;
 using ViewRound = std::pair<ViewNumber, std::uint32_t>;  // the view held, and a round
 
-class LyingVoter : public Scheme {
+class LyingVoter : public OutputEditor {
  public:
-  using Scheme::Scheme;
+  using OutputEditor::OutputEditor;
 
  protected:
   enum class Edit : std::uint8_t { keep, drop, changed };
@@ -24,26 +24,13 @@ class LyingVoter : public Scheme {
   virtual Edit edit(Index liar, Index to, ViewMessage& message) = 0;
 
  private:
-  struct Rewritten {
-    std::vector<Output> outputs;
-    std::deque<ByteVector> bytes;
-  };
-
-  void begin() override {
-    for (const Index liar : liars()) {
-      meddle(liar, [this, liar, out = Rewritten{}](NodeCore&, std::span<const Output> outputs) mutable {
-        out = {};
-        for (Output output : outputs) {
-          auto* const datagram = std::get_if<Transmit>(&output);
-          if (datagram == nullptr || rewrite(liar, *datagram, out.bytes)) out.outputs.push_back(std::move(output));
-        }
-        return std::span<const Output>(out.outputs);
-      });
-    }
+  bool edit_output(Index liar, const NodeCore&, Output& output, Buffers& buffers) override {
+    auto* const datagram = std::get_if<Transmit>(&output);
+    return datagram == nullptr || rewrite(liar, *datagram, buffers);
   }
 
   // Returns false if the datagram is not to be sent.
-  bool rewrite(Index liar, Transmit& t, std::deque<ByteVector>& bytes) {
+  bool rewrite(Index liar, Transmit& t, Buffers& bytes) {
     const Index to = world().destination(liar, t.to);
     const Message* const opened = frame_.open_message(world(), liar, to, t.datagram);
     std::optional<ViewMessage> message = view_message_in(opened);

@@ -1,46 +1,30 @@
 // Members that keep application data from crossing zones (membership/spread/zones.h).
 #include "services/broadcast/tree.h"
 #include "sim/adversary/families.h"
+#include "sim/adversary/output_editor.h"
 #include "sim/adversary/rewriting.h"
 #include "sim/cast/own_frames.h"
-
-#include <deque>
 
 namespace quorumor::sim {
 namespace {
 
 // Answers pings and knocks, so that others keep choosing it as their link to its zone. It passes on no rumor, no id and
 // no chunk, and takes part in no sync: it neither sends anything across nor spreads what has come across.
-class ZoneBlocker final : public Scheme {
+class ZoneBlocker final : public OutputEditor {
  public:
-  using Scheme::Scheme;
+  using OutputEditor::OutputEditor;
 
  private:
-  struct Rewritten {
-    std::vector<Output> outputs;
-    std::deque<ByteVector> bytes;
-  };
-
-  void begin() override {
-    for (const Index liar : liars()) {
-      meddle(liar, [this, liar, out = Rewritten{}](NodeCore&, std::span<const Output> outputs) mutable {
-        out = {};
-        for (Output output : outputs) {
-          auto* const datagram = std::get_if<Transmit>(&output);
-          const auto* const request = std::get_if<StreamRequest>(&output);
-          if (request != nullptr && request->action == StreamRequest::Action::send) {
-            count();
-          } else if (datagram == nullptr || censor(liar, *datagram, out.bytes)) {
-            out.outputs.push_back(std::move(output));
-          }
-        }
-        return std::span<const Output>(out.outputs);
-      });
-    }
+  bool edit_output(Index liar, const NodeCore&, Output& output, Buffers& buffers) override {
+    if (auto* const datagram = std::get_if<Transmit>(&output)) return censor(liar, *datagram, buffers);
+    const auto* const request = std::get_if<StreamRequest>(&output);
+    if (request == nullptr || request->action != StreamRequest::Action::send) return true;
+    count();
+    return false;
   }
 
   // Removes what the datagram tells of others. Returns false if it is not to be sent at all.
-  bool censor(Index liar, Transmit& t, std::deque<ByteVector>& bytes) {
+  bool censor(Index liar, Transmit& t, Buffers& bytes) {
     const Message* const message = frame_.open_message(world(), liar, world().destination(liar, t.to), t.datagram);
     if (message == nullptr) return true;
     if (message->kind == kTreeMessage) {
