@@ -1,6 +1,7 @@
 find_package(benchmark REQUIRED)
 find_package(doctest REQUIRED)
-quorumor_program(quorumor-bench SOURCES core_bench.cpp defense_bench.cpp ../support/labs/fixture.cpp main.cpp wire_bench.cpp
+quorumor_program(quorumor-bench SOURCES core_bench.cpp defense_bench.cpp ../support/labs/fixture.cpp main.cpp
+  views_bench.cpp wire_bench.cpp
   LINKS quorumor_sim_world benchmark::benchmark)
 target_include_directories(quorumor-bench PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 quorumor_program(quorumor-datagrams SOURCES datagrams/main.cpp datagrams/worst.cpp ../support/labs/fixture.cpp LINKS quorumor_sim_world)
