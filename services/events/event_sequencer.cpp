@@ -14,12 +14,20 @@ struct EventSequencer::Before {
 };
 
 bool EventSequencer::add(Event event) {
-  Held held{std::move(event), s_.now + EventGaps::kGrace * s_.config.gossip_interval + kPatience};
+  Duration wait = EventGaps::kGrace * s_.config.gossip_interval + kPatience;
+  // A query's answer must arrive before its TTL ends.
+  if (event.kind == Event::Kind::query) wait = std::min<Duration>(wait, event.ttl / 2);
+  Held held{std::move(event), s_.now + wait};
   const auto next = std::upper_bound(held_.begin(), held_.end(), held, Before{});
   if (next != held_.begin() && !Before{}(*std::prev(next), held)) return false;
-  // It came late: those behind it wait for less time, and must not overtake it when that is over.
+  // No event waits for longer than a later one of its origin, which would otherwise overtake it.
   const bool is_followed = next != held_.end() && next->event.id == held.event.id;
   if (is_followed) held.until = std::min(held.until, next->until);
+  for (auto later = next; later != held_.begin(); --later) {
+    Held& earlier = *std::prev(later);
+    if (earlier.event.id != held.event.id || earlier.until <= held.until) break;
+    earlier.until = held.until;
+  }
   held_.insert(next, std::move(held));
   if (!std::exchange(has_news_, true)) s_.effects.post(EventsHeld{});
   return true;

@@ -104,6 +104,19 @@ TEST_CASE("what cannot be had is waited for once; should it come after all, it i
   CHECK(lab.sequences() == OrderLab::Numbers{2, 3, 1});
 }
 
+TEST_CASE("a query waits for half of its timeout at most, and does not overtake events that wait") {
+  OrderLab lab;
+  CHECK(lab.say(3, lab.header(3, 2)));
+  EventHeader query = lab.header(3, 3);
+  query.policy = EventPolicy::question;
+  query.ttl = 2s;
+  CHECK(lab.say(3, query));
+  lab.run(900ms);
+  CHECK(lab.heard.empty());
+  lab.run(100ms);
+  CHECK(lab.sequences() == OrderLab::Numbers{2});
+}
+
 TEST_CASE("an event that waits when its reader crashes is news to the next process") {
   OrderLab lab;
   NodeCore& node = lab.f.node();

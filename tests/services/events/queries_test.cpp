@@ -125,6 +125,19 @@ TEST_CASE("a query among few members does not wait for gossip, also right after 
   CHECK(lab.gossip_of_others(3) > gossip);  // but later, for those that the asker did not reach
 }
 
+TEST_CASE("a query: a new member answers in time, although it has missed the asker's expired events") {
+  QueryLab lab(3, 3);
+  REQUIRE(!lab.world.broadcast(1, "early", "", 1s));
+  lab.world.run_for(20s);
+  lab.world.start(lab.world.add(spec("late", {2})));
+  lab.world.run_for(5s);
+  Question brief = question();
+  brief.timeout = 2s;
+  REQUIRE_FALSE(lab.ask(1, brief));
+  REQUIRE(lab.run_to_end(3s));
+  CHECK(lab.answers.size() == 4);
+}
+
 TEST_CASE("a query: who has said nothing is told again, and does not wait for gossip") {
   QueryLab lab(10, 20);
   lab.world.run_for(40s);
