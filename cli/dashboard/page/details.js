@@ -2,8 +2,10 @@
 // member, so links and the Back button work.
 import {ApiError, fetchWhy} from "./api.js";
 import {el, find, show} from "./dom.js";
-import {duration, roundTrip} from "./format.js";
-import {badge, chip, facts, memberLink, moment, pathText, stateBadges, tagTexts, toneOf, withCode} from "./parts.js";
+import {duration} from "./format.js";
+import {
+  badge, chip, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf, withCode,
+} from "./parts.js";
 
 /** @import {Accuser, Member, Why} from "./api.js" */
 
@@ -93,7 +95,7 @@ function properties(member, why) {
     "Zone": member.zone,
     "Address": member.endpoints.join(", "),
     "Path": !member.self && pathText(member),
-    "Round trip": !member.self && roundTrip(member.round_trip_us),
+    "Round trip": !member.self && roundTripText(member),
     "Last heard": !member.self && (why.last_heard_ms === null ? "never" : `${duration(why.last_heard_ms)} ago`),
     "Last probe": PROBE_RESULTS.get(why.last_probe.result),
     "Roles": member.roles.join(", "),

@@ -41,9 +41,9 @@ function describe({event: kind, view}, subject) {
 }
 
 /** @param {ClusterEvent} event */
-function remarks({reason, cause, state, view}) {
+function remarks({event: kind, reason, cause, state, view}) {
   return [
-    !view && reason,
+    !view && reason !== kind && reason,
     cause?.accusers.length && `accusers: ${names(cause.accusers)}`,
     state && names([...state.set, ...state.deleted]),
     view?.added.length && `added ${names(view.added)}`,

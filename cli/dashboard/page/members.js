@@ -1,8 +1,8 @@
 // The member list: grouped by zone, with a search and a filter by state.
 import {el, find, show} from "./dom.js";
-import {compareNames, count, plural, roundTrip} from "./format.js";
+import {compareNames, count, plural} from "./format.js";
 import {
-  STATE_TONES, chip, conditionOf, icon, memberLink, pathText, stateBadges, statesOf, tagTexts, toneOf,
+  STATE_TONES, chip, conditionOf, icon, memberLink, pathText, roundTripText, stateBadges, statesOf, tagTexts, toneOf,
 } from "./parts.js";
 
 /** @import {Member, Snapshot} from "./api.js" */
@@ -67,7 +67,7 @@ function row(member) {
       memberLink(member), member.self && chip("this node"), member.name === leader && chip("leader"))),
     el("td", {}, stateBadges(member)),
     el("td", {}, pathText(member)),
-    el("td", {class: "wide"}, roundTrip(member.round_trip_us)),
+    el("td", {class: "wide"}, roundTripText(member)),
     el("td", {class: "wide"}, el("span", {class: "chips"},
       short.map(chip), labels.length > ROW_TAGS && chip(`+${labels.length - ROW_TAGS}`))));
 }

@@ -1,6 +1,6 @@
 // Small elements that several panels use.
 import {el} from "./dom.js";
-import {clock} from "./format.js";
+import {clock, roundTrip} from "./format.js";
 
 /**
  * @import {Child} from "./dom.js"
@@ -13,6 +13,8 @@ export const STATE_TONES = new Map([
   ["alive", "good"], ["unconfirmed", "quiet"], ["suspect", "warn"], ["unreachable", "warn"], ["failed", "bad"],
   ["dead", "bad"], ["left", "quiet"], ["evicted", "quiet"],
 ]);
+
+const GONE = ["dead", "left", "evicted"];
 
 const CIRCLE = "M1.5 8a6.5 6.5 0 1 0 13 0a6.5 6.5 0 1 0-13 0";
 
@@ -82,8 +84,13 @@ export function tagTexts(member) {
  * @param {Member} member
  */
 export function pathText({state, path, relay}) {
-  if (!path || path === "none" || ["dead", "left", "evicted"].includes(state)) return "–";
+  if (!path || path === "none" || GONE.includes(state)) return "–";
   return path === "relayed" && relay ? `relayed by ${relay}` : path;
+}
+
+/** @param {Member} member */
+export function roundTripText({state, round_trip_us}) {
+  return roundTrip(GONE.includes(state) ? null : round_trip_us);
 }
 
 /** @param {{id: string, name: string}} member */
