@@ -291,7 +291,7 @@ class Facade final : public Node {
   // The core would take an empty zone for all zones.
   void send_to_zone(const std::string& zone, const std::string& name, const std::string& payload,
                     std::chrono::milliseconds ttl, EventPolicy policy) const {
-    if (zone.empty()) throw UsageError("the zone is empty; to reach all members, use broadcast or propose");
+    if (zone.empty()) throw UsageError("the zone is empty; to reach all members, send without a zone");
     const Payload shared = share(payload, "an event's");
     submit([&] { return driver_.broadcast_payload(name, shared, ttl, policy, zone); });
   }
