@@ -74,7 +74,7 @@ class EpochThief final : public Scheme {
   // The keys of a pair of which it would be one end: it has no other secret to mix in.
   std::optional<PairKeys> pose_as(Index self, Index peer) {
     const auto known = introduced_.find(peer);
-    if (known == introduced_.end() || self == peer) return std::nullopt;
+    if (known == introduced_.end() || world().id(self) == world().id(peer)) return std::nullopt;  // or twins
     const auto shared = session_->shared_with(known->second.session_key);
     if (!shared) return std::nullopt;
     return derive_pair_keys(*shared, secrets_, world().cluster(), world().id(self), session_->public_key(),
