@@ -4,8 +4,6 @@
 #include "services/events/event_rules.h"
 #include "wire/manifest.h"
 
-#include <algorithm>
-
 namespace quorumor {
 
 Digest query_digest(PoolTag pool, const EventKey& key) noexcept {
@@ -51,11 +49,6 @@ Result<ForwardedEvent, EnvelopeFault> open_envelope(TrustedPools& pools, Envelop
     if (event.at > now + EventStore::kSkew || now > event.at + event.ttl + EventStore::kSkew) continue;
     auto signer = pools.verify(envelope, each, now, believes);
     if (!signer || signer->id != event.origin || signer->serial < event.serial) return EnvelopeFault::invalid;
-    const auto shares_admission = [&](const ForwardedEvent::Statement& other) {
-      const auto &a = other.signer.admitted, &b = signer->admitted;
-      return a && b && a->invitation == b->invitation && a->number == b->number;
-    };
-    if (std::ranges::any_of(out.statements, shares_admission)) return EnvelopeFault::invalid;
     out.statements.push_back({event, std::move(*signer)});
     verified.push_back(each);
   }

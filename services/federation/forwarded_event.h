@@ -4,7 +4,7 @@
 //   signer cannot spoil a quorum with a short TTL.
 // * The statements of a quorum event must have the same name and payload, and different signers. The receiver cannot
 //   check the other pool's draw of signers, so it requires more than that pool's B. Each use of an invitation
-//   counts once, because a keymaster can sign many credentials for it.
+//   counts once, because all credentials that a keymaster signs for it have the same id.
 // * The checks stop at the first failure. So their cost is bounded by the number of genuine signers.
 #pragma once
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 namespace quorumor {
 namespace {
@@ -32,12 +31,11 @@ CheckedChain::Entry entry_of(const AgreedView& view, std::size_t signers, std::s
   return {view.number, view.members.size(), signers, voters, leader_of(view)->name};
 }
 
-// Each key, id and use of an invitation counts once, because a keymaster can sign many credentials for one use. A
-// signer without a credential in the chain does not count.
+// Each key and each id counts once, because a keymaster can sign many credentials for an invited member's id. A signer
+// without a credential in the chain does not count.
 std::vector<std::string> vouchers_of(const ViewChain& chain, const Authorities& authorities,
                                      std::map<PublicKey, NodeId> signers) {
   std::vector<std::string> names;
-  std::set<std::pair<decltype(Admitted::invitation), decltype(Admitted::number)>> admissions;
   for (const ByteVector& record : chain.credentials) {
     const auto verified = verify_credential(authorities, content_of(record), signature_of(record));
     if (!verified) continue;
@@ -45,8 +43,6 @@ std::vector<std::string> vouchers_of(const ViewChain& chain, const Authorities& 
     const auto signer = signers.find(credential.identity);
     if (signer == signers.end() || signer->second != credential.id) continue;
     std::erase_if(signers, [&](const auto& other) { return other.second == credential.id; });
-    const auto& admitted = credential.admitted;
-    if (admitted && !admissions.emplace(admitted->invitation, admitted->number).second) continue;
     names.push_back(credential.name);
   }
   std::ranges::sort(names);
