@@ -72,6 +72,15 @@ class Blocking(unittest.TestCase):
         self.assertEqual(select.select([self.node], [], [], 60)[0], [self.node])
         self.assertEqual(next_of(self.node, quorumor.Event, name="large").payload, payload)
 
+    def test_zones_and_quorum_events(self):
+        self.node.broadcast("elsewhere", zone="west")
+        self.node.broadcast("here", zone="east")
+        event = next_of(self.node, quorumor.Event, member="py")
+        self.assertEqual((event.name, event.zone), ("here", "east"))
+        self.node.propose("agreed", "v3")  # one signature is a quorum among three members
+        event = next_of(self.node, quorumor.Event, name="agreed")
+        self.assertEqual((event.payload, event.signers), (b"v3", ["py"]))
+
     def test_messages(self):
         self.node.send("n1", "job", b"\0")
         at("n1", "send", "py", "job", "input")

@@ -62,7 +62,7 @@ class Package(support.Case):
         pip(python, "install", wheel)
         check_installed(python, place.root)
         self.check_example(place, python)
-        place.admit("py", "--role", "keymaster")
+        place.admit("py", "--role", "keymaster", "--zone", "east")
         place.admit("other")
         run(python, "-X", "dev", SOURCE / "tests/bindings/python_cases.py", support.QUORUMOR, place.root,
             place.address("n1"), env=PLAIN)

@@ -1,4 +1,5 @@
 // What a member makes of the envelopes that a gateway brings.
+#include "crypto/identity/invitation.h"
 #include "services/federation/pool_lab.h"
 #include "sim/world/foreign_site.h"
 
@@ -110,6 +111,27 @@ TEST_CASE("a forwarded quorum event needs more than B different signers, and is 
   CHECK(takes({lab.far.statement(0, 2, "v", lab.now()), lab.far.statement(1, 2, "v", lab.now())}));
 }
 
+TEST_CASE("one use of an invitation supplies one signer of a forwarded quorum event") {
+  ReceiverLab lab;
+  const SigningKey invitation = SigningKey::generate(lab.rng);
+  const WallTime began = wall_from_seconds(unix_seconds(lab.now()) - 60);
+  const Grant grant{invitation.public_key(), lab.forger.public_key(), began + 1h, 24h, 0, 2, "*", ""};
+  const ByteVector granted = sign_grant(lab.far.authority, lab.far.cluster, grant);
+  // The forger is the keymaster, and admits a new key each time.
+  const auto invited = [&](std::uint16_t number) {
+    const SigningKey key = SigningKey::generate(lab.rng);
+    const ByteVector application = sign_application(invitation, lab.far.cluster, granted, key.public_key(), "web");
+    EventHeader header = lab.far.header(0, 1, "v", lab.now(), EventPolicy::corroborated);
+    header.origin = invited_id(grant.invitation, number);
+    Envelope::Signed statement = lab.far.sign(0, encode_event(header), &key);
+    statement.credential = sign_admission(lab.forger, lab.far.cluster, application, number, began);
+    return statement;
+  };
+  CHECK_FALSE(lab.takes(lab.far.envelope({invited(0), invited(0)}, "v")));
+  const std::uint16_t lower = invited_id(grant.invitation, 0) < invited_id(grant.invitation, 1) ? 0 : 1;
+  CHECK(lab.takes(lab.far.envelope({invited(lower), invited(lower == 0 ? 1 : 0)}, "v")));
+}
+
 TEST_CASE("a revoked member of another pool stays refused after a restart") {
   ReceiverLab lab;
   lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now(), &lab.forger)));
@@ -143,6 +165,31 @@ TEST_CASE("a site's reports are signed by its members, and expire") {
   CHECK(reports()[1].live == 2);
   lab.world.run_for(60s);
   CHECK(reports().empty());
+}
+
+TEST_CASE("the report of a revoked gateway hides no later report") {
+  ReceiverLab lab;
+  lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now())));
+  lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5), lab.report(1, 2)}}));
+  const auto reports = site_views(lab.world.peek(2)).at(1).reports;
+  REQUIRE(reports.size() == 1);
+  CHECK(reports[0].live == 2);
+}
+
+TEST_CASE("a query names a pool whose gateways stay silent") {
+  ReceiverLab lab;
+  lab.send(kBulletinName, encode_bulletin({{"load"}, {lab.report(0, 4)}}));
+  const auto missing = std::make_shared<std::vector<std::string>>();
+  lab.world.add_meddler(2, [missing](NodeCore&, std::span<const Output> outputs) {
+    for (const Output& output : outputs) {
+      const auto* const news = std::get_if<QueryNews>(&output);
+      if (news != nullptr && news->is_over) *missing = news->missing;
+    }
+    return outputs;
+  });
+  lab.world.act(2, [&](NodeCore& core) { return core.ask(lab.world.now(), {1, "load", {}, 2s, {}}).value(); });
+  lab.world.run_for(3s);
+  CHECK(std::ranges::count(*missing, "far/*") == 1);
 }
 
 TEST_CASE("a gateway cannot forge or repeat an answer") {

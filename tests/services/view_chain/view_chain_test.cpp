@@ -62,4 +62,24 @@ TEST_CASE("a chain names the signers that the authority has admitted") {
   CHECK_FALSE(check());
 }
 
+TEST_CASE("a member that signed under two keys vouches for a chain once") {
+  const ViewCast cast(3);
+  ViewMember again = cast.members[1];
+  again.id = cast.members[0].id;
+  const ViewPtr first = cast.view(1);
+  ViewChain chain{.cluster = cast.cluster, .first = first};
+  ViewPtr view = first;
+  const auto append = [&](const ViewChange& change) {
+    chain.steps.push_back(cast.step(*view, change));
+    view = follow_step(*view, chain.steps.back(), cast.cluster);
+    REQUIRE(view != nullptr);
+  };
+  append({.added = {cast.members[2]}, .removed = {{again.id, RemovalReason::evicted}}});
+  append({.added = {again}});
+  const Signature second = ViewStatement::confirming(*view).sign(cast.key(cast.members[1].id), cast.cluster);
+  chain.confirmations = {{again.id, second}};
+  chain.credentials = {cast.credential(cast.members[0], cast.authority), cast.credential(again, cast.authority)};
+  CHECK(check_view_chain(chain, cast.authority.public_key()).value().vouchers.size() == 1);
+}
+
 }  // namespace quorumor::test
