@@ -36,6 +36,7 @@ class Retirements final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind == Event::Kind::member_updated && r.event.reason == kRestarted) restart_seen_ = {r.node, r.at};
     if (r.event.kind != Event::Kind::epoch_retired || !stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_wrapped(stage, r.node);
@@ -45,6 +46,8 @@ class Retirements final : public Checker {
     // Who was alive as it obeyed is not known where the same call has moved somebody.
     const auto& all = state.table.all();
     if (std::any_of(all.begin(), all.end(), [&](const auto& m) { return m->state_since == state.now; })) return;
+    // A member's restart in the same call has erased the record of its wrapped frames before note_wrapped read it.
+    if (restart_seen_ == std::pair(r.node, r.at)) return;
     const std::size_t alive = alive_members(state.table);
     const std::size_t needed = std::min({(alive + 1) / 2, std::size_t{32}, alive > 0 ? alive - 1 : 0});
     std::size_t heard = 0;
@@ -93,6 +96,7 @@ class Retirements final : public Checker {
   std::uint64_t before_ = 0;
   Epoch under_;
   World::Index speaker_ = World::kNobody;
+  std::pair<World::Index, Instant> restart_seen_{World::kNobody, {}};  // by which node, and when
   boost::unordered_flat_map<std::uint64_t, Heard> heard_;  // by reader and speaker; never iterated
 };
 
