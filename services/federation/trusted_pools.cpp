@@ -11,7 +11,7 @@ constexpr std::string_view kFileMagic = "QFORN1", kFileDomain = "quorumor foreig
 
 std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes file) {
   ContainerReader in(file, kFileDomain);
-  if (in.magic() != kFileMagic || in.array<sizeof(ClusterId)>() != cluster) return std::nullopt;
+  if (in.magic() != kFileMagic || in.array<sizeof(ClusterId)>() != cluster || in.failed()) return std::nullopt;
   std::vector<Envelope> out;
   while (in.left() > 0) {
     auto envelope = decode_envelope(in.raw(in.u32()));

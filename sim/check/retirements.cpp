@@ -97,7 +97,7 @@ class Retirements final : public Checker {
   Epoch under_;
   World::Index speaker_ = World::kNobody;
   std::pair<World::Index, Instant> restart_seen_{World::kNobody, {}};  // by which node, and when
-  boost::unordered_flat_map<std::uint64_t, Heard> heard_;  // by reader and speaker; never iterated
+  boost::unordered_flat_map<std::uint64_t, Heard> heard_;              // by reader and speaker; never iterated
 };
 
 }  // namespace
