@@ -250,12 +250,9 @@ std::optional<Instant> QuorumEvents::next_deadline() const {
   return look_at_;
 }
 
+// Keeps old entries too, because the wall clock may be far ahead at the start and then be corrected.
 void QuorumEvents::restore(const std::vector<EventSnapshot::Agreed>& agreed) {
-  for (const auto& each : agreed) {
-    if (each.ends > s_.wall_now() - std::chrono::duration_cast<std::chrono::milliseconds>(Deliveries::kKept)) {
-      note_done(each);
-    }
-  }
+  for (const auto& each : agreed) note_done(each);
 }
 
 void QuorumEvents::save(EventSnapshot& out, bool all) const {

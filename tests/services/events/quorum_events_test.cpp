@@ -246,6 +246,21 @@ TEST_CASE("quorum event: a statement counts after its signer's restart, and a re
   CHECK(lab.told("deploy") == 5);
 }
 
+TEST_CASE("quorum event: a restart with a clock that is far ahead does not repeat the event") {
+  QuorumLab lab(5);
+  for (const std::size_t i : {1U, 2U}) REQUIRE_FALSE(lab.sign(i, "deploy", "v2", 10min));
+  lab.world.run_for(3s);
+  REQUIRE(lab.told("deploy") == 5);
+  lab.world.crash(0);
+  lab.world.set_wall_offset(0, 5h);
+  lab.world.start(0);
+  lab.world.set_wall_offset_now(0, 0s);
+  lab.world.run_for(10s);
+  for (const std::size_t late : {3U, 4U}) REQUIRE_FALSE(lab.sign(late, "deploy", "v2", 10min));
+  lab.world.run_for(20s);
+  CHECK(lab.told("deploy") == 5);
+}
+
 TEST_CASE("quorum event: leaves that lower the quorum do not deliver what too few have signed") {
   struct Shrink {
     std::size_t members, signers, remaining;
