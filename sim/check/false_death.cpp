@@ -104,7 +104,9 @@ class NoFalseDeath final : public Checker {
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     // Who holds few peers' keys may not be able to open an answer that was overtaken.
     if (answer_ && accepted_messages(look_into(stage.world, to)) != answer_->accepted) {
-      doubted_[pair_key(to, answer_->to)].answered = true;
+      // The answer may have ended the doubt, and must then not count for the next one.
+      const auto doubt = doubted_.find(pair_key(to, answer_->to));
+      if (doubt != doubted_.end()) doubt->second.answered = true;
     }
     answer_.reset();
     if (in_hand_ && accepted_messages(look_into(stage.world, to)) != in_hand_->accepted) {
