@@ -225,8 +225,8 @@ void Agreement::repeat(Instant now, Actions& actions) {
   } else if (timers_.repeat) {
     return;
   }
-  // Not timeout(): longer rounds must allow more repetitions, or heavy loss would spoil every round.
-  timers_.repeat = now + settings_.timeout * (1 << repeats_);
+  // Longer rounds must allow more repetitions, or heavy loss would spoil every round.
+  timers_.repeat = now + std::min(timeout(), 4 * settings_.timeout) * (1 << repeats_);
 }
 
 // A voter always has a precommit for the round before its own. That one vote lets voters that are behind catch up.

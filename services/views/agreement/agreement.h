@@ -117,7 +117,8 @@ class Host {
 struct Actions {
   std::optional<Durable> store{};
   // To all other voters. The machine has already counted them. They are new or, while nothing moves, repeated after
-  // 1, 2, 4 and then every 8 base timeouts. A repeated proposal may be skipped if its content or its quorum is gone.
+  // T, 2 T, 4 T and then every 8 T, where T counts as four base timeouts at most. A repeated proposal may be skipped
+  // if its content or its quorum is gone.
   std::optional<Proposal> proposal{};
   std::vector<Vote> votes{};
   // Set with a repetition: send the content and the prevotes of this value, for on_prevote_quorum. The proposers of

@@ -134,11 +134,11 @@ TEST_CASE_FIXTURE(Lone, "a restarted voter repeats its vote and casts no other")
   CHECK(step(kSettings.timeout).votes == own(0, Phase::kPrevote, kA));
 }
 
-TEST_CASE_FIXTURE(Lone, "a late round repeats its votes as often as the first") {
+TEST_CASE_FIXTURE(Lone, "a late round repeats its votes after four base timeouts") {
   hear({0, 1}, 40, Phase::kPrevote, kNil);
   step();
   REQUIRE(disk.round == 40);
-  CHECK(step(kSettings.timeout).votes == own(39, Phase::kPrecommit, kNil));
+  CHECK(step(4 * kSettings.timeout).votes == own(39, Phase::kPrecommit, kNil));
 }
 
 TEST_CASE_FIXTURE(Lone, "the first of two contradicting messages stays") {
