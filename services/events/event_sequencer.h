@@ -7,7 +7,7 @@
 //   Want (event_gaps.h). A missing event delays the events behind it once. If it arrives later after all, it is
 //   delivered late; its sequence shows that.
 // * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
-//   that a joiner hears may wait in vain for earlier ones that ended long ago.
+//   that a joiner hears may wait in vain for earlier ones that ended long ago. A query waits half its TTL at most.
 // * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
 // again.
 // * Bound: kMost events, or more at a raised event rate. When more wait, the first event of the origin with the most
