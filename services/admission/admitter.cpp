@@ -28,11 +28,14 @@ std::uint16_t Admitter::free_number(const Grant& grant) const {
   return next;
 }
 
-// The name of a member with a role is never given away: scripts and operators rely on it.
+// The name of a member with a role is never given away: scripts and operators rely on it. The authority renews the
+// latest admission of a name, and admissions are dated in whole seconds, so the next one must wait for a later second.
 bool Admitter::is_name_taken(std::string_view name) const {
   for (const Member* const member : s_.table.all()) {
     if (member->credential->credential.name != name || member->state == MemberState::evicted) continue;
-    if ((member->is_live() && !member->is_failed()) || !member->credential->whole().roles.empty()) return true;
+    const Credential holder = member->credential->whole();
+    if ((member->is_live() && !member->is_failed()) || !holder.roles.empty()) return true;
+    if (holder.admitted && s_.wall_now() < holder.not_before + 1s) return true;
   }
   const AdmissionBook::Recent* const recent = book_.find_name(name);
   if (recent == nullptr || std::chrono::abs(s_.wall_now() - recent->at) > kNameReserved) return false;

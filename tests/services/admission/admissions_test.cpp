@@ -136,6 +136,29 @@ TEST_CASE("a name is given away only after its holder has failed") {
   CHECK(lab.ask(sim::invite(lab.world, "any", {kFirstKeymaster}, 1), "third", "n1") == Outcome::name_taken);
 }
 
+TEST_CASE("a name that is given away at once gets a later date, so the authority can tell which member to renew") {
+  InvitationLab lab;
+  const InvitationToken token = sim::invite(lab.world, "one", {kFirstKeymaster}, 8);
+  const auto date_of = [](const InvitedNode& node) {
+    return decode_credential(node.credential.content).value().not_before;
+  };
+  std::optional<WallTime> before;
+  for (int turn = 0; turn < 6; ++turn) {
+    std::optional<InvitedNode> node;
+    for (int tries = 0; !node && tries < 30; ++tries) {
+      lab.world.run_for(50ms);
+      node = sim::enrol(lab.world, kMember, token, "machine-" + std::to_string(turn), "web-1");
+    }
+    REQUIRE(node.has_value());
+    if (before) CHECK(date_of(*node) > *before);
+    before = date_of(*node);
+    const World::Index holder = sim::start_invited(lab.world, *node, kFirstKeymaster);
+    lab.world.run_for(100ms);
+    lab.world.leave(holder);
+    lab.world.run_for(100ms);
+  }
+}
+
 TEST_CASE("a keymaster signs no number twice, whatever happens to its disk") {
   InvitationLab lab;
   const InvitationToken token = sim::invite(lab.world, "one", {kFirstKeymaster}, 8);
