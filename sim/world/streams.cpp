@@ -32,6 +32,7 @@ void World::Streams::carry_out(Index node, const StreamRequest& r) {
     }
     case StreamRequest::Action::send:
       if (const auto held = places.find(node); r.authenticated && held != places.end()) held->second.proven(r.id);
+      if (const auto found = ends.find(key); found != ends.end()) found->second.is_lasting = r.lasting;
       return send(key, r.bytes);
     case StreamRequest::Action::close: return close(key);
   }
@@ -196,7 +197,9 @@ void World::Streams::push(const Key& key, End& end, Piece piece) {
   if (end.held.empty() && deliver(key, end, piece)) return;
   end.held_bytes += piece.data.size();
   end.held.push_back(std::move(piece));
-  if (end.held.size() == 1) retry(key, end);
+  if (end.held.size() > 1) return;
+  end.held_since = w.now_;
+  retry(key, end);
 }
 
 // False: the link is shut. True: it is on its way; if it was the last one, `end` is gone.
@@ -204,6 +207,14 @@ bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
   if (end.is_severed) return false;
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
+  if (end.other.second == kGivenUp && piece.kind == Kind::data) {
+    if (!w.network_.is_open(w.now_, end.other.first, key.first)) return false;
+    tell(key, Kind::closed, {}, 2 * *after);
+    w.call_at(w.now_, [this, key, order = end.order] {
+      if (const auto found = ends.find(key); found != ends.end() && found->second.order == order) forget(key);
+    });
+    return true;
+  }
   end.in_order = std::max(end.in_order, w.now_ + use_uplink(key.first, piece.data.size()) + *after);
   tell(end.other, piece.kind, piece.data, end.in_order - w.now_);
   if (piece.kind == Kind::closed) erase_both(key);
@@ -211,7 +222,8 @@ bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
 }
 
 void World::Streams::retry(const Key& key, const End& end) {
-  w.call_at(w.now_ + backoff(end.tries), [this, key, order = end.order] {
+  const Instant last = end.is_lasting ? end.held_since + kUnacknowledgedMost : Instant::max();
+  w.call_at(std::min(w.now_ + backoff(end.tries), std::max(last, w.now_)), [this, key, order = end.order] {
     const auto found = ends.find(key);
     if (found != ends.end() && found->second.order == order) flush(key);
   });
@@ -227,15 +239,21 @@ void World::Streams::flush(const Key& key) {
     if (deliver(key, end, piece)) {
       if (is_last) return;
       end.tries = 0;
+      end.held_since = w.now_;
       continue;
     }
     end.held_bytes += piece.data.size();
     end.held.push_front(piece);
-    if (end.tries++ < kRetransmissionsMax) return retry(key, end);
-    tell(key, Kind::closed, {}, Duration{});
-    return erase_both(key);
+    const bool is_late = end.is_lasting && w.now_ >= end.held_since + kUnacknowledgedMost;
+    return end.tries++ < kRetransmissionsMax && !is_late ? retry(key, end) : give_up(key);
   }
   if (std::exchange(end.owes_drained, false)) tell_drained(key);
+}
+
+void World::Streams::give_up(const Key& key) {
+  if (const auto other = ends.find(ends.at(key).other); other != ends.end()) other->second.other.second = kGivenUp;
+  tell(key, Kind::closed, {}, Duration{});
+  forget(key);
 }
 
 void World::Streams::erase_both(const Key& key) {

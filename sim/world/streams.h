@@ -3,8 +3,8 @@
 //
 // * A piece that the network loses arrives late; later pieces wait for it.
 // * A piece for a cut link is tried again after kRetransmission, twice that ..., until the link heals. After
-//   kRetransmissionsMax tries the sender's end is closed; the other end is not told. Until then the core learns of the
-//   cut only by its own deadlines.
+//   kRetransmissionsMax tries, or kUnacknowledgedMost on a lasting stream, the sender's end is closed. The other end
+//   is reset when a piece of its own gets through. Until then the core learns of the cut only by its own deadlines.
 // * A dial over a cut link, to a stopped process, or to a node behind a firewall (NetworkModel::set_listening) is
 //   silent in the same way. A machine whose process is gone refuses the dial within a round trip, and so does an
 //   address without a machine. A blocked machine (World::set_block) connects when the block ends.
@@ -31,6 +31,8 @@ struct World::Streams {
   // Bytes of one end that may wait for a link to heal; with more, its core gets no `drained`.
   static constexpr std::size_t kSendBuffer = 256 * 1024;
 
+  static constexpr StreamId kGivenUp = 0;  // in End::other: that end is gone
+
   struct Piece {
     Kind kind;  // data or closed
     ByteVector data;
@@ -44,6 +46,8 @@ struct World::Streams {
     unsigned tries = 0;
     bool owes_drained = false;
     bool is_severed = false;  // an address of the connection is lost
+    bool is_lasting = false;
+    Instant held_since{};  // of the first held piece
   };
   struct Dial {
     Endpoint from;
@@ -76,6 +80,7 @@ struct World::Streams {
   Duration use_uplink(Index node, std::size_t bytes);  // returns the time until these bytes have left
   void tell_drained(const Key& key);
   void retry(const Key& key, const End& end);
+  void give_up(const Key& key);
   void flush(const Key& key);
   void erase_both(const Key& key);
   void tell(const Key& key, Kind kind, Bytes data, Duration after);

@@ -52,6 +52,17 @@ class Roaming(ClusterTest):
         self.assertEqual(self.cluster.ask("a2", "status")["advertised"], [self.network.address("a2")])
         self.check_follows("a1", "a2")
 
+    def test_a_large_message_arrives_although_the_receiver_holds_a_connection_to_the_old_address(self):
+        def send(letter):
+            with open(self.cluster.path("note"), "wb") as file:
+                file.write(letter * 100_000)
+            done = self.cluster.command("m2", "send", "m1", "note", "--file", file.name, "--timeout", "25s")
+            self.assertEqual(done.stdout, "Delivered to m1.\n", done.stderr)
+        self.launch("m1", "m2")
+        send(b"a")
+        self.check_follows("m1", "m2")
+        send(b"b")
+
     def test_all_members_prove_a_new_address_before_their_probe_cycle_gets_there(self):
         for protocol in (1, 2):
             with self.subTest(protocol=protocol):

@@ -117,6 +117,8 @@ void TlsStream::make_lasting() {
   deadline_.expires_at(asio::steady_timer::time_point::max());
   const int unsent_max = kReadSize;  // a failure costs only latency
   ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
+  const auto timeout_ms = static_cast<unsigned>(kUnacknowledgedMost / std::chrono::milliseconds{1});
+  ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
 }
 
 void TlsStream::write() {

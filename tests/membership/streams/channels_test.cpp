@@ -314,3 +314,19 @@ TEST_CASE("a connection with channels is one of a member's two inbound streams, 
   CHECK(lab.ended == syncs);
   CHECK(lab.peer().closed == 0);
 }
+
+TEST_CASE("a connection whose address is lost closes soon, although both ends keep sending") {
+  ChannelCluster cluster(3);
+  cluster.connect(0, 1);
+  cluster.world.roam(1, std::nullopt, 9);
+  const auto has_closed = [&](std::size_t at, std::size_t peer) {
+    return cluster.at(cluster.chat, at, peer).closed > 0;
+  };
+  for (Duration passed{}; passed < kUnacknowledgedMost + 2s; passed += 1s) {
+    if (!has_closed(0, 1)) cluster.send(cluster.chat, 0, 1);
+    if (!has_closed(1, 0)) cluster.send(cluster.chat, 1, 0);
+    cluster.world.run_for(1s);
+  }
+  CHECK(has_closed(0, 1));
+  CHECK(has_closed(1, 0));
+}
