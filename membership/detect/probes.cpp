@@ -111,6 +111,7 @@ void Probes::second_try(Flight& probe) {
   Sender::Options options;
   options.to = probe.address;  // the sequence would prove that address, wherever it was learned
   options.introduce = may_introduce(*target);
+  options.is_retry = true;
   sender_.send(*target, sender_.blank(MessageKind::ping, probe.sequence), options);
   ask_relays(*target, probe, s_.config.indirect_probes);
   wait_for_relays(probe);

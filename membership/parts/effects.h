@@ -99,6 +99,11 @@ struct MemberForgotten {
   NodeId member{};
 };
 
+// A peer omits this member, which this node holds for alive (membership/state/reaper.h).
+struct MemberDenied {
+  NodeId member{};
+};
+
 // Application events were taken; they are delivered after all events of this call have been taken.
 struct EventsHeld {};
 
@@ -115,9 +120,9 @@ struct BodyChanged {
 // Members accuse this node: its paths may be broken.
 struct SelfAccused {};
 
-using Effect =
-    std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue, RecordHeld,
-                 RevocationHeld, TwoStories, EventsHeld, MemberForgotten, DigestConfirmed, BodyChanged, SelfAccused>;
+using Effect = std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue,
+                            RecordHeld, RevocationHeld, TwoStories, EventsHeld, MemberForgotten, MemberDenied,
+                            DigestConfirmed, BodyChanged, SelfAccused>;
 
 class Effects {
  public:

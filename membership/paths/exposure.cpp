@@ -203,6 +203,12 @@ void Exposure::judge_filter() {
   if (count_where(knocks_, was_filtered) >= 2) found_.is_filtered = true;
 }
 
+// All others are hidden, gone or silent, so no relay could help. This node may have become the one that can.
+void Exposure::judge_alone() {
+  found_.is_filtered = false;
+  found_.is_translated = found_.observed.has_value();
+}
+
 bool Exposure::is_complete() const noexcept {
   return count_where(knocks_, [](const Knock& k) { return !k.has_arrived; }) < 2 &&
          count_where(witnesses_, [](const Witness& w) { return !w.has_passed_full_size; }) == 0;
@@ -212,9 +218,7 @@ void Exposure::on_timer() {
   if (!due_ || s_.now < *due_) return;
   draw_witnesses();
   if (witnesses_.empty()) {
-    // All others are hidden or gone, so no relay could help. This node may have become the one that can.
-    found_.is_filtered = false;
-    found_.is_translated = found_.observed.has_value();
+    judge_alone();
     due_ = s_.now + s_.config.probe_interval;
     return;
   }
@@ -233,6 +237,10 @@ void Exposure::on_timer() {
     return;
   }
   const bool was_answered = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
+  // Unless somebody has dialled this node, the silence may be that of its own network.
+  const bool is_silent =
+      !was_answered && count_where(witnesses_, [](const Witness& w) { return w.by_stream > 0; }) == 0;
+  if (is_silent && was_dialled_) judge_alone();
   end_check();
   due_.reset();
   if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheck;

@@ -85,6 +85,7 @@ class Exposure {
   void judge_address();
   void judge_transport(bool is_final);
   void judge_filter();
+  void judge_alone();
   bool is_complete() const noexcept;
 
   Needs s_;

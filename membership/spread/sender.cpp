@@ -17,6 +17,11 @@ constexpr std::size_t kCarriedAccusationMost = 800;
 // In the simulator, one in this many datagrams has reserved kinds.
 constexpr std::uint64_t kReservedEvery = 7;
 
+// A node that was away knows only the epochs that its peers used before, and they may have wiped those since.
+bool may_be_wiped(const Keyring& ring, const Keyring::Entry* entry) noexcept {
+  return entry != nullptr && ring.retirement() && entry->epoch() <= ring.retirement()->through();
+}
+
 }  // namespace
 
 Message& Sender::blank(MessageKind kind, Sequence sequence) {
@@ -160,6 +165,7 @@ Bytes Sender::encode(const Message& message) {
 bool Sender::send(Member& to, Message& message, const Options& options) {
   const auto address = options.to ? options.to : path_to(s_, to);
   const Keyring::Entry* entry = options.under ? s_.ring.find_readable(*options.under) : entry_for(to);
+  if (options.is_retry && may_be_wiped(s_.ring, entry)) entry = s_.ring.newest_with_key();
   if (to.state == MemberState::evicted && !options.even_evicted) return false;
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
@@ -171,6 +177,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
 
   const MutableBytes space = s_.out.datagram_space();
   fill_header(to, message);
+  if (options.is_denied && to.core) message.belief.state = MemberState::dead;
   message.notes.clear();
   // An introduction needs the room.
   if (is_valid && !options.introduce) add_notes(to, message, most_to(to, *address, false));

@@ -33,6 +33,8 @@ class Sender {
     bool with_own_core = false;      // the receiver's belief of this node is outdated
     std::optional<EntryName> under;  // default: entry_for(member)
     bool even_evicted = false;       // to tell a member that it is evicted
+    bool is_denied = false;          // state the belief Dead, on behalf of a peer that cannot tell the member
+    bool is_retry = false;           // the first try got no answer, so its epoch is in doubt
     bool gossip = true;              // fill up with rumors, if the endpoint is proven
   };
   // For a message that goes by itself, without gossip.

@@ -80,9 +80,10 @@ bool Reaper::follows(const Member& peer, std::uint64_t digest) {
 }
 
 bool Reaper::agrees(Member& member) {
-  if (member.is_live() && member.met) return false;
-  set_omitted(member, true);
-  return true;
+  const bool objects = member.is_live() && member.met;
+  if (!objects) set_omitted(member, true);
+  if (objects && &member != s_.self && denials_.take(s_.now, kDenials)) s_.effects.post(MemberDenied{member.id()});
+  return !objects;
 }
 
 void Reaper::on_objection(Member& member) {

@@ -11,17 +11,20 @@
 //  * Where two members differ after all, a sync settles it (services/sync/sessions.h): who has not met the member
 //    alive, or no longer holds it for alive, agrees with the peer that omits it. Who does hold it for alive objects:
 //    then the other counts it again, and its time begins anew. So a member that a broken path hides from one node alone
-//    is not forgotten there.
+//    is not forgotten there. The objector also passes the denial on to the member, as a belief (way_back.h): a peer
+//    that has forgotten the member takes only a newer claim, and the two may be unable to open a stream.
 //  * Forgotten: who has been gone for `reap_after`, or for `reap_left_after` if it has left or is evicted. Its newest
 //    claim is kept as a floor (membership/table/floors.h). This node itself is never forgotten.
 //
 // What a lying peer can do: omit whom others show, which matters to newcomers that ask nobody else; and object for
-// ever, which keeps the member in the table, as if this rule did not exist. `quorumor forget` removes it.
+// ever, which keeps the member in the table, as if this rule did not exist. `quorumor forget` removes it. Its
+// denials move a member's incarnation no more often than its own beliefs could.
 //
 // Cost, each period: a walk over the unsettled members, and kLookedAt others. Each digest that differs: kFollowed
 // hashes.
 #pragma once
 
+#include "base/gcra.h"
 #include "membership/parts/needs.h"
 #include "membership/table/snapshot.h"
 
@@ -32,6 +35,7 @@ class Reaper {
   static constexpr std::size_t kLookedAt = 16;
   static constexpr std::size_t kFollowed = 16;
   static constexpr Duration kFloorsInterval = 1h;  // between two looks for floors that have ended
+  static constexpr Rate kDenials{1, 1s, 8};        // that are passed on
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, ReadsContacts, UsesFloors, ReadsVerdicts,
                                 UsesSnapshot, UsesEffects>;
@@ -59,6 +63,7 @@ class Reaper {
   Needs s_;
   PerMember<Instant> objected_at_{s_.table};
   Instant period_at_, floors_at_;
+  Gcra denials_;
   std::size_t next_ = 0;  // the place in the table to go on from
 };
 

@@ -45,6 +45,11 @@ struct Consequences {
   void operator()(const MemberForgotten& e) const {
     if (Member* const member = i.state.table.find(e.member)) i.forget(*member);
   }
+  void operator()(const MemberDenied& e) const {
+    Sender::Options options = Sender::bare();
+    options.is_denied = true;
+    if (Member* const member = i.state.table.find(e.member)) i.probes.ping(*member, options);
+  }
   template <class OfServices>
   void operator()(const OfServices&) const {}
 };

@@ -144,6 +144,28 @@ TEST_CASE("a member that becomes public replaces the last relay") {
   CHECK(site.relays_of(b) == std::vector{a});
 }
 
+TEST_CASE("a member that becomes public stops hiding, although its only witness is silent") {
+  Site site(1);
+  const auto a = site.hide(), b = site.hide();
+  site.settle();
+  site.world.set_reachable([&](Site::Index from, Site::Index to) { return from + to != a || (from != 0 && to != 0); });
+  site.world.roam(a, std::nullopt, 77);
+  site.world.join(b, {site.world.endpoint(a)});
+  CHECK(site.world.run_until([&] { return !site.state(a).reach.is_hidden; }, 10s));
+  CHECK(site.member(0, a).is_live());
+}
+
+TEST_CASE("two hidden members meet again after one has forgotten the other") {
+  Site site(1);
+  const auto a = site.hide(), b = site.hide();
+  site.settle();
+  sim::with_core(site.world, a, [&](auto& core) { core.forget(site.member(b, a)); });
+  // An accusation would also make `b` sign a newer claim.
+  const std::uint64_t accusations = site.state(0).counters.accusations_signed;
+  CHECK(site.world.run_until([&] { return site.state(a).floors.size() == 0 && site.world.all_alive(); }, 90s));
+  CHECK(site.state(0).counters.accusations_signed == accusations);
+}
+
 // Until the newcomer has claimed that it is hidden, a neighbor that lacks relays may ask it to be one.
 TEST_CASE("a node that finds itself hidden keeps no clients, and reaches its neighbor through a relay") {
   for (unsigned step = 0; step < 20; ++step) {
@@ -158,4 +180,20 @@ TEST_CASE("a node that finds itself hidden keeps no clients, and reaches its nei
     CHECK(site.world.peek(second).stats().network.relays_for == 0);
     CHECK(site.path(second, first) == PathKind::relayed);
   }
+}
+
+// Nobody can send to it first, so no frame shows it which epoch the others use.
+TEST_CASE("a hidden member returns after its only epoch has been wiped everywhere else") {
+  Site site(3);
+  const auto away = site.hide();
+  site.settle(70s);
+  site.world.set_reachable([away](Site::Index from, Site::Index to) { return from != away && to != away; });
+  site.world.act(0, [&](NodeCore& core) { return core.rotate(site.world.now()).value(); });
+  site.world.run_for(30s);
+  site.world.act(0, [&](NodeCore& core) { return core.retire(site.world.now(), Epoch{1}).value(); });
+  REQUIRE(site.world.run_until([&] { return site.total(&Counters::epochs_wiped) == 3; }, 10min));
+  site.world.set_reachable([](Site::Index, Site::Index) { return true; });
+  CHECK(site.world.run_until([&] { return site.state(away).ring.retired_floor() == Epoch{1}; }, 90s));
+  site.settle(20s);
+  CHECK(site.stays_calm(60s));
 }
