@@ -32,8 +32,8 @@ struct Transmit {
 using StreamId = std::uint64_t;
 inline constexpr StreamId kInboundStream = StreamId{1} << 63;
 
-// The driver closes a lasting stream when the peer's TCP has not acknowledged sent bytes for this long. Nothing else
-// tells of a connection whose address is lost, and TCP by itself would try for a quarter of an hour.
+// The driver closes a lasting stream when the peer's TCP acknowledges neither bytes nor keepalives for this long.
+// Nothing else tells of a connection whose address is lost, and TCP by itself would try for a quarter of an hour.
 inline constexpr Duration kUnacknowledgedMost = std::chrono::seconds{10};
 
 struct StreamRequest {

@@ -237,10 +237,14 @@ void Exposure::on_timer() {
     return;
   }
   const bool was_answered = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
-  // Unless somebody has dialled this node, the silence may be that of its own network.
+  // Unless somebody has dialled this node, the silence may be that of its own network. With a full set of witnesses,
+  // others were left untried.
   const bool is_silent =
       !was_answered && count_where(witnesses_, [](const Witness& w) { return w.by_stream > 0; }) == 0;
-  if (is_silent && was_dialled_) judge_alone();
+  if (is_silent && was_dialled_ && witnesses_.size() < kWitnesses) {
+    wants_knocks_ = wants_knocks_ || found_.is_filtered;  // the next check looks for the filter again
+    judge_alone();
+  }
   end_check();
   due_.reset();
   if (found_.is_hidden() || found_.is_narrow) due_ = s_.now + kRecheck;

@@ -1,5 +1,6 @@
 #include "membership/state/reaper.h"
 
+#include "membership/state/way_back.h"
 #include "wire/records.h"
 
 #include <algorithm>
@@ -14,6 +15,7 @@ bool Reaper::is_shown_gone(const Member& member) const noexcept {
 void Reaper::on_timer() {
   if (s_.now < period_at_) return;
   period_at_ = s_.now + s_.config.probe_interval;
+  repeat_denials();
   for (Member* const m : s_.table.unsettled()) {
     if (is_shown_gone(*m) && is_omission_due(*m)) set_omitted(*m, true);
   }
@@ -82,8 +84,25 @@ bool Reaper::follows(const Member& peer, std::uint64_t digest) {
 bool Reaper::agrees(Member& member) {
   const bool objects = member.is_live() && member.met;
   if (!objects) set_omitted(member, true);
-  if (objects && &member != s_.self && denials_.take(s_.now, kDenials)) s_.effects.post(MemberDenied{member.id()});
+  if (objects && &member != s_.self) pass_on_denial(member);
   return !objects;
+}
+
+void Reaper::pass_on_denial(const Member& member) {
+  const auto is_about_it = [&](const Denial& denial) { return denial.member == member.id(); };
+  if (denials_.size() == denials_.capacity() || std::ranges::any_of(denials_, is_about_it)) return;
+  denials_.push_back({member.id(), s_.now});
+  s_.effects.post(MemberDenied{member.id()});
+}
+
+// A member acts on a belief only when the same peer states it again.
+void Reaper::repeat_denials() {
+  for (Denial& denial : denials_) {
+    if (s_.now < denial.at + 2 * WayBack::kRound || std::exchange(denial.is_repeated, true)) continue;
+    s_.effects.post(MemberDenied{denial.member});
+  }
+  const auto is_recent = [this](const Denial& d) { return s_.now < d.at + kDenialPeriods * s_.config.probe_interval; };
+  denials_.erase(denials_.begin(), std::ranges::find_if(denials_, is_recent));
 }
 
 void Reaper::on_objection(Member& member) {

@@ -24,9 +24,10 @@
 // hashes.
 #pragma once
 
-#include "base/gcra.h"
 #include "membership/parts/needs.h"
 #include "membership/table/snapshot.h"
+
+#include <boost/container/static_vector.hpp>
 
 namespace quorumor {
 
@@ -35,7 +36,9 @@ class Reaper {
   static constexpr std::size_t kLookedAt = 16;
   static constexpr std::size_t kFollowed = 16;
   static constexpr Duration kFloorsInterval = 1h;  // between two looks for floors that have ended
-  static constexpr Rate kDenials{1, 1s, 8};        // that are passed on
+  // A member is told of one denial in this many periods, so liars cannot use up its budget for this node's pings.
+  static constexpr int kDenialPeriods = 96;
+  static constexpr std::size_t kDeniedMost = 32;  // members in that time
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, ReadsContacts, UsesFloors, ReadsVerdicts,
                                 UsesSnapshot, UsesEffects>;
@@ -54,6 +57,13 @@ class Reaper {
   std::optional<SnapshotRecord::Gone> gone(const Member& member) const;
 
  private:
+  struct Denial {
+    NodeId member;
+    Instant at;
+    bool is_repeated = false;
+  };
+  void pass_on_denial(const Member& member);
+  void repeat_denials();
   void set_omitted(Member& member, bool omitted);
   Instant gone_since(const Member& member) const;
   bool is_shown_gone(const Member& member) const noexcept;
@@ -63,8 +73,8 @@ class Reaper {
   Needs s_;
   PerMember<Instant> objected_at_{s_.table};
   Instant period_at_, floors_at_;
-  Gcra denials_;
-  std::size_t next_ = 0;  // the place in the table to go on from
+  boost::container::static_vector<Denial, kDeniedMost> denials_;  // oldest first
+  std::size_t next_ = 0;                                          // the place in the table to go on from
 };
 
 }  // namespace quorumor

@@ -35,7 +35,7 @@ bool Admitter::is_name_taken(std::string_view name) const {
     if (member->credential->credential.name != name || member->state == MemberState::evicted) continue;
     const Credential holder = member->credential->whole();
     if ((member->is_live() && !member->is_failed()) || !holder.roles.empty()) return true;
-    if (holder.admitted && s_.wall_now() < holder.not_before + 1s) return true;
+    if (holder.admitted && std::chrono::floor<std::chrono::seconds>(s_.wall_now()) == holder.not_before) return true;
   }
   const AdmissionBook::Recent* const recent = book_.find_name(name);
   if (recent == nullptr || std::chrono::abs(s_.wall_now() - recent->at) > kNameReserved) return false;

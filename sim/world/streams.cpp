@@ -32,7 +32,9 @@ void World::Streams::carry_out(Index node, const StreamRequest& r) {
     }
     case StreamRequest::Action::send:
       if (const auto held = places.find(node); r.authenticated && held != places.end()) held->second.proven(r.id);
-      if (const auto found = ends.find(key); found != ends.end()) found->second.is_lasting = r.lasting;
+      if (const auto found = ends.find(key); found != ends.end() && r.lasting) {
+        if (!std::exchange(found->second.is_lasting, true)) keep_alive(key, found->second, false);
+      }
       return send(key, r.bytes);
     case StreamRequest::Action::close: return close(key);
   }
@@ -225,7 +227,20 @@ void World::Streams::retry(const Key& key, const End& end) {
   const Instant last = end.is_lasting ? end.held_since + kUnacknowledgedMost : Instant::max();
   w.call_at(std::min(w.now_ + backoff(end.tries), std::max(last, w.now_)), [this, key, order = end.order] {
     const auto found = ends.find(key);
-    if (found != ends.end() && found->second.order == order) flush(key);
+    if (found == ends.end() || found->second.order != order) return;
+    const End& held = found->second;
+    held.is_lasting&& w.now_ >= held.held_since + kUnacknowledgedMost ? give_up(key) : flush(key);
+  });
+}
+
+void World::Streams::keep_alive(const Key& key, const End& end, bool was_silent) {
+  w.call_at(w.now_ + kUnacknowledgedMost / 2, [this, key, was_silent, order = end.order] {
+    const auto found = ends.find(key);
+    if (found == ends.end() || found->second.order != order) return;
+    const Index own = key.first, peer = found->second.other.first;
+    const bool is_silent = found->second.is_severed || !ends.contains(found->second.other) ||
+                           !w.network_.is_open(w.now_, own, peer) || !w.network_.is_open(w.now_, peer, own);
+    is_silent&& was_silent ? give_up(key) : keep_alive(key, found->second, is_silent);
   });
 }
 
@@ -244,8 +259,7 @@ void World::Streams::flush(const Key& key) {
     }
     end.held_bytes += piece.data.size();
     end.held.push_front(piece);
-    const bool is_late = end.is_lasting && w.now_ >= end.held_since + kUnacknowledgedMost;
-    return end.tries++ < kRetransmissionsMax && !is_late ? retry(key, end) : give_up(key);
+    return end.tries++ < kRetransmissionsMax ? retry(key, end) : give_up(key);
   }
   if (std::exchange(end.owes_drained, false)) tell_drained(key);
 }

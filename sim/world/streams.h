@@ -5,6 +5,7 @@
 // * A piece for a cut link is tried again after kRetransmission, twice that ..., until the link heals. After
 //   kRetransmissionsMax tries, or kUnacknowledgedMost on a lasting stream, the sender's end is closed. The other end
 //   is reset when a piece of its own gets through. Until then the core learns of the cut only by its own deadlines.
+// * An idle lasting stream is closed when two keepalives in a row find its link shut.
 // * A dial over a cut link, to a stopped process, or to a node behind a firewall (NetworkModel::set_listening) is
 //   silent in the same way. A machine whose process is gone refuses the dial within a round trip, and so does an
 //   address without a machine. A blocked machine (World::set_block) connects when the block ends.
@@ -80,6 +81,7 @@ struct World::Streams {
   Duration use_uplink(Index node, std::size_t bytes);  // returns the time until these bytes have left
   void tell_drained(const Key& key);
   void retry(const Key& key, const End& end);
+  void keep_alive(const Key& key, const End& end, bool was_silent);
   void give_up(const Key& key);
   void flush(const Key& key);
   void erase_both(const Key& key);

@@ -53,15 +53,18 @@ class Roaming(ClusterTest):
         self.check_follows("a1", "a2")
 
     def test_a_large_message_arrives_although_the_receiver_holds_a_connection_to_the_old_address(self):
-        def send(letter):
+        def send(letter, timeout):
             with open(self.cluster.path("note"), "wb") as file:
                 file.write(letter * 100_000)
-            done = self.cluster.command("m2", "send", "m1", "note", "--file", file.name, "--timeout", "25s")
+            done = self.cluster.command("m2", "send", "m1", "note", "--file", file.name, "--timeout", timeout)
             self.assertEqual(done.stdout, "Delivered to m1.\n", done.stderr)
         self.launch("m1", "m2")
-        send(b"a")
+        send(b"a", "10s")
         self.check_follows("m1", "m2")
-        send(b"b")
+        send(b"b", "25s")
+        self.check_follows("m1", "m2")
+        time.sleep(12)  # keepalives close the idle connection
+        send(b"c", "7s")
 
     def test_all_members_prove_a_new_address_before_their_probe_cycle_gets_there(self):
         for protocol in (1, 2):

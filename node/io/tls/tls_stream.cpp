@@ -115,10 +115,15 @@ void TlsStream::send(Bytes bytes) {
 void TlsStream::make_lasting() {
   if (state_ != State::open || std::exchange(lasting_, true)) return;
   deadline_.expires_at(asio::steady_timer::time_point::max());
-  const int unsent_max = kReadSize;  // a failure costs only latency
-  ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);
-  const auto timeout_ms = static_cast<unsigned>(kUnacknowledgedMost / std::chrono::milliseconds{1});
-  ::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+  const auto set = [this](int level, int option, int value) {  // a failure costs only latency
+    ::setsockopt(socket().native_handle(), level, option, &value, sizeof value);
+  };
+  constexpr auto kSeconds = static_cast<int>(kUnacknowledgedMost / std::chrono::seconds{1});
+  set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, kReadSize);
+  set(IPPROTO_TCP, TCP_USER_TIMEOUT, kSeconds * 1000);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, kSeconds / 2);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 1);
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
 }
 
 void TlsStream::write() {

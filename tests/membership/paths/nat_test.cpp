@@ -166,6 +166,31 @@ TEST_CASE("two hidden members meet again after one has forgotten the other") {
   CHECK(site.state(0).counters.accusations_signed == accusations);
 }
 
+TEST_CASE("a peer that keeps omitting a live member causes two pings, and one new claim") {
+  Site site(3);
+  site.settle();
+  const auto pings = [&] { return site.state(0).counters.messages_out[static_cast<std::size_t>(MessageKind::ping)]; };
+  const std::uint64_t before = pings();
+  for (int second = 0; second < 40; ++second) {
+    sim::with_core(site.world, 0, [&](auto& core) { CHECK_FALSE(core.reaper.agrees(site.member(1, 0))); });
+    site.world.run_for(1s);
+  }
+  CHECK(pings() - before <= 40 + 2 + 1);  // the cycle has one in each period
+  CHECK(site.state(1).counters.refutations == 1);
+}
+
+TEST_CASE("an outage does not make a filtered node claim to be open while it has other witnesses to try") {
+  Site site(24);
+  const auto router = site.world.add_router({NatKind::firewall, 5s, 900});
+  const auto walled = site.add(router), neighbor = site.add(router);
+  REQUIRE(site.syncs(neighbor, walled));
+  REQUIRE(site.world.run_until([&] { return site.state(walled).reach.is_hidden; }, 4min));
+  site.world.run_for(40s);
+  site.world.set_reachable([walled](Site::Index from, Site::Index to) { return from != walled && to != walled; });
+  sim::with_core(site.world, walled, [](auto& core) { core.state.effects.post(SelfAccused{}); });
+  CHECK_FALSE(site.world.run_until([&] { return !site.state(walled).reach.is_hidden; }, 7s));
+}
+
 // Until the newcomer has claimed that it is hidden, a neighbor that lacks relays may ask it to be one.
 TEST_CASE("a node that finds itself hidden keeps no clients, and reaches its neighbor through a relay") {
   for (unsigned step = 0; step < 20; ++step) {

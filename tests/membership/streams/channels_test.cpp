@@ -330,3 +330,14 @@ TEST_CASE("a connection whose address is lost closes soon, although both ends ke
   CHECK(has_closed(0, 1));
   CHECK(has_closed(1, 0));
 }
+
+TEST_CASE("an idle connection stays, until its address is lost") {
+  ChannelCluster cluster(3);
+  cluster.connect(0, 1);
+  cluster.world.run_for(3 * kUnacknowledgedMost);
+  CHECK(cluster.at(cluster.chat, 0, 1).closed == 0);
+  cluster.world.roam(1, std::nullopt, 9);
+  cluster.world.run_for(kUnacknowledgedMost + 1s);
+  CHECK(cluster.at(cluster.chat, 0, 1).closed == 1);
+  CHECK(cluster.at(cluster.chat, 1, 0).closed == 1);
+}
