@@ -125,8 +125,14 @@ CheckResult views_of(const api::AgreedViews& views) {
                            std::to_string(views.voters_reachable) + " of " + counted(views.voters, "voter", "voters") +
                            " reachable, " + std::to_string(views.quorum) + " needed";
   // A member that joins or returns waits for its view for a while, which is no fault.
-  return views.member ? CheckResult{"views", true, said}
-                      : CheckResult::warning("views", said + "; this node is not in it");
+  if (!views.member) {
+    return CheckResult::warning(
+        "views", said + "; this node is not in it yet: a member that returns first waits for view_quarantine");
+  }
+  if (views.voters_reachable == views.quorum && views.quorum < views.voters) {
+    return CheckResult::warning("views", said + "; one more failure stops them");
+  }
+  return {"views", true, said};
 }
 
 }  // namespace

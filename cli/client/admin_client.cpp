@@ -20,6 +20,14 @@ constexpr std::string_view kAgentRefused = "the agent refused: ";
 constexpr std::chrono::seconds kPatience{5};
 constexpr std::chrono::seconds kDiskPatience{65};  // longer than AdminLimits::disk
 
+// Started with --dir alone, an agent with pools would run one of them, without its rules.
+std::string how_to_start(const std::string& directory) {
+  std::error_code ignored;
+  return std::filesystem::exists(std::filesystem::path(directory) / "pools", ignored)
+             ? "; this is one of several pools, so start or restart their agent: quorumor agent --config FILE"
+             : "; start it: quorumor agent --dir " + directory + " ...";
+}
+
 Failure connect_failure(const std::string& directory, int error) {
   std::error_code ignored;
   switch (error) {
@@ -37,9 +45,8 @@ Failure connect_failure(const std::string& directory, int error) {
       if (!std::filesystem::exists(std::filesystem::path(directory) / "identity", ignored)) {
         return fail(directory + " is not a node's directory; give the one that `quorumor node init` made");
       }
-      return fail("no agent runs in " + directory + "; start it: quorumor agent --dir " + directory + " ...");
-    case ECONNREFUSED:
-      return fail("the agent of " + directory + " has ended; start it: quorumor agent --dir " + directory + " ...");
+      return fail("no agent runs in " + directory + how_to_start(directory));
+    case ECONNREFUSED: return fail("the agent of " + directory + " has ended" + how_to_start(directory));
     case EACCES:
     case EPERM: return fail(directory + ": permission denied; run this as the user that runs the agent");
     case ENOTDIR: return fail(directory + ": not a directory");

@@ -8,6 +8,7 @@
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
 #include "node/api/json/requests.h"
+#include "node/api/json/sites.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -91,6 +92,26 @@ std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
   return out + (end.no_answer.empty() ? "" : "; no answer: " + text(end.no_answer)) + "\n";
 }
 
+// The summary counts only pools whose gateways report. An older agent has no sites.
+void warn_of_lost_sites(const std::string& dir) {
+  const auto answer = ask_for<api::Sites>(dir, "/v1/sites");
+  if (!answer) return;
+  api::Texts lost;
+  for (const api::Site& site : answer.value().sites) {
+    if (!site.live) lost.push_back(site.name);
+  }
+  if (lost.empty()) return;
+  warn(printable("no gateway of " + text(lost) +
+                 " reports, so the query has not waited for members there; see `quorumor sites`"));
+}
+
+Failure fail_to_select(const QueryFlags& o) {
+  const auto has_pool = [](const std::string& node) { return node.find('/') != std::string::npos; };
+  return fail(std::ranges::any_of(o.nodes, has_pool)
+                  ? "no live member is selected; give --node the name without its pool"
+                  : "no live member is selected; `quorumor members` lists all");
+}
+
 Fallible<int> query(const QueryFlags& o) {
   BOOST_OUTCOME_TRY(const Question question, question_of(o));
   BOOST_OUTCOME_TRY(auto client, open_query(o.dir, question));
@@ -104,7 +125,8 @@ Fallible<int> query(const QueryFlags& o) {
       return end.asked == 0U ? "" : end.asked ? summary(end, without_handler) : answer_line(answer);
     };
     if (!print_now(o.json ? api::json_text(line) + "\n" : shown())) return 0;
-    if (end.asked == 0U) return fail("no live member is selected; `quorumor members` lists all");
+    if (end.asked && !o.zone) warn_of_lost_sites(o.dir);
+    if (end.asked == 0U) return fail_to_select(o);
     // Without acknowledgements silence says nothing.
     if (end.asked) return end.no_answer.empty() || o.no_ack ? 0 : 1;
   }

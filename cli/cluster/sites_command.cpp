@@ -56,7 +56,8 @@ void add_sites_command(CLI::App& app, Chosen& chosen) {
   add_question<SitesFlags>(app, chosen, "sites", "Show the live and failed members of each site", show_sites);
   app.get_subcommand("sites")->footer(
       "* marks this node's pool. The counts of other sites are signed by their gateways.\n"
-      "Gateways may disagree for a few seconds after a change. If it lasts, one of them is cut off or lies.");
+      "Gateways may disagree for a few seconds after a change, and for longer after one of them has crashed.\n"
+      "If it lasts, one of them is cut off or lies.");
 }
 
 }  // namespace quorumor

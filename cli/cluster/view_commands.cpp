@@ -36,7 +36,16 @@ void warn_if_out_of_touch(const auto& answer) {
 
 std::string view_headline(const api::WholeView& view) {
   return "View " + view.view + " (token " + text(view.token) + "): " + text(view.size) +
-         (view.size == 1 ? " member" : " members") + ", leader " + text(view.leader);
+         (view.size == 1 ? " member" : " members") +
+         (view.members.size() == view.size ? ", leader " : ", leader of those selected ") + text(view.leader);
+}
+
+// Only the whole list shows how many voters are no members.
+std::string retained_line(const api::WholeView& view) {
+  const auto voting = static_cast<std::size_t>(std::ranges::count(view.members, true, &api::ViewEntry::voter));
+  if (view.members.size() != view.size || voting >= view.voters) return {};
+  return "Voters that were removed, and still count until they return or others join: " + text(view.voters - voting) +
+         ".\n";
 }
 
 std::string whole_view_text(const api::WholeView& view) {
@@ -46,7 +55,7 @@ std::string whole_view_text(const api::WholeView& view) {
                     member.voter ? "yes" : "no"});
   }
   return printable(view_headline(view)) + "\nThe next view needs " + text(view.quorum) + " of " + text(view.voters) +
-         " votes. Lying voters tolerated: " + text(view.tolerated) + ".\n" +
+         " votes. Lying voters tolerated: " + text(view.tolerated) + ".\n" + retained_line(view) +
          (rows.empty() ? "No member matches.\n" : render_table({"NAME", "ZONE", "ROLES", "VOTES"}, rows));
 }
 
@@ -110,6 +119,7 @@ Fallible<int> show_view(const ViewFlags& o) {
 Fallible<int> show_leader(const ViewFlags& o) {
   BOOST_OUTCOME_TRY(const auto leader, ask_for<api::ViewLeader>(o.dir, view_target("/v1/leader", o)));
   warn_if_out_of_touch(leader);
+  if (o.self && !leader.self && !o.json) warn("this node is not the leader");
   const int printed = print_answer(o.json, printable(leader.leader) + "\n", leader.source);
   return o.self && !(leader.self && leader.in_touch) ? 1 : printed;
 }

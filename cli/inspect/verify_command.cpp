@@ -5,6 +5,7 @@
 #include "cli/inspect/certificate_view.h"
 #include "cli/inspect/chain_report.h"
 #include "pki/authority_directory.h"
+#include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
 #include "wire/links.h"
@@ -62,6 +63,10 @@ Fallible<int> verify_file(const VerifyOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, read_authority(o.authority));
   if (const auto carried = read_carried(o.file, kViewChainBytesMax)) {
     if (as_text(carried.value()).starts_with(kViewChainMagic)) return verify_chain(o, authority, carried.value());
+    if (decode_era_order(carried.value())) {
+      return fail(input_name(o.file) +
+                  " is an order for `quorumor start-views`; `quorumor view --export` writes a chain");
+    }
   }
   if (is_stream_place(o.file))
     return fail(input_name(o.file) + " has no intact chain of views; give a certificate as a file");

@@ -13,6 +13,7 @@
 #include "pki/files/carried.h"
 
 #include <algorithm>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -188,6 +189,21 @@ Fallible<int> enable(const OrderOptions& o) {
   return print_answer(o.json, said, out);
 }
 
+// An order cannot be taken back, and it ends an era that may still have its quorum.
+Fallible<void> check_quorum_lives(const OrderOptions& o, const AgreedView& view) {
+  BOOST_OUTCOME_TRY(const auto members, ask_members(o.dir));
+  std::set<std::string> live;
+  for (const api::Member& member : members) {
+    if ((member.state == "alive" || member.state == "suspect") && !member.failed) live.insert(member.id);
+  }
+  const auto is_live = [&live](const ViewVoter& voter) { return live.contains(to_hex(voter.id)); };
+  const auto voting = static_cast<std::size_t>(std::ranges::count_if(view.voters, is_live));
+  if (voting >= view.quorum()) return success();
+  return fail("views would stop at once: only " + text(voting) + " of the order's " + text(view.voters.size()) +
+              " voters are alive, and a change needs " + text(view.quorum()) +
+              "; make an order of live members, or give --force if the others will start");
+}
+
 // The feature order goes first: it checks the members' versions, and carries the endorsements that the view may need.
 Fallible<int> publish_era(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kEraOrderMax));
@@ -196,6 +212,9 @@ Fallible<int> publish_era(const OrderOptions& o) {
     return fail(input_name(o.file) + " is damaged, or is not an order from `quorumor authority start-views`");
   }
   BOOST_OUTCOME_TRYV(check_order_cluster(o, order->features));
+  if (!o.force) {
+    BOOST_OUTCOME_TRYV(check_quorum_lives(o, *order->first.view));
+  }
   BOOST_OUTCOME_TRYV(hand_in(o, order->features, o.force ? "/v1/enable?force=true" : "/v1/enable"));
   BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/view/order", as_text(encode_view_order(order->first))));
   const std::string view = to_string(order->first.view->number);
@@ -270,7 +289,7 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
   auto* const starting = app.add_subcommand("start-views", "Publish the order that starts or restarts agreed views");
   OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views --out`", publish_era);
   starting->add_flag("--force", era.force,
-                     "Publish it even if live members are too old; they are cut off until upgraded");
+                     "Publish it even if too few of its voters are alive, or live members are too old");
   add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
             chosen, "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
   add_order(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),

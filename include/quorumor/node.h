@@ -353,7 +353,8 @@ struct Callbacks {
   std::function<void(const StateUpdate&)> on_state{};
   // Replaces on_query, for answers that take time. The asker waits for the Reply until the query's timeout.
   std::function<void(const UserEvent&, Reply)> on_question{};
-  // This node holds a new agreed view. Views may be skipped, but tokens only rise.
+  // This node holds a new agreed view. Views may be skipped, but tokens only rise. After a restart, the first call
+  // waits until a quorum of the voters has confirmed that the view is the newest.
   std::function<void(const ViewInfo&)> on_view{};
   // The node's log, from NodeOptions::log_level up. Each kind is limited to 10 lines in 10 seconds.
   std::function<void(const LogEntry&)> on_log{};

@@ -22,6 +22,10 @@ void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
 void Views::on_stated(const Member& sender, const ViewNumber& held) {
   if (view() && evidence_.on_stated(sender, held)) on_member(sender);
   const ViewNumber own = view() ? view()->number : ViewNumber{};
+  if (confirmers_ && held > own) confirmers_->erase(sender.id());
+  if (confirmers_ && held <= own && view()->voter_index(sender.id()) && confirmers_->insert(sender.id()).second) {
+    has_news_ = true;
+  }
   if (held <= own) return;
   if (held.era == own.era && view()) {
     fetcher_.offer(sender.id(), {Parcel::Kind::step, own.next()});

@@ -27,10 +27,10 @@ constexpr StoredFile kVotesFile{Persist::What{10}, "votes", kVoteFileBytesMax,
                                   return decode_vote_file(cluster, content).has_value();
                                 }};
 
-constexpr int kScanPeriods = 30;         // between comparisons of the whole table with the view
-constexpr std::size_t kOrderFanout = 6;  // an order may name members that are gone, so it spreads at random
-constexpr int kHealPeriods = 3;          // after a partition, until checks have shown who answers again
-constexpr std::uint32_t kLeaveTicket = 0xffff'ffff;
+constexpr int kScanPeriods = 30;                  // between comparisons of the whole table with the view
+constexpr std::size_t kOrderFanout = 6;           // an order may name members that are gone, so it spreads at random
+constexpr int kHealPeriods = 3;                   // after a partition, until checks have shown who answers again
+constexpr std::uint32_t kNoTicket = 0xffff'ffff;  // for a check whose reply is no evidence
 
 }  // namespace
 
@@ -72,6 +72,7 @@ void Views::on_start() {
   if (!view()) return;
   check_origin();
   begin_voting();
+  confirmers_.emplace();
   report(nullptr);
 }
 
@@ -150,6 +151,7 @@ void Views::advance() {
     due_ = period_at_;
   }
   if (view()) {
+    advance_confirmation();
     advance_leave();
     advance_voter();
   }
@@ -174,6 +176,7 @@ void Views::on_period() {
     evidence_.attend_all();
   }
   watch_quorum();
+  ask_to_confirm();
   evidence_.on_period(voter_ != nullptr, !out_of_touch_since_);
   planner_.on_evidence();
 }
@@ -193,6 +196,21 @@ void Views::watch_quorum() {
   s_.event(Event::Kind::view_alarm, *s_.self, trouble());
 }
 
+void Views::ask_to_confirm() {
+  if (is_confirmed()) return;
+  for (const ViewVoter& voter : view()->voters) {
+    if (voter.id == s_.id() || confirmers_->contains(voter.id) || !evidence_.is_reachable(voter)) continue;
+    outbox_.send(voter.id, ViewMessage::Check{kNoTicket});
+  }
+}
+
+// Applications have been told of no view yet, so this is their first.
+void Views::advance_confirmation() {
+  if (is_confirmed() || confirmers_->size() + (view()->voter_index(s_.id()) ? 1 : 0) < view()->quorum()) return;
+  confirmers_.reset();
+  report(nullptr);
+}
+
 void Views::advance_voter() {
   while (voter_) {
     if (is_touch_stale_) watch_quorum();
@@ -210,7 +228,7 @@ void Views::advance_leave() {
   if (!delays_leave()) return;
   if (s_.now >= leave_ask_at_) {
     leave_ask_at_ = s_.now + view_timeout(s_.config);
-    outbox_.send_to_voters(ViewMessage::Check{kLeaveTicket});
+    outbox_.send_to_voters(ViewMessage::Check{kNoTicket});
   }
   keep_earlier(due_, leave_ask_at_);
 }
@@ -255,6 +273,7 @@ void Views::on_adopted(const ViewPtr& before) {
   ++counters_["views_adopted"];
   file_.mark_changed();
   poll_.on_adopted();
+  if (confirmers_) std::erase_if(*confirmers_, [this](const NodeId& id) { return !view()->voter_index(id); });
   begin_voting();
   report(before);
   // Voters add a member once it holds a view.
@@ -289,6 +308,7 @@ void Views::report(const ViewPtr& before) {
   event.reason = "view " + to_string(view()->number);
   event.view = view();
   event.view_before = before;
+  event.is_unconfirmed = !is_confirmed();
   s_.out.push(std::move(event));
 }
 
@@ -338,6 +358,10 @@ std::string Views::trouble() const {
            " of " + std::to_string(view()->voters.size()) + " voters, and a change needs " +
            std::to_string(view()->quorum()) + "; bring voters back (" + missing_voters() +
            "), or if they are lost for good, run `quorumor authority start-views`";
+  }
+  if (!is_confirmed()) {
+    return "this node has restarted, and too few voters have confirmed that " + to_string(view()->number) +
+           " is the newest view; try again shortly";
   }
   if (file_.is_failing() || votes_.file.is_failing()) {
     return "this node cannot write its views or votes to disk, so it does not vote; free some space";

@@ -4,6 +4,8 @@
 // Every message and every ping states its sender's view. A node that is behind fetches what it lacks from that sender,
 // and a node that is ahead says so. So a lost notice costs one probe period, and nothing is sent while nothing changes.
 //
+// A view from the disk may be long out of date. It is unconfirmed until a quorum of the voters has stated no newer one.
+//
 // The hooks only take note. All work happens at the end of the call.
 #pragma once
 
@@ -40,6 +42,7 @@ class Views final : public Service {
   const ViewPtr& view() const noexcept { return log_.view(); }
   const ViewVoting* voter() const noexcept { return voter_.get(); }  // nullptr: this node does not vote
   std::size_t voters_reachable() const;
+  bool is_confirmed() const noexcept { return !confirmers_; }
   std::string trouble() const;  // empty if there is none
   ByteVector export_chain() const;
   Fallible<void> take_order(Bytes encoded);
@@ -71,6 +74,8 @@ class Views final : public Service {
   void advance();
   void on_period();
   void watch_quorum();
+  void ask_to_confirm();
+  void advance_confirmation();
   void advance_voter();
   void advance_leave();
   void adopt_step(ViewStep step, ViewPtr next);
@@ -117,6 +122,7 @@ class Views final : public Service {
   bool is_touch_stale_ = true;
   std::optional<Instant> out_of_touch_since_;
   bool has_alarmed_ = false;
+  std::optional<std::set<NodeId>> confirmers_;  // other voters of the view, while it is unconfirmed
   // A leaving voter stays until members have a view without it on disk: it may hold the only certificate.
   bool was_voter_ = false;
   Instant leave_ask_at_;

@@ -106,6 +106,12 @@ class Failures(Case):
         c.launch("n1", ["n3"])
         self.assertEqual(c.agree(["n1", "n3", "n4"], era=2)["leader"], "n3")
 
+        self.order("hopeless", "n2", "n3")
+        publishing = ["start-views", c.path("hopeless"), "--dir", c.path("n3")]
+        self.refused(1, "only 1 of the order's 2 voters are alive", *publishing)
+        c.agree(["n1", "n3", "n4"], era=2)
+        self.refused(0, "3.1", *publishing, "--force")
+
 
 class Partitions(Case):
     def test_at_most_one_side_gets_new_views(self):
@@ -242,6 +248,7 @@ class Commands(Case):
         view = c.agree(names, era=3)
         self.assertEqual((view["leader"], view["beta"], view["tolerated"]), ("n2", "0.0", 0))
         self.assertEqual(json.loads(c.run("decode", c.path("second"), "--json"))["first"]["view"], "3.1")
+        self.refused(1, "is an order", "verify", c.path("second"), "--authority", c.path("authority"))
         self.refused(1, "already holds view 3.1", "start-views", c.path("first"), *here)
         self.assertEqual(self.order("first", "n1", authority="standby")["view"], "4.1")
 

@@ -170,6 +170,14 @@ def check_restarts(sites):
     sites.await_everywhere("deploy-last")
 
 
+def check_lost_site(sites):
+    asking = ["query", "--dir", sites.place.path("a5"), "load", "--timeout", "2s"]
+    assert "no gateway" not in sites.place.call(*asking).stderr
+    sites.place.agents["b2"].terminate()
+    wait(lambda: "no gateway of b reports" in sites.place.call(*asking).stderr, 40)
+    assert "without its pool" in sites.place.call(*asking, "--node", "a/a4", "--zone", "west").stderr
+
+
 def main():
     place = Place(sys.argv[1])
     sites = Sites(place)
@@ -178,6 +186,7 @@ def main():
     check_queries(sites)
     check_killed_gateways(sites)
     check_restarts(sites)
+    check_lost_site(sites)
     for name in sites.running:
         for topic in ("small", "large", "agreed", "during", "after", "last"):
             assert len(sites.heard(name, "deploy-" + topic)) == 1, (name, topic)

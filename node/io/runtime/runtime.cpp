@@ -240,7 +240,7 @@ void Runtime::carry_out_one(const StreamRequest& request) { streams_->carry_out(
 
 void Runtime::carry_out_one(const Event& event) {
   if (!started_) return post([this, event] { run_as_sink([&] { carry_out_one(event); }); });
-  if (!on_event_ || closed_) return;
+  if (!on_event_ || closed_ || event.is_unconfirmed) return;
   // The core sees only that a stream closed.
   const auto* const dial = event.kind == Event::Kind::join_failed ? streams_->dial_failure(event.endpoint) : nullptr;
   if (dial == nullptr || !dial->is_tls) return on_event_(event, Clock::wall_now());

@@ -108,7 +108,7 @@ Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey&
   Authorities authorities(authority, chain.cluster);
   if (!authorities.endorse_all(chain.endorsements)) return fail("this authority has not endorsed the chain's standbys");
   if (chain.order && !is_ordered_view(*chain.first, *chain.order, authorities)) {
-    return fail("this authority has not signed view " + to_string(chain.first->number));
+    return fail("this authority has not signed view " + to_string(chain.first->number) + "; check --authority");
   }
   CheckedChain checked{.views = {entry_of(*chain.first, 0, 0)},
                        .last = chain.first,

@@ -162,6 +162,27 @@ TEST_CASE("views: after two bootstraps, one side stops and says why") {
   CHECK(lab.within(20s, [&] { return lab.status(0).in_touch && lab.status(1).in_touch; }));
 }
 
+TEST_CASE("views: a former leader that restarts is told of no view until it has the newest") {
+  ViewsLab lab(7);
+  const Index former = *lab.world.find(leader_of(*lab.view(0))->id);
+  const ViewNumber stored = lab.view(former)->number;
+  lab.world.run_for(5s);
+  lab.world.crash(former);
+  REQUIRE(lab.agree_on(6, 60s));
+  lab.world.clear_events();
+  lab.world.start(former);
+  REQUIRE(lab.view(former)->number == stored);
+  REQUIRE(lab.world.run_until([&] { return lab.status(former).in_touch; }, 10s));
+  CHECK(lab.view(former)->number > stored);
+  std::vector<Event> told;
+  for (const sim::Recorded& r : lab.world.events()) {
+    if (r.node == former && r.event.view && !r.event.is_unconfirmed) told.push_back(r.event);
+  }
+  REQUIRE(told.size() == 1);
+  CHECK(told[0].id != lab.world.id(former));
+  CHECK(told[0].view_before == nullptr);
+}
+
 TEST_CASE("views: a founder that lost its disk does not begin them again") {
   ViewsLab lab(4, Start::bootstrap);
   lab.world.crash(0);
