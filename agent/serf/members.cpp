@@ -73,13 +73,17 @@ Fallible<Pattern> Pattern::compile(const std::string& expression) {
 
 bool Pattern::matches(std::string_view text) const { return RE2::PartialMatch({text.data(), text.size()}, *compiled_); }
 
+bool Pattern::is_wildcard() const { return compiled_->pattern().empty() || compiled_->pattern() == ".*"; }
+
 bool MemberPatterns::matches(const std::string& member_name, const ListedMember& member) const {
   if ((name && !name->matches(member_name)) || (status && !status->matches(member.status))) return false;
   return std::all_of(tags.begin(), tags.end(),
                      [&member](const auto& tag) { return has_matching_tag(member, tag.first, tag.second); });
 }
 
-Selection select_members(const MemberList& members, std::vector<std::string> names, const TagPatterns& tags) {
+Selection select_members(const MemberList& members, std::vector<std::string> names, TagPatterns tags) {
+  // Any other filter stays even if all listed members match, because a query also reaches members that are not listed.
+  std::erase_if(tags, [](const auto& tag) { return tag.second.is_wildcard(); });
   if (tags.empty()) return {.names = std::move(names), .tags = {}};
   const MemberPatterns patterns{.tags = tags};
   std::vector<std::string> chosen;
@@ -95,7 +99,6 @@ Selection select_members(const MemberList& members, std::vector<std::string> nam
       if (own != member.tags.end()) values[tag.first].insert(own->second);
     }
   }
-  if (!chosen.empty() && chosen.size() == members.size()) return {};
   std::size_t by_name = 0, by_value = 0;  // bytes in the query
   for (const std::string& name : chosen) by_name += name.size() + 1;
   for (const auto& tag : values) {

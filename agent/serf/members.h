@@ -36,6 +36,7 @@ class Pattern {
  public:
   static Fallible<Pattern> compile(const std::string& expression);
   bool matches(std::string_view text) const;
+  bool is_wildcard() const;  // `.*` or empty
 
  private:
   std::shared_ptr<const re2::RE2> compiled_;
@@ -50,6 +51,6 @@ struct MemberPatterns {
 };
 
 // The members that a query asks. No member evaluates another's expression, so patterns become lists of values.
-Selection select_members(const MemberList& members, std::vector<std::string> names, const TagPatterns& tags);
+Selection select_members(const MemberList& members, std::vector<std::string> names, TagPatterns tags);
 
 }  // namespace quorumor::serf

@@ -43,6 +43,12 @@ TEST_CASE("a query's patterns select the members that Serf would ask") {
   CHECK(nobody.tags.at("role").empty());
 }
 
+TEST_CASE("a query keeps a filter that all listed members match") {
+  const MemberList members{{"a", {.tags = {{"role", "web"}}}}, {"b", {.tags = {{"role", "web"}}}}};
+  CHECK(select_members(members, {}, {{"role", Pattern::compile("web").value()}}) == Selection{{}, {{"role", {"web"}}}});
+  CHECK(select_members(members, {"a", "b"}, {{"role", Pattern::compile(".*").value()}}) == Selection{{"a", "b"}, {}});
+}
+
 TEST_CASE("an expression is bounded") {
   CHECK_FALSE(Pattern::compile("(").has_value());
   CHECK_FALSE(Pattern::compile(std::string(1025, 'a')).has_value());
