@@ -129,7 +129,7 @@ CheckResult views_of(const api::AgreedViews& views) {
     return CheckResult::warning(
         "views", said + "; this node is not in it yet: a member that returns first waits for view_quarantine");
   }
-  if (views.voters_reachable == views.quorum && views.quorum < views.voters) {
+  if (views.voters_reachable == views.quorum && views.voters > 1) {
     return CheckResult::warning("views", said + "; one more failure stops them");
   }
   return {"views", true, said};

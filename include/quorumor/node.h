@@ -455,7 +455,7 @@ class Node {
   // All of `members`: this one first, then the others by their distance from it, then those without a figure.
   virtual std::vector<NearMember> nearest(const std::string& member = {}) const;
 
-  // Agreed views (NodeOptions::views). The results are empty until this node has a view; `quorum` says why.
+  // Agreed views (NodeOptions::views). The results are empty until `on_view` is first due; `quorum` says why.
 
   virtual std::optional<ViewInfo> view() const;
   // The matching member that has been in the view longest.

@@ -151,7 +151,7 @@ struct Event {
   std::string origin_pool{}, gateway{};
   // view_changed:
   std::shared_ptr<const AgreedView> view{}, view_before{};  // `view_before`: null for this process's first view
-  bool is_unconfirmed = false;  // after a restart, until voters confirm that it is the newest; not for applications
+  bool is_unconfirmed = false;  // until voters confirm that a first view is the newest; not for applications
 
   Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };

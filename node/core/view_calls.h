@@ -11,6 +11,7 @@ struct ViewStatus {
   ViewPtr view{};          // null until this node has one
   bool is_member = false;  // this node is in the view
   bool is_voter = false;
+  bool is_confirmed = false;         // applications may be told of the view (services/views/views.h)
   bool in_touch = false;             // with a quorum of the voters, as far as this node's detector knows
   std::size_t voters_reachable = 0;  // this node included
   std::string reason{};              // one line that says why there is no view or no quorum, and what to do

@@ -72,7 +72,7 @@ void Views::on_start() {
   if (!view()) return;
   check_origin();
   begin_voting();
-  confirmers_.emplace();
+  begin_confirmation();
   report(nullptr);
 }
 
@@ -196,6 +196,15 @@ void Views::watch_quorum() {
   s_.event(Event::Kind::view_alarm, *s_.self, trouble());
 }
 
+void Views::begin_confirmation() {
+  confirmers_.emplace();
+  if (has_confirmers_enough()) confirmers_.reset();
+}
+
+bool Views::has_confirmers_enough() const {
+  return confirmers_->size() + (view()->voter_index(s_.id()) ? 1 : 0) >= view()->quorum();
+}
+
 void Views::ask_to_confirm() {
   if (is_confirmed()) return;
   for (const ViewVoter& voter : view()->voters) {
@@ -206,7 +215,7 @@ void Views::ask_to_confirm() {
 
 // Applications have been told of no view yet, so this is their first.
 void Views::advance_confirmation() {
-  if (is_confirmed() || confirmers_->size() + (view()->voter_index(s_.id()) ? 1 : 0) < view()->quorum()) return;
+  if (is_confirmed() || !has_confirmers_enough()) return;
   confirmers_.reset();
   report(nullptr);
 }
@@ -274,6 +283,8 @@ void Views::on_adopted(const ViewPtr& before) {
   file_.mark_changed();
   poll_.on_adopted();
   if (confirmers_) std::erase_if(*confirmers_, [this](const NodeId& id) { return !view()->voter_index(id); });
+  // A first view that does not list this node gives it no duty, so newcomers need not ask.
+  if (!before && view()->find(s_.id()) != nullptr) begin_confirmation();
   begin_voting();
   report(before);
   // Voters add a member once it holds a view.
@@ -360,8 +371,7 @@ std::string Views::trouble() const {
            "), or if they are lost for good, run `quorumor authority start-views`";
   }
   if (!is_confirmed()) {
-    return "this node has restarted, and too few voters have confirmed that " + to_string(view()->number) +
-           " is the newest view; try again shortly";
+    return "too few voters have confirmed that " + to_string(view()->number) + " is the newest view; try again shortly";
   }
   if (file_.is_failing() || votes_.file.is_failing()) {
     return "this node cannot write its views or votes to disk, so it does not vote; free some space";

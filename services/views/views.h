@@ -4,7 +4,8 @@
 // Every message and every ping states its sender's view. A node that is behind fetches what it lacks from that sender,
 // and a node that is ahead says so. So a lost notice costs one probe period, and nothing is sent while nothing changes.
 //
-// A view from the disk may be long out of date. It is unconfirmed until a quorum of the voters has stated no newer one.
+// A process's first view may be long out of date. It is unconfirmed until a quorum of the voters has stated no newer
+// one.
 //
 // The hooks only take note. All work happens at the end of the call.
 #pragma once
@@ -74,6 +75,8 @@ class Views final : public Service {
   void advance();
   void on_period();
   void watch_quorum();
+  void begin_confirmation();
+  bool has_confirmers_enough() const;
   void ask_to_confirm();
   void advance_confirmation();
   void advance_voter();

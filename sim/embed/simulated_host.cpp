@@ -8,7 +8,8 @@ namespace quorumor::fuzz {
 SimulatedHost::SimulatedHost(sim::World& world, sim::World::Index index) : world_(world), index_(index) {
   world_.add_meddler(index_, [this](NodeCore&, std::span<const Output> outputs) {
     for (const Output& output : outputs) {
-      if (const auto* const event = std::get_if<Event>(&output)) untold_.push_back(*event);
+      const auto* const event = std::get_if<Event>(&output);
+      if (event != nullptr && !event->is_unconfirmed) untold_.push_back(*event);
       if (const auto* const news = std::get_if<QueryNews>(&output)) tell_asker(*news);
       if (const auto* const news = std::get_if<MessageNews>(&output)) tell_sender(*news);
     }

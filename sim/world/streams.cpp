@@ -229,7 +229,7 @@ void World::Streams::retry(const Key& key, const End& end) {
     const auto found = ends.find(key);
     if (found == ends.end() || found->second.order != order) return;
     const End& held = found->second;
-    held.is_lasting&& w.now_ >= held.held_since + kUnacknowledgedMost ? give_up(key) : flush(key);
+    return held.is_lasting && w.now_ >= held.held_since + kUnacknowledgedMost ? give_up(key) : flush(key);
   });
 }
 
@@ -240,7 +240,7 @@ void World::Streams::keep_alive(const Key& key, const End& end, bool was_silent)
     const Index own = key.first, peer = found->second.other.first;
     const bool is_silent = found->second.is_severed || !ends.contains(found->second.other) ||
                            !w.network_.is_open(w.now_, own, peer) || !w.network_.is_open(w.now_, peer, own);
-    is_silent&& was_silent ? give_up(key) : keep_alive(key, found->second, is_silent);
+    return is_silent && was_silent ? give_up(key) : keep_alive(key, found->second, is_silent);
   });
 }
 

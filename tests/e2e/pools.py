@@ -246,13 +246,23 @@ shell = 'echo $QUORUMOR_VIEW $(cut -f1) >> "$QUORUMOR_DIR.views"'
         wait(lambda: self.lines(f"{other}.leaders")[-1] == f"n1>{heir} false", PATIENCE)
         self.assertIn("one more failure stops them", p.call("check", "--dir", p.path(heir)).stdout)
         p.agents["n1"].wait()
-        p.start("n1", "--config", p.path("agent.toml"))
+        p.start("n1", more=["--config", p.path("agent.toml")])
         wait(lambda: len(self.lines("n1.leaders")) > 1, PATIENCE)
         self.assertEqual(self.lines("n1.leaders"), [">n1 true", f">{heir} false"])
         p.agents["n1"].kill()
         p.agents[other].kill()
         wait(lambda: "quorumor_agreed_view_in_touch 0" in p.run("metrics", "--dir", p.path(heir)), PATIENCE)
         self.assertTrue(re.search(r"FAILED +views +\w", p.call("check", "--dir", p.path(heir)).stdout))
+
+        p.agents[heir].kill()
+        p.agents[heir].wait()
+        told = self.lines(f"{heir}.leaders")
+        p.start(heir, more=["--config", p.path("agent.toml")])
+        wait(lambda: p.ask(heir, "status"), PATIENCE)
+        self.assertIn("quorumor_agreed_view_is_leader 0", p.run("metrics", "--dir", p.path(heir)))
+        with self.assertRaises(subprocess.TimeoutExpired):
+            subprocess.run([PROGRAM, "view", "--watch", "--count", "1", "--dir", p.path(heir)], timeout=2, check=False)
+        self.assertEqual(self.lines(f"{heir}.leaders"), told)
 
 
 if __name__ == "__main__":

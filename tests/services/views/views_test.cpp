@@ -183,6 +183,21 @@ TEST_CASE("views: a former leader that restarts is told of no view until it has 
   CHECK(told[0].view_before == nullptr);
 }
 
+TEST_CASE("views: a node that missed the order which made it leader is not told that it leads") {
+  ViewsLab lab(5, Start::off);
+  const ByteVector order = lab.order(2);
+  lab.world.crash(0);
+  REQUIRE_FALSE(lab.give(1, order).has_value());
+  REQUIRE(leader_of(*lab.view(1))->id == lab.world.id(0));
+  REQUIRE(lab.agree_on(4, 60s));
+  lab.world.clear_events();
+  lab.world.start(0);
+  REQUIRE(lab.world.run_until([&] { return lab.status(0).in_touch; }, 30s));
+  for (const sim::Recorded& r : lab.world.events()) {
+    if (r.node == 0 && r.event.view && !r.event.is_unconfirmed) CHECK(r.event.id != lab.world.id(0));
+  }
+}
+
 TEST_CASE("views: a founder that lost its disk does not begin them again") {
   ViewsLab lab(4, Start::bootstrap);
   lab.world.crash(0);
