@@ -188,7 +188,7 @@ TEST_CASE("an outage does not make a filtered node claim to be open while it has
   site.world.run_for(40s);
   site.world.set_reachable([walled](Site::Index from, Site::Index to) { return from != walled && to != walled; });
   sim::with_core(site.world, walled, [](auto& core) { core.state.effects.post(SelfAccused{}); });
-  CHECK_FALSE(site.world.run_until([&] { return !site.state(walled).reach.is_hidden; }, 7s));
+  CHECK_FALSE(site.world.run_until([&] { return !site.state(walled).reach.is_hidden; }, 1min));
 }
 
 // Until the newcomer has claimed that it is hidden, a neighbor that lacks relays may ask it to be one.
