@@ -180,6 +180,8 @@ std::span<const Output> NodeCore::start(Instant now) {
 std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from, Bytes datagram) {
   impl_->begin(now);
   if (impl_->visits.on_datagram(from, datagram)) return impl_->state.out.list();
+  // Services answer at the end of the call, so the limit lasts until then.
+  const Sender::Metering metering(impl_->sender, from, datagram.size());
   // Garbage costs no more than its rejection: what else is due is due as before.
   if (!impl_->receiver.on_datagram(from, datagram)) return impl_->state.out.list();
   return impl_->end();

@@ -18,7 +18,6 @@ bool Receiver::receive(const Endpoint& from, Bytes datagram, unsigned depth) {
   auto head = parse_head(datagram);
   if (!head) return drop(head.error()), false;
 
-  const Sender::Metering metering(sender_, from, datagram.size());
   frames_.begin_datagram();
   Introduced introduced;
   if (head.value().type == kLongType) {
@@ -68,6 +67,7 @@ bool Receiver::on_path_frame(const FrameIntake::Opened& frame, const Endpoint& f
   if (depth == kDepthMax) return drop(DropReason::unexpected), true;
   ByteArray<limits::kDatagram> copy;  // opening it overwrites plain_
   std::ranges::copy(inner->datagram, copy.begin());
+  const Sender::Metering metering(sender_, inner->from, inner->datagram.size());
   receive(inner->from, Bytes(copy).first(inner->datagram.size()), depth + 1);
   return true;
 }

@@ -36,10 +36,14 @@ class Receiver {
         relayer_(relayer),
         watch_(watch),
         network_(network) {
-    network.set_receiver([this](const Endpoint& from, Bytes datagram) { on_datagram(from, datagram); });
+    network.set_receiver([this](const Endpoint& from, Bytes datagram) {
+      const Sender::Metering metering(sender_, from, datagram.size());
+      on_datagram(from, datagram);
+    });
   }
 
   // False: nothing in the datagram was authenticated, and only counters have changed.
+  // Requires: the caller holds a Sender::Metering for the datagram.
   bool on_datagram(const Endpoint& from, Bytes datagram);
 
  private:

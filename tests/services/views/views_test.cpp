@@ -198,6 +198,28 @@ TEST_CASE("views: a node that missed the order which made it leader is not told 
   }
 }
 
+TEST_CASE("views: an answer to an unproven address stays within the amplification limit") {
+  ViewsLab lab(4);
+  lab.world.run_for(15s);
+  const auto bytes_to = [&](Index to, std::span<const Output> outputs) {
+    ByteVector all;
+    for (const Output& output : outputs) {
+      const auto* const sent = std::get_if<Transmit>(&output);
+      if (sent != nullptr && sent->to == lab.world.endpoint(to))
+        all.insert(all.end(), sent->datagram.begin(), sent->datagram.end());
+    }
+    return all;
+  };
+  CoreAccess::Impl& asker = CoreAccess::impl(lab.world.core(1));
+  asker.begin(lab.world.now());
+  lab.views(1).send(lab.world.id(0), {lab.view(1)->number, ViewMessage::Check{1}});
+  const ByteVector check = bytes_to(0, asker.end());
+  lab.parts(0).contacts.own(*lab.parts(0).table.find(lab.world.id(1))).proven.reset();
+  const ByteVector answer = bytes_to(1, lab.world.core(0).on_datagram(lab.world.now(), lab.world.endpoint(1), check));
+  CHECK(!answer.empty());
+  CHECK(answer.size() <= limits::kAmplification * check.size());
+}
+
 TEST_CASE("views: a founder that lost its disk does not begin them again") {
   ViewsLab lab(4, Start::bootstrap);
   lab.world.crash(0);
