@@ -40,6 +40,10 @@ struct Links::Link {
     }
     return nullptr;
   }
+  // A key can return to the ring. The peer has one counter for all epochs, so a floor still refuses its old frames.
+  void keep_floor_of(const EpochState& dropped) noexcept {
+    first_floor = std::max(first_floor, dropped.window.high_water());
+  }
   bool would_accept(const Keyring::Entry& entry, std::uint64_t number) noexcept {
     const EpochState* const state = find(entry);
     return state != nullptr ? state->window.would_accept(number) : ReplayWindow(first_floor).would_accept(number);
@@ -53,6 +57,7 @@ struct Links::Grave {
     std::uint64_t high_water = 0;
   };
   SessionPublicKey session_key{};
+  std::uint64_t first_floor = 0;
   std::size_t count = 0;
   std::array<Mark, kReadableEpochsMax> all{};
 
@@ -140,6 +145,7 @@ Links::Handle Links::put(const NodeId& id, const SessionPublicKey& session_key) 
     // Once marks were lost, nobody can tell a newcomer from a peer whose marks they were.
     if (overflow_) link->first_floor = kCounterEnd;
   } else if (grave->session_key == session_key) {
+    link->first_floor = grave->first_floor;
     for (const Grave::Mark& mark : grave->marks()) {
       link->epochs.push_back(EpochState{mark.commitment, mark.epoch, {}, ReplayWindow(mark.high_water)});
     }
@@ -161,6 +167,7 @@ void Links::remove(Handle peer) {
   if (link.is_active) detach(peer);
   auto grave = std::make_unique<Grave>();
   grave->session_key = link.session_key;
+  grave->first_floor = link.first_floor;
   for (const EpochState& state : link.epochs) {
     if (state.window.high_water() == 0) continue;
     grave->all[grave->count++] = {state.commitment, state.epoch, state.window.high_water()};
@@ -211,15 +218,22 @@ void Links::forget_epochs_not_in(const Keyring& ring) {
   for (Handle peer = 0; peer < links_.size(); ++peer) {
     if (links_[peer] == nullptr) continue;
     Link& link = *links_[peer];
-    std::erase_if(link.epochs, [&](const EpochState& state) { return !holds(ring, state.commitment); });
+    const auto is_gone = [&](const EpochState& state) { return !holds(ring, state.commitment); };
+    for (const EpochState& state : link.epochs) {
+      if (is_gone(state)) link.keep_floor_of(state);
+    }
+    std::erase_if(link.epochs, is_gone);
     const bool has_keys = std::any_of(link.epochs.begin(), link.epochs.end(),
                                       [](const EpochState& state) { return static_cast<bool>(state.keys); });
     if (link.is_active && !has_keys) detach(peer);
   }
   boost::unordered::erase_if(graves_, [&](auto& item) {
     Grave& grave = *item.second;
-    const auto kept = std::remove_if(grave.marks().begin(), grave.marks().end(),
-                                     [&](const Grave::Mark& mark) { return !holds(ring, mark.commitment); });
+    const auto is_gone = [&](const Grave::Mark& mark) { return !holds(ring, mark.commitment); };
+    for (const Grave::Mark& mark : grave.marks()) {
+      if (is_gone(mark)) grave.first_floor = std::max(grave.first_floor, mark.high_water);
+    }
+    const auto kept = std::remove_if(grave.marks().begin(), grave.marks().end(), is_gone);
     grave.count = static_cast<std::size_t>(kept - grave.marks().begin());
     return grave.count == 0;
   });
@@ -241,7 +255,7 @@ PairKeys Links::derive(Link& link, const Keyring::Entry& entry) const {
 }
 
 // Requires: keys. Nothing if the link is full of newer epochs. A ring has at most kReadableEpochsMax entries with keys
-// and drops the oldest first: what is pushed out here has left the ring, and its marks guard nothing.
+// and drops the oldest first: what is pushed out here has left the ring.
 Links::EpochState* Links::install(Link& link, const Keyring::Entry& entry, PairKeys keys) {
   if (EpochState* const state = link.find(entry)) {
     state->keys = std::move(keys);
@@ -254,6 +268,7 @@ Links::EpochState* Links::install(Link& link, const Keyring::Entry& entry, PairK
           return age(a.epoch, a.commitment) < age(b.epoch, b.commitment);
         });
     if (age(entry.epoch(), commitment) < age(oldest->epoch, oldest->commitment)) return nullptr;
+    link.keep_floor_of(*oldest);
     link.epochs.erase(oldest);
   }
   link.epochs.push_back(EpochState{commitment, entry.epoch(), std::move(keys), ReplayWindow(link.first_floor)});

@@ -157,7 +157,10 @@ TEST_CASE("no-replay: a window that was forgotten lets a datagram in again") {
   CHECK(w.count("no-replay") == 0);  // windows hold
   const auto& last = captured.back();
   const auto to = *w.world.find(last.to);
-  inside(w, to).state.links.forget_epochs_not_in(Keyring(w.world.cluster()));
+  Links& links = inside(w, to).state.links;
+  const auto from = *w.world.find(last.from);
+  links.put(w.world.id(from), links.session_key());  // another session key clears the windows
+  links.put(w.world.id(from), inside(w, from).state.links.session_key());
   w.world.inject(to, last.from, last.datagram);
   w.run(1s);
   CHECK(w.count("no-replay") == 1);

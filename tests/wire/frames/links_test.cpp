@@ -186,6 +186,29 @@ TEST_CASE("links: epochs that share a key share counters and windows") {
   CHECK(drop_of(p.b.links, p.ring, two) == kReplayed);
 }
 
+TEST_CASE("links: a key that leaves the ring and returns opens no frame again") {
+  Pair p({{"one"}});
+  const Keyring other = make_ring({{"other"}});
+  const ByteVector frame = p.a.seal_for(p.b, p.entry());
+  REQUIRE(opens(p.b.links, p.ring, frame));
+  const auto remove = [&] { p.b.links.remove(p.b.links.find(p.a.id)); };
+  const auto meet_under_other = [&] { REQUIRE(opens(p.b.links, other, p.a.seal_for(p.b, test::entry_of(other, 1)))); };
+  SUBCASE("the link stays") { p.b.links.forget_epochs_not_in(other); }
+  SUBCASE("the link is removed afterwards") {
+    meet_under_other();
+    p.b.links.forget_epochs_not_in(other);
+    remove();
+  }
+  SUBCASE("the link was removed before") {
+    meet_under_other();
+    remove();
+    p.b.links.forget_epochs_not_in(other);
+  }
+  p.b.meet(p.a);
+  CHECK(drop_of(p.b.links, p.ring, frame) == kReplayed);
+  CHECK(opens(p.b.links, p.ring, p.a.seal_for(p.b, p.entry())));
+}
+
 // While a fork heals two epochs share a number; they must not share keys, counters or windows.
 TEST_CASE("links: two epochs of one number") {
   Pair p({{"this side"}});
