@@ -36,3 +36,4 @@ if(QUORUMOR_FUZZ OR QUORUMOR_TESTS)
 endif()
 
 include(Install)
+include(Precompiled)

@@ -11,7 +11,7 @@
 #
 # The units of a room are compiled together, at most QUORUMOR_UNITY at once: most of a unit's time goes to headers.
 # So a name in an anonymous namespace is unique in its room. 0 compiles each unit alone.
-set(QUORUMOR_UNOPTIMISED "^$" CACHE STRING "Further rooms that sanitized builds do not optimise, as a regular expression")
+set(QUORUMOR_UNOPTIMISED "^$" CACHE STRING "Further rooms that are not optimised, as a regular expression")
 set(QUORUMOR_UNITY 16 CACHE STRING "How many source files are compiled as one; 0: each alone")
 function(quorumor_together target)
   if(QUORUMOR_UNITY GREATER 0)
@@ -77,7 +77,7 @@ function(quorumor_room dir)
       # Operands help a fuzzer to get through a decoder. These rooms mostly compare times and counts that are in no input.
       target_compile_options(${target} PRIVATE -fno-sanitize-coverage=trace-cmp)
     endif()
-    if(QUORUMOR_SANITIZE AND (ROOM_COLD OR dir MATCHES "${QUORUMOR_UNOPTIMISED}"))
+    if((QUORUMOR_SANITIZE AND ROOM_COLD) OR dir MATCHES "${QUORUMOR_UNOPTIMISED}")
       quorumor_unoptimised(${target})
     elseif(ROOM_COLD AND CMAKE_BUILD_TYPE STREQUAL Release)
       target_compile_options(${target} PRIVATE -O1)

@@ -11,7 +11,10 @@ endif()
 find_program(QUORUMOR_CCACHE ccache)
 if(QUORUMOR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Paths below the source directory are hashed as relative paths, so checkouts share one cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${QUORUMOR_CCACHE})
+  # Two more settings are for precompiled headers (cmake/precompile.sh). Huge pages make the compiler faster.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${QUORUMOR_CCACHE})
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
