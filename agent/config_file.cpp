@@ -233,7 +233,10 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
                        ": bootstrap.path_attacker: needs defense = true and a beta of at most 0.2");
   }
   if (has_all(cluster.features, kViews) && !has_all(cluster.features, kProtocol2)) {
-    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2");
+    problems.push_back(out.origins["bootstrap.views"] + ": bootstrap.views: needs protocol = 2 or 3");
+  }
+  if (has_all(cluster.features, kVoters) && !has_all(cluster.features, kViews | kProtocol3)) {
+    problems.push_back(out.origins["bootstrap.voters"] + ": bootstrap.voters: needs views = true and protocol = 3");
   }
   check_together(file.empty() ? "" : file.front().file, out, unset, problems);
   check_addresses(out, unset, problems);

@@ -94,10 +94,6 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
     serf_->serve({*admin_, settings_.handlers, settings_.config.gossip_interval, warn});
     note(LogLevel::info, "start", "serves Serf's RPC at " + serf_->address());
   }
-  if (bootstrap && has_all(runtime_->core().stats().features, kProtocol2)) {
-    note(LogLevel::info, "note",
-         "this cluster has the feature protocol-2 on, so nodes of release f2065456 cannot join");
-  }
   return success();
 }
 

@@ -54,7 +54,7 @@ struct AgentSettings {
 class Setting {
  public:
   // The members of ClusterParameters.
-  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol, views };
+  enum class Cluster { beta, epsilon, suite, defense, path_attacker, epoch_interval_min, protocol, views, voters };
   using Member =
       std::variant<const ConfigKey*, std::string AgentSettings::*, std::vector<std::string> AgentSettings::*, Cluster>;
 

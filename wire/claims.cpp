@@ -12,6 +12,7 @@ constexpr std::uint8_t kLeavingFlag = 1;
 constexpr std::uint8_t kFeaturesField = 1;
 constexpr std::uint8_t kReleaseField = 2;
 constexpr std::uint8_t kReachField = 3;
+constexpr std::uint8_t kRetiredField = 4;
 constexpr unsigned kHiddenFlag = 1, kNarrowFlag = 2, kNoUdpFlag = 4;
 
 ByteVector encode_reach(const Reach& reach) {
@@ -100,6 +101,10 @@ std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
       const bool is_whole = value.size() % sizeof(NodeId) == 1 && value.size() / sizeof(NodeId) <= Reach::kRelaysMax;
       return is_whole ? FieldReading::known : FieldReading::bad_value;
     }
+    if (tag == kRetiredField) {
+      out.is_retired = true;
+      return value.empty() ? FieldReading::known : FieldReading::bad_value;
+    }
     if (tag != kReleaseField) return FieldReading::unknown;
     out.release = as_text(value);
     return is_valid_release(out.release) ? FieldReading::known : FieldReading::bad_value;
@@ -118,13 +123,14 @@ Reach decode_reach(Bytes value) {
   return reach;
 }
 
-ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach) {
+ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach, bool is_retired) {
   ByteArray<sizeof(Features)> bits;
   store_le(bits.data(), features);
   ByteVector out;
   append_field(out, kFeaturesField, bits);
   if (is_valid_release(release)) append_field(out, kReleaseField, as_bytes(release));
   if (reach != Reach{}) append_field(out, kReachField, encode_reach(reach));
+  if (is_retired) append_field(out, kRetiredField, {});
   return out;
 }
 

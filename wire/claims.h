@@ -78,11 +78,13 @@ struct BodyFields {
   std::string_view release;  // empty: not stated
   Bytes reach;               // for decode_reach
   std::size_t skipped = 0;   // fields that this release does not know
+  bool is_retired = false;   // the member gives up its vote (services/views/views.h)
 };
 // Empty if the fields are not valid. `release` points into them.
 std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept;
 // Leaves out a release that is not valid.
-ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach = {});
+ByteVector encode_body_fields(Features features, std::string_view release, const Reach& reach = {},
+                              bool is_retired = false);
 // Requires: BodyFields::reach.
 Reach decode_reach(Bytes value);
 bool is_valid_release(std::string_view text) noexcept;

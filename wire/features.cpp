@@ -6,8 +6,8 @@
 namespace quorumor {
 namespace {
 
-constexpr std::array<std::string_view, 5> kFeatureNames = {"protocol-2", "event-rate-200", "event-rate-1000",
-                                                           "event-rate-2000", "views"};  // by bit number
+constexpr std::array<std::string_view, 7> kFeatureNames = {  // by bit number
+    "protocol-2", "event-rate-200", "event-rate-1000", "event-rate-2000", "views", "protocol-3", "voters"};
 static_assert(kSupportedFeatures == (Features{1} << kFeatureNames.size()) - 1, "each supported feature has a name");
 
 }  // namespace

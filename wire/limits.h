@@ -15,7 +15,7 @@ namespace quorumor::limits {
 
 // The protocol versions that this release speaks (docs/protocol/versions.md).
 inline constexpr std::uint8_t kVersionMin = 1;
-inline constexpr std::uint8_t kVersion = 2;
+inline constexpr std::uint8_t kVersion = 3;
 
 // One datagram, bytes. IPv6's minimum MTU of 1280 less its headers, with room for tunnels.
 inline constexpr std::size_t kDatagram = 1200;

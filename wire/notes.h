@@ -11,7 +11,7 @@
 
 namespace quorumor {
 
-enum class NoteTag : std::uint8_t { coordinate = 1, view = 2, tree_ids = 3 };  // wire values
+enum class NoteTag : std::uint8_t { coordinate = 1, view = 2, tree_ids = 3, view_state = 4 };  // wire values
 
 class Notes {
  public:

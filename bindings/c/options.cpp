@@ -28,6 +28,7 @@ void set_option(NodeOptions& options, const std::string& name, const std::string
                                                                     {"refused_events", &options.refused_events}};
   const std::map<std::string_view, bool*> flags{{"bootstrap", &options.bootstrap},
                                                 {"views", &options.views},
+                                                {"voters", &options.voters},
                                                 {"admin_socket", &options.admin_socket},
                                                 {"coordinates", &options.coordinates}};
   if (texts.contains(name)) {
@@ -43,7 +44,7 @@ void set_option(NodeOptions& options, const std::string& name, const std::string
   } else if (name == "preset") {
     options.preset = static_cast<NodeOptions::Preset>(choice_from(name, value, {"lan", "wan", "local"}));
   } else if (name == "protocol") {
-    options.protocol = 1 + static_cast<unsigned>(choice_from(name, value, {"1", "2"}));
+    options.protocol = 1 + static_cast<unsigned>(choice_from(name, value, {"1", "2", "3"}));
   } else if (name == "log_level") {
     options.log_level = static_cast<LogEntry::Level>(choice_from(name, value, {"debug", "info", "warning", "error"}));
   } else {

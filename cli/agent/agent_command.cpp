@@ -50,6 +50,7 @@ std::vector<GivenSetting> given_flags(const AgentFlags& o) {
     if (!text.empty()) out.push_back(given_by_flag("bootstrap", key, {TomlValue::Kind::flag, {}, text == "on", {}}));
   }
   if (o.views) out.push_back(given_by_flag("bootstrap", "views", {TomlValue::Kind::flag, {}, true, {}}));
+  if (o.voters) out.push_back(given_by_flag("bootstrap", "voters", {TomlValue::Kind::flag, {}, true, {}}));
   return out;
 }
 
@@ -102,8 +103,9 @@ Result<EffectiveSettings, Problems> load_agent(const AgentFlags& o) {
     return Problems{
         "--protocol applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
-  if (o.views && !o.bootstrap) {
-    return Problems{"--views applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
+  if ((o.views || o.voters) && !o.bootstrap) {
+    return Problems{std::string(o.views ? "--views" : "--voters") +
+                    " applies to a new cluster; give it with --bootstrap only. A joining node needs no option"};
   }
   BOOST_OUTCOME_TRY(auto out, load_settings(o.config, given_flags(o)));
   if (const auto problem = pool_flag_problem(o, out.settings)) return Problems{*problem};
@@ -151,9 +153,11 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--path-attacker", o.path_attacker,
                 "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
       ->check(CLI::IsMember({"on", "off"}));
-  c->add_option("--protocol", o.protocol, "With --bootstrap: 2, or 1 to admit nodes of release f2065456 too (2)")
+  c->add_option("--protocol", o.protocol,
+                "With --bootstrap: 3; or 2 to admit release 16136ea5, or 1 for f2065456 too (3)")
       ->check(not_empty);
   c->add_flag("--views", o.views, "With --bootstrap: agree on views, for `quorumor view`, `leader` and `owners`");
+  c->add_flag("--voters", o.voters, "With --bootstrap --views: only members with the role `voter` vote");
   c->add_option("--passphrase-file", o.passphrase_file,
                 "File with the passphrase of a sealed identity and ring ('-': standard input)")
       ->check(not_empty);

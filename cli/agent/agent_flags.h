@@ -10,7 +10,7 @@ namespace quorumor {
 struct AgentFlags {
   std::string config, dir, advertise;
   std::vector<std::string> bind, join, pools;
-  bool bootstrap = false, views = false;
+  bool bootstrap = false, views = false, voters = false;
   std::string preset, log, log_level, http, invitation, name;
   std::string serf_rpc, serf_rpc_auth_file;
   std::string beta, epsilon, suite, defense, path_attacker, protocol;

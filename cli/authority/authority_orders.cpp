@@ -88,14 +88,15 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
     if (!feature)
       return misuse("there is no feature '" + name +
                     "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
-    out |= *feature;
+    out |= *feature == kProtocol3 ? initial_features(3) : *feature;
   }
   return out;
 }
 
 Fallible<int> enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
-  if (has_all(features, kViews)) return misuse("views need a first view; use `quorumor authority start-views`");
+  if ((features & (kViews | kVoters)) != 0)
+    return misuse("views need a first view; use `quorumor authority start-views`");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));

@@ -26,6 +26,7 @@ namespace quorumor {
 inline constexpr std::size_t kRolesMax = 4;
 inline constexpr std::size_t kCredentialContentMax = 1 + 16 + 32 + 3 * 8 + (1 + kNameMax) * (2 + kRolesMax) + 1;
 inline constexpr std::string_view kKeymasterRole = "keymaster";
+inline constexpr std::string_view kVoterRole = "voter";  // votes on agreed views, in an era with named voters
 // Of a node that has admitted itself by the cluster's passphrase (pki/shared_secret.h).
 inline constexpr std::string_view kSharedSecretRole = "shared-secret";
 static_assert(kKeymasterRole.size() + 8 + 32 <= kNameMax, "a credential with draws fits kCredentialContentMax");

@@ -94,8 +94,9 @@ struct NodeOptions {
   // Notices as release ca616dc gave them: `kind` has hyphens (`leave-done`), and `reason` ends with " (ENDPOINT)" if
   // there is an endpoint.
   bool hyphenated_notices = false;
-  // With `bootstrap`: the protocol version that every member must speak. 1 also admits nodes of release f2065456.
-  unsigned protocol = 2;
+  // With `bootstrap`: the protocol version that every member must speak. 2 also admits nodes of release 16136ea5,
+  // and 1 those of f2065456.
+  unsigned protocol = 3;
   // With `bootstrap`: the members agree on a sequence of views (Node::view). Needs protocol 2.
   bool views = false;
   // Exchange network coordinates. Without them, Node::round_trip knows only this node's own measurements.
@@ -107,6 +108,8 @@ struct NodeOptions {
   LogEntry::Level log_level = LogEntry::Level::info;  // the lowest level that Callbacks::on_log gets
   // Callbacks wait in a queue until the program calls Node::dispatch. See also Callbacks::on_overflow.
   bool polled = false;
+  // With `bootstrap` and `views`: only members with the role `voter` vote. This node needs that role.
+  bool voters = false;
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live

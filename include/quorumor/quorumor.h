@@ -208,9 +208,10 @@ void quorumor_options_destroy(quorumor_options* options);  // NULL is allowed
 //   directory, advertise, passphrase_file        text
 //   bind, join                                   HOST:PORT; each call adds one
 //   quorum_events, refused_events                an event's name, or a prefix and `*`; each call adds one
-//   bootstrap, views, admin_socket, coordinates  true or false
+//   bootstrap, views, voters                     true or false
+//   admin_socket, coordinates                    true or false
 //   preset                                       lan, wan or local
-//   protocol                                     1 or 2
+//   protocol                                     1, 2 or 3
 //   log_level                                    debug, info, warning or error
 // Any other name is a timing or a limit of the protocol, as in an agent's configuration file: "probe_interval" and
 // "500ms". quorumor_start checks those.

@@ -23,7 +23,8 @@ inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noe
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
   if (!member.body) return false;
   const bool states_features = !member.core || member.core->core.at.incarnation != Incarnation{0};
-  return !has_all(member.body->features, cluster_features(own) & (states_features ? ~Features{0} : kProtocol2));
+  return !has_all(member.body->features,
+                  cluster_features(own) & (states_features ? ~Features{0} : initial_features(3)));
 }
 
 // True while the cluster may have members of protocol 1. A node without a key does not know yet, and assumes not.

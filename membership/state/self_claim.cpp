@@ -31,7 +31,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.endpoints = s_.advertise;
   body.metadata = s_.metadata;
   if (has_all(cluster_features(s_), kProtocol2)) {
-    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release, s_.reach);
+    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release, s_.reach, is_retired_);
     if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   } else {
     body.metadata = protocol_1_metadata(s_.metadata);

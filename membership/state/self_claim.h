@@ -46,6 +46,11 @@ class SelfClaim {
   // True while a later generation is being written: until then this process signs nothing that only one process may.
   bool awaits_generation() const noexcept { return wanted_.has_value(); }
   void leave();
+  // States in the claims of this process that it gives up its vote. Requires: protocol 3 is on.
+  void retire() {
+    is_retired_ = true;
+    advance();
+  }
   // The credential was renewed: issues the claim under its serial.
   void renewed() { advance(); }
   // The authority has force-left every generation up to `through`: this process continues under a later one.
@@ -83,6 +88,7 @@ class SelfClaim {
   Instant write_again_at_;                        // if the write failed
   int met_higher_ = 0;
   bool is_outbidding_ = false;  // `wanted_` answers a clone
+  bool is_retired_ = false;
   std::uint64_t clones_outbid_ = 0;
 };
 

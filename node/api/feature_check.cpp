@@ -28,7 +28,7 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   const Stats stats = core.stats();
   const Features added = decoded.value().features & ~stats.features;
   if (added == 0) return success();
-  if (stats.joined && added != kProtocol2 && !has_all(stats.features, kProtocol2)) return success();  // refused too
+  if (stats.joined && !is_protocol(added) && !has_all(stats.features, kProtocol2)) return success();  // refused too
   if (!stats.joined)
     return fail("this node has not joined, so it cannot check the members' versions; use another node");
 

@@ -61,10 +61,14 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.join = options.join;
   out.bootstrap = options.bootstrap;
   if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
-    throw UsageError("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1 or 2");
+    throw UsageError("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1, 2 or 3");
   }
   if (options.views && options.protocol < 2) throw UsageError("NodeOptions::views needs NodeOptions::protocol 2");
-  out.parameters.features = initial_features(options.protocol) | (options.views ? kViews : 0);
+  if (options.voters && (!options.views || options.protocol < 3)) {
+    throw UsageError("NodeOptions::voters needs NodeOptions::views and NodeOptions::protocol 3");
+  }
+  out.parameters.features =
+      initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
   out.foreign_pools = to_foreign_pools(options.accepted_pools);
   out.tags = options.tags;
   switch (options.preset) {

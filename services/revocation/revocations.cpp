@@ -371,7 +371,7 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     const auto decoded = decode_feature_order(rumor.content());
     if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
     // Members state further features only once protocol 2 is on. Until then such an order would cut all of them off.
-    if (decoded.value().features != kProtocol2 && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
+    if (!is_protocol(decoded.value().features) && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
     key = key_of(decoded.value());
     domain = SignDomain::features;
   } else {

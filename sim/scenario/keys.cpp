@@ -213,7 +213,7 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
-    {"cluster", "wire_protocol", "1 or 2",
+    {"cluster", "wire_protocol", "1, 2 or 3",
      "The protocol version that the cluster starts with, as `quorumor agent --bootstrap --protocol` sets it (1).",
      [](Scenario& s, unsigned, V v) {
        unsigned protocol = 1;

@@ -106,6 +106,11 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
                   "; bootstrap a node that has it, or have the authority admit this one with --role " +
                   std::string{kKeymasterRole});
   }
+  if (has_all(options.parameters.features, kVoters) && !boot.core.credential.credential.has_role(kVoterRole)) {
+    return misuse(
+        "--voters refused: the credential of this node lacks the role voter; make the node with `quorumor "
+        "init --voters`, or have the authority admit it with --role keymaster --role voter");
+  }
   if (!boot.core.credential.credential.draws) {
     return fail("--bootstrap refused: " + keymaster_without_draws(boot.core.credential.credential.name));
   }

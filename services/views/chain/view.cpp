@@ -10,7 +10,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::uint8_t kViewVersion = 1;
 constexpr std::size_t kViewHeadBytes = 1 + 4 + 4 + 32 + 32 + 4 + 2 + 8 + 2 + 2;
 constexpr std::size_t kRetainedBytes = 16 + 32;
 
@@ -33,10 +32,9 @@ bool has_distinct_candidates(const AgreedView& view) {
 }
 
 bool is_sound_view(const AgreedView& view) {
-  const std::size_t candidates = view.members.size() + view.retained.size();
   return view.number.era >= 1 && view.number.era <= kEraMax && view.number.count >= 1 && view.beta_ppm <= kBetaMax &&
-         !view.members.empty() && candidates <= kViewMembersMax && 3 * view.liars < candidates &&
-         has_distinct_candidates(view);
+         !view.members.empty() && view.members.size() + view.retained.size() <= kViewMembersMax &&
+         3 * view.liars < view.candidates() && has_distinct_candidates(view);
 }
 
 }  // namespace
@@ -52,6 +50,20 @@ ViewMember ViewMember::of(const Credential& credential) {
 bool ViewMember::is_same(const ViewMember& other) const noexcept {
   return id == other.id && identity == other.identity && name == other.name && zone == other.zone &&
          roles == other.roles;
+}
+
+bool ViewMember::may_vote(Voting voting) const noexcept {
+  return voting == Voting::everybody || std::ranges::find(roles, kVoterRole) != roles.end();
+}
+
+std::size_t AgreedView::candidates() const noexcept {
+  const auto may_vote = [this](const ViewMember& member) { return member.may_vote(voting); };
+  return static_cast<std::size_t>(std::ranges::count_if(members, may_vote)) + retained.size();
+}
+
+const ViewVoter* AgreedView::find_retained(const NodeId& id) const noexcept {
+  const auto found = std::ranges::find(retained, id, &ViewVoter::id);
+  return found != retained.end() ? &*found : nullptr;
 }
 
 const ViewMember* AgreedView::find(const NodeId& id) const noexcept {
@@ -71,12 +83,14 @@ ViewPtr seal_view(AgreedView view) {
   return std::make_shared<const AgreedView>(std::move(view));
 }
 
-ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members) {
+ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members,
+                   Voting voting) {
   if (members.empty()) return nullptr;
-  AgreedView view{.number = {era, 1}, .seed = seed, .beta_ppm = beta_ppm, .members = std::move(members)};
+  AgreedView view{
+      .number = {era, 1}, .seed = seed, .beta_ppm = beta_ppm, .members = std::move(members), .voting = voting};
   for (ViewMember& member : view.members) member.rank = view.next_rank++;
   std::ranges::sort(view.members, {}, &ViewMember::id);
-  view.liars = tolerated_liars(view.members.size(), beta_ppm);
+  view.liars = tolerated_liars(view.candidates(), beta_ppm);
   return is_sound_view(view) ? seal_view(std::move(view)) : nullptr;
 }
 
@@ -116,7 +130,7 @@ ByteVector encode_view(const AgreedView& view) {
   for (const ViewMember& member : view.members) size += view_member_size(member) + 8;
   ByteVector encoded(size);
   Writer out(encoded);
-  out.u8(kViewVersion);
+  out.u8(static_cast<std::uint8_t>(view.voting));
   out.u32(view.number.era);
   out.u32(view.number.count);
   out.raw(view.previous);
@@ -142,8 +156,8 @@ Digest view_digest(Bytes encoded) noexcept { return hash("quorumor view", {encod
 
 ViewPtr decode_view(Bytes encoded) {
   Reader in(encoded);
-  if (in.u8() != kViewVersion) return nullptr;
-  AgreedView view;
+  AgreedView view{.voting = Voting{in.u8()}};
+  if (view.voting != Voting::everybody && view.voting != Voting::named) return nullptr;
   view.number.era = in.u32();
   view.number.count = in.u32();
   view.previous = in.array<32>();

@@ -3,9 +3,11 @@
 // Everything here follows from the encoding, so all members that hold one digest find the same voters, leader and
 // owners.
 //
-//   version u8 = 1 | era u32 | count u32 | previous 32 | seed 32 | beta ppm u32 | liars u16 | next rank u64
+//   version u8 | era u32 | count u32 | previous 32 | seed 32 | beta ppm u32 | liars u16 | next rank u64
 //   | member count u16 | {member | rank u64} ... (ascending by id) | retained count u16 | {id 16 | identity 32} ...
 //   member: id 16 | identity 32 | name str8 | zone str8 | role count u8 | role str8 ...
+//
+// The version is 1 if everybody votes, and 2 with named voters.
 #pragma once
 
 #include "base/codec.h"
@@ -19,6 +21,12 @@ namespace quorumor {
 inline constexpr std::size_t kViewMembersMax = 16'384;
 inline constexpr std::size_t kVotersLeast = 100;    // up to this many, all candidates vote
 inline constexpr std::uint32_t kEraMax = 1U << 20;  // keeps a token exact in a JSON number
+
+// Who votes. It is the same in all views of an era.
+enum class Voting : std::uint8_t {  // wire values
+  everybody = 1,
+  named = 2  // the members with kVoterRole; needs protocol 3
+};
 
 struct ViewNumber {
   std::uint32_t era = 0;    // 1 from a bootstrap; only the authority raises it
@@ -42,6 +50,7 @@ struct ViewMember {
   static ViewMember of(const Credential& credential);
   // True if all but the rank is equal.
   bool is_same(const ViewMember& other) const noexcept;
+  bool may_vote(Voting voting) const noexcept;
 };
 
 struct ViewVoter {
@@ -55,11 +64,12 @@ struct AgreedView {
   Digest previous{};  // the digest of the view before; zero for the first of an era
   Digest seed{};      // from which the voters are drawn
   std::uint32_t beta_ppm = 0;
-  std::size_t liars = 0;  // assumed among the members and the retained voters
+  std::size_t liars = 0;  // assumed among the candidates: the members that may vote, and the retained voters
   std::uint64_t next_rank = 0;
   std::vector<ViewMember> members{};  // at least one, ascending by id
-  // Members that were removed for silence, newest first. They keep their vote, so that 3 * liars + 1 candidates remain.
+  // Former members that keep their vote, newest first (view_change.h).
   std::vector<ViewVoter> retained{};
+  Voting voting = Voting::everybody;
 
   // Derived by `seal_view`:
   Digest digest{};
@@ -67,16 +77,20 @@ struct AgreedView {
   std::size_t tolerated = 0;        // f: liars among the voters
 
   std::size_t quorum() const noexcept { return (voters.size() + tolerated) / 2 + 1; }
+  std::size_t candidates() const noexcept;
   const ViewMember* find(const NodeId& id) const noexcept;
+  const ViewVoter* find_retained(const NodeId& id) const noexcept;
+  bool lists(const NodeId& id) const noexcept { return find(id) != nullptr || find_retained(id) != nullptr; }
   std::optional<std::size_t> voter_index(const NodeId& id) const noexcept;
 };
 using ViewPtr = std::shared_ptr<const AgreedView>;  // null: no view
 
 // Derives the digest and the voters. Requires: the other fields satisfy what decode_view checks.
 ViewPtr seal_view(AgreedView view);
-// The first view of an era. Members rank in the order given, so the first one leads. Null if there is no member or
-// there are too many, if an id repeats, or if the era or beta is out of range.
-ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members);
+// The first view of an era. Members rank in the order given, so the first one leads. Null if there is no voter or
+// there are too many members, if an id repeats, or if the era or beta is out of range.
+ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members,
+                   Voting voting = Voting::everybody);
 
 ByteVector encode_view(const AgreedView& view);
 // The digest of an encoding, to compare with a trusted one before decoding.

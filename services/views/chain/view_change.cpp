@@ -28,9 +28,9 @@ bool fits(const AgreedView& before, const ViewChange& change) {
   }
   return std::ranges::all_of(change.removed, [&](const ViewRemoval& removal) {
     if (find_item(change.added, removal.id) != nullptr) return false;
+    if (removal.reason == RemovalReason::retired && before.voting != Voting::named) return false;
     if (before.find(removal.id) != nullptr) return true;
-    return is_signed_departure(removal.reason) &&
-           std::ranges::find(before.retained, removal.id, &ViewVoter::id) != before.retained.end();
+    return ends_vote(removal.reason, before.voting) && before.find_retained(removal.id) != nullptr;
   });
 }
 
@@ -42,6 +42,7 @@ const char* to_string(RemovalReason reason) noexcept {
     case RemovalReason::unstable: return "unstable";
     case RemovalReason::left: return "left";
     case RemovalReason::evicted: return "evicted";
+    case RemovalReason::retired: return "retired";
   }
   return "unknown";
 }
@@ -80,7 +81,7 @@ std::optional<ViewChange> decode_view_change(Bytes encoded) {
   if (removed > kViewChangeItemsMax) return std::nullopt;
   for (std::size_t i = 0; i < removed; ++i) {
     const ViewRemoval removal{in.array<16>(), RemovalReason{in.u8()}};
-    if (removal.reason < RemovalReason::silent || removal.reason > RemovalReason::evicted) return std::nullopt;
+    if (removal.reason < RemovalReason::silent || removal.reason > RemovalReason::retired) return std::nullopt;
     if (i > 0 && change.removed.back().id >= removal.id) return std::nullopt;
     change.removed.push_back(removal);
   }
@@ -98,11 +99,13 @@ ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
                   .previous = before.digest,
                   .seed = change.seed,
                   .beta_ppm = before.beta_ppm,
-                  .next_rank = before.next_rank};
+                  .next_rank = before.next_rank,
+                  .voting = before.voting};
   next.members.reserve(before.members.size() + change.added.size());
   for (const ViewMember& member : before.members) {
     if (const ViewRemoval* const removal = find_item(change.removed, member.id)) {
-      if (!is_signed_departure(removal->reason)) next.retained.push_back({member.id, member.identity});
+      const bool keeps_vote = member.may_vote(next.voting) && !ends_vote(removal->reason, next.voting);
+      if (keeps_vote) next.retained.push_back({member.id, member.identity});
     } else if (find_item(change.added, member.id) == nullptr) {
       next.members.push_back(member);
     }
@@ -119,6 +122,11 @@ ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
       next.retained.push_back(voter);
   }
 
+  if (next.voting == Voting::named) {
+    next.liars = tolerated_liars(next.candidates(), next.beta_ppm);
+    const bool is_possible = next.candidates() > 0 && next.members.size() + next.retained.size() <= kViewMembersMax;
+    return is_possible ? seal_view(std::move(next)) : nullptr;
+  }
   const auto departures =
       static_cast<std::size_t>(std::ranges::count_if(change.removed, is_signed_departure, &ViewRemoval::reason));
   next.liars =

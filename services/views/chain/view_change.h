@@ -1,5 +1,9 @@
 // The difference between a view and the next, and how it changes the number of tolerated liars.
 //
+// With named voters, a voter that is silent or has left keeps its vote. It loses the vote by an eviction, by retiring,
+// or by a credential without the role. The number of tolerated liars follows from the number of voters.
+//
+// Where everybody votes:
 //  * Removing a silent member never lowers that number. Otherwise liars could cut off honest members until the rest
 //    tolerates fewer liars than there are. For the same reason a silent member keeps its vote while fewer than
 //    3 * liars + 1 candidates would remain.
@@ -19,10 +23,15 @@ enum class RemovalReason : std::uint8_t {  // wire values
   silent = 1,                              // dead, by accusations
   unstable = 2,                            // flaps, or loses most packets
   left = 3,                                // by its own signed leave
-  evicted = 4                              // by a revocation, a force-leave or a proof
+  evicted = 4,                             // by a revocation, a force-leave or a proof
+  retired = 5                              // by its own signed claim; only with named voters
 };
 const char* to_string(RemovalReason reason) noexcept;
 constexpr bool is_signed_departure(RemovalReason reason) noexcept { return reason >= RemovalReason::left; }
+
+constexpr bool ends_vote(RemovalReason reason, Voting voting) noexcept {
+  return reason >= (voting == Voting::named ? RemovalReason::evicted : RemovalReason::left);
+}
 
 struct ViewRemoval {
   NodeId id{};
@@ -35,7 +44,7 @@ struct ViewChange {
   // Ascending by id; ranks are ignored. A member of the view is replaced and keeps its rank: its credential has
   // changed.
   std::vector<ViewMember> added{};
-  // Ascending by id. A retained voter can be removed by a signed departure.
+  // Ascending by id. A retained voter can be removed for a reason that ends its vote.
   std::vector<ViewRemoval> removed{};
 };
 
@@ -47,8 +56,8 @@ std::optional<ViewChange> decode_view_change(Bytes encoded);
 Digest change_value(const AgreedView& before, Bytes encoded_change) noexcept;
 
 // The next view. Null if the change does not fit: an id is unknown or in both lists, an addition changes nothing or a
-// member's key, no member or too many remain, or the change is empty and keeps the seed. Whether the change is
-// justified is for the voters to judge. Requires: ascending ids.
+// member's key, no voter, no member or too many remain, or the change is empty and keeps the seed. Whether the change
+// is justified is for the voters to judge. Requires: ascending ids.
 ViewPtr apply_change(const AgreedView& before, const ViewChange& change);
 
 }  // namespace quorumor

@@ -35,7 +35,9 @@ void assign_turns(std::vector<Candidate>& candidates, const Digest& seed) {
 void draw_voters(AgreedView& view) {
   std::vector<Candidate> candidates;
   candidates.reserve(view.members.size() + view.retained.size());
-  for (const ViewMember& member : view.members) candidates.push_back({{member.id, member.identity}, member.zone});
+  for (const ViewMember& member : view.members) {
+    if (member.may_vote(view.voting)) candidates.push_back({{member.id, member.identity}, member.zone});
+  }
   for (const ViewVoter& voter : view.retained) candidates.push_back({voter});
 
   VoterCount count{candidates.size(), view.liars};
