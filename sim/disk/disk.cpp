@@ -35,8 +35,12 @@ void Disk::crash() {
   ++version_;
 }
 
-void Disk::wipe() {
-  for (File& file : files_) file = {};
+void Disk::wipe() { restore(Disk(), std::nullopt); }
+
+void Disk::restore(const Disk& backup, std::optional<What> kept) {
+  for (std::size_t kind = 0; kind < files_.size(); ++kind) {
+    if (kept != static_cast<What>(kind)) files_[kind] = {backup.files_[kind].now, backup.files_[kind].now, true};
+  }
   ++version_;
   ++wipes_;
 }

@@ -11,6 +11,7 @@
 #include "membership/parts/output.h"
 
 #include <array>
+#include <optional>
 #include <utility>
 
 namespace quorumor::sim {
@@ -37,6 +38,8 @@ class Disk {
   std::size_t remove_leftovers() { return std::exchange(torn_, 0); }
   // Removes everything but identity and credential.
   void wipe();
+  // Replaces the files by those of a backup, except `kept`. It counts as a wipe.
+  void restore(const Disk& backup, std::optional<What> kept);
   // Puts a durable file there, as if it had been written before.
   void put(What what, Bytes bytes);
 
@@ -44,14 +47,17 @@ class Disk {
   // What a crash would leave of the file.
   const ByteVector& durable_file(What what) const { return files_[static_cast<std::size_t>(what)].durable; }
   std::uint64_t generation() const;  // 0: none
-  // `version` changes with every file; `wipes` counts calls of wipe().
+  // `version` changes with every file; `wipes` counts calls of wipe() and restore().
   std::uint64_t version() const noexcept { return version_; }
   unsigned wipes() const noexcept { return wipes_; }
+  // True once a wipe or a backup has replaced this file.
+  bool was_set_back(What what) const { return files_[static_cast<std::size_t>(what)].was_set_back; }
 
  private:
   struct File {
     ByteVector now;
     ByteVector durable;  // differs only under `lose`
+    bool was_set_back = false;
   };
   std::array<File, kPersistKinds> files_;
   Fault fault_ = Fault::none;

@@ -16,6 +16,10 @@ constexpr Duration kWriteRetry = 10s;  // as the daemon's (node/io/runtime/persi
 
 void World::set_fall(Index node, std::optional<Fall> fall) { nodes_[node]->fall = fall; }
 void World::set_disk_fault(Index node, Disk::Fault fault) { nodes_[node]->disk.set_fault(fault); }
+void World::restore_disk(Index node, const Disk& backup, std::optional<Disk::What> kept) {
+  nodes_[node]->disk.restore(backup, kept);
+}
+
 const Disk& World::disk(Index node) const { return nodes_[node]->disk; }
 
 // How many of these outputs happen before the process ends; nothing if it does not.

@@ -66,13 +66,14 @@ void implant(Impl& reader, const std::vector<Impl*>& members, const Everybody& e
 }  // namespace
 
 World::Index start_formed(World& world, std::size_t n, const Config& config, std::uint32_t zones,
-                          std::size_t keymasters) {
+                          std::size_t keymasters, std::size_t voters) {
   const World::Index first = world.size();
   ByteVector ring;
   for (World::Index i = first; i < first + n; ++i) {
     NodeSpec spec;
     spec.name = "n" + std::to_string(i);
     if (i - first < keymasters) spec.roles = {std::string(kKeymasterRole)};
+    if (i - first < voters) spec.roles.emplace_back(kVoterRole);
     spec.config = config;
     if (zones != 0) spec.zone = static_cast<std::uint32_t>((i - first) % zones);
     world.add(std::move(spec));

@@ -12,10 +12,10 @@ namespace quorumor::sim {
 // Adds n machines n0, n1, ... and starts them as one formed cluster of their own epoch; the first bootstraps.
 // When they start again they join by the first three. Returns the index of the first.
 // Requires: the caller needs no events from before (a start emits only `joined`). `zones`: how many zones the machines
-// are assigned to in turn, from zone 0; 0: none (NodeSpec::zone). `keymasters`: how many machines have that role, from
-// the first on.
+// are assigned to in turn, from zone 0; 0: none (NodeSpec::zone). `keymasters`, `voters`: how many machines have that
+// role, from the first on.
 World::Index start_formed(World& world, std::size_t n, const Config& config = {}, std::uint32_t zones = 0,
-                          std::size_t keymasters = 1);
+                          std::size_t keymasters = 1, std::size_t voters = 0);
 
 // Gives each running node its own copy of every record, as real nodes have. A shared record outlives its replacement at
 // one node, and so hides a use after free from sanitizers. Changes no trace.

@@ -72,6 +72,7 @@ class World {
   // Disks, and crashes in the middle of a call (disk.h). To start a node its disk must not fail.
   void set_disk_fault(Index node, Disk::Fault fault);
   const Disk& disk(Index node) const;
+  void restore_disk(Index node, const Disk& backup, std::optional<Disk::What> kept);  // requires: it does not run
   void set_fall(Index node, std::optional<Fall> fall);
   // Called when a process has fallen; it must call `crash`. Nothing else happens before.
   void set_on_fall(std::function<void(Index)> on_fall) { on_fall_ = std::move(on_fall); }
