@@ -115,6 +115,8 @@ class Service {
   virtual void on_credential(Member&, bool /*is_restored*/) {}
   virtual void on_restart(const Member&) {}  // it has a new process
   virtual void on_erase(const Member&) {}    // it is about to be removed from the table
+  // The member has gained or lost its name (membership/parts/names.h). Of one name, losses are told before gains.
+  virtual void on_name(const Member&) {}
   virtual void on_round_trip(const Member&, Duration) {}
 
   // --- frames ---

@@ -113,6 +113,7 @@ struct MemberView {
   bool met = false;                     // this process has heard from it; else Alive only repeats its claim
   bool failed = false;                  // dead, or it stopped answering this node's own probes
   bool self = false;
+  bool superseded = false;  // another member holds its name (membership/parts/names.h)
 };
 
 }  // namespace quorumor

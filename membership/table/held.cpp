@@ -19,6 +19,13 @@ std::string_view inside(const ByteVector& record, std::string_view text) noexcep
   return {};
 }
 
+// The authority sets `not_before` some minutes back, and uses the time as the serial. An invited member has serial 1.
+std::uint32_t issued_at(const Credential& credential) noexcept {
+  const auto valid_from = std::chrono::floor<std::chrono::seconds>(credential.not_before).time_since_epoch().count();
+  const auto from = static_cast<std::uint64_t>(std::max<std::int64_t>(valid_from, 0));
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(std::max(from, credential.serial.value), UINT32_MAX));
+}
+
 // Leaves are hashes, so that nobody can choose a core whose leaf cancels another's difference.
 Digest leaf_of(const NodeId& id, const Digest& core) noexcept { return hash("quorumor member leaf", {id, core}); }
 
@@ -34,7 +41,9 @@ HeldCredential::HeldCredential(const Credential& parsed, ByteVector bytes) : rec
                 inside(record, parsed.zone),
                 parsed.has_role(kKeymasterRole),
                 parsed.has_role(kSharedSecretRole),
-                parsed.admitted.has_value()};
+                parsed.admitted.has_value(),
+                !parsed.roles.empty(),
+                issued_at(parsed)};
 }
 
 Credential HeldCredential::whole() const {

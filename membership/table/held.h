@@ -27,6 +27,8 @@ struct HeldCredential {
     bool is_keymaster = false;     // it has that role
     bool admitted_itself = false;  // it has the role shared-secret: identities are free in its cluster
     bool is_invited = false;       // a keymaster has signed it
+    bool has_role = false;         // any role
+    std::uint32_t issued = 0;      // when it was signed, in seconds since 1970
   } credential;
   ByteVector record;
 

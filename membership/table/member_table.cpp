@@ -6,6 +6,16 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+std::string_view name_in_force(const Member& member) noexcept { return member.credential->credential.name; }
+
+// Never 0. A collision costs one comparison of names.
+std::uint16_t name_tag(std::string_view name) noexcept {
+  return static_cast<std::uint16_t>(std::hash<std::string_view>{}(name) % UINT16_MAX + 1);
+}
+
+}  // namespace
 
 static_assert(sizeof(Member) == 56, "a simulated cluster has n * n of them");
 
@@ -47,6 +57,7 @@ MemberTable::Slot MemberTable::new_slot() {
     return slot;
   }
   if (slots_ % kChunk == 0) chunks_.emplace_back(std::allocator<Member>().allocate(kChunk));
+  name_tags_.push_back(0);
   return slots_++;
 }
 
@@ -68,7 +79,9 @@ Member* MemberTable::place(Shared<HeldCredential> credential) {
 }
 
 Member* MemberTable::insert(SignedCredential credential, ByteVector record) {
-  return place(HeldCredential(credential.credential, std::move(record)));
+  Member* const member = place(HeldCredential(credential.credential, std::move(record)));
+  if (member != nullptr) list_name(*member);
+  return member;
 }
 
 Member* MemberTable::adopt(const Member& original) {
@@ -81,6 +94,8 @@ Member* MemberTable::adopt(const Member& original) {
   member->omitted = original.omitted;
   member->met = original.met;
   member->heard = original.heard;
+  if (original.has_namesake) list_name(*member);  // a search for each member would make the copy quadratic
+  name_tags_[member->slot] = name_tag(name_in_force(*member));
   add_leaf(*member);
   note(*member);
   return member;
@@ -88,6 +103,7 @@ Member* MemberTable::adopt(const Member& original) {
 
 void MemberTable::reserve(std::size_t members) {
   members_.reserve(members);
+  name_tags_.reserve(members);
   by_prefix_.reserve(members);
 }
 
@@ -95,6 +111,7 @@ void MemberTable::erase(const NodeId& id) {
   Member* const member = find(id);
   if (member == nullptr) return;
   remove_leaf(*member);
+  unlist_name(*member);
   by_prefix_.erase(member->slot);
   std::erase(unsettled_, member);
   members_.erase(std::find(members_.begin(), members_.end(), member));
@@ -116,11 +133,52 @@ Member* MemberTable::find(const NodeId& id) noexcept {
 
 const Member* MemberTable::find(const NodeId& id) const noexcept { return const_cast<MemberTable*>(this)->find(id); }
 
+// --- names ---------------------------------------------------------------------------------------------------------
+
 const Member* MemberTable::find_name(std::string_view name) const noexcept {
-  for (const Member* member : members_) {
-    if (member->credential->credential.name == name) return member;
+  const std::uint16_t tag = name_tag(name);
+  for (Slot slot = 0; slot < slots_; ++slot) {
+    if (name_tags_[slot] == tag && name_in_force(at(slot)) == name) return &at(slot);
   }
   return nullptr;
+}
+
+std::span<Member* const> MemberTable::namesakes(const Member& member) const noexcept {
+  if (!member.has_namesake) return {};
+  const auto group = shared_names_.find(name_in_force(member));
+  if (group == shared_names_.end()) return {};
+  return group->second;
+}
+
+void MemberTable::list_name(Member& member) {
+  const std::string_view name = name_in_force(member);
+  if (const Member* const other = find_name(name)) {
+    std::vector<Member*>& group = shared_names_[std::string(name)];
+    if (group.empty()) group.push_back(&at(other->slot));
+    group.push_back(&member);
+    group.front()->has_namesake = member.has_namesake = true;
+  }
+  name_tags_[member.slot] = name_tag(name);
+}
+
+Member* MemberTable::unlist_name(Member& member) {
+  name_tags_[member.slot] = 0;
+  if (!member.has_namesake) return nullptr;
+  member.has_namesake = false;
+  const auto has_member = [&member](const SharedNames::value_type& entry) {
+    return std::find(entry.second.begin(), entry.second.end(), &member) != entry.second.end();
+  };
+  auto group = shared_names_.find(name_in_force(member));
+  if (group == shared_names_.end() || !has_member(*group)) {  // it is listed under an earlier name
+    group = std::find_if(shared_names_.begin(), shared_names_.end(), has_member);
+  }
+  std::erase(group->second, &member);
+  Member* const other = group->second.front();
+  if (group->second.size() == 1) {
+    other->has_namesake = false;
+    shared_names_.erase(group);
+  }
+  return other;
 }
 
 // --- what changes ----------------------------------------------------------------------------------------------------

@@ -21,7 +21,10 @@
 #include "wire/message.h"
 
 #include <boost/unordered/unordered_flat_set.hpp>
+#include <map>
 #include <memory>
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -54,6 +57,8 @@ struct Member {
   bool expected : 1 = false;  // the stored member list had it, and it has not been met since the start
   // Written by membership/state/transitions.h alone: it stopped answering this node, and has sent no frame since.
   bool unanswering : 1 = false;
+  bool has_namesake : 1 = false;  // another member has the same name; written by MemberTable alone
+  bool superseded : 1 = false;    // it does not hold its name; written by membership/state/name_holders.h alone
 
   // A copy: the member's own frame can replace `credential` while its id is in use.
   NodeId id() const noexcept { return credential->credential.id; }
@@ -114,7 +119,6 @@ class MemberTable {
   Member* find(const NodeId& id) noexcept;
   const Member* find(const NodeId& id) const noexcept;
   Member* find_prefix(std::uint64_t prefix) noexcept;
-  const Member* find_name(std::string_view name) const noexcept;                          // linear; for operators
   Member& at(Slot slot) const noexcept { return chunks_[slot / kChunk][slot % kChunk]; }  // requires: a slot in use
   std::size_t size() const noexcept { return members_.size(); }
   bool full() const noexcept { return members_.size() >= capacity_; }
@@ -123,6 +127,17 @@ class MemberTable {
   bool lacks_members() const noexcept { return lacks_members_; }
   void note_refused() noexcept { lacks_members_ = true; }
   const std::vector<Member*>& all() const noexcept { return members_; }
+
+  // Any member with this name; membership/parts/names.h says which one the name means. Scans two bytes for each member.
+  const Member* find_name(std::string_view name) const noexcept;
+  // All members with this member's name, itself included. Empty if no other member has the name.
+  std::span<Member* const> namesakes(const Member& member) const noexcept;
+  using SharedNames = std::map<std::string, std::vector<Member*>, std::less<>>;
+  const SharedNames& shared_names() const noexcept { return shared_names_; }  // those of two or more members
+  // Insertion and erasure call these two. Call both when a new credential may have another name. `unlist_name` returns
+  // one of the member's former namesakes, or nullptr.
+  Member* unlist_name(Member& member);
+  void list_name(Member& member);
 
   // Replaces the core, drops accusations of the old coordinate and a body that no longer matches, begins a window of
   // events for a new generation, and keeps the digest up to date.
@@ -188,7 +203,9 @@ class MemberTable {
   mutable std::vector<BesideTable*> beside_;  // mutable: an array may stand beside a const table
   std::vector<Member*> members_;              // ascending by number
   std::vector<Member*> unsettled_;            // the same
-  // The only index: a prefix belongs to one member. Never iterated.
+  std::vector<std::uint16_t> name_tags_;      // by slot: a hash of the name; 0 if the slot has no listed name
+  SharedNames shared_names_;
+  // A prefix belongs to one member. Never iterated.
   boost::unordered_flat_set<Slot, PrefixHash, PrefixEqual> by_prefix_{0, PrefixHash{this}, PrefixEqual{this}};
   Sum sum_;
 };
