@@ -25,7 +25,7 @@ constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "membe
 std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
   for (const std::string_view word : {kQuorum, kMessage, kState, kLeader}) out.emplace_back(word);
-  for (const Event::Kind kind : {Event::Kind::view_changed, Event::Kind::view_alarm})
+  for (const Event::Kind kind : {Event::Kind::view_changed, Event::Kind::view_alarm, Event::Kind::admission_alarm})
     out.emplace_back(event_name(kind));
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
     out.emplace_back(event_name(static_cast<Event::Kind>(kind)));

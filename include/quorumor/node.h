@@ -162,6 +162,7 @@ struct MemberInfo {
 //   clone_alarm revoked                             this node sends nothing any more: close it
 //   leave_done         the leave is complete
 //   view_alarm         agreed views have stopped, or a voter has contradicted itself; `reason` says which
+//   admission_alarm    a keymaster has admitted two nodes under one number; `reason` names them
 // Kinds about this process, with a `reason` for an operator to read:
 //   note               information
 //   error              an operator must fix it: a file that cannot be written (this node tries again), or a callback

@@ -121,7 +121,8 @@ struct Event {
     message,             // from the member `id` (perhaps this node) to this node alone; delivered once
     state_changed,       // `changes` of the state of the member `id` (perhaps this node)
     view_changed,        // this node holds the new `view`, whose leader is the member `id`
-    view_alarm           // views have stopped, or a voter has contradicted itself; the reason says which
+    view_alarm,          // views have stopped, or a voter has contradicted itself; the reason says which
+    admission_alarm      // a keymaster has admitted two nodes under one number; the reason names them
   } kind = Kind::joined;
   NodeId id{};
   std::string name;
@@ -188,7 +189,7 @@ struct Persist {
   ByteVector bytes;  // generation: 8 bytes little-endian; ring: a secret (Keyring::serialize); members: snapshot.h;
                      // verdicts: verdict_file.h; credential: renewal_file.h
 };
-inline constexpr std::size_t kPersistKinds = 12;  // the last seven are for files that services declare
+inline constexpr std::size_t kPersistKinds = 13;  // the last eight are for files that services declare
 
 // What becomes of a query of this node: an answer, or its end. The end is the last of a query.
 struct QueryNews {

@@ -29,6 +29,7 @@ struct HeldCredential {
     bool is_invited = false;       // a keymaster has signed it
     bool has_role = false;         // any role
     std::uint32_t issued = 0;      // when it was signed, in seconds since 1970
+    bool is_repeated = false;      // that keymaster has signed a second key for the id
   } credential;
   ByteVector record;
 

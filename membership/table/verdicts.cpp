@@ -1,6 +1,7 @@
 #include "membership/table/verdicts.h"
 
 #include "base/assert.h"
+#include "wire/admission_records.h"
 
 #include <algorithm>
 #include <tuple>
@@ -37,6 +38,18 @@ Digest features_leaf(Features features) noexcept {
   ByteArray<sizeof(Features)> bits;
   store_le(bits.data(), features);
   return leaf(RumorKind::features, hash("quorumor features", {bits}));
+}
+
+// The place of a grant in a list of latest admissions.
+template <class List>
+auto place_of_grant(List& latest, const PublicKey& invitation, const PublicKey& keymaster) noexcept {
+  return std::partition_point(latest.begin(), latest.end(), [&](const auto& held) {
+    return std::tie(held.of.invitation, held.of.keymaster) < std::tie(invitation, keymaster);
+  });
+}
+
+bool is_under(const Admitted& admitted, const PublicKey& invitation, const PublicKey& keymaster) noexcept {
+  return admitted.invitation == invitation && admitted.keymaster == keymaster;
 }
 
 }  // namespace
@@ -85,7 +98,60 @@ void Verdicts::add(Closure closure, ByteVector record) {
   QUORUMOR_ASSERT(judge(closure) == Fit::news);
   sum_.add(leaf(kClosureRumor, hash("quorumor closure", {content_of(record)})));
   closed_.emplace(closure.invitation, closures_.size());
+  std::erase_if(latest_, [&](const HeldAdmission& held) { return closure.covers(held.of.invitation, held.of.number); });
   closures_.push_back({std::move(closure), std::move(record)});
+}
+
+Verdicts::Fit Verdicts::judge_repeat(const NodeId& id) const noexcept {
+  if (repeated_.contains(id)) return Fit::known;
+  return repeats_.size() >= kRepeatsMax ? Fit::full : Fit::news;
+}
+
+// The sum covers the id, because two members may hold different repeats of one.
+void Verdicts::add_repeat(const NodeId& id, const Admitted& admitted, ByteVector record) {
+  QUORUMOR_ASSERT(judge_repeat(id) == Fit::news);
+  sum_.add(leaf(kRepeatRumor, hash("quorumor repeat", {id})));
+  repeated_.emplace(id, repeats_.size());
+  repeats_.push_back({admitted, {}, std::move(record)});
+}
+
+Bytes Verdicts::repeat_of(const NodeId& id) const noexcept {
+  const auto found = repeated_.find(id);
+  return found == repeated_.end() ? Bytes() : Bytes(repeats_[found->second].record);
+}
+
+Bytes Verdicts::repeat_under(const Grant& grant) const noexcept {
+  const auto found = std::find_if(repeats_.begin(), repeats_.end(), [&](const HeldAdmission& held) {
+    return is_under(held.of, grant.invitation, grant.keymaster);
+  });
+  return found == repeats_.end() ? Bytes() : Bytes(found->record);
+}
+
+Verdicts::Fit Verdicts::judge_latest(const Admitted& admitted) const noexcept {
+  if (!closure_over(admitted.invitation, admitted.number).record.empty()) return Fit::known;
+  const auto held = place_of_grant(latest_, admitted.invitation, admitted.keymaster);
+  if (held != latest_.end() && is_under(held->of, admitted.invitation, admitted.keymaster)) {
+    return held->of.number < admitted.number ? Fit::news : Fit::known;
+  }
+  return latest_.size() >= kLatestAdmissionsMax ? Fit::full : Fit::news;
+}
+
+void Verdicts::add_latest(const Admitted& admitted, WallTime not_after, ByteVector credential) {
+  QUORUMOR_ASSERT(judge_latest(admitted) == Fit::news);
+  auto place = place_of_grant(latest_, admitted.invitation, admitted.keymaster);
+  if (place == latest_.end() || !is_under(place->of, admitted.invitation, admitted.keymaster)) {
+    place = latest_.insert(place, HeldAdmission{});
+  }
+  *place = {admitted, not_after, std::move(credential)};
+}
+
+Bytes Verdicts::latest_of(const PublicKey& invitation, const PublicKey& keymaster) const noexcept {
+  const auto held = place_of_grant(latest_, invitation, keymaster);
+  return held != latest_.end() && is_under(held->of, invitation, keymaster) ? Bytes(held->record) : Bytes();
+}
+
+void Verdicts::expire_latest(WallTime now) {
+  std::erase_if(latest_, [now](const HeldAdmission& held) { return held.not_after < now; });
 }
 
 void Verdicts::note_admission(const NodeId& id, const Admitted& admitted) {
@@ -229,7 +295,11 @@ Rumor Verdicts::at(std::size_t number) const noexcept {
   if (number < copies_.size()) return {RumorKind::proof, copies_[number].proof, {}};
   number -= copies_.size();
   if (number < feature_orders_.size()) return {RumorKind::features, feature_orders_[number], {}};
-  return {kClosureRumor, closures_[number - feature_orders_.size()].record, {}};
+  number -= feature_orders_.size();
+  if (number < closures_.size()) return {kClosureRumor, closures_[number].record, {}};
+  number -= closures_.size();
+  if (number < repeats_.size()) return {kRepeatRumor, repeats_[number].record, {}};
+  return {kLatestAdmissionRumor, latest_[number - repeats_.size()].record, {}};
 }
 
 Rumor Verdicts::revocation_of(const NodeId& id) const noexcept {

@@ -19,6 +19,9 @@
 //   the credential which it holds for the id is void.
 // * For the same reason, a proof with an invited member's credential evicts only once that key was noted for the id.
 //   Members may differ in such proofs, so they do not count in the sum.
+// * Of an invited id's repeats (wire/admission_records.h) the first is kept. It evicts nobody.
+// * Of each grant the admission with the highest number is kept, until it expires or a closure covers it. These do not
+//   count in the sum, because members drop them at different times.
 // * The sum is part of the digest that members compare, so that two members that differ in a verdict sync, even if one
 //   of them has never heard of its subject. Evicted members add nothing to the table's own sum: a node that learned of
 //   the revocation first will never know their core, and must agree with nodes that do.
@@ -68,6 +71,8 @@ class Verdicts {
   static constexpr std::size_t kCopiesMax = kLinksMax;
   static constexpr std::size_t kFeatureOrdersMax = 8 * sizeof(Features);  // each adds a bit
   static constexpr std::size_t kClosuresMax = kLinksMax;
+  static constexpr std::size_t kRepeatsMax = kLinksMax;
+  static constexpr std::size_t kLatestAdmissionsMax = kLinksMax;
   enum class Fit : std::uint8_t { news, known, full };
 
   // What adding the record would do. A revocation of serial 0, or a force-leave of generation 0, has no effect: known.
@@ -88,8 +93,20 @@ class Verdicts {
   void add(Closure closure, ByteVector record);
   // Call for each invited member of the table: if its admission is void, its id is evicted under that serial.
   void note_admission(const NodeId& id, const Admitted& admitted);
+  // Ends the effect of note_admission, when this node no longer holds the void credential.
+  void forget_admission(const NodeId& id) { voided_.erase(id); }
   // Call for each verified credential: if its key is convicted, its serial is out as well.
   void note_credential(const NodeId& id, const PublicKey& key, Serial serial) noexcept;
+
+  // Both `add` functions require a verified record that was judged as news. An empty record: none is held.
+  Fit judge_repeat(const NodeId& id) const noexcept;
+  void add_repeat(const NodeId& id, const Admitted& admitted, ByteVector record);
+  Bytes repeat_of(const NodeId& id) const noexcept;
+  Bytes repeat_under(const Grant& grant) const noexcept;
+  Fit judge_latest(const Admitted& admitted) const noexcept;
+  void add_latest(const Admitted& admitted, WallTime not_after, ByteVector credential);
+  Bytes latest_of(const PublicKey& invitation, const PublicKey& keymaster) const noexcept;
+  void expire_latest(WallTime now);
 
   // The greatest serial of the id that the authority has revoked; all below it are revoked too. 0: none.
   Serial revoked_through(const NodeId& id) const noexcept;
@@ -110,11 +127,11 @@ class Verdicts {
   Generation copied_through(const NodeId& id) const noexcept;  // 0: never
   bool knows(const Digest& revocation) const noexcept;
 
-  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders, closures. A force-leave may
-  // change places when another is added.
+  // All verdicts, by number: revocations, force-leaves, proofs, copies, feature orders, closures, repeats, latest
+  // admissions. A force-leave or a latest admission may change places when another is added.
   std::size_t size() const noexcept {
     return revocations_.size() + force_leaves_.size() + convictions_.size() + copies_.size() + feature_orders_.size() +
-           closures_.size();
+           closures_.size() + repeats_.size() + latest_.size();
   }
   std::size_t force_leaves() const noexcept { return force_leaves_.size(); }
   Features features() const noexcept { return features_; }  // that orders have switched on
@@ -166,6 +183,11 @@ class Verdicts {
     Closure of;
     ByteVector record;
   };
+  struct HeldAdmission {
+    Admitted of;
+    WallTime not_after;  // of a latest admission
+    ByteVector record;
+  };
   template <class Predicate>
   std::optional<std::size_t> find_closure(const PublicKey& invitation, const Predicate& predicate) const noexcept;
   // By (at, id): the one that is dropped first.
@@ -179,6 +201,9 @@ class Verdicts {
   Features features_ = 0;
   std::vector<HeldClosure> closures_;             // only grows
   std::multimap<PublicKey, std::size_t> closed_;  // by invitation, in closures_
+  std::vector<HeldAdmission> repeats_;            // only grows
+  std::map<NodeId, std::size_t> repeated_;        // in repeats_
+  std::vector<HeldAdmission> latest_;             // sorted by invitation and keymaster
   // The authority chooses the ids and signs what the digests are made of: nobody else can make either collide. Never
   // iterated.
   boost::unordered_flat_map<NodeId, std::size_t, IdHash> by_digest_;  // its first 16 bytes: in revocations_

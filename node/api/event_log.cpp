@@ -285,6 +285,7 @@ Sentence describe(const Event& event, const Subject& self) {
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};
     case Event::Kind::view_alarm:
+    case Event::Kind::admission_alarm:
     case Event::Kind::clock_warning: return {LogLevel::warning, event.reason};
     case Event::Kind::authority_endorsed:
       return {LogLevel::warning, "a standby authority may admit and revoke from now on" + why +

@@ -715,6 +715,7 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::state_changed: return {"state"};
     case Event::Kind::view_changed: return {"view"};
     case Event::Kind::view_alarm: return {"view_alarm", "view-alarm"};
+    case Event::Kind::admission_alarm: return {"admission_alarm", "admission-alarm"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
     case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};

@@ -20,6 +20,7 @@ NOTICES = {
     "undeliverable": "This node signed a quorum event, but too few others did, or it cannot act on a quorum.",
     "view": "This node holds a new agreed view. `member` is its leader.",
     "view_alarm": "Agreed views have stopped at this node, or a voter has contradicted itself.",
+    "admission_alarm": "A keymaster has admitted two nodes under one number.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",
     "join_refused": "A seed refused this node.",

@@ -312,7 +312,8 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     std::istringstream words{line.substr(5, line.find("  ", 5) - 5)};
     for (std::string word; words >> word;) documented.insert(word);
   }
-  std::set<std::string> real{"note", "error", "stopped", event_name(Event::Kind::view_alarm)};
+  std::set<std::string> real{"note", "error", "stopped", event_name(Event::Kind::view_alarm),
+                             event_name(Event::Kind::admission_alarm)};
   for (int i = 0; i <= static_cast<int>(Event::Kind::member_cloned); ++i) {
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));
