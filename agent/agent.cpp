@@ -8,6 +8,7 @@
 #include "agent/service_notify.h"
 #include "agent/variables.h"
 #include "agent/wrong_pool.h"
+#include "base/text.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
 #include "node/io/gateway/gateway.h"
@@ -76,6 +77,8 @@ class Agent {
   Fallible<void> open_http();
   AdminAnswer answer_http(const AdminRequest& request);
   Fallible<void> connect_pools();
+  void start_gateway();
+  void on_waiting();
   void on_ending();
   void on_signal(int signal);
   void reload();
@@ -131,6 +134,11 @@ void Agent::add_node(const AgentSettings& settings) {
   hooks.on_closed = [this] {
     if (++nodes_closed_ == nodes_.size()) loop_.stop();
   };
+  hooks.on_waiting = [this] { on_waiting(); };
+  hooks.is_other_pool = [this, pool = settings.pool](const ClusterId& cluster) {
+    return std::ranges::any_of(nodes_,
+                               [&](const auto& node) { return node->name() != pool && node->cluster() == cluster; });
+  };
   if (has_pools() || !settings.accepted.empty()) {
     hooks.reword = [this, index = nodes_.size()](const Event& e) { return wrong_pool_line(e, *nodes_[index], nodes_); };
   }
@@ -150,36 +158,55 @@ AdminAnswer Agent::answer_http(const AdminRequest& request) {
   std::optional<AdminAnswer> out;
   std::vector<std::string> bodies;
   for (const auto& node : nodes_) {
-    if (node->exit_code()) continue;
-    out = node->admin().answer(request);
+    if (node->exit_code() || (!node->has_started() && request.target == "/metrics")) continue;
+    out = node->answer(request);
     if (out->status != 200) return *out;
     bodies.push_back(out->body);
   }
-  if (!out) return nodes_.front()->admin().answer(request);
+  if (!out) return nodes_.front()->answer(request);
   if (bodies.size() > 1 && out->content_type == kMetricsContentType) out->body = merge_metrics(bodies);
   return *out;
 }
 
 Fallible<void> Agent::connect_pools() {
   std::vector<PoolPlace> places;
-  std::vector<Gateway::Pool> pools;
   for (const auto& node : nodes_) {
-    for (const Gateway::Pool& other : pools) {
-      if (other.runtime->cluster() != node->runtime().cluster()) continue;
-      return misuse("the pools '" + other.name + "' and '" + node->name() + "' are both the cluster '" +
-                    other.runtime->label() + "'; admit each directory with the authority of its own pool");
+    for (const auto& other : nodes_) {
+      if (other == node) break;
+      if (other->cluster() != node->cluster()) continue;
+      const std::string& label = node->has_started() ? node->runtime().label() : node->enrolment()->label();
+      return misuse("the pools '" + other->name() + "' and '" + node->name() + "' are both the cluster '" + label +
+                    "'; admit each directory with the authority of its own pool");
     }
-    pools.push_back({node->name(), &node->runtime()});
     if (has_pools()) places.push_back({node->name(), node->directory()});
   }
   for (const auto& node : nodes_) {
     const auto written = write_pool_list(node->directory(), places);
     if (!written) node->note(LogLevel::warning, "note", "--pool will not work here: " + written.error().message);
   }
-  if (options_.settings.forwards.empty()) return success();
-  gateway_ = std::make_unique<Gateway>(loop_, std::move(pools), options_.settings.forwards,
-                                       [this](const std::string& line) { note(LogLevel::warning, "gateway", line); });
+  start_gateway();
   return success();
+}
+
+// Once no pool waits for admission. Rules about a pool that was never admitted are left out.
+void Agent::start_gateway() {
+  if (gateway_ || std::ranges::any_of(nodes_, [](const auto& node) { return node->enrolment() != nullptr; })) return;
+  std::vector<Gateway::Pool> pools;
+  std::vector<ForwardRule> rules = options_.settings.forwards;
+  for (const auto& node : nodes_) {
+    if (node->has_started()) {
+      pools.push_back({node->name(), &node->runtime()});
+    } else {
+      std::erase_if(rules, [&node](const ForwardRule& r) { return r.from == node->name() || r.to == node->name(); });
+    }
+  }
+  gateway_ = std::make_unique<Gateway>(loop_, std::move(pools), rules,
+                                       [this](const std::string& line) { note(LogLevel::warning, "gateway", line); });
+}
+
+void Agent::on_waiting() {
+  start_gateway();
+  if (service_.is_wanted() && !has_ended()) tell_service();
 }
 
 Fallible<void> Agent::start() {
@@ -199,8 +226,13 @@ Fallible<void> Agent::start() {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
   BOOST_OUTCOME_TRYV(open_http());
-  for (const auto& node : nodes_) {
-    BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstraps(options_, node->name()), options_.release)));
+  // No node applies before the loop runs, so a failure of any pool spends no use of an invitation. A cluster is started
+  // last, because that cannot be undone.
+  for (const bool bootstrap : {false, true}) {
+    for (const auto& node : nodes_) {
+      if (bootstraps(options_, node->name()) != bootstrap) continue;
+      BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstrap, options_.release)));
+    }
   }
   BOOST_OUTCOME_TRYV(connect_pools());
 
@@ -244,7 +276,9 @@ int Agent::run() {
 
 std::string service_status(const PoolNode& node) {
   const std::string pool = node.name().empty() ? "" : "[" + node.name() + "] ";
-  if (!pool.empty() && node.exit_code()) return pool + "ended";
+  if (const Enrolment* const waiting = node.enrolment())
+    return pool + "not admitted yet: " + one_line(waiting->reason());
+  if (!node.has_started() || (!pool.empty() && node.exit_code())) return pool + "ended";
   const Stats stats = node.runtime().core().stats();
   const auto count = [&stats](MemberState state) { return stats.by_state[static_cast<std::size_t>(state)]; };
   const std::size_t doubted = count(MemberState::suspect) + count(MemberState::unreachable);
@@ -350,7 +384,7 @@ void Agent::trim_after(Duration pause) {
   trim_timer_.async_wait([this](Error cancelled) {
     if (cancelled) return;
     std::uint64_t streams = 0;
-    for (const auto& node : nodes_) streams += node->runtime().counters().streams_accepted;
+    for (const auto& node : nodes_) streams += node->has_started() ? node->runtime().counters().streams_accepted : 0;
     const bool are_many = !streams_at_trim_ || streams - *streams_at_trim_ >= kManyStreams;
     const bool is_over = had_many_streams_ && streams == streams_before_;
     if (are_many || is_over) {
@@ -365,18 +399,17 @@ void Agent::trim_after(Duration pause) {
 
 }  // namespace
 
+int exit_code_of(const Failure& failure) noexcept {
+  if (failure.revoked) return kExitRevoked;
+  return failure.usage ? 2 : kExitFailed;
+}
+
 int run_agent(const AgentOptions& options) {
-  const auto report_failure = [](const Failure& failure) -> int {
-    std::fprintf(stderr, "quorumor: %s\n", failure.message.c_str());
-    if (failure.revoked) return kExitRevoked;
-    return failure.usage ? 2 : kExitFailed;
-  };
-  for (const AgentSettings& settings : nodes_of(options.settings)) {
-    const auto enrolled = in_pool(settings.pool, enrol(settings, bootstraps(options, settings.pool)));
-    if (!enrolled) return report_failure(enrolled.error());
-  }
   Agent agent(options);
-  if (const auto started = agent.start(); !started) return report_failure(started.error());
+  if (const auto started = agent.start(); !started) {
+    std::fprintf(stderr, "quorumor: %s\n", started.error().message.c_str());
+    return exit_code_of(started.error());
+  }
   return agent.run();
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "agent/config_file.h"
+#include "base/failure.h"
 
 #include <functional>
 
@@ -16,6 +17,9 @@ enum AgentExit : int {
   kExitRevoked = 3,  // the authority has revoked this node, now or before this start
   kExitCloned = 4    // another process with this node's identity was started later
 };
+
+// The exit code of a start that has failed.
+int exit_code_of(const Failure& failure) noexcept;
 
 struct AgentOptions {
   AgentSettings settings;

@@ -1,58 +1,25 @@
 #include "agent/enrolment.h"
 
-#include "agent/log.h"
 #include "base/duration_text.h"
-#include "node/api/http_port.h"
 #include "node/io/application_stream.h"
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/carried.h"
-#include "pki/files/passphrase_source.h"
 #include "pki/files/system_rng.h"
-
-#include <boost/asio/io_context.hpp>
 
 #include <unistd.h>
 #include <algorithm>
 #include <array>
-#include <csignal>
 #include <filesystem>
-#include <memory>
-#include <thread>
+#include <utility>
 
 namespace quorumor {
 namespace {
 
 constexpr Duration kFirstPause = 100ms, kLongestPause = 3s;
-constexpr const char* kAskAgain = "; ask for a new one (`quorumor authority invite`)";
-
-// Serves the port of --http while the node waits, so that a liveness probe does not restart it.
-class WaitingProbes {
- public:
-  WaitingProbes() = default;
-  WaitingProbes(const WaitingProbes&) = delete;
-  WaitingProbes& operator=(const WaitingProbes&) = delete;
-  ~WaitingProbes() {
-    loop_.stop();
-    if (thread_.joinable()) thread_.join();
-  }
-
-  Fallible<void> open(const std::string& address) {
-    if (address.empty()) return success();
-    const auto answer = [](const AdminRequest& request) {
-      const bool is_liveness = request.target.substr(0, request.target.find('?')) == "/healthz";
-      return AdminAnswer{is_liveness ? 200U : 503U, "waiting for admission\n", "text/plain"};
-    };
-    BOOST_OUTCOME_TRY(port_, HttpPort::open(loop_, address, answer));
-    thread_ = std::thread([this] { loop_.run(); });
-    return success();
-  }
-
- private:
-  boost::asio::io_context loop_;
-  std::unique_ptr<HttpPort> port_;
-  std::thread thread_;
-};
+constexpr std::size_t kInvitationIdShown = 12;  // digits, as in the authority's list
+constexpr const char* kAskAgain =
+    "; write a new one with `quorumor authority invite --authority DIR --introduce HOST:PORT --out FILE`";
 
 Fallible<InvitationToken> read_invitation(const std::string& place) {
   // Messages about a file would put the secret into the log.
@@ -94,49 +61,34 @@ std::string waiting_reason(const Applicant& applicant, const std::string& name) 
       return "the name '" + name + "' is in use; it is free once that member has failed or left, unless it has a role";
     case Outcome::no_keymaster: return "no keymaster alive that has uses of this invitation left; start one";
     case Outcome::no_answer: return "the keymaster did not answer";
-    case Outcome::needs_protocol_2: return "invitations need the feature protocol-2 (`quorumor authority enable`)";
+    case Outcome::needs_protocol_2:
+      return "invitations need the feature protocol-2; switch it on with `quorumor authority enable protocol-2 "
+             "--authority DIR --out FILE`";
     case Outcome::not_signed: return "it does not accept the invitation's signatures";
     case Outcome::busy: return "it is busy, or has not joined yet";
   }
   return "it gave no valid answer";
 }
 
-Fallible<Bundle> apply_until_over(const InvitationToken& token, Applicant& applicant, const std::string& name,
-                                  Log& log) {
-  const Grant grant = decode_grant(token.grants.front()).value_or(Grant{});
-  const std::vector<std::string> introducers = token.told().addresses;
-  SystemRng rng;
-  const Clock clock;
-  Duration pause = kFirstPause;
-  std::vector<std::string> said;
-  for (std::size_t turn = rng.below(introducers.size()); !applicant.is_over(); ++turn) {
-    if (Clock::wall_now() > grant.expires) {
-      return fail("the invitation expired at " + to_text(grant.expires) + ", by this machine's clock" + kAskAgain);
-    }
-    const std::string& address = introducers[turn % introducers.size()];
-    const auto sent = send_application(applicant, address, rng);
-    const bool is_final = sent && (applicant.outcome() == Outcome::used_up || applicant.outcome() == Outcome::closed);
-    if (applicant.is_over() || is_final) continue;
-    const std::string line =
-        "not admitted yet by " + address + ": " + (sent ? waiting_reason(applicant, name) : sent.error().message);
-    if (pause == kLongestPause || std::find(said.begin(), said.end(), line) == said.end()) {
-      log.write(clock.now(), LogLevel::warning, "invitation", line);
-      if (pause < kLongestPause) said.push_back(line);
-    }
-    const auto jitter = static_cast<Duration::rep>(rng.below(static_cast<std::uint64_t>(pause.count())));
-    std::this_thread::sleep_for((pause + Duration{jitter}) / 2);
-    pause = std::min(pause * 3 / 2, kLongestPause);
+Fallible<InvitationToken> read_invitation_for(const AgentSettings& settings, const std::string& name) {
+  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation(settings.invitation));
+  for (const ByteVector& grant : token.grants) {
+    BOOST_OUTCOME_TRYV(check_invited_name(decode_grant(grant).value_or(Grant{}), name, !settings.name.empty()));
   }
-  if (const auto& bundle = applicant.bundle()) return *bundle;
-  return fail(std::string("the invitation is ") + (applicant.has_met_closure() ? "closed" : "used up") + kAskAgain);
+  return token;
 }
 
-// The identity is on disk before it is sent, so that a restart repeats the application and spends no second use.
-Fallible<StateDirectory> open_or_make_node(const AgentSettings& settings) {
-  if (may_exist(std::filesystem::path(settings.dir) / "identity")) return StateDirectory::open(settings.dir);
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({settings.passphrase_file, settings.passphrase_credential}));
-  SystemRng rng;
-  return StateDirectory::create(settings.dir, SigningKey::generate(rng), passphrase, rng);
+WallTime expiry_of(const InvitationToken& token) {
+  return decode_grant(token.grants.front()).value_or(Grant{}).expires;
+}
+
+std::optional<Failure> find_expiry(const InvitationToken& token) {
+  if (Clock::wall_now() <= expiry_of(token)) return std::nullopt;
+  return fail("the invitation expired at " + to_text(expiry_of(token)) + ", by this machine's clock" + kAskAgain);
+}
+
+std::string shown_id(const InvitationToken& token) {
+  return to_hex(invitation_id(token.key.public_key())).substr(0, kInvitationIdShown);
 }
 
 }  // namespace
@@ -158,29 +110,135 @@ std::vector<std::string> seeds_from_invitation(const AgentSettings& settings) {
   return token.value().told().addresses;
 }
 
-Fallible<void> enrol(const AgentSettings& settings, bool bootstrap) {
-  if (settings.invitation.empty() || may_exist(std::filesystem::path(settings.dir) / "credential")) return success();
-  if (bootstrap) return misuse("--invitation joins a running cluster; leave --bootstrap out, or use `quorumor init`");
-  BOOST_OUTCOME_TRY(const InvitationToken token, read_invitation(settings.invitation));
-  const std::string name = settings.name.empty() ? own_host_name() : member_name_from(settings.name);
-  for (const ByteVector& grant : token.grants) {
-    BOOST_OUTCOME_TRYV(check_invited_name(decode_grant(grant).value_or(Grant{}), name, !settings.name.empty()));
+bool needs_admission(const AgentSettings& settings) {
+  return !settings.invitation.empty() && !may_exist(std::filesystem::path(settings.dir) / "credential");
+}
+
+Enrolment::Enrolment(boost::asio::io_context& loop, const AgentSettings& settings, Hooks hooks, InvitationToken token,
+                     std::string name)
+    : loop_(loop),
+      settings_(settings),
+      hooks_(std::move(hooks)),
+      token_(std::move(token)),
+      name_(std::move(name)),
+      pause_(kFirstPause),
+      timer_(loop) {}
+
+Enrolment::~Enrolment() = default;
+
+Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& loop, const AgentSettings& settings,
+                                                     Hooks hooks) {
+  std::string name = settings.name.empty() ? own_host_name() : member_name_from(settings.name);
+  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation_for(settings, name));
+  if (const auto expired = find_expiry(token)) return *expired;
+  return std::unique_ptr<Enrolment>(new Enrolment(loop, settings, std::move(hooks), std::move(token), std::move(name)));
+}
+
+void Enrolment::begin(const PublicKey& identity) {
+  identity_ = identity;
+  applicant_.emplace(token_, identity_, name_);
+  list_addresses();
+  SystemRng rng;
+  turn_ = rng.below(addresses_.size());
+  attempt_after(Duration{});
+}
+
+// A file that cannot be used changes nothing: it may be half written, or be removed because it is a secret.
+void Enrolment::reread_invitation() {
+  if (is_stream_place(settings_.invitation)) return;
+  auto read = read_invitation_for(settings_, name_);
+  const bool is_new = read && read.value().key.public_key() != token_.key.public_key();
+  std::string problem = read ? "" : read.error().message;
+  if (const auto expired = is_new ? find_expiry(read.value()) : std::nullopt) problem = expired->message;
+  if (is_new && hooks_.is_other_pool(read.value().cluster())) problem = "it is for the cluster of another pool";
+  if (std::exchange(file_problem_, problem) != problem && !problem.empty()) {
+    hooks_.note(LogLevel::warning, "keeps the invitation " + shown_id(token_) + ", because " + settings_.invitation +
+                                       " cannot be used: " + problem);
   }
-  BOOST_OUTCOME_TRY(const auto directory, open_or_make_node(settings));
-  BOOST_OUTCOME_TRY(const auto lock, directory.lock());
-  BOOST_OUTCOME_TRY(const auto identity, directory.public_key());
-  std::signal(SIGPIPE, SIG_IGN);
-  Log log(stderr, parse_log_format(settings.log), parse_log_level(settings.log_level).value_or(LogLevel::info),
-          settings.pool);
-  WaitingProbes probes;
-  BOOST_OUTCOME_TRYV(probes.open(settings.http));
-  Applicant applicant(token, identity, name);
-  BOOST_OUTCOME_TRY(const Bundle bundle, apply_until_over(token, applicant, name, log));
-  BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
-  log.write_last(LogLevel::info, "invitation",
-                 "admitted to '" + bundle.label + "' as '" + name + "', until " +
-                     to_text(bundle.credential.credential.not_after));
-  return success();
+  if (!is_new || !problem.empty()) return;
+  token_ = std::move(read).value();
+  applicant_.emplace(token_, identity_, name_);
+  addresses_.clear();
+  answer_.clear();
+  pause_ = kFirstPause;
+  list_addresses();
+  hooks_.note(LogLevel::info, "applies with the new invitation " + shown_id(token_) + " from " + settings_.invitation);
+}
+
+void Enrolment::list_addresses() {
+  for (const std::vector<std::string>& list : {token_.told().addresses, settings_.join}) {
+    for (const std::string& address : list) {
+      if (std::ranges::find(addresses_, address, &api::Seed::address) != addresses_.end()) continue;
+      addresses_.emplace_back().address = address;
+    }
+  }
+}
+
+std::optional<Failure> Enrolment::final_refusal() const {
+  if (!applicant_->is_over()) return find_expiry(token_);
+  return fail(std::string("the invitation is ") + (applicant_->has_met_closure() ? "closed" : "used up") + kAskAgain);
+}
+
+void Enrolment::attempt_after(Duration pause) {
+  timer_.expires_after(pause);
+  timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
+    if (!cancelled && !alive.expired()) attempt();
+  });
+}
+
+void Enrolment::attempt() {
+  if (!needs_admission(settings_)) return finish(std::optional<Bundle>());
+  reread_invitation();
+  if (const auto refusal = final_refusal()) return finish(*refusal);
+  list_addresses();
+  const std::string address = addresses_[turn_++ % addresses_.size()].address;
+  stream_ =
+      std::make_unique<ApplicationStream>(loop_, *applicant_, address,
+                                          [this, address](const Fallible<void>& sent) { on_attempted(address, sent); });
+}
+
+void Enrolment::on_attempted(const std::string& address, const Fallible<void>& sent) {
+  stream_.reset();
+  if (applicant_->bundle()) return finish(applicant_->bundle());
+  const std::optional<Outcome> outcome = sent ? applicant_->outcome() : std::nullopt;
+  if (outcome == Outcome::used_up || outcome == Outcome::closed) return attempt_after(Duration{});  // the next grant
+  const std::string why = sent ? waiting_reason(*applicant_, name_) : sent.error().message;
+  if (outcome || address == answered_by_) {
+    answer_ = outcome ? why : "";
+    answered_by_ = address;
+  }
+  api::Seed& seed = *std::ranges::find(addresses_, address, &api::Seed::address);
+  const bool is_news = std::exchange(seed.failure, why) != why;
+  seed.failed_at = to_text_ms(Clock::wall_now());
+  hooks_.note(is_news ? LogLevel::warning : LogLevel::debug, "not admitted yet by " + address + ": " + why);
+  SystemRng rng;
+  const auto jitter = static_cast<Duration::rep>(rng.below(static_cast<std::uint64_t>(pause_.count())));
+  // Addresses without an answer share one pause, so that they do not delay a live one for long.
+  const auto shares = static_cast<Duration::rep>(outcome ? 1 : addresses_.size());
+  attempt_after((pause_ + Duration{jitter}) / 2 / shares);
+  if (outcome || turn_ % addresses_.size() == 0) pause_ = std::min(pause_ * 3 / 2, kLongestPause);
+}
+
+void Enrolment::finish(const Fallible<std::optional<Bundle>>& result) {
+  std::exchange(hooks_.on_over, nullptr)(result);
+}
+
+// A member's answer says more than another address's silence.
+std::string Enrolment::reason() const {
+  if (!answer_.empty()) return answered_by_ + ": " + answer_;
+  const auto failed = std::ranges::max_element(addresses_, {}, &api::Seed::failed_at);
+  if (failed->failure) return failed->address + ": " + *failed->failure;
+  return failed->address + ": no answer yet";
+}
+
+api::WaitingStatus Enrolment::status() const {
+  api::WaitingStatus out;
+  out.cluster = to_hex(cluster());
+  out.label = label();
+  out.name = name_;
+  out.admission = api::Application{shown_id(token_), settings_.invitation, to_text(expiry_of(token_)), reason()};
+  out.seeds = addresses_;
+  return out;
 }
 
 }  // namespace quorumor

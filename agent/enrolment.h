@@ -1,21 +1,90 @@
-// An agent's first start with an invitation: makes an identity, applies until it is admitted, and stores the
-// credential.
+// An agent's first start with an invitation: applies until it is admitted or is refused for good. It runs on the
+// agent's loop and never blocks it.
+//
+// It applies to the invitation's introducers and to the `join` addresses in turn, one at a time. It reads the
+// invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
 #pragma once
 
 #include "agent/settings.h"
 #include "base/failure.h"
+#include "crypto/identity/invitation_token.h"
+#include "node/api/json/waiting_objects.h"
+#include "node/api/log_ring.h"
+#include "services/admission/applicant.h"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace quorumor {
 
+class ApplicationStream;
+
 // This machine's host name as a member's name. It may be invalid.
 std::string own_host_name();
-// Does nothing without an invitation, or if the directory has a credential. Otherwise it blocks until the node is
-// admitted or is refused for good, and logs why it waits.
-Fallible<void> enrol(const AgentSettings& settings, bool bootstrap);
+// True if there is an invitation, and the directory has no credential.
+bool needs_admission(const AgentSettings& settings);
 // The invitation's introducers, if the file is still there and the credential has none. A renewal drops them.
 std::vector<std::string> seeds_from_invitation(const AgentSettings& settings);
+
+class Enrolment {
+ public:
+  // All are called from the loop.
+  struct Hooks {
+    std::function<void(LogLevel level, const std::string& line)> note;  // also whenever `reason` changes
+    std::function<bool(const ClusterId& cluster)> is_other_pool;
+    // Called once, and may destroy the enrolment. No bundle: an operator has installed a credential meanwhile.
+    std::function<void(const Fallible<std::optional<Bundle>>& result)> on_over;
+  };
+
+  // Reads the invitation, and checks the name and the expiry. Requires: `settings` outlives the result; its `join` may
+  // change.
+  static Fallible<std::unique_ptr<Enrolment>> make(boost::asio::io_context& loop, const AgentSettings& settings,
+                                                   Hooks hooks);
+  ~Enrolment();
+  Enrolment(const Enrolment&) = delete;
+  Enrolment& operator=(const Enrolment&) = delete;
+
+  // Sends nothing before the loop runs.
+  void begin(const PublicKey& identity);
+
+  ClusterId cluster() const noexcept { return token_.cluster(); }
+  const std::string& label() const noexcept { return token_.label; }
+  std::string reason() const;
+  api::WaitingStatus status() const;  // without the fields about the process
+
+ private:
+  Enrolment(boost::asio::io_context& loop, const AgentSettings& settings, Hooks hooks, InvitationToken token,
+            std::string name);
+  void reread_invitation();
+  void list_addresses();
+  std::optional<Failure> final_refusal() const;
+  void attempt_after(Duration pause);
+  void attempt();
+  void on_attempted(const std::string& address, const Fallible<void>& sent);
+  void finish(const Fallible<std::optional<Bundle>>& result);
+
+  boost::asio::io_context& loop_;
+  const AgentSettings& settings_;
+  Hooks hooks_;
+  InvitationToken token_;
+  std::string name_;
+  PublicKey identity_{};
+  std::optional<Applicant> applicant_;
+  std::unique_ptr<ApplicationStream> stream_;  // null between attempts
+  std::vector<api::Seed> addresses_;           // at most kIntroducersMax + kSeedsMax
+  std::string answer_;                         // the last refusal of a member, until it stops answering
+  std::string answered_by_;
+  std::string file_problem_;  // why the file's present content is not used
+  std::size_t turn_ = 0;
+  Duration pause_{};
+  boost::asio::steady_timer timer_;
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
 
 }  // namespace quorumor

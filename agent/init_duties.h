@@ -9,7 +9,7 @@
 namespace quorumor {
 
 // The kernel drops a signal to process 1 unless it has a handler. This lets SIGTERM, SIGINT and SIGQUIT end a start
-// that is still waiting, with the exit code 128 + the signal. Does nothing in any other process.
+// that blocks, with the exit code 128 + the signal. Does nothing in any other process.
 void obey_signals_as_init() noexcept;
 
 // Reaps the children that the agent did not start: orphans, which the kernel gives to the main thread of process 1, and

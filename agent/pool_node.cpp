@@ -1,14 +1,20 @@
 #include "agent/pool_node.h"
 
 #include "agent/agent.h"
-#include "agent/enrolment.h"
 #include "agent/reload.h"
 #include "agent/runtime_settings.h"
 #include "agent/system_database.h"
+#include "agent/waiting_routes.h"
 #include "base/duration_text.h"
+#include "node/api/admin_socket.h"
+#include "node/io/address_problem.h"
 #include "quorumor/version.h"
 
 #include <boost/asio/post.hpp>
+
+#include <unistd.h>
+
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -39,6 +45,7 @@ void PoolNode::note(LogLevel level, std::string_view key, const std::string& tex
 void PoolNode::remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member) {
   recent_.add(Clock::wall_now(), level, key, text, member);
   if (admin_) admin_->on_lines();
+  if (waiting_server_) waiting_server_->announce();
 }
 
 void PoolNode::arm_limit_timer() {
@@ -58,23 +65,90 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
   if (!settings_.serf_rpc.empty()) {  // before a cluster is started
     BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
   }
-  RuntimeOptions options = runtime_options(settings_, bootstrap);
-  options.release = release;
-  if (options.join.empty()) options.join = seeds_from_invitation(settings_);
   if (!settings_.asn_database.empty()) {
-    BOOST_OUTCOME_TRY(options.system_of, open_system_database(settings_.asn_database));
+    BOOST_OUTCOME_TRY(system_of_, open_system_database(settings_.asn_database));
   }
+  release_ = release;
+  if (!needs_admission(settings_)) return start(options_to_start(bootstrap));
+  if (bootstrap) return misuse("--invitation joins a running cluster, and --bootstrap starts a new one; leave one out");
+  return wait_for_admission();
+}
+
+RuntimeOptions PoolNode::options_to_start(bool bootstrap) const {
+  RuntimeOptions out = runtime_options(settings_, bootstrap);
+  out.release = release_;
+  out.system_of = system_of_;
+  if (out.join.empty()) out.join = seeds_from_invitation(settings_);
+  return out;
+}
+
+Fallible<void> PoolNode::wait_for_admission() {
+  Enrolment::Hooks hooks;
+  hooks.note = [this](LogLevel level, const std::string& line) {
+    note(level, "invitation", line);
+    hooks_.on_waiting();
+  };
+  hooks.is_other_pool = hooks_.is_other_pool;
+  hooks.on_over = [this](const Fallible<std::optional<Bundle>>& result) { on_enrolment_over(result); };
+  BOOST_OUTCOME_TRY(enrolment_, Enrolment::make(loop_, settings_, std::move(hooks)));
+  BOOST_OUTCOME_TRY(reservation_, Reservation::make(loop_, options_to_start(false), enrolment_->cluster()));
+  BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
+  BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
+  BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(settings_.dir));
+  BOOST_OUTCOME_TRY(waiting_server_,
+                    AdminServer::start(loop_, socket, [this](const AdminRequest& request) { return answer(request); }));
+  enrolment_->begin(identity);
+  return success();
+}
+
+AdminAnswer PoolNode::answer(const AdminRequest& request) {
+  if (admin_) return admin_->answer(request);
+  if (!enrolment_) return admin_error(503, std::string(api::kNotAdmitted) + ", and its agent is stopping");
+  api::WaitingStatus status = enrolment_->status();
+  status.listening = reservation_->listening();
+  status.version = kVersionText;
+  status.pid = ::getpid();
+  status.uptime_ms = api::to_ms(clock_.now().time_since_epoch());
+  return answer_while_waiting(request, {std::move(status), recent_, [this] { begin_leave(""); }});
+}
+
+void PoolNode::on_enrolment_over(const Fallible<std::optional<Bundle>>& result) {
+  const Fallible<void> started = result ? start_admitted(result.value()) : result.error();
+  enrolment_.reset();
+  if (!started) {
+    log_.write_last(LogLevel::error, "invitation", started.error().message);
+    end(exit_code_of(started.error()));
+  }
+  hooks_.on_waiting();
+}
+
+Fallible<void> PoolNode::start_admitted(const std::optional<Bundle>& bundle) {
+  if (bundle) {
+    BOOST_OUTCOME_TRYV(reservation_->directory().install_bundle(*bundle));
+    const Credential& own = bundle->credential.credential;
+    log_.write_last(LogLevel::info, "invitation",
+                    "admitted to '" + bundle->label + "' as '" + own.name + "', until " + to_text(own.not_after));
+  }
+  RuntimeOptions options = options_to_start(false);
+  options.held = std::move(*reservation_).hand_over();
+  reservation_.reset();
+  BOOST_OUTCOME_TRYV(start(options));
+  return resume();
+}
+
+Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
   const auto on_note = [this](const std::string& line) { note(LogLevel::warning, "note", line); };
   const auto on_problem = [this](const std::string& line) { on_error(line); };
   BOOST_OUTCOME_TRY(runtime_, Runtime::start(loop_, options, on_change, on_note, on_problem));
+  cluster_ = runtime_->cluster();
   const auto on_report = [this](const HandlerReport& report) { on_handler(report); };
-  const auto answer = [this](const Event& query, AnswerStatus status, Bytes payload) {
+  const auto on_answer = [this](const Event& query, AnswerStatus status, Bytes payload) {
     if (serf_) return serf_->on_handler_answer(query, status, payload);
     runtime_->answer(query, status, payload);
   };
   handlers_ =
-      std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, answer, name());
+      std::make_unique<Handlers>(loop_, *runtime_, settings_.dir, settings_.handlers, on_report, on_answer, name());
   RuntimeAdmin::Program program{.leave = [this] { begin_leave("asked to leave by the admin API"); },
                                 .renewed = [this] { on_renewed(); },
                                 .handlers = [this] { return handlers_->counters(); },
@@ -82,7 +156,12 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
                                 .is_leaving = [this] { return is_leaving_; },
                                 .pool = name(),
                                 .reword = hooks_.reword};
-  BOOST_OUTCOME_TRY(admin_, RuntimeAdmin::start(loop_, *runtime_, settings_.dir, settings_.join, std::move(program)));
+  if (waiting_server_) {
+    admin_ = RuntimeAdmin::take_over(std::move(waiting_server_), *runtime_, settings_.dir, settings_.join,
+                                     std::move(program));
+  } else {
+    BOOST_OUTCOME_TRY(admin_, RuntimeAdmin::start(loop_, *runtime_, settings_.dir, settings_.join, std::move(program)));
+  }
 
   std::string where;
   for (const Endpoint& e : runtime_->listening()) where += (where.empty() ? "" : ", ") + e.to_string();
@@ -98,6 +177,7 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
 }
 
 Fallible<void> PoolNode::resume() {
+  if (!has_started()) return success();
   BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
@@ -120,12 +200,13 @@ void PoolNode::on_handler(const HandlerReport& report) {
 }
 
 void PoolNode::reload(const AgentSettings& now) {
-  settings_.join = admin_->seeds();
+  if (admin_) settings_.join = admin_->seeds();
   Reload news = compare_settings(settings_, now);
   settings_.log_level = now.log_level;
-  if (news.has_new_handlers) handlers_->replace(settings_.handlers = now.handlers);
+  settings_.handlers = now.handlers;
+  if (news.has_new_handlers && handlers_) handlers_->replace(settings_.handlers);
   if (news.has_new_tags) {
-    const auto changed = runtime_->configure_tags(now.tags);
+    const Fallible<void> changed = runtime_ ? runtime_->configure_tags(now.tags) : check_tags(now.tags);
     news.has_new_tags = changed.has_value();
     if (changed) {
       settings_.tags = now.tags;
@@ -136,14 +217,22 @@ void PoolNode::reload(const AgentSettings& now) {
   log_.set_least(LogLevel::info);  // said whatever the old level and the new one are
   note(LogLevel::info, "reload", to_sentence(news, now));
   log_.set_least(log_level_of(settings_));
-  if (!news.join.empty()) admin_->join(news.join);
+  if (admin_ && !news.join.empty()) return admin_->join(news.join);
+  for (const std::string& address : news.join) {
+    if (settings_.join.size() < kSeedsMax) settings_.join.push_back(address);
+  }
 }
 
 void PoolNode::begin_leave(const char* why) {
   if (is_leaving_ || code_) return;
   is_leaving_ = true;
-  note(LogLevel::info, "leaving", why);
+  note(LogLevel::info, "leaving", has_started() ? why : "stops waiting for admission");
   hooks_.on_ending();
+  if (!has_started()) {
+    enrolment_.reset();
+    end(kExitLeft);
+    return hooks_.on_waiting();
+  }
   leave_timer_.expires_after(settings_.config.leave_linger + kLeaveSlack);
   leave_timer_.async_wait([this](boost::system::error_code error) {
     if (error) return;
@@ -166,6 +255,12 @@ void PoolNode::end(int code) {
 // In this order: a client that follows the events and sees their end may start the next agent at once.
 void PoolNode::finish() {
   hooks_.on_closing();
+  if (!has_started()) {
+    serf_.reset();
+    waiting_server_->stop_accepting();
+    reservation_.reset();
+    return waiting_server_->finish(hooks_.on_closed);
+  }
   if (serf_) std::exchange(serf_, nullptr)->close();
   admin_->stop_accepting();
   close_runtime();
@@ -178,13 +273,15 @@ void PoolNode::finish() {
 void PoolNode::close() {
   serf_.reset();
   admin_.reset();
+  waiting_server_.reset();
+  if (!handlers_) return;
   close_runtime();
   handlers_->flush();
 }
 
 void PoolNode::finish_handlers() {
   is_finishing_ = true;
-  handlers_->finish();
+  if (handlers_) handlers_->finish();
 }
 
 void PoolNode::close_runtime() {
@@ -209,6 +306,7 @@ void PoolNode::on_event(const Event& event, WallTime at) {
 }
 
 void PoolNode::warn_of_expiry() {
+  if (!has_started()) return;
   const Credential credential = runtime_->credential();
   const WallTime now = runtime_->wall_now();
   if (!expiry_watch_.look(credential.not_after, now)) return;

@@ -1,14 +1,19 @@
 // One node of an agent: a Runtime with its log, its handlers, its admin socket and perhaps Serf's RPC port. An agent
 // has one for each [[pool]], or a single one without a name. The nodes share the loop and nothing else, and each ends
 // by itself.
+//
+// A node with an invitation and no credential first waits for admission. Meanwhile it holds its directory, its ports
+// and its admin socket, and has no runtime.
 #pragma once
 
+#include "agent/enrolment.h"
 #include "agent/handlers/handlers.h"
 #include "agent/log.h"
 #include "agent/serf/rpc_port.h"
 #include "agent/settings.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/runtime_admin.h"
+#include "node/io/runtime/reservation.h"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -22,12 +27,15 @@ class PoolNode {
     std::function<void()> on_closing;                 // the directory is about to be released
     std::function<void()> on_closed;                  // the last connection is closed
     std::function<std::string(const Event&)> reword;  // as in RuntimeAdmin::Program
+    std::function<void()> on_waiting;                 // the reason of the wait may have changed, or the wait is over
+    std::function<bool(const ClusterId&)> is_other_pool;
   };
 
   // Requires: the loop and the clock outlive this object.
   PoolNode(boost::asio::io_context& loop, const Clock& clock, AgentSettings settings, Hooks hooks);
 
-  // Starts the runtime and opens the admin socket. The functions after `note` require that this has succeeded.
+  // Opens the admin socket, and starts the runtime unless the node needs admission. Then it does every step of a start
+  // that can fail, and applies once the loop runs. The functions after `note` require that this has succeeded.
   Fallible<void> open(bool bootstrap, const std::string& release);
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
   // Adds a line for `quorumor monitor` only.
@@ -37,6 +45,7 @@ class PoolNode {
   void reload(const AgentSettings& now);
   void warn_of_expiry();
   void begin_leave(const char* why);
+  AdminAnswer answer(const AdminRequest& request);
 
   // After the loop has stopped, in this order.
   void close();
@@ -45,13 +54,20 @@ class PoolNode {
   const std::string& name() const noexcept { return settings_.pool; }
   const std::string& directory() const noexcept { return settings_.dir; }
   Log& log() noexcept { return log_; }
-  Runtime& runtime() const noexcept { return *runtime_; }
-  RuntimeAdmin& admin() const noexcept { return *admin_; }
-  bool has_idle_handlers() const { return handlers_->is_idle(); }
+  ClusterId cluster() const noexcept { return enrolment_ ? enrolment_->cluster() : cluster_; }
+  const Enrolment* enrolment() const noexcept { return enrolment_.get(); }  // null unless the node waits
+  bool has_started() const noexcept { return admin_ != nullptr; }
+  Runtime& runtime() const noexcept { return *runtime_; }  // requires: has_started
+  bool has_idle_handlers() const { return !handlers_ || handlers_->is_idle(); }
   bool is_ending() const noexcept { return is_leaving_ || code_; }
   std::optional<int> exit_code() const noexcept { return code_; }  // set: the node has ended
 
  private:
+  RuntimeOptions options_to_start(bool bootstrap) const;
+  Fallible<void> wait_for_admission();
+  void on_enrolment_over(const Fallible<std::optional<Bundle>>& result);
+  Fallible<void> start_admitted(const std::optional<Bundle>& bundle);
+  Fallible<void> start(const RuntimeOptions& options);
   void on_event(const Event& event, WallTime at);
   void on_error(const std::string& line);
   void on_handler(const HandlerReport& report);
@@ -70,6 +86,12 @@ class PoolNode {
   boost::asio::steady_timer limit_timer_;                                 // tells how many lines the log left out
   boost::asio::steady_timer leave_timer_;
   ExpiryWatch expiry_watch_;
+  std::string release_;
+  Groups::SystemOf system_of_;
+  ClusterId cluster_{};
+  std::optional<Reservation> reservation_;
+  std::unique_ptr<Enrolment> enrolment_;
+  std::unique_ptr<AdminServer> waiting_server_;  // until admin_ takes it over
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<Handlers> handlers_;
   std::unique_ptr<RuntimeAdmin> admin_;

@@ -22,7 +22,7 @@ std::string wrong_pool_line(const Event& event, const PoolNode& joining,
   if (!is_refusal || event.refusal != Refusal::could_not_open) return {};
   const std::string opening = "wrong pool: " + event.endpoint.to_string();
   for (const auto& other : all) {
-    if (other.get() == &joining || !has_member_at(other->runtime(), event.endpoint)) continue;
+    if (other.get() == &joining || !other->has_started() || !has_member_at(other->runtime(), event.endpoint)) continue;
     return opening + " belongs to the pool '" + other->name() + "', not to '" + joining.name() +
            "'; join through it with --pool " + other->name() + ", or move it to that pool's `join`";
   }

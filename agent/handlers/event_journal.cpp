@@ -9,8 +9,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kFileBytesMost = 2 * (EventJournal::kBytesMost + EventJournal::kObsoleteBytesLeast);
-
 // A second delivery of a quorum event may name another signer as its origin, so only its content identifies it. The
 // same content is a new event if it was signed after the first one's TTL (services/events/quorum_events.h).
 Digest identity_of(const Event& event) {
@@ -33,7 +31,7 @@ EventJournal::EventJournal(std::filesystem::path file, const SigningKey& identit
     : file_(std::move(file)), key_(pending_key(identity)) {}
 
 Fallible<PendingFile> EventJournal::load(std::string& note) {
-  BOOST_OUTCOME_TRY(auto bytes, read_file(file_, kFileBytesMost, Privacy::secret));
+  BOOST_OUTCOME_TRY(auto bytes, read_file(file_, kFileBytesMax, Privacy::secret));
   if (!bytes) return PendingFile{};
   std::optional<PendingFile> stored = decode_pending(key_, *bytes);
   if (!stored) {

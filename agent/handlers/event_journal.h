@@ -28,6 +28,7 @@ class EventJournal {
  public:
   static constexpr std::size_t kBytesMost = std::size_t{256} << 20;
   static constexpr std::size_t kObsoleteBytesLeast = std::size_t{64} << 10;  // fewer never cause a rewrite
+  static constexpr std::size_t kFileBytesMax = 2 * (kBytesMost + kObsoleteBytesLeast);
 
   EventJournal(std::filesystem::path file, const SigningKey& identity);
 

@@ -51,6 +51,11 @@ Handlers::Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::s
   set_handlers(std::move(handlers));
 }
 
+Fallible<void> Handlers::check_stored(const StateDirectory& directory) {
+  BOOST_OUTCOME_TRYV(read_file(directory.path() / "pending", EventJournal::kFileBytesMax, Privacy::secret));
+  return success();
+}
+
 Fallible<void> Handlers::resume(const EventRules& rules) {
   BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
   journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);

@@ -21,6 +21,8 @@ class Handlers {
   Handlers(boost::asio::io_context& loop, Runtime& runtime, const std::string& directory, std::vector<Handler> handlers,
            Tell tell, Answer answer, std::string pool = {});
 
+  // Fails if `resume` could not read the stored runs.
+  static Fallible<void> check_stored(const StateDirectory& directory);
   // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
   // disk. Requires: called once, before the first event.
   Fallible<void> resume(const EventRules& rules);

@@ -3,6 +3,7 @@
 #include "cli/client/admin_views.h"
 #include "cli/client/embedded_node.h"
 #include "node/api/admin_socket.h"
+#include "node/api/json/waiting_objects.h"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -152,6 +153,7 @@ Failure AdminClient::refusal() {
   if (response_.status() == 404 && error.starts_with("no such path")) {
     return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
   }
+  if (error.starts_with(api::kNotAdmitted)) return fail(error);
   const std::string line = std::string(kAgentRefused) + error;
   return response_.status() == 400 || response_.status() == 413 ? misuse(line) : fail(line);
 }

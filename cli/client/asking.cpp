@@ -1,6 +1,7 @@
 #include "cli/client/asking.h"
 
 #include "base/names.h"
+#include "cli/client/waiting_agent.h"
 #include "pki/files/file.h"
 
 #include <cerrno>
@@ -37,6 +38,13 @@ Fallible<void> check_member_name(const std::string& name) {
 }
 
 Fallible<api::Received<api::Status>> ask_status(const std::string& dir) {
+  BOOST_OUTCOME_TRY(auto status, ask_any_status(dir));
+  const auto waiting = waiting_status(status);
+  if (waiting) return fail(api::not_admitted_line(waiting->admission->reason));
+  return status;
+}
+
+Fallible<api::Received<api::Status>> ask_any_status(const std::string& dir) {
   return ask_for<api::Status>(dir, "/v1/status");
 }
 

@@ -36,8 +36,10 @@ Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& 
 Fallible<void> check_member_name(const std::string& name);
 
 // The agent's status. What a node answers before it has joined is printed all the same; the exit code is for those who
-// wait for it.
+// wait for it. Fails while the agent waits for admission.
 Fallible<api::Received<api::Status>> ask_status(const std::string& dir);
+// The same, but also of an agent that waits for admission (waiting_agent.h).
+Fallible<api::Received<api::Status>> ask_any_status(const std::string& dir);
 Fallible<int> exit_if_joined(const std::string& dir, const api::Status& status);
 // What the agent knows of the member with this name or id, its `id` among that. The agent chooses between members of
 // one name, so that all commands mean the same member. A usage error if `member` is no valid name.

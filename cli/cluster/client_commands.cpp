@@ -1,6 +1,7 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
+#include "cli/client/waiting_agent.h"
 #include "cli/cluster/peers_view.h"
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
@@ -33,8 +34,11 @@ struct ClientOptions {
 };
 
 Fallible<int> status(const ClientOptions& o) {
-  BOOST_OUTCOME_TRY(const auto object, ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(print_all(o.json ? api::json_text(object) + "\n" : status_text(object)));
+  BOOST_OUTCOME_TRY(const auto object, ask_any_status(o.dir));
+  const auto waiting = waiting_status(object);
+  const std::string shown = waiting ? waiting_text(*waiting) : status_text(object);
+  BOOST_OUTCOME_TRYV(print_all(o.json ? api::json_text(object) + "\n" : shown));
+  if (waiting) return fail(api::not_admitted_line(waiting->admission->reason));
   return exit_if_joined(o.dir, object);
 }
 
@@ -94,6 +98,8 @@ enum class LeaveEnd { told, not_told, not_joined };
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
 // directory back, so that another can be started the moment this command returns.
 Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir) {
+  BOOST_OUTCOME_TRY(const bool was_waiting, stop_if_waiting(dir.string()));
+  if (was_waiting) return LeaveEnd::not_joined;
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
   BOOST_OUTCOME_TRYV(client.follow("/v1/events"));
   BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));

@@ -33,7 +33,7 @@ Fallible<int> serve_dashboard(const DashboardOptions& o) {
   if (!o.token_file.empty()) {
     BOOST_OUTCOME_TRY(settings.token, read_dashboard_token(o.token_file));
   }
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "GET", "/v1/status"));  // reports a wrong directory
+  BOOST_OUTCOME_TRYV(ask_status(o.dir));  // reports a wrong directory
   BOOST_OUTCOME_TRY(const auto server, dashboard::Server::start(settings, o.dir));
   sigset_t ending;
   sigemptyset(&ending);

@@ -159,6 +159,8 @@ Fallible<std::unique_ptr<AdminServer>> AdminServer::start(asio::io_context& loop
   return std::unique_ptr<AdminServer>(new AdminServer(std::move(impl)));
 }
 
+void AdminServer::set_handler(AdminHandler handler) { impl_->shared->handler = std::move(handler); }
+
 void AdminServer::announce() {
   impl_->each_session([](AdminSession& s) { s.on_ring_grown(); });
 }

@@ -41,6 +41,8 @@ class AdminServer {
                                                       AdminHandler handler, const AdminLimits& limits = {});
   ~AdminServer();
 
+  // Later requests go to `handler`. Open connections stay. Requires: not called from the handler.
+  void set_handler(AdminHandler handler);
   // Called when the ring has grown: sends the new events to followers.
   void announce();
   // Stops accepting connections and removes the socket. Call it before the directory's lock is released: after that,

@@ -23,9 +23,16 @@ Fallible<std::unique_ptr<RuntimeAdmin>> RuntimeAdmin::start(boost::asio::io_cont
                                                             const std::string& directory, std::vector<std::string> join,
                                                             Program program) {
   BOOST_OUTCOME_TRY(const auto socket, admin_socket_path(directory));
+  BOOST_OUTCOME_TRY(auto server, AdminServer::start(loop, socket, {}));
+  return take_over(std::move(server), runtime, directory, std::move(join), std::move(program));
+}
+
+std::unique_ptr<RuntimeAdmin> RuntimeAdmin::take_over(std::unique_ptr<AdminServer> server, Runtime& runtime,
+                                                      const std::string& directory, std::vector<std::string> join,
+                                                      Program program) {
   std::unique_ptr<RuntimeAdmin> out{new RuntimeAdmin(runtime, directory, std::move(join), std::move(program))};
-  const auto handler = [admin = out.get()](const AdminRequest& request) { return admin->answer(request); };
-  BOOST_OUTCOME_TRY(out->server_, AdminServer::start(loop, socket, handler));
+  server->set_handler([admin = out.get()](const AdminRequest& request) { return admin->answer(request); });
+  out->server_ = std::move(server);
   return out;
 }
 

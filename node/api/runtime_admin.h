@@ -37,6 +37,10 @@ class RuntimeAdmin {
   static Fallible<std::unique_ptr<RuntimeAdmin>> start(boost::asio::io_context& loop, Runtime& runtime,
                                                        const std::string& directory, std::vector<std::string> join,
                                                        Program program);
+  // The same on a socket that is open already, so that no command is lost when a waiting agent is admitted.
+  static std::unique_ptr<RuntimeAdmin> take_over(std::unique_ptr<AdminServer> server, Runtime& runtime,
+                                                 const std::string& directory, std::vector<std::string> join,
+                                                 Program program);
 
   // Returns the event as a sentence for people, with level `debug` if an address to join through has failed again in
   // the same way. Requires: called with each event of the runtime.

@@ -1,70 +1,78 @@
 #include "node/io/application_stream.h"
 
-#include "node/io/dns/name_lookup.h"
 #include "node/io/tls/streams.h"
+#include "pki/files/system_rng.h"
 
-#include <boost/asio/executor_work_guard.hpp>
-
-#include <chrono>
-#include <optional>
 #include <utility>
-#include <vector>
 
 namespace quorumor {
 namespace {
 
 constexpr StreamId kApplicationStream = 1;
-constexpr Duration kApplicationPatience = 6s;  // longer than a member waits for a keymaster
-
-template <class Condition>
-void run_loop_until(boost::asio::io_context& loop, const Condition& is_done) {
-  const auto work = boost::asio::make_work_guard(loop);
-  const auto end = std::chrono::steady_clock::now() + kApplicationPatience;
-  loop.restart();
-  while (!is_done() && std::chrono::steady_clock::now() < end) loop.run_one_until(end);
-}
-
-NameLookup::Answer addresses_of(boost::asio::io_context& loop, const std::string& introducer) {
-  BOOST_OUTCOME_TRY(const HostPort name, parse_seed(introducer, "the introducer"));
-  if (is_numeric(name)) return resolve(name);
-  std::optional<NameLookup::Answer> answer;
-  NameLookup lookup(loop);
-  lookup.ask(name, [&answer](const NameLookup::Answer& given) { answer = given; });
-  run_loop_until(loop, [&answer] { return answer.has_value(); });
-  if (!answer) return fail("cannot resolve '" + name.host + "': no answer in time");
-  return std::move(*answer);
-}
+constexpr Duration kApplicationPatience = 6s;  // for each step; longer than a member waits for a keymaster
 
 }  // namespace
 
-Fallible<void> send_application(Applicant& applicant, const std::string& introducer, Rng& rng) {
-  DriverCounters counters;
-  boost::asio::io_context loop;
-  BOOST_OUTCOME_TRY(const std::vector<Endpoint> addresses, addresses_of(loop, introducer));
-  const Endpoint at = addresses[rng.below(addresses.size())];
-  std::optional<ByteArray<32>> exporter;
-  bool is_closed = false;
-  const auto deliver = [&](StreamId /*id*/, const StreamEvent& event) {
-    if (event.kind == StreamEvent::Kind::connected) exporter = event.exporter;
-    if (event.kind == StreamEvent::Kind::data) applicant.on_data(event.data);
-    if (event.kind == StreamEvent::Kind::closed) is_closed = true;
+ApplicationStream::ApplicationStream(boost::asio::io_context& loop, Applicant& applicant, const std::string& member,
+                                     Done done)
+    : loop_(loop), applicant_(applicant), done_(std::move(done)), timer_(loop), lookup_(loop) {
+  const Fallible<HostPort> name = parse_seed(member, "the address");
+  if (!name) {
+    on_resolved(name.error());
+  } else if (is_numeric(name.value())) {
+    on_resolved(resolve(name.value()));
+  } else {
+    failure_ = fail("cannot resolve '" + name.value().host + "': no answer in time");
+    finish_within(kApplicationPatience);
+    lookup_.ask(name.value(), [this](const NameLookup::Answer& addresses) { on_resolved(addresses); });
+  }
+}
+
+ApplicationStream::~ApplicationStream() {
+  if (streams_) streams_->close();
+}
+
+void ApplicationStream::on_resolved(const NameLookup::Answer& addresses) {
+  const auto dial = [&]() -> Fallible<void> {
+    if (!addresses) return addresses.error();
+    SystemRng rng;
+    at_ = addresses.value()[rng.below(addresses.value().size())];
+    const auto deliver = [this](StreamId /*id*/, const StreamEvent& event) { on_event(event); };
+    BOOST_OUTCOME_TRY(streams_, Streams::make(loop_, {}, counters_, deliver, [](const Endpoint&) { return false; }));
+    streams_->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = at_, .bytes = {}});
+    return success();
   };
-  BOOST_OUTCOME_TRY(const auto streams,
-                    Streams::make(loop, {}, counters, deliver, [](const Endpoint&) { return false; }));
-  streams->carry_out({.action = StreamRequest::Action::dial, .id = kApplicationStream, .to = at, .bytes = {}});
-  run_loop_until(loop, [&] { return exporter || is_closed; });
-  if (!exporter) {
-    const DialFailure* const failure = streams->dial_failure(at);
-    return fail(failure != nullptr ? failure->message : "no answer in time");
-  }
-  const ByteVector application = applicant.on_connected(*exporter);
-  if (!is_closed) {
-    streams->carry_out(
+  const Fallible<void> dialled = dial();
+  failure_ = dialled ? std::nullopt : std::optional(dialled.error());
+  finish_within(dialled ? kApplicationPatience : Duration{});
+}
+
+void ApplicationStream::on_event(const StreamEvent& event) {
+  if (event.kind == StreamEvent::Kind::connected) {
+    is_connected_ = true;
+    const ByteVector application = applicant_.on_connected(event.exporter);
+    streams_->carry_out(
         {.action = StreamRequest::Action::send, .id = kApplicationStream, .to = {}, .bytes = application});
-    run_loop_until(loop, [&] { return is_closed || applicant.is_answered(); });
+    return finish_within(kApplicationPatience);
   }
-  streams->close();
-  return success();
+  if (event.kind == StreamEvent::Kind::data) applicant_.on_data(event.data);
+  if (event.kind == StreamEvent::Kind::closed || (is_connected_ && applicant_.is_answered())) finish_within(Duration{});
+}
+
+// Always by the timer, so that `done` never runs inside the stream or the lookup that it destroys.
+void ApplicationStream::finish_within(Duration time) {
+  timer_.expires_after(time);
+  timer_.async_wait([this, alive = std::weak_ptr(alive_)](boost::system::error_code cancelled) {
+    if (cancelled || alive.expired() || !done_) return;
+    std::exchange(done_, nullptr)(result());
+  });
+}
+
+Fallible<void> ApplicationStream::result() const {
+  if (is_connected_) return success();
+  if (failure_) return *failure_;
+  const DialFailure* const failure = streams_->dial_failure(at_);
+  return fail(failure != nullptr ? failure->message : "no answer in time");
 }
 
 }  // namespace quorumor

@@ -2,15 +2,52 @@
 #pragma once
 
 #include "base/failure.h"
-#include "base/rng.h"
+#include "node/io/dns/name_lookup.h"
+#include "node/io/driver_counters.h"
 #include "services/admission/applicant.h"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 
 namespace quorumor {
 
-// Blocks for some seconds at most. Dials one address of the introducer, drawn from those that its name has. Fails if no
-// TLS session came about; otherwise the applicant has the result.
-Fallible<void> send_application(Applicant& applicant, const std::string& introducer, Rng& rng);
+class Streams;
+struct StreamEvent;
+
+class ApplicationStream {
+ public:
+  // Gets a failure if no TLS session came about; otherwise the applicant has the result.
+  using Done = std::function<void(const Fallible<void>& sent)>;
+
+  // Dials one address of `member`, drawn from those that its name has. Calls `done` once, from the loop, after some
+  // seconds at most. `done` may destroy this object. Requires: the applicant outlives this object.
+  ApplicationStream(boost::asio::io_context& loop, Applicant& applicant, const std::string& member, Done done);
+  ~ApplicationStream();  // cancels the attempt
+  ApplicationStream(const ApplicationStream&) = delete;
+  ApplicationStream& operator=(const ApplicationStream&) = delete;
+
+ private:
+  void on_resolved(const NameLookup::Answer& addresses);
+  void on_event(const StreamEvent& event);
+  void finish_within(Duration time);
+  Fallible<void> result() const;
+
+  boost::asio::io_context& loop_;
+  Applicant& applicant_;
+  Done done_;
+  boost::asio::steady_timer timer_;
+  NameLookup lookup_;
+  DriverCounters counters_;
+  std::shared_ptr<Streams> streams_;
+  Endpoint at_;
+  std::optional<Failure> failure_;  // before the dial
+  bool is_connected_ = false;
+  std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
 
 }  // namespace quorumor

@@ -140,7 +140,8 @@ class Place:
         connection = AdminConnection(os.path.join(self.path(name), "agent.sock"))
         try:
             connection.request("GET", f"/v1/{what}")
-            return json.loads(connection.getresponse().read())
+            answer = connection.getresponse()
+            return None if answer.status == 503 else json.loads(answer.read())  # 503: not admitted yet, or busy
         except (OSError, ValueError, http.client.HTTPException):
             return None
         finally:

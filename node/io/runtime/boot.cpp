@@ -120,6 +120,44 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
   return true;
 }
 
+Fallible<void> load_keys_and_services(const StateDirectory& directory, CoreOptions& core,
+                                      std::vector<std::string>& notes) {
+  for (const ServiceDeclaration* service : declared_services()) {
+    if (!service->file || service->file->is_sound == nullptr) continue;
+    BOOST_OUTCOME_TRY(core.files[service->file->slot], directory.service_file(core.cluster, *service->file));
+  }
+  BOOST_OUTCOME_TRYV(directory.migrate(core.cluster, notes));
+  BOOST_OUTCOME_TRY(core.ring, directory.ring(core.cluster));
+  return success();
+}
+
+enum class MissingIdentity { fails, is_made };
+
+Fallible<HeldDirectory> hold_directory(const RuntimeOptions& options, MissingIdentity missing) {
+  if (options.held) return std::move(*options.held);
+  if (missing == MissingIdentity::is_made && !may_exist(options.directory / "identity")) {
+    BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
+    SystemRng rng;
+    BOOST_OUTCOME_TRY(auto made, StateDirectory::create(options.directory, SigningKey::generate(rng), passphrase, rng));
+    BOOST_OUTCOME_TRY(FileLock lock, made.lock());
+    BOOST_OUTCOME_TRYV(made.unlock(passphrase));
+    return HeldDirectory{std::move(made), std::move(lock)};
+  }
+  BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
+  BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
+  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  return HeldDirectory{std::move(directory), std::move(lock)};
+}
+
+Fallible<void> check_room_for_credential(const std::filesystem::path& directory) {
+  const std::filesystem::path trial = directory / "credential.trial";
+  BOOST_OUTCOME_TRYV(write_file_atomically(trial, ByteVector(kBundleMax), Privacy::secret));
+  std::error_code ignored;
+  std::filesystem::remove(trial, ignored);
+  return success();
+}
+
 Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& options, WallTime wall, Boot& out) {
   BOOST_OUTCOME_TRY(out.core.identity, directory.identity());
   BOOST_OUTCOME_TRY(Bundle bundle, load_bundle(directory));
@@ -134,12 +172,7 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   out.core.credential = std::move(bundle.credential);
   BOOST_OUTCOME_TRY(out.core.verdicts, directory.verdicts(out.core.cluster));
   BOOST_OUTCOME_TRYV(check_not_evicted(out.core));
-  for (const ServiceDeclaration* service : declared_services()) {
-    if (!service->file || service->file->is_sound == nullptr) continue;
-    BOOST_OUTCOME_TRY(out.core.files[service->file->slot], directory.service_file(out.core.cluster, *service->file));
-  }
-  BOOST_OUTCOME_TRYV(directory.migrate(out.core.cluster, out.notes));
-  BOOST_OUTCOME_TRY(out.core.ring, directory.ring(out.core.cluster));
+  BOOST_OUTCOME_TRYV(load_keys_and_services(directory, out.core, out.notes));
   std::string note;
   BOOST_OUTCOME_TRY(out.core.snapshot, directory.snapshot(out.core.cluster, note));
   // A start that joined nobody leaves a list of this node alone. A damaged list may have had others.
@@ -210,12 +243,10 @@ Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<End
 
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   BOOST_OUTCOME_TRY(ValidatedConfig config, check_config(options.config));
-  BOOST_OUTCOME_TRY(StateDirectory directory, StateDirectory::open(options.directory));
-  BOOST_OUTCOME_TRY(FileLock lock, directory.lock());
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(options.passphrase));
-  BOOST_OUTCOME_TRYV(directory.unlock(passphrase));
+  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options, MissingIdentity::fails));
+  const StateDirectory& directory = held.directory;
   BOOST_OUTCOME_TRY(OwnTags tags, OwnTags::load(options.directory, options.tags));
-  Boot out{directory, std::move(lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
+  Boot out{directory, std::move(held.lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
   BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
   out.core.metadata = out.tags.metadata();
   // All sites can share one list, so it may name this cluster too.
@@ -226,6 +257,24 @@ Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   Drbg rng{out.core.entropy, "generation"};
   BOOST_OUTCOME_TRY(out.core.generation, directory.next_generation(wall, rng));
   return out;
+}
+
+Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster,
+                                                WallTime wall) {
+  BOOST_OUTCOME_TRYV(check_config(options.config));
+  BOOST_OUTCOME_TRY(HeldDirectory held, hold_directory(options, MissingIdentity::is_made));
+  BOOST_OUTCOME_TRYV(OwnTags::load(options.directory, options.tags));
+  CoreOptions core;
+  core.cluster = cluster;
+  std::vector<std::string> notes;
+  std::string note;
+  BOOST_OUTCOME_TRYV(held.directory.verdicts(cluster));
+  BOOST_OUTCOME_TRYV(load_keys_and_services(held.directory, core, notes));
+  BOOST_OUTCOME_TRYV(held.directory.snapshot(cluster, note));
+  SystemRng rng;
+  BOOST_OUTCOME_TRYV(held.directory.next_generation(wall, rng));
+  BOOST_OUTCOME_TRYV(check_room_for_credential(options.directory));
+  return held;
 }
 
 }  // namespace quorumor

@@ -30,6 +30,8 @@ struct Boot {
 
 // The last step persists a new generation.
 Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall);
+// The same checks as far as they need no credential, for a node that will apply to `cluster` (reservation.h).
+Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster, WallTime wall);
 
 // What the operator of a revoked node can do; `reason` is the revocation's.
 std::string way_back_of_revoked(const std::string& name, std::string_view reason);

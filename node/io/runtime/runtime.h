@@ -30,6 +30,12 @@ struct Binding;
 struct Boot;
 class Streams;
 
+// A node's directory that this process has locked, and has unlocked if it is sealed.
+struct HeldDirectory {
+  StateDirectory directory;
+  FileLock lock;
+};
+
 struct RuntimeOptions {
   std::filesystem::path directory;       // NODEDIR
   std::vector<std::string> bind;         // HOST:PORT, numeric or name; at least one; port 0 picks one
@@ -46,6 +52,9 @@ struct RuntimeOptions {
   std::string release{};  // stated to other members; empty: the library's version
 
   std::vector<ForeignPool> foreign_pools{};  // at most kForeignPoolsMax; an entry for this node's cluster is ignored
+  // From a Reservation: the start takes this lock, and does not read the passphrase again, which a pipe gives only
+  // once.
+  std::shared_ptr<HeldDirectory> held{};
 };
 
 // Fails unless this release supports all these features. `needed_by` is the subject of the message.

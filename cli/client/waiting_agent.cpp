@@ -1,0 +1,49 @@
+#include "cli/client/waiting_agent.h"
+
+#include "cli/client/asking.h"
+#include "cli/common/table.h"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+std::optional<api::WaitingStatus> waiting_status(const api::Received<api::Status>& status) {
+  auto out = api::from_json<api::WaitingStatus>(status.source);
+  return out.admission ? std::optional(std::move(out)) : std::nullopt;
+}
+
+std::string waiting_text(const api::WaitingStatus& s) {
+  const api::Application application = s.admission.value_or(api::Application{});
+  std::vector<std::pair<const char*, std::string>> lines = {
+      {"node", text(s.name)},
+      {"cluster", text(s.label) + " (" + text(s.cluster) + ")"},
+      {"state", "waiting for admission"},
+      {"reason", text(application.reason)},
+      {"invitation",
+       text(application.invitation) + " from " + text(application.file) + ", valid until " + text(application.expires)},
+      {"listening", text(s.listening)},
+      {"agent", "version " + text(s.version) + ", pid " + text(s.pid) + ", up " + format_age(s.uptime_ms)},
+  };
+  for (const api::Seed& seed : s.seeds) lines.emplace_back("seed", seed_line(seed));
+  std::string out;
+  for (const auto& [key, value] : lines) out += padded(key, 12) + printable(value) + "\n";
+  return out;
+}
+
+// The log's stream ends when the directory is free, also if the node is admitted just before the request arrives.
+Fallible<bool> stop_if_waiting(const std::string& dir) {
+  constexpr std::chrono::seconds kStopPatience{15};
+  BOOST_OUTCOME_TRY(const auto status, ask_any_status(dir));
+  if (!waiting_status(status)) return false;
+  BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/log"));
+  BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));
+  for (;;) {
+    BOOST_OUTCOME_TRY(const auto line, client.next_line(kStopPatience));
+    if (!line) return true;
+  }
+}
+
+}  // namespace quorumor

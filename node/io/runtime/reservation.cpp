@@ -1,0 +1,56 @@
+#include "node/io/runtime/reservation.h"
+
+#include "node/io/address_problem.h"
+#include "node/io/runtime/boot.h"
+#include "node/io/udp/binding.h"
+
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+// Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
+void hang_up_on_callers(const std::shared_ptr<Binding>& port) {
+  port->acceptor.async_accept(
+      [weak = std::weak_ptr(port)](boost::system::error_code error, boost::asio::ip::tcp::socket /*closed*/) {
+        if (const auto held = weak.lock(); held && !error) hang_up_on_callers(held);
+      });
+}
+
+}  // namespace
+
+Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const RuntimeOptions& options,
+                                        const ClusterId& cluster) {
+  if (const auto problem = find_address_problem(options.bind, options.advertise, options.join)) {
+    return problem->to_failure();
+  }
+  BOOST_OUTCOME_TRYV(check_event_rules(options.events));
+  std::vector<Endpoint> seeds, bound;
+  std::vector<HostPort> named_seeds;
+  BOOST_OUTCOME_TRYV(sort_seeds(options.join, seeds, named_seeds));
+  Reservation out;
+  BOOST_OUTCOME_TRY(HeldDirectory held, boot_without_credential(options, cluster, Clock::wall_now()));
+  out.held_ = std::make_shared<HeldDirectory>(std::move(held));
+  BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
+  for (Binding& binding : bindings) {
+    bound.push_back(binding.at);
+    out.ports_.push_back(std::make_shared<Binding>(std::move(binding)));
+    hang_up_on_callers(out.ports_.back());
+  }
+  BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
+  return out;
+}
+
+std::vector<std::string> Reservation::listening() const {
+  std::vector<std::string> out;
+  out.reserve(ports_.size());
+  for (const auto& port : ports_) out.push_back(port->at.to_string());
+  return out;
+}
+
+std::shared_ptr<HeldDirectory> Reservation::hand_over() && {
+  ports_.clear();
+  return std::move(held_);
+}
+
+}  // namespace quorumor

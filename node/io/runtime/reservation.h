@@ -1,0 +1,34 @@
+// What a node without a credential holds while it applies for one: its directory and its ports.
+//
+// An admission spends a use of the invitation, and a machine without a disk spends another at each start. So a
+// reservation does every step of Runtime::start that can fail and needs no credential, before the node applies.
+#pragma once
+
+#include "node/io/runtime/runtime.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+class Reservation {
+ public:
+  // Makes an identity if the directory has none. It is on disk before it is sent, so that a restart repeats the
+  // application and spends no second use. Fails with the line that Runtime::start would give in `cluster`.
+  static Fallible<Reservation> make(boost::asio::io_context& loop, const RuntimeOptions& options,
+                                    const ClusterId& cluster);
+
+  const StateDirectory& directory() const noexcept { return held_->directory; }
+  std::vector<std::string> listening() const;
+  // Frees the ports, and returns the directory for RuntimeOptions::held.
+  std::shared_ptr<HeldDirectory> hand_over() &&;
+
+ private:
+  Reservation() = default;
+
+  std::shared_ptr<HeldDirectory> held_;
+  std::vector<std::shared_ptr<Binding>> ports_;
+};
+
+}  // namespace quorumor
