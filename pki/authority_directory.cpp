@@ -54,6 +54,17 @@ const Revocation* find_replaced_by(const Ledger& ledger, const NodeId& successor
   return nullptr;
 }
 
+// The keys that have a share of an invitation, and no entry any more.
+std::set<PublicKey> former_keymasters(const Ledger& ledger) {
+  std::set<PublicKey> out;
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    for (const LedgerInvitation::Range& range : invitation.ranges) {
+      if (ledger.find_key(range.keymaster) == nullptr) out.insert(range.keymaster);
+    }
+  }
+  return out;
+}
+
 // Covers every serial up to now. `entry` may be nothing: an id that the ledger does not know.
 Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std::string& reason, WallTime now) {
   Revocation out;
@@ -316,11 +327,14 @@ Fallible<Bundle> AuthorityDirectory::admit(const Admission& admission, const Sig
 }
 
 Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const SigningKey& key, WallTime now,
-                                               Rng& rng, const Handover<Reissued>& hand_over) const {
+                                               Rng& rng, const Handover<Reissued>& hand_over,
+                                               FormerShares shares) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   const LedgerEntry* old = known.find_name(admission.name);
-  if (old == nullptr) return fail("no node has the name '" + admission.name + "' yet; leave --replace out");
+  if (old == nullptr)
+    return fail("no node has the name '" + admission.name +
+                "' yet; leave --replace out, or add --from NODEDIR if it was invited");
   Ledger then = known;
   Revocation revocation;
   bool is_new = false;
@@ -332,10 +346,6 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
     }
     revocation = *replaced;
   } else {
-    if (known.has_open_grants(old->identity)) {
-      return fail("'" + admission.name + "' is the keymaster of invitations; first run `quorumor authority revoke " +
-                  admission.name + " --from NODEDIR`, and publish that order");
-    }
     is_new = !known.is_revoked(*old);
     revocation = make_revocation(old->id, old, is_new ? "" : known.find_revocation(old->id)->reason, now);
     then.put(revocation);
@@ -347,7 +357,13 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   if (is_new) revocation.reason = replaced_reason(entry.id);
   then.put(revocation);
   then.put(entry);
-  const Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
+  Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
+  if (shares == FormerShares::closed) {
+    // A repeated call does not know the former key any more.
+    for (const PublicKey& former : old->identity == admission.key ? former_keymasters(then) : std::set{old->identity}) {
+      BOOST_OUTCOME_TRYV(add_closures(out.order, close_grants(then, former, revocation.at), key));
+    }
+  }
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
   return out;
 }

@@ -33,6 +33,10 @@ struct Reissued {
   AuthorityRecord order;
 };
 
+// What becomes of a replaced keymaster's shares of invitations. Closing them voids the admissions that the ledger
+// lacks, so learn those first.
+enum class FormerShares { open, closed };
+
 struct RenewalRequest {
   std::vector<std::string> members;  // names or ids; empty: all that are not revoked
   WallTime not_after;                // whole seconds
@@ -94,9 +98,9 @@ class AuthorityDirectory {
                          const Handover<Bundle>& hand_over = {}) const;
   // The same for a name that belongs to another key, because a machine was lost or reinstalled. Issues a new id and
   // revokes the old one; zone and roles stay unless the request changes them. If interrupted, the same call again
-  // completes the operation.
+  // completes the operation. With `shares` closed, the order also ends the old key's shares of invitations.
   Fallible<Reissued> reissue(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
-                             const Handover<Reissued>& hand_over = {}) const;
+                             const Handover<Reissued>& hand_over = {}, FormerShares shares = FormerShares::open) const;
   // Holds the lock and updates the ledger. Issues a newer credential to each member, with the same zone and roles.
   Fallible<RenewalResult> renew(const RenewalRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                 const Handover<RenewalResult>& hand_over = {}) const;

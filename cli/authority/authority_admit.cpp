@@ -1,4 +1,5 @@
 // `quorumor authority admit`: a new node, a newer credential for a known one, or a known name for a new key.
+#include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -14,6 +15,8 @@
 
 #include <boost/json/value.hpp>
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -24,7 +27,7 @@ constexpr int kDaysMax = 36'500;
 
 struct AdmitOptions {
   CarriedOut out;
-  std::string authority, passphrase_file, dir, name, renew, replace, zone, request;
+  std::string authority, passphrase_file, dir, name, renew, replace, from, zone, request;
   std::optional<WallTime> not_after;
   std::vector<std::string> roles, introducers;
   std::uint32_t members = 0;
@@ -41,6 +44,7 @@ struct AdmitOptions {
 struct Issue {
   Bundle bundle;
   std::optional<AuthorityRecord> order;
+  std::vector<std::string> invitations{};  // ids of those in which the replaced key had an open share
 };
 
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
@@ -88,6 +92,7 @@ Fallible<void> check_renew_usage(const AdmitOptions& o) {
 Fallible<void> check_admit_usage(const AdmitOptions& o) {
   if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
   if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
+  if (!o.from.empty() && o.replace.empty()) return misuse("--from goes with --replace FILE");
   if (!o.renew.empty()) return check_renew_usage(o);
   if (o.pardon) return misuse("--pardon goes with --renew NAME");
   if (o.dir.empty() == o.request.empty()) {
@@ -129,6 +134,26 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
   });
 }
 
+// Returns the invitations in which the present holder of the name has an open share. Without --from those shares stay
+// open, so no admission needs to be known.
+Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o, const AuthorityDirectory& authority) {
+  if (!o.from.empty()) {
+    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, o.from));
+  }
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const LedgerEntry* const old = ledger.find_name(o.name);
+  std::vector<std::string> out;
+  if (old == nullptr) return out;
+  const auto is_open_share = [old](const auto& range) { return range.keymaster == old->identity && !range.is_closed; };
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    if (std::ranges::any_of(invitation.ranges, is_open_share)) out.push_back(invitation.id());
+  }
+  if (o.from.empty() && out.empty()) {
+    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, {}));  // an invited name may have a newer holder
+  }
+  return out;
+}
+
 Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority, const Admission& admission,
                       const std::optional<StateDirectory>& node, WallTime now) {
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
@@ -139,8 +164,10 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
     return Issue{std::move(bundle), std::nullopt};
   }
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
-  BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over));
-  return Issue{std::move(both.bundle), std::move(both.order)};
+  BOOST_OUTCOME_TRY(auto invitations, learn_before_replacing(o, authority));
+  const FormerShares shares = o.from.empty() ? FormerShares::open : FormerShares::closed;
+  BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over, shares));
+  return Issue{std::move(both.bundle), std::move(both.order), std::move(invitations)};
 }
 
 Fallible<std::string> request_text(const std::string& given) {
@@ -195,9 +222,15 @@ std::string next_steps(const AdmitOptions& o, const Issue& issued) {
                                          " --dir NODEDIR " + shell_word(o.out.place) + "\n";
   if (issued.order) {
     out += "Revoked " + to_hex(issued.order->id()) + ", which had the name before. Wrote " + o.replace +
-           " (no secret); pass it to any running node of the cluster, then rotate:\n"
+           " (no secret); pass it to any other running node:\n"
            "  quorumor revoke " +
-           shell_word(o.replace) + " --dir NODEDIR\n  quorumor keys rotate --dir NODEDIR\n";
+           shell_word(o.replace) +
+           " --dir NODEDIR\nStart the new node, then rotate on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+  }
+  if (!issued.invitations.empty()) {
+    out += "The new node cannot admit with the former keymaster's invitations (" + comma_list(issued.invitations) +
+           "). If you need more uses, write a new one:\n  quorumor authority invite --authority " +
+           shell_word(o.authority) + " --introduce HOST:PORT --out FILE\n";
   }
   return out;
 }
@@ -214,6 +247,11 @@ Fallible<int> admit(const AdmitOptions& o) {
         "a name of more than 64 characters can join only a cluster with protocol-2; `quorumor status` shows whether it "
         "is on");
   }
+  if (o.from.empty() && !admitted.invitations.empty()) {
+    warnings.push_back("the former keymaster's share of the invitations " + comma_list(admitted.invitations) +
+                       " stays open, so a thief of its key and an invitation could add members; to close that share, "
+                       "repeat this command with --from NODEDIR and publish the new order");
+  }
   for (const std::string& warning : warnings) warn(warning);
 
   json::object out;
@@ -228,7 +266,10 @@ Fallible<int> admit(const AdmitOptions& o) {
   out["not_after"] = to_text(c.not_after);
   const bool installed = !o.dir.empty();
   out[installed ? "installed" : "bundle"] = installed ? o.dir : o.out.place;
-  if (admitted.order) out["replaced"] = {{"id", to_hex(admitted.order->id())}, {"order", o.replace}};
+  if (admitted.order)
+    out["replaced"] = {{"id", to_hex(admitted.order->id())},
+                       {"order", o.replace},
+                       {"invitations", to_array(admitted.invitations)}};
   out["warnings"] = to_array(warnings);
 
   std::string text = "Admitted '" + c.name + "' to " + bundle.label + " as " + to_hex(c.id) + "\n  serial " +
@@ -255,6 +296,8 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   c->add_flag("--pardon", o->pardon, "With --renew: renew the credential although the node was revoked");
   add_path(c, "--replace", o->replace,
            "With --name: move the name to a new machine, and write the old machine's revocation to this file");
+  add_path(c, "--from", o->from,
+           "With --replace: a node's directory or a copy of its file `members`, to learn the invited members from");
   const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
   c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
   c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")
@@ -284,7 +327,8 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
       "  quorumor authority admit --authority ~/authority --name n2 --zone b --request qreq2-... --out "
       "n2.bundle\n"
       "  quorumor authority admit --authority ~/authority --renew n2 --days 365 --out n2.bundle\n"
-      "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --request qreq2-... --out "
+      "  quorumor authority admit --authority ~/authority --name n2 --replace old-n2.revoked --from /var/lib/quorumor "
+      "--request qreq2-... --out "
       "n2.bundle");
   run_with(c, o, chosen, admit);
 }
