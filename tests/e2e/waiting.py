@@ -193,6 +193,7 @@ class Waiting(unittest.TestCase):
         self.assertIn("in use", p.call(*words(p.address("hub"))).stderr)
         self.assertFalse(os.path.exists(p.path("web/credential")))
         p.run("leave", "--dir", p.path("hub"))
+        p.agents["hub"].wait(10)
         with open(p.path("web.log"), "wb") as log:
             p.agents["web"] = subprocess.Popen([PROGRAM, *words(p.bind_words("lan")[1])], stderr=log,
                                                preexec_fn=die_with_parent)
