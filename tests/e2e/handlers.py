@@ -128,6 +128,7 @@ def check_tags(place):
 def check_reload(place, out):
     """A node without handlers gets some. They see later changes only, and a handler with both words runs once."""
     seen, file = os.path.join(out, "seen"), os.path.join(out, "n3.toml")
+    wait(lambda: place.states("n3")["n2"]["tags"] == {"role": "db"}, 10)  # n3 has n2's last change before the reload
     with open(file, "a", encoding="utf-8") as to:
         to.write(f"[[handler]]\non = ['*', 'updated']\nshell = 'echo $SERF_EVENT $(cut -f1) >> {seen}'\n")
     place.agents["n3"].send_signal(signal.SIGHUP)
