@@ -17,7 +17,9 @@ std::vector<Occasion> MemberNews::take(Instant now, const Known& known) {
     const bool is_late = now - next.at >= kPatience || waiting_.size() > kWaiting ||
                          next.event.kind == Event::Kind::member_forgotten;  // nothing more will be known of it
     if (member == known.end() && !is_late) break;
-    out.push_back(occasion_of(next.event, member != known.end() ? member->second : HandlerMember{next.event.name, {}}));
+    HandlerMember about = member != known.end() ? member->second : HandlerMember{};
+    about.name = next.event.name;  // the id, if the member was superseded
+    out.push_back(occasion_of(next.event, about));
     const auto counted = ids_.find(next.event.id);
     if (--counted->second == 0) ids_.erase(counted);
     waiting_.pop_front();

@@ -27,6 +27,10 @@ void MemberRoster::on_notice(const Event& notice) {
 }
 
 MemberRoster::Status MemberRoster::status_of(const MemberView& member) const {
+  if (member.superseded) {
+    const auto told = told_.find(member.name);
+    if (told == told_.end() || told->second.id != member.id) return Status::unconfirmed;
+  }
   if (member.state == MemberState::evicted) return Status::left;
   if (member.self) return own_status_;
   if (member.state == MemberState::left) return Status::left;
@@ -36,13 +40,14 @@ MemberRoster::Status MemberRoster::status_of(const MemberView& member) const {
 
 std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
   const auto rank = [](const Present& p) {
-    return std::tuple(p.status != Status::unconfirmed, p.view.at.generation, p.view.id);
+    const bool must_yield = p.view.superseded && p.status == Status::up;
+    return std::tuple(p.status != Status::unconfirmed, !must_yield, p.view.at.generation, p.view.id);
   };
   // An older process that is up may have crashed unnoticed, and been replaced by the newer one that is down now.
   const auto outlives = [](const Present& older, const Present& newer) {
     const bool is_heard_later =
         older.view.self || !newer.view.heard || older.view.heard.value_or(Duration::max()) < *newer.view.heard;
-    return older.status == Status::up && newer.status != Status::up && is_heard_later;
+    return older.status == Status::up && !older.view.superseded && newer.status != Status::up && is_heard_later;
   };
   std::map<std::string_view, Present> names;
   std::vector<Present> older;  // than another id of the same name
@@ -51,7 +56,7 @@ std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
     const Present present{status_of(member), member};
     const bool is_candidate = present.status == Status::unconfirmed && member.state == MemberState::alive;
     const bool is_incomplete = present.status == Status::up && !has_address(member);
-    if (!member.self && !member.lapsed && (is_candidate || is_incomplete)) expects_join_ = true;
+    if (!member.self && !member.lapsed && !member.superseded && (is_candidate || is_incomplete)) expects_join_ = true;
     const auto [held, is_new] = names.try_emplace(member.name, present);
     if (is_new) return;
     older.push_back(rank(held->second) < rank(present) ? std::exchange(held->second, present) : present);

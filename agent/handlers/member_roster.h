@@ -6,7 +6,9 @@
 //
 //  * A name is up if this process has met one of its ids, and that id has not failed, left or been evicted. A claim
 //    from a sync or from the stored member list is not enough: that member may be long dead.
-//  * Of several ids, the newest process stands for the name. If it is down, an older one that is up and was heard
+//  * The holder stands for the name (membership/parts/names.h). A superseded member counts only if handlers were last
+//    told of it: they learn of its end, unless the holder is up by then.
+//  * Of several holders, the newest process stands for the name. If it is down, an older one that is up and was heard
 //    after it takes over.
 //  * This node's own join comes before all others, as in Serf, so that a script can reset its state on it.
 //  * An update is a change of tags. A new address is a leave and a join, because Serf never updates an address and its

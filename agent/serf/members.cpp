@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 namespace quorumor::serf {
 namespace {
@@ -34,8 +35,11 @@ void add_member(MemberList& list, const MemberView& member, bool is_node_leaving
                       .endpoint = member.endpoints->front(),
                       .tags = decode_tags(member.metadata),
                       .status = status_of(member, is_node_leaving),
-                      .protocol = member.protocol};
-  const auto rank = [](const ListedMember& m) { return std::pair(m.status == "alive", m.generation); };
+                      .protocol = member.protocol,
+                      .is_superseded = member.superseded};
+  const auto rank = [](const ListedMember& m) {
+    return std::tuple(!m.is_superseded, m.status == "alive", m.generation);
+  };
   ListedMember& held = list[std::string(member.name)];
   if (held.status.empty() || rank(held) < rank(listed)) held = std::move(listed);
 }

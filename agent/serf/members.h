@@ -22,10 +22,11 @@ struct ListedMember {
   Tags tags{};
   std::string_view status{};  // "alive", "leaving", "left", "failed", or "none" until this node has heard the member
   std::uint8_t protocol = 0;
+  bool is_superseded = false;
 };
 using MemberList = std::map<std::string, ListedMember>;  // by name
 
-// Skips a member without an address. Of several with one name, a live one wins, and then the newest process.
+// Skips a member without an address. Of several with one name, the holder wins, and then the newest live process.
 void add_member(MemberList& list, const MemberView& member, bool is_node_leaving);
 Packed pack_member(const std::string& name, const ListedMember& member);
 Packed pack_texts(const std::map<std::string, std::string>& texts);

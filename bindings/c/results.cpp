@@ -56,7 +56,8 @@ quorumor_members to_c(Arena& arena, const std::vector<MemberInfo>& members) {
                            .generation = member.generation,
                            .incarnation = member.incarnation,
                            .self = member.self,
-                           .failed = member.failed};
+                           .failed = member.failed,
+                           .superseded = member.superseded};
   };
   return {members.size(), pointers_to(arena, members, convert)};
 }

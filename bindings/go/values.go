@@ -21,6 +21,7 @@ type Member struct {
 	Generation, Incarnation uint64
 	Self                    bool
 	Failed                  bool // stop using this member; this needs no quorum, so State may still be alive
+	Superseded              bool // another member holds this name
 }
 
 // Item is a *Notice, *Event, *Message, *Query, *State, *View, *LogEntry or *Overflow.
@@ -167,6 +168,7 @@ func toMembers(members *C.quorumor_members) []Member {
 			Name: toText(m.name), ID: toText(m.id), Zone: toText(m.zone), State: toText(m.state), Path: toText(m.path),
 			Endpoints: toTexts(&m.endpoints), Tags: tags, Generation: uint64(m.generation),
 			Incarnation: uint64(m.incarnation), Self: bool(m.self), Failed: bool(m.failed),
+			Superseded: bool(m.superseded),
 		}
 	})
 }

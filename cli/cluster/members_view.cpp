@@ -19,7 +19,12 @@ std::string tags_line(const api::Keyed<api::Text>& tags) {
 
 // The column FLAGS comes last and only when it is needed, so that scripts find the other columns where they were.
 bool has_flags(const api::Members& members) {
-  return std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.failed; });
+  return std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.failed || m.superseded; });
+}
+
+std::string flags_text(const api::Member& m) {
+  if (m.superseded) return m.failed ? "failed,superseded" : "superseded";
+  return m.failed ? "failed" : "-";
 }
 
 Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
@@ -33,7 +38,7 @@ Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
           format_age(m.since_ms)};
   if (in_detail)
     out.insert(out.end(), {text(m.id), text(m.protocol), text(m.release), path_text(m), tags_line(m.tags)});
-  if (with_flags) out.emplace_back(m.failed ? "failed" : "-");
+  if (with_flags) out.push_back(flags_text(m));
   return out;
 }
 

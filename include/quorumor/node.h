@@ -137,6 +137,8 @@ struct MemberInfo {
   std::string path{};
   std::string relay{};  // the relay's name, if `path` is "relayed"
   bool hidden = false;  // it cannot be reached directly, so it uses relays
+  // Another member holds this name. Notices, events and answers then give this member's id in place of its name.
+  bool superseded = false;
 };
 
 // A change or a problem that this node reports. `kind` is the word that `quorumor events` prints and that the admin API

@@ -82,7 +82,8 @@ typedef struct quorumor_member {
   quorumor_pairs tags;
   uint64_t generation, incarnation;
   bool self;
-  bool failed;  // stop using this member; this needs no quorum, so `state` may still be alive
+  bool failed;      // stop using this member; this needs no quorum, so `state` may still be alive
+  bool superseded;  // another member holds this name
 } quorumor_member;
 
 typedef struct quorumor_members {

@@ -142,6 +142,7 @@ void Watch::on_timer() {
   verifications_ = 0;
   hinted_ = false;
   transitions_.standing().on_period();
+  transitions_.names().on_period();
   s_.table.settle();
   sweep();
   silence_.on_period();

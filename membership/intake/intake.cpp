@@ -91,7 +91,10 @@ bool Intake::is_held(const Rumor& credential) {
   if (held == nullptr) return false;
   if (equal(held->credential->record, credential.record)) return true;
   if (held->renewal() == nullptr || !equal(held->renewal()->record, credential.record)) return false;
-  if (settle_renewal(*held, is_revoked(*held), s_.wall_now())) s_.snapshot_dirty = true;
+  if (settle_renewal(*held, is_revoked(*held), s_.wall_now())) {
+    s_.snapshot_dirty = true;
+    transitions_.names().on_credential(*held);
+  }
   return true;
 }
 
@@ -132,6 +135,7 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   // Of a revoked id it is held and not passed on: its name is for operators, its key checks what it once announced.
   Member& member = *s_.table.find(id);
   s_.services.tell(&Service::on_credential, member, restoring_);
+  transitions_.names().on_credential(member);
   if (!restoring_) s_.effects.post(RecordHeld{RumorKind::credential, member.id()});
   if (!restoring_ && !is_revoked(member) && is_passed_on(id)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
   return IntakeResult::accepted;
@@ -225,7 +229,7 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   // that process did end.
   if (before && before->generation == core.at.generation && before != core.at) note_refuted(s_, member);
   s_.table.set_core(member, HeldCore(rumor.record));
-  if (member.renewal() != nullptr) settle_renewal(member, false, s_.wall_now());
+  if (settle_renewal(member, false, s_.wall_now())) transitions_.names().on_credential(member);
   s_.snapshot_dirty = true;
   const bool is_as_before = end_floor(core);
   if (restoring_) return IntakeResult::accepted;

@@ -31,11 +31,9 @@ auto name_rank(const Member& member, bool is_reserved) noexcept {
 
 }  // namespace
 
-// A member from the stored list has no state until a sync or a frame confirms its claim. Liars can make a member
-// Unreachable, so only this node's own probes decide there.
+// Liars can make a member Unreachable, so only this node's own probes decide there.
 bool may_answer(const Member& member) noexcept {
-  const bool is_remembered = member.state == MemberState::unknown && member.core && !member.omitted;
-  const bool is_present = member.is_live() || member.state == MemberState::unreachable || is_remembered;
+  const bool is_present = member.is_live() || member.state == MemberState::unreachable;
   return is_present && !member.lapsed && !member.is_failed();
 }
 

@@ -39,7 +39,7 @@ bool shares_name(const Needs<ReadsTable>& node, const Member& member) noexcept;
 // The member's name in events, messages and answers. A superseded member is reported under its id in hex.
 std::string reported_name(const Member& member);
 
-// True unless the member is known to be gone or silent. A member that this node has not probed yet counts as answering.
+// True if the member is not gone, and has not failed. One that this node has not probed yet counts as answering.
 bool may_answer(const Member& member) noexcept;
 // The rule itself: the best of all members that share a name. Requires: at least one member.
 const Member& choose_holder(std::span<Member* const> namesakes) noexcept;

@@ -1,5 +1,7 @@
 #include "membership/parts/needs.h"
 
+#include "membership/parts/names.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -48,7 +50,7 @@ void UsesOutputs::event(Event::Kind kind, const Member& member, std::string reas
   Event e;
   e.kind = kind;
   e.id = member.id();
-  e.name = member.credential->credential.name;
+  e.name = reported_name(member);
   e.reason = std::move(reason);
   e.cause = std::move(cause);
   if (at) e.endpoint = *at;

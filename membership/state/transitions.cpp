@@ -92,6 +92,7 @@ void Transitions::on_new_core(Member& member) {
                                                               : "newer claim";
   if (doubt(member) != nullptr) doubts_.own(member).reset();
   apply(member, in, member.core->core.leaving ? "left" : reason);
+  names_.on_change(member);
 }
 
 void Transitions::on_confirmed(Member& member) {
@@ -108,15 +109,19 @@ void Transitions::on_failed(Member& member) {
   tell_failed(member, was_failed, kNoAnswer);
 }
 
-void Transitions::tell_failed(const Member& member, bool was_failed, const char* reason) {
+void Transitions::tell_failed(Member& member, bool was_failed, const char* reason) {
   if (member.is_failed() == was_failed) return;
+  names_.before_notice(member, false);
   s_.event(was_failed ? Event::Kind::member_recovered : Event::Kind::member_failed, member, reason);
+  names_.on_change(member);
   s_.services.tell(&Service::on_member, member);
 }
 
 void Transitions::on_heard(Member& member) {
+  const bool was_met = member.met;
   standing_.hear(member);
   revive(member);
+  if (!was_met) names_.on_change(member);
   if (!member.unanswering) return;
   member.unanswering = false;
   ++recoveries_;
@@ -298,6 +303,7 @@ void Transitions::hold_gone(Member& member, MemberState state, Instant since) {
   s_.table.set_omitted(member, true);
   member.unanswering = s_.policy->probes_itself() && (state == MemberState::dead || state == MemberState::unreachable);
   standing_.on_state(member, before);
+  names_.on_change(member);
 }
 
 void Transitions::on_ring() {
@@ -352,10 +358,12 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
   member.unanswering = !is_out && (member.unanswering || (state == MemberState::dead && s_.policy->probes_itself()));
   standing_.on_state(member, before);
   if (!appeared) note(member, reason);
+  names_.before_notice(member, state == MemberState::alive);
   s_.event(event_of(state), member, reason, std::nullopt, std::move(cause));
   s_.services.tell(&Service::on_member, member);
   if (!is_out)
     tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "back with a newer claim");
+  names_.on_change(member);
   // Nobody who hears of it from now on takes in what it said, the accused among them: it could not be refuted.
   if (state == MemberState::left) on_accuser_gone(member.id(), "its accuser has left");
 }

@@ -15,6 +15,7 @@
 #include "membership/parts/hindrance.h"
 #include "membership/state/causes.h"
 #include "membership/state/doubt.h"
+#include "membership/state/name_holders.h"
 #include "membership/state/standing.h"
 #include "membership/table/precedence.h"
 
@@ -106,6 +107,7 @@ class Transitions {
   ProbeSchedule& schedule() noexcept { return standing_.schedule(); }
   Standing& standing() noexcept { return standing_; }
   const Standing& standing() const noexcept { return standing_; }
+  NameHolders& names() noexcept { return names_; }
 
  private:
   struct Timer {
@@ -116,7 +118,7 @@ class Transitions {
   Doubt* doubt_of(const Member& member) const noexcept { return doubts_[member].get(); }
   bool is_confirmed() const noexcept;
   void revive(Member& member);
-  void tell_failed(const Member& member, bool was_failed, const char* reason);
+  void tell_failed(Member& member, bool was_failed, const char* reason);
   std::string missing(const Member& member, const Tally& tally) const;
   void apply(Member& member, const StateInputs& inputs, const std::string& reason);
   void set(Member& member, MemberState state, const std::string& reason);
@@ -128,6 +130,7 @@ class Transitions {
 
   Needs s_;
   Standing standing_{s_};
+  NameHolders names_{s_};
   Causes causes_{s_};
   PerMember<std::unique_ptr<Doubt>> doubts_{s_.table};  // from Suspect on, until the core moves
   PerMember<std::vector<Transition>> history_{s_.table};

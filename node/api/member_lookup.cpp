@@ -8,8 +8,7 @@ namespace quorumor {
 Fallible<NodeId> find_member_id(const NodeCore& core, const std::string& member) {
   std::vector<NodeId> namesakes;
   core.for_each_member([&](const MemberView& m) {
-    const bool is_live = m.state == MemberState::alive || m.state == MemberState::suspect;
-    if (is_live && m.name == member) namesakes.push_back(m.id);
+    if (!m.superseded && m.name == member) namesakes.push_back(m.id);
   });
   if (namesakes.size() > 1) {
     return fail(std::to_string(namesakes.size()) + " live members are called " + member + "; give an id, such as " +

@@ -5,7 +5,8 @@
 
 namespace quorumor {
 
-// The member with this name or id. Fails if there is none, or if several live members have the name.
+// The member with this id, or the holder of this name (membership/parts/names.h). Fails if there is none, or if several
+// members hold the name.
 Fallible<NodeId> find_member_id(const NodeCore& core, const std::string& member);
 
 }  // namespace quorumor

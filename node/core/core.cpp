@@ -47,6 +47,7 @@ void NodeCore::Impl::erase(Member& member) {
   each(*this, [&](auto& m) {
     if constexpr (requires { m.on_erase(member); }) m.on_erase(member);
   });
+  transitions.names().release(member);
   state.queue.erase_about(member.id());
   if (const auto link = state.contacts[member].link; link != Links::kNone) state.links.remove(link);
   state.table.erase(member.id());
@@ -54,6 +55,7 @@ void NodeCore::Impl::erase(Member& member) {
 }
 
 void NodeCore::Impl::forget(Member& member) {
+  for (Member* const former : transitions.names().former_holders(member)) forget(*former);
   ++state.counters.members_forgotten;
   const bool is_known = member.state != MemberState::unknown;
   if (is_known) state.event(Event::Kind::member_forgotten, member, to_string(member.state));
@@ -154,6 +156,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.events.restore(snapshot);
   i.self.begin();
   i.transitions.standing().restore(snapshot.live_peak, snapshot.absences);
+  i.transitions.names().on_period();
   i.epochs.begin();
   i.keymaster.on_ring();
   i.anchors.restore(snapshot.anchors);
@@ -433,18 +436,20 @@ Result<std::span<const Output>, NotForgotten> NodeCore::forget(Instant now, std:
   Impl& i = *impl_;
   i.begin(now);
   NotForgotten why{std::string(name)};
-  std::vector<Member*> gone;
+  std::vector<NodeId> gone;
   for (Member* const m : i.state.table.all()) {
     if (m->credential->credential.name != name && to_hex(m->id()) != name) continue;
     if (m != i.state.self && !m->is_live()) {
-      gone.push_back(m);
+      gone.push_back(m->id());
     } else {
       why.state = m->state;
       why.is_self = m == i.state.self;
     }
   }
   if (gone.empty()) return why;
-  for (Member* const m : gone) i.forget(*m);
+  for (const NodeId& id : gone) {
+    if (Member* const m = i.state.table.find(id)) i.forget(*m);  // a former holder may have gone with the holder
+  }
   return i.end();
 }
 
@@ -604,6 +609,7 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
     v.lapsed = m->lapsed;
     v.met = m->met;
     v.failed = m->is_failed();
+    v.superseded = m->superseded;
     v.stated_epoch = contact.stated.epoch;
     v.stated_commitment = contact.stated.commitment;
     if (const auto* newest = impl_->state.ring.newest_with_key(); newest != nullptr && v.self) {

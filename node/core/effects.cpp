@@ -34,7 +34,10 @@ struct Consequences {
   void operator()(const RecordHeld& e) const {
     i.frames.on_held(e);
     if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
-    if (e.kind == RumorKind::credential && e.id == i.state.id()) i.joiner.on_renewed();
+    if (e.kind == RumorKind::credential && e.id == i.state.id()) {
+      i.transitions.names().on_credential(*i.state.self);
+      i.joiner.on_renewed();
+    }
     i.courier.on_news_of(e.id);
   }
   void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }

@@ -1,31 +1,12 @@
 #include "node/core/explanation.h"
 
 #include "membership/detect/probes.h"
+#include "membership/parts/names.h"
 
 #include <algorithm>
-#include <tuple>
 
 namespace quorumor {
 namespace {
-
-constexpr std::size_t kIdDigits = 2 * sizeof(NodeId);
-
-const Member* find_member(const Explained& s, std::string_view name) {
-  const auto order = [](const Member& m) {
-    return std::tuple(m.is_live(), m.state != MemberState::unknown, m.state_since);
-  };
-  const Member* best = nullptr;
-  for (const auto& m : s.table.all()) {
-    if (m->credential->credential.name != name) continue;
-    if (m == s.self) return s.self;
-    if (best == nullptr || order(*best) < order(*m)) best = m;
-  }
-  if (best != nullptr || name.size() != kIdDigits) return best;
-  for (const auto& m : s.table.all()) {
-    if (to_hex(m->id()) == name) return m;
-  }
-  return nullptr;
-}
 
 std::string name_of(const Explained& s, const NodeId& id) {
   const Member* member = s.table.find(id);
@@ -229,7 +210,7 @@ const char* to_string(LastProbe probe) noexcept {
 
 std::optional<Explanation> explain(const Explained& s, const Transitions& transitions, const Probes& probes,
                                    std::string_view name, Instant now) {
-  const Member* member = find_member(s, name);
+  const Member* member = find_by_name_or_id(s, name);
   if (member == nullptr) return std::nullopt;
   Explanation out;
   out.at = std::max(now, s.now);

@@ -1,5 +1,7 @@
 #include "node/core/own_events.h"
 
+#include "membership/parts/names.h"
+
 namespace quorumor {
 
 OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
@@ -12,17 +14,13 @@ OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
 
 std::pair<AnswerStatus, std::string> OwnEvents::answer(const Event& query) const {
   if (query.topic != kRoundTripQuery) return {AnswerStatus::received, ""};
-  const std::string_view name = as_text(query.payload);
-  const char* failure = "it knows no such member";
-  for (const Member* member : s_.table.all()) {
-    if (member->credential->credential.name != name && to_hex(member->id()) != name) continue;
-    failure = member == s_.self ? "that is itself" : "it has measured too few round trips to that member yet";
-    const RoundTrips& trips = probes_.round_trips(*member);
-    if (member == s_.self || trips.samples() == 0) continue;
-    const auto mean = std::chrono::duration_cast<std::chrono::microseconds>(trips.mean());
-    return {AnswerStatus::answered, std::to_string(mean.count())};
-  }
-  return {AnswerStatus::failed, failure};
+  const Member* const member = find_by_name_or_id(s_, as_text(query.payload));
+  if (member == nullptr) return {AnswerStatus::failed, "it knows no such member"};
+  if (member == s_.self) return {AnswerStatus::failed, "that is itself"};
+  const RoundTrips& trips = probes_.round_trips(*member);
+  if (trips.samples() == 0) return {AnswerStatus::failed, "it has measured too few round trips to that member yet"};
+  const auto mean = std::chrono::duration_cast<std::chrono::microseconds>(trips.mean());
+  return {AnswerStatus::answered, std::to_string(mean.count())};
 }
 
 void OwnEvents::on_timer() {

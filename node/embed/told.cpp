@@ -45,6 +45,7 @@ MemberInfo to_info(const MemberView& view) {
   if (!view.self) out.path = to_string(view.path);
   out.relay = view.relay;
   out.hidden = view.is_hidden;
+  out.superseded = view.superseded;
   if (view.endpoints == nullptr) return out;
   for (const Endpoint& e : *view.endpoints) out.endpoints.push_back(e.to_string());
   return out;

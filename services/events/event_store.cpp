@@ -1,5 +1,6 @@
 #include "services/events/event_store.h"
 
+#include "membership/parts/names.h"
 #include "services/events/zoned_event.h"
 
 #include <algorithm>
@@ -48,6 +49,12 @@ const EventStore::Held* EventStore::find(const EventKey& key) const noexcept {
   return found != of->events.end() && s_.now <= found->second.until ? &found->second : nullptr;
 }
 
+std::string EventStore::origin_name(const NodeId& id) const {
+  if (const Member* const member = s_.table.find(id)) return reported_name(*member);
+  const std::string_view name = origins_.at(id).credential->credential.name;
+  return s_.table.find_name(name) == nullptr ? std::string(name) : to_hex(id);
+}
+
 Event EventStore::notice_of(const EventKey& key) const {
   const Origin& from = origins_.at(key.origin);
   const Held& held = from.events.at(key.at);
@@ -55,7 +62,7 @@ Event EventStore::notice_of(const EventKey& key) const {
   Event out;
   out.kind = event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
   out.id = event.origin;
-  out.name = from.credential->credential.name;
+  out.name = origin_name(key.origin);
   out.generation = event.generation;
   const Member* const member = s_.table.find(key.origin);
   if (member != nullptr && member->core && member->core->core.at.generation == event.generation) {

@@ -78,6 +78,8 @@ class EventStore {
   const Origin* origin(const NodeId& id) const noexcept;
   // Pointers are valid until the next non-const call.
   const Held* find(const EventKey& key) const noexcept;
+  // The origin's name for the application: its id if another member holds the name. Requires: the origin is held.
+  std::string origin_name(const NodeId& id) const;
   // The event as the application gets it. Requires: it is held.
   Event notice_of(const EventKey& key) const;
 

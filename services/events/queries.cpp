@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/names.h"
 #include "services/events/budgets.h"
 #include "services/events/forwarding.h"
 #include "services/payloads/chunk_set.h"
@@ -121,7 +122,7 @@ bool Queries::take(const Member& from, const Message& answer, Bytes own_whole) {
   ++counters_["answers_taken"];
   QueryNews news;
   news.ticket = query->ticket;
-  news.member = from.credential->credential.name;
+  news.member = reported_name(from);
   news.status = status;
   news.payload = to_vector(answer.answer);
   news.is_truncated = answer.is_truncated && !answer.answer.empty();
@@ -209,7 +210,7 @@ void Queries::end(const Open& query) {
   for (const Asked& asked : query.asked) {
     if (asked.is_done()) continue;
     const Member* const member = s_.table.find(asked.id);
-    news.missing.push_back(member != nullptr ? std::string(member->credential->credential.name) : to_hex(asked.id));
+    news.missing.push_back(member != nullptr ? reported_name(*member) : to_hex(asked.id));
   }
   std::sort(news.missing.begin(), news.missing.end());
   s_.out.push(std::move(news));

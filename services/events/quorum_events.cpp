@@ -167,7 +167,7 @@ void QuorumEvents::judge(const Digest& content) {
   if (!large_.complete(out)) return;
   WallTime ends;
   for (const EventKey& key : counted.statements) {
-    out.signers.emplace_back(store_.origin(key.origin)->credential->credential.name);
+    out.signers.push_back(store_.origin_name(key.origin));
     ends = std::max(ends, held(key).ends);
   }
   std::sort(out.signers.begin(), out.signers.end());

@@ -59,7 +59,7 @@ std::optional<OpenedQuestion> decode_question(Bytes event_payload) {
 
 bool is_asked(const Selection& of, const Member& member) {
   if (!of.zone.empty() && of.zone != member.credential->credential.zone) return false;
-  if (!of.names.empty() && !contains(of.names, member.credential->credential.name)) return false;
+  if (!of.names.empty() && (member.superseded || !contains(of.names, member.credential->credential.name))) return false;
   if (of.tags.empty()) return true;
   const Tags own = member.body ? decode_tags(member.body->metadata()) : Tags{};
   return std::all_of(of.tags.begin(), of.tags.end(), [&own](const auto& wanted) {

@@ -1,6 +1,7 @@
 // The service's hooks, and the receiving side. sending.cpp has the other side.
 #include "services/messages/messages.h"
 
+#include "membership/parts/names.h"
 #include "membership/spread/sender.h"
 #include "services/events/events.h"
 #include "services/events/forwarding.h"
@@ -97,7 +98,7 @@ Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::st
   Event event;
   event.kind = Event::Kind::message;
   event.id = from.id();
-  event.name = from.credential->credential.name;
+  event.name = reported_name(from);
   event.generation = id.generation;
   event.sequence = Sequence{id.number};
   event.sent_at = s_.wall_now();

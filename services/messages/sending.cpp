@@ -1,5 +1,6 @@
 // The sending side of direct messages. messages.h has the rules.
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/names.h"
 #include "membership/parts/paths.h"
 #include "services/events/forwarding.h"
 #include "services/messages/messages.h"
@@ -57,21 +58,13 @@ bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, s
   return open_message(*member, {0, "", std::string(kForwardedAnswerName), payload, timeout}).has_value();
 }
 
-// A member that has ended does not make its name ambiguous.
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
-  const auto id = array_from_hex<sizeof(NodeId)>(name);
-  Member* found = id ? s_.table.find(*id) : nullptr;
-  if (found == nullptr) {
-    for (Member* const member : s_.table.all()) {
-      if (member->credential->credential.name != name) continue;
-      if (found == nullptr || has_ended(*found)) {
-        found = member;
-      } else if (!has_ended(*member)) {
-        return fail("several members are named '" + name + "'; give the id of one, from `quorumor members --detailed`");
-      }
-    }
+  const Member* const meant = find_by_name_or_id(s_, name);
+  if (meant == nullptr) return fail("there is no member '" + name + "'; see `quorumor members`");
+  if (name != to_hex(meant->id()) && shares_name(s_, *meant)) {
+    return fail("several members are named '" + name + "'; give the id of one, from `quorumor members --detailed`");
   }
-  if (found == nullptr) return fail("there is no member '" + name + "'; see `quorumor members`");
+  Member* const found = s_.table.find(meant->id());
   if (found == s_.self) return found;
   if (admits_protocol_1(s_)) return fail(std::string("messages need protocol-2; ") + kEnableProtocol2);
   if (has_ended(*found)) return fail(name + " is not running as a member; see `quorumor why " + name + "`");

@@ -43,9 +43,11 @@ Fallible<void> MemberStates::check(std::span<const StateChange> changes) const {
 std::vector<StateView> MemberStates::views(std::string_view member, std::string_view prefix) const {
   std::vector<StateView> views;
   const auto id = array_from_hex<sizeof(NodeId)>(member);
+  const Member* const by_id = id ? s_.table.find(*id) : nullptr;
   const auto add = [&](const Member& owner, Generation generation, std::uint64_t version, const StateImage& image) {
     const std::string_view name = owner.credential->credential.name;
-    if (!member.empty() && member != name && id != owner.id()) return;
+    const bool is_wanted = by_id != nullptr ? by_id == &owner : member.empty() || member == name;
+    if (!is_wanted || owner.superseded) return;
     StateView view{owner.id(), std::string(name), generation, version};
     for (const auto& entry : image.entries()) {
       if (entry->value && entry->key.starts_with(prefix)) view.values.emplace(entry->key, entry->value);
@@ -61,14 +63,17 @@ std::vector<StateView> MemberStates::views(std::string_view member, std::string_
 }
 
 std::size_t MemberStates::keys() const noexcept {
-  std::size_t count = own_.image().keys();
+  std::size_t count = s_.self->superseded ? 0 : own_.image().keys();
   for (const auto& [owner, held] : store_.all()) {
-    if (owner != s_.id()) count += held.image.keys();
+    if (owner != s_.id() && !s_.table.find(owner)->superseded) count += held.image.keys();
   }
   return count;
 }
 
-void MemberStates::on_start() { store_.report(*s_.self, own_.version(), StateImage{}.changes_to(own_.image())); }
+void MemberStates::on_start() {
+  has_started_ = true;
+  store_.report(*s_.self, own_.version(), StateImage{}.changes_to(own_.image()));
+}
 
 void MemberStates::on_written(bool on_disk) {
   own_.on_written(on_disk);
@@ -225,6 +230,14 @@ void MemberStates::on_erase(const Member& member) {
   store_.drop(member);
   pulls_.drop(member.id());
   repair_.on_erase(member.id());
+}
+
+void MemberStates::on_name(const Member& member) {
+  if (&member == s_.self) {
+    if (has_started_) store_.report_name(member, own_.version(), own_.image());
+  } else if (const StateStore::Held* const held = store_.find(member.id())) {
+    store_.report_name(member, held->head.version, held->image);
+  }
 }
 
 void MemberStates::on_effect(const Effect& effect) {

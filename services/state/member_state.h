@@ -41,6 +41,7 @@ class MemberStates final : public Service {
   void on_credential(Member& member, bool is_restored) override;
   void on_restart(const Member& member) override { repair_.on_returned(member); }
   void on_erase(const Member& member) override;
+  void on_name(const Member& member) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_probe_acked(const Member& member, Epoch under) override;
   Reading on_channel_message(const Member& peer, Bytes bytes) override;
@@ -69,6 +70,7 @@ class MemberStates final : public Service {
   StateRequests requests_;
   StatePulls pulls_;
   StateRepair repair_;
+  bool has_started_ = false;  // this node's own keys have been reported
 };
 
 }  // namespace quorumor

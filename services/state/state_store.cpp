@@ -2,6 +2,8 @@
 
 #include "membership/state/signed_by.h"
 
+#include <algorithm>
+
 namespace quorumor {
 namespace {
 
@@ -133,11 +135,42 @@ void StateStore::drop(const Member& owner) {
 }
 
 void StateStore::report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const {
+  if (!owner.superseded) report_under_name(owner, version, std::move(changes));
+}
+
+void StateStore::report_name(const Member& owner, std::uint64_t version, const StateImage& image) const {
+  report_under_name(owner, version, owner.superseded ? image.changes_to({}) : StateImage{}.changes_to(image));
+}
+
+// Under a shared secret a name can have two holders. A key that the other one has must not vanish from the name. So its
+// deletion is reported under the owner's id, and the other's value is reported again.
+void StateStore::report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const {
+  const std::string name(owner.credential->credential.name);
+  for (const Member* const other : s_.table.namesakes(owner)) {
+    const Held* const held = other != &owner && !other->superseded ? find(other->id()) : nullptr;
+    if (held == nullptr) continue;
+    std::vector<StateChange> kept, deleted, rest;
+    const std::vector<StateChange> values = StateImage{}.changes_to(held->image);
+    for (StateChange& change : changes) {
+      const auto value = std::ranges::lower_bound(values, change.key, {}, &StateChange::key);
+      const bool stays = !change.value && value != values.end() && value->key == change.key;
+      if (stays) kept.push_back(*value);
+      (stays ? deleted : rest).push_back(std::move(change));
+    }
+    changes = std::move(rest);
+    output(owner, to_hex(owner.id()), version, std::move(deleted));
+    output(*other, name, held->head.version, std::move(kept));
+  }
+  output(owner, name, version, std::move(changes));
+}
+
+void StateStore::output(const Member& owner, std::string name, std::uint64_t version,
+                        std::vector<StateChange> changes) const {
   if (changes.empty()) return;
   Event event;
   event.kind = Event::Kind::state_changed;
   event.id = owner.id();
-  event.name = owner.credential->credential.name;
+  event.name = std::move(name);
   if (owner.core) event.generation = owner.core->core.at.generation;
   event.sequence = Sequence{version};
   event.changes = std::move(changes);

@@ -6,6 +6,7 @@
 //    that of the member's claim. So a thief's huge generation ends with the stolen key.
 //  * A state changes only when a delta leads to the signed root.
 //  * Of a state above `state_max` only the head is held, so that summaries agree and nobody sends it again.
+//  * The state of a superseded member (membership/parts/names.h) is held and served, but not reported.
 //
 // Bound: one state of `state_max` bytes, kStateKeysMax keys and kStateTombstonesMax tombstones for each member.
 #pragma once
@@ -60,14 +61,18 @@ class StateStore {
   // Drops another member's state if its head no longer counts.
   void check(const Member& owner);
   void drop(const Member& owner);
-  // Outputs Event::state_changed, unless there are no changes.
+  // Outputs Event::state_changed, unless there are no changes or the owner is superseded.
   void report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const;
+  // The owner has gained or lost its name: reports all keys of its state as set, or as deleted.
+  void report_name(const Member& owner, std::uint64_t version, const StateImage& image) const;
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsSelf, ReadsTable, ReadsVerdicts,
                                 ReadsAblation, UsesCounters, UsesOldKey, UsesOutputs>;
 
   void put(Held held);
+  void report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const;
+  void output(const Member& owner, std::string name, std::uint64_t version, std::vector<StateChange> changes) const;
 
   Needs s_;
   StateCounters counters_;

@@ -42,7 +42,7 @@ PAIR = struct(("key", c_char_p), ("value", POINTER(ctypes.c_char)), ("size", c_s
 PAIRS = struct(("count", c_size_t), ("items", POINTER(PAIR)))
 FILTER = struct(("names", TEXTS), ("tags", PAIRS), ("zone", c_char_p))
 MEMBERS = struct(*pointers(struct(("id name zone state path", c_char_p), ("endpoints", TEXTS), ("tags", PAIRS),
-                                  ("generation incarnation", c_uint64), ("self failed", c_bool))))
+                                  ("generation incarnation", c_uint64), ("self failed superseded", c_bool))))
 ANSWERS = struct(*pointers(struct(("member pool", c_char_p), ("payload", c_void_p), ("size", c_size_t),
                                   ("failed truncated", c_bool))), ("missing", TEXTS))
 ONE_STATE = struct(("member id", c_char_p), ("values", PAIRS))

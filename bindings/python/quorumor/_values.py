@@ -21,6 +21,7 @@ class Member:
     incarnation: int
     is_self: bool
     failed: bool  # stop using this member; this needs no quorum, so `state` may still be alive
+    superseded: bool = False  # another member holds this name
 
 
 @dataclass(frozen=True)
@@ -180,7 +181,7 @@ def to_texts(raw: Any) -> list[str]:
 def to_members(raw: Any) -> list[Member]:
     return [Member(decode(m.name), decode(m.id), decode(m.zone), decode(m.state), decode(m.path), to_texts(m.endpoints),
                    {key: decode(value) for key, value in _pairs(m.tags).items()}, m.generation, m.incarnation, m.self,
-                   m.failed) for m in _elements(raw)]
+                   m.failed, m.superseded) for m in _elements(raw)]
 
 
 def to_stats(raw: Any) -> dict[str, int]:

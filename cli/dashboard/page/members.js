@@ -64,7 +64,8 @@ function row(member) {
   const short = labels.slice(0, ROW_TAGS).map((text) => (text.length > 40 ? `${text.slice(0, 39)}…` : text));
   return el("tr", {class: "member", "data-key": member.id},
     el("th", {scope: "row"}, el("span", {class: "chips"},
-      memberLink(member), member.self && chip("this node"), member.name === leader && chip("leader"))),
+      memberLink(member), member.self && chip("this node"),
+      member.superseded ? chip("superseded") : member.name === leader && chip("leader"))),
     el("td", {}, stateBadges(member)),
     el("td", {}, pathText(member)),
     el("td", {class: "wide"}, roundTripText(member)),

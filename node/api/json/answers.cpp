@@ -63,7 +63,8 @@ void MembersJson::add(const MemberView& member) {
                                      .features = feature_names(member.features),
                                      .path = only_if(!member.self, to_string(member.path)),
                                      .relay = only_if(!member.relay.empty(), std::string(member.relay)),
-                                     .hidden = member.is_hidden});
+                                     .hidden = member.is_hidden,
+                                     .superseded = member.superseded});
 }
 
 std::string MembersJson::finish() && { return std::move(out_) + ']'; }

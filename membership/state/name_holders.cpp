@@ -1,0 +1,107 @@
+#include "membership/state/name_holders.h"
+
+#include "membership/parts/names.h"
+#include "membership/parts/service.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// True if the member cannot hold the name, whether `best` answers or not.
+bool is_barred_by(const Member& best, const Member& member) noexcept {
+  return best.credential->credential.has_role && member.credential->credential.is_invited;
+}
+
+bool has_admitted_itself(const Member& member) noexcept { return member.credential->credential.admitted_itself; }
+
+}  // namespace
+
+void NameHolders::before_notice(Member& member, bool says_alive) {
+  const auto namesakes = s_.table.namesakes(member);
+  if (!namesakes.empty() && may_answer(choose_holder(namesakes))) settle(member, says_alive ? &member : nullptr);
+}
+
+void NameHolders::on_change(Member& member) {
+  if (member.has_namesake || member.superseded) settle(member, nullptr);
+}
+
+void NameHolders::on_credential(Member& member) {
+  const auto namesakes = s_.table.namesakes(member);
+  const bool is_listed = member.has_namesake ? std::ranges::find(namesakes, &member) != namesakes.end()
+                                             : s_.table.find_name(member.credential->credential.name) == &member;
+  if (!is_listed) {
+    release(member);
+    s_.table.list_name(member);
+  }
+  on_change(member);
+}
+
+void NameHolders::release(Member& member) {
+  if (Member* const other = s_.table.unlist_name(member)) on_change(*other);
+}
+
+void NameHolders::on_period() {
+  for (const auto& [name, namesakes] : s_.table.shared_names()) settle(*namesakes.front(), nullptr);
+}
+
+std::vector<Member*> NameHolders::former_holders(const Member& member) const {
+  std::vector<Member*> out;
+  if (member.superseded) return out;
+  for (Member* const m : s_.table.namesakes(member)) {
+    const bool is_gone = m != s_.self && m->state != MemberState::unknown && !m->is_live() && !may_answer(*m);
+    if (m->superseded && is_gone) out.push_back(m);
+  }
+  return out;
+}
+
+bool NameHolders::is_awaited(const Member& member) const noexcept {
+  const bool is_remembered = member.expected && member.core && member.state == MemberState::unknown && !member.omitted;
+  return !member.met && &member != s_.self && (is_remembered || may_answer(member)) &&
+         s_.now < member.state_since + kPatience * s_.config.probe_interval;
+}
+
+// The rule does not count a remembered member as answering, so any such member may turn out to be the best.
+bool NameHolders::is_undecided(std::span<Member* const> namesakes, const Member& best) const {
+  std::size_t rivals = 0;
+  bool waits = false;
+  for (const Member* const m : namesakes) {
+    if (is_barred_by(best, *m)) continue;
+    const bool awaited = is_awaited(*m);
+    if (awaited || may_answer(*m)) ++rivals;
+    if (awaited && (m == &best || !may_answer(*m))) waits = true;
+  }
+  return waits && rivals > 1;
+}
+
+void NameHolders::settle(Member& member, const Member* has_notice) {
+  const auto namesakes = s_.table.namesakes(member);
+  if (namesakes.empty()) return set_superseded(member, false, has_notice);
+  const Member& best = choose_holder(namesakes);
+  const bool undecided = is_undecided(namesakes, best);
+  const auto holds = [&](const Member& m) {
+    const bool answers = may_answer(m) && !is_awaited(m);
+    if (undecided) return answers && !m.superseded && !is_barred_by(best, m);
+    return &m == &best || (answers && has_admitted_itself(m) && has_admitted_itself(best));
+  };
+  for (Member* const m : namesakes) {
+    if (!holds(*m)) set_superseded(*m, true, has_notice);
+    if (m->superseded && m->state == MemberState::dead && best.omitted && !m->omitted) {
+      s_.table.set_omitted(*m, true);
+      s_.snapshot_dirty = true;
+    }
+  }
+  for (Member* const m : namesakes) {
+    if (holds(*m)) set_superseded(*m, false, has_notice);
+  }
+}
+
+void NameHolders::set_superseded(Member& member, bool superseded, const Member* has_notice) {
+  if (member.superseded == superseded) return;
+  member.superseded = superseded;
+  const bool is_up = member.state == MemberState::alive && may_answer(member) && &member != s_.self;
+  if (!superseded && is_up && &member != has_notice) s_.event(Event::Kind::member_alive, member, kGainedName);
+  s_.services.tell(&Service::on_name, member);
+}
+
+}  // namespace quorumor
