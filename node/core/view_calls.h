@@ -15,8 +15,25 @@ struct ViewStatus {
   bool in_touch = false;             // with a quorum of the voters, as far as this node's detector knows
   std::size_t voters_reachable = 0;  // this node included
   std::string reason{};              // one line that says why there is no view or no quorum, and what to do
+  bool is_forked = false;            // members hold other views under the same numbers
+  // The views count on this node, so the machine that it replaces may stop. Also true if they have not taken it in
+  // 30 probe periods, if it is in quarantine, or if the cluster has no views.
+  bool is_ready = false;
+  bool is_relieved = false;  // after retire_voter: this node may leave
 };
 ViewStatus view_status(const NodeCore& core);
+
+struct VoterStatus {
+  NodeId id{};
+  std::string name{};
+  bool is_reachable = false;  // and able to vote
+};
+// Ascending by id; empty without a view.
+std::vector<VoterStatus> view_voters(const NodeCore& core);
+
+// Gives up this node's named vote. Unless forced, it fails if no quorum would remain. Without named voters it does
+// nothing, because a leave gives up the vote there.
+Fallible<std::span<const Output>> retire_voter(NodeCore& core, Instant now, bool is_forced);
 
 // The views that this node has kept, as a file (services/views/chain/view_chain.h); empty if it has none.
 ByteVector export_views(const NodeCore& core);

@@ -1,6 +1,9 @@
 #include "services/views/view_evidence.h"
 
+#include "membership/parts/cluster_features.h"
+#include "membership/parts/names.h"
 #include "membership/state/transitions.h"
+#include "services/views/view_roles.h"
 
 #include <algorithm>
 #include <bit>
@@ -11,13 +14,9 @@ namespace {
 constexpr int kLostToAccept = 5, kLostToPropose = 6;  // of kChecksKept
 constexpr int kLostToStayOut = 8;                     // without accusations; rare on a network that loses a fifth
 constexpr unsigned kLastTwo = 0b11, kLastThree = 0b111;
-constexpr std::uint32_t kViewsBehindMax = 2;  // of a member that is ready to enter
+constexpr int kSilentToAccept = 4, kSilentToPropose = 5;  // periods in a row, with named voters
 
 bool is_answering(const Member& member) noexcept { return member.counts() && !member.is_failed(); }
-
-bool is_retained(const AgreedView& view, const NodeId& id) noexcept {
-  return std::ranges::find(view.retained, id, &ViewVoter::id) != view.retained.end();
-}
 
 }  // namespace
 
@@ -43,6 +42,7 @@ void ViewEvidence::attend_all() {
   for (const ViewMember& entry : view_->members) {
     if (s_.table.find(entry.id) == nullptr) records_.try_emplace(entry.id);
   }
+  for (const ViewVoter& voter : view_->retained) records_.try_emplace(voter.id);
 }
 
 void ViewEvidence::on_erase(const Member& member) { records_[member.id()] = {}; }
@@ -92,6 +92,10 @@ void ViewEvidence::on_gap() {
   for (auto& entry : records_) entry.second.is_checked = false;
 }
 
+void ViewEvidence::on_other_side(const Member& member) {
+  if (const auto found = records_.find(member.id()); found != records_.end()) found->second.has_view = false;
+}
+
 void ViewEvidence::end_check(Record& record, bool in_touch) const {
   if (!record.is_checked) {
     record.lost = 0;
@@ -120,21 +124,51 @@ void ViewEvidence::age(const NodeId& id, Record& record, const Member& member) c
   }
 }
 
+// For named voters, anything that speaks against a member of the view.
+bool ViewEvidence::is_doubted(const Member& member) const {
+  if (view_->voting != Voting::named || &member == s_.self) return false;
+  return member.state != MemberState::alive || !is_answering(member) || member.expected ||
+         !member.evidence().witnesses().empty();
+}
+
+// Probes need a period for each member, which is too slow when most members have vanished.
+void ViewEvidence::watch_leaders() {
+  bool has_doubt = false;
+  for (auto& [id, record] : records_) {
+    record.is_watched = false;
+    const Member* const member = s_.table.find(id);
+    if (view_->find(id) == nullptr || departure_of(id, member)) continue;
+    has_doubt = has_doubt || member == nullptr || (is_doubted(*member) && !record.has_replied);
+  }
+  if (!has_doubt) return;
+  std::vector<const ViewMember*> by_rank;
+  for (const ViewMember& entry : view_->members) by_rank.push_back(&entry);
+  const auto last = by_rank.begin() + static_cast<std::ptrdiff_t>(std::min(by_rank.size(), kLeadersChecked));
+  std::ranges::partial_sort(by_rank, last, {},
+                            [](const ViewMember* entry) { return std::pair(entry->rank, entry->id); });
+  std::for_each(by_rank.begin(), last, [this](const ViewMember* entry) { records_[entry->id].is_watched = true; });
+}
+
 bool ViewEvidence::needs_check(const Record& record, const Member& member) const {
   if (&member == s_.self || departure_of(member.id(), &member)) return false;
-  if (view_->find(member.id()) != nullptr) return record.is_accused || member.state == MemberState::dead;
-  return is_answering(member) && (record.is_quarantined || !record.has_view);
+  if (view_->find(member.id()) == nullptr) return is_answering(member) && (record.is_quarantined || !record.has_view);
+  if (record.is_accused || member.state == MemberState::dead || is_superseded(s_, member)) return true;
+  return view_->voting == Voting::named && (record.is_watched || (record.lost & 1) != 0 || is_doubted(member));
 }
 
 bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member* member) const {
+  if (view_->find_retained(id) != nullptr) return true;
   const ViewMember* const entry = view_->find(id);
-  if (member == nullptr) return entry != nullptr || is_retained(*view_, id);
+  if (member == nullptr) return entry != nullptr;
   if (!record.accusers.empty() || record.removals != 0) return true;
-  if (entry != nullptr) return member->state != MemberState::alive || is_outdated(*entry, *member);
-  return member->is_live() || (departure_of(id, member) && is_retained(*view_, id));
+  if (entry == nullptr) return member->is_live();
+  return record.is_checked || member->state != MemberState::alive || is_doubted(*member) ||
+         is_superseded(s_, *member) || departure_of(id, member) || is_outdated(*entry, *member);
 }
 
 void ViewEvidence::on_period(bool is_voter, bool in_touch) {
+  const bool is_named_voter = is_voter && view_->voting == Voting::named;
+  if (is_named_voter) watch_leaders();
   std::vector<NodeId> checked;
   for (auto entry = records_.begin(); entry != records_.end();) {
     const NodeId id = entry->first;
@@ -147,10 +181,25 @@ void ViewEvidence::on_period(bool is_voter, bool in_touch) {
     record.is_checked = is_voter && member != nullptr && needs_check(record, *member);
     record.has_replied = false;
     if (record.is_checked) checked.push_back(id);
-    const bool is_kept = is_open(id, record, member) || (member == s_.self && s_.leaving);
-    entry = is_kept ? std::next(entry) : records_.erase(entry);
+    entry = is_open(id, record, member) ? std::next(entry) : records_.erase(entry);
   }
-  if (!checked.empty()) outbox_.send(checked, ViewMessage::Check{++ticket_});
+  repeat_at_.reset();
+  if (checked.empty()) return;
+  ticket_ = ticket_ % (kLeaveTicket - 1) + 1;
+  outbox_.send(checked, ViewMessage::Check{ticket_});
+  if (is_named_voter) repeat_at_ = s_.now + view_timeout(s_.config);
+}
+
+std::optional<Instant> ViewEvidence::repeat_checks() {
+  if (!repeat_at_ || s_.now < *repeat_at_) return repeat_at_;
+  std::vector<NodeId> silent;
+  for (const auto& [id, record] : records_) {
+    const bool is_silent = record.is_checked && !record.has_replied && view_->find(id) != nullptr;
+    if (is_silent && silent.size() < kRepeatedMax) silent.push_back(id);
+  }
+  outbox_.send(silent, ViewMessage::Check{ticket_});
+  repeat_at_ = silent.empty() ? std::nullopt : std::optional(s_.now + view_timeout(s_.config));
+  return repeat_at_;
 }
 
 // --- judging ---
@@ -166,21 +215,34 @@ bool ViewEvidence::is_outdated(const ViewMember& entry, const Member& member) co
 std::optional<RemovalReason> ViewEvidence::departure_of(const NodeId& id, const Member* member) const {
   const bool has_verdict = s_.verdicts.evicted_through(id) != Serial{};
   if (member == nullptr) return has_verdict ? std::optional(RemovalReason::evicted) : std::nullopt;
-  if (member == s_.self) return s_.leaving ? std::optional(RemovalReason::left) : std::nullopt;
   if (member->state == MemberState::evicted || is_revoked(*member)) return RemovalReason::evicted;
-  if (member->state == MemberState::left) return is_force_left(*member) ? RemovalReason::evicted : RemovalReason::left;
+  if (member->state == MemberState::left && is_force_left(*member)) return RemovalReason::evicted;
   // The authority has given the id a new key. A keymaster's credential does not show that: the keymaster may lie.
   const ViewMember* const entry = view_->find(id);
+  const ViewVoter* const retained = view_->find_retained(id);
   const HeldCredential::Parsed& credential = member->credential->credential;
-  if (entry == nullptr || entry->identity == credential.identity) return std::nullopt;
-  return has_verdict || !credential.is_invited ? std::optional(RemovalReason::evicted) : std::nullopt;
+  const bool has_new_key = (entry != nullptr && entry->identity != credential.identity) ||
+                           (retained != nullptr && retained->identity != credential.identity);
+  if (has_new_key && (has_verdict || !credential.is_invited)) return RemovalReason::evicted;
+  if (view_->voting == Voting::named) {
+    const bool has_lost_role = retained != nullptr && !member->credential->whole().has_role(kVoterRole);
+    if (has_lost_role || has_retired(*member)) return RemovalReason::retired;
+  }
+  const bool has_left = member == s_.self ? s_.leaving : member->state == MemberState::left;
+  return has_left ? std::optional(RemovalReason::left) : std::nullopt;
 }
 
 std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, const Member& member,
                                                       Standard standard) const {
   const bool is_strict = standard == Standard::to_propose;
+  const int silent = is_strict ? kSilentToPropose : kSilentToAccept;
+  if (view_->voting == Voting::named && std::countr_one(record.lost) >= silent) return RemovalReason::silent;
+  // Older voters would refuse to remove a member that answers.
+  if (is_superseded(s_, member) && may_answer(member) && has_all(cluster_features(s_), kProtocol3)) {
+    return RemovalReason::silent;
+  }
   if ((record.lost & kLastTwo) == kLastTwo) {
-    const bool is_dead = member.state == MemberState::dead;
+    const bool is_dead = member.state == MemberState::dead || is_superseded(s_, member);
     if (is_dead || (!is_strict && transitions_.judge(member).condemned)) return RemovalReason::silent;
   }
   if (!record.is_accused || std::popcount(record.lost) < (is_strict ? kLostToPropose : kLostToAccept)) {
@@ -194,12 +256,14 @@ std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, cons
 
 std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, Standard standard) const {
   const bool is_member = view_->find(id) != nullptr;
-  if (!is_member && !is_retained(*view_, id)) return std::nullopt;
+  if (!view_->lists(id)) return std::nullopt;
   const Member* const member = s_.table.find(id);
-  if (const auto departure = departure_of(id, member)) return departure;
-  if (!is_member) return std::nullopt;
+  const auto departure = departure_of(id, member);
+  if (!is_member) return departure && ends_vote(*departure, view_->voting) ? departure : std::nullopt;
+  if (departure) return departure;
   const Record& record = record_of(id);
-  if (record.periods_unmet >= kLatelyPeriods / (standard == Standard::to_propose ? 1 : 2)) return RemovalReason::silent;
+  const int unmet = view_->voting == Voting::named ? 2 * kSilentToPropose : kLatelyPeriods;
+  if (record.periods_unmet >= unmet / (standard == Standard::to_propose ? 1 : 2)) return RemovalReason::silent;
   if (member != nullptr) return failure_of(record, *member, standard);
   // This node has forgotten the member, which it does only with members that are gone.
   return s_.floors.find(id) != nullptr ? std::optional(RemovalReason::silent) : std::nullopt;
@@ -213,22 +277,34 @@ bool ViewEvidence::is_kept_out(const Record& record, Standard standard) const {
 
 bool ViewEvidence::is_candidate(const NodeId& id) const {
   const Member* const member = s_.table.find(id);
-  if (member == nullptr || member == s_.self || view_->find(id) != nullptr) return false;
-  return is_answering(*member) && !is_revoked(*member) && !is_kept_out(record_of(id), Standard::to_propose);
+  if (member == nullptr || member == s_.self || view_->find(id) != nullptr || is_superseded(s_, *member)) return false;
+  return is_answering(*member) && !departure_of(id, member) && !is_kept_out(record_of(id), Standard::to_propose);
 }
 
-std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard standard) const {
+// A name stands for one member in a view, so its former holder goes first, or in the same change.
+bool ViewEvidence::waits_for_name(const Member& member) const {
+  return std::ranges::any_of(s_.table.namesakes(member), [this](const Member* other) {
+    return is_superseded(s_, *other) && !may_answer(*other) && view_->find(other->id()) != nullptr &&
+           !reason_to_remove(other->id(), Standard::to_propose);
+  });
+}
+
+std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard standard, bool is_last_resort) const {
   const Member* const member = s_.table.find(id);
   if (member == nullptr || !member->is_live() || departure_of(id, member)) return std::nullopt;
   const Record& record = record_of(id);
   if (const ViewMember* const entry = view_->find(id)) {
     if (entry->identity != member->credential->credential.identity || !is_outdated(*entry, *member))
       return std::nullopt;
+  } else if (member == s_.self) {
+    // The others know whether this node is in quarantine, so they propose it.
+    if (standard == Standard::to_propose && view_->voters.size() > 1) return std::nullopt;
+  } else if (!is_last_resort && is_kept_out(record, standard)) {
+    return std::nullopt;
   } else if (standard == Standard::to_propose) {
     // A voter without the view would count against the quorum.
-    if (!record.has_view || !is_candidate(id)) return std::nullopt;
-  } else if (member != s_.self && is_kept_out(record, standard)) {
-    return std::nullopt;
+    if (!record.has_view || !is_answering(*member)) return std::nullopt;
+    if (is_superseded(s_, *member) || waits_for_name(*member)) return std::nullopt;
   }
   return ViewMember::of(member->credential->whole());
 }
@@ -243,11 +319,7 @@ bool ViewEvidence::is_in_doubt(const NodeId& id) const {
 bool ViewEvidence::is_reachable(const ViewVoter& voter) const {
   const Member* const member = s_.table.find(voter.id);
   if (member == nullptr || member->credential->credential.identity != voter.identity) return false;
-  if (member == s_.self || is_answering(*member)) return true;
-  // A leaving voter still votes.
-  const Instant heard = s_.contacts[*member].last_heard;
-  return member->state == MemberState::left && !is_force_left(*member) && heard != Instant{} &&
-         s_.now < std::max(member->state_since, heard) + s_.config.leave_linger;
+  return member == s_.self || is_answering(*member) || is_lingering(s_, *member);
 }
 
 }  // namespace quorumor

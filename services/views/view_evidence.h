@@ -6,10 +6,13 @@
 //  * if k observers accuse it now, and this voter's last two checks of it got no answer;
 //  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer;
 //  * if no claim of it has reached this voter for half of kLatelyPeriods, although a quorum was in reach. Nobody can
-//    accuse such a member, which an order may have named.
-// A check is a ping of this service. A voter sends one a period to each member that k observers accused lately, so
-// fewer liars cause none. After the last three kinds of removal, the member stays out until it has been quiet for
-// `view_quarantine`, doubled for each earlier removal.
+//    accuse such a member, which an order may have named;
+//  * if another member has its name now (membership/parts/names.h);
+//  * with named voters, if this voter's checks of it got no answer for five periods. Its observers may have vanished
+//    with it. While any member is in doubt, the voter also checks the members that would lead next.
+// A check is a ping of this service. Where everybody votes, a voter sends one a period to each member that k observers
+// accused lately, so fewer liars cause none. After a removal without a signed departure, the member stays out until it
+// has been quiet for `view_quarantine`, doubled for each earlier removal.
 //
 // A voter needs more evidence to propose a change than to accept it, so honest proposals pass although voters differ.
 //
@@ -29,6 +32,8 @@ class ViewEvidence {
   static constexpr int kLatelyPeriods = 60;
   static constexpr unsigned kChecksKept = 10;
   static constexpr unsigned kDoublingsMax = 6;
+  static constexpr std::size_t kLeadersChecked = 64;
+  static constexpr std::size_t kRepeatedMax = 256;  // checks at a time
 
   // `view` must outlive this object. All calls require that it is not null.
   ViewEvidence(const ServiceHost& host, const ViewPtr& view, ViewOutbox& outbox)
@@ -45,19 +50,24 @@ class ViewEvidence {
   // Ends the last period's checks and sends the next. Without a quorum in reach the fault may be this node's own, so
   // only the last two checks count.
   void on_period(bool is_voter, bool in_touch);
+  // A named voter repeats unanswered checks within their period, so that loss removes nobody. Returns the next time.
+  std::optional<Instant> repeat_checks();
   void on_gap();
+  void on_other_side(const Member& member);  // it holds a view of another chain
 
   // The members whose place may have to change, ascending by id.
   void for_each_open(FunctionRef<void(const NodeId&)> visit) const;
   // For a member of the view or a retained voter.
   std::optional<RemovalReason> reason_to_remove(const NodeId& id, Standard standard) const;
   // The entry that the view should get: of a member that is not in it, or whose credential has changed.
-  std::optional<ViewMember> entry_to_add(const NodeId& id, Standard standard) const;
+  // `is_last_resort`: the view would have no member otherwise, so quarantine does not apply.
+  std::optional<ViewMember> entry_to_add(const NodeId& id, Standard standard, bool is_last_resort = false) const;
   // A member of the view has accusers, and the outcome is still open.
   bool is_in_doubt(const NodeId& id) const;
   // A live member is not in the view, and nothing counts against it.
   bool is_candidate(const NodeId& id) const;
   bool is_reachable(const ViewVoter& voter) const;
+  bool is_quarantined(const NodeId& id) const { return record_of(id).is_quarantined; }
 
  private:
   struct Record {
@@ -67,6 +77,7 @@ class ViewEvidence {
     unsigned checks = 0;
     bool is_checked = false, has_replied = false;  // in this period
     bool has_view = false;                         // so it could vote at once
+    bool is_watched = false;                       // it would lead soon, and another member is in doubt
     unsigned removals = 0;
     bool is_quarantined = false;
     Instant quiet_since{};
@@ -76,6 +87,9 @@ class ViewEvidence {
   void note_accusers(Record& record, const Member& member) const;
   void end_check(Record& record, bool in_touch) const;
   void age(const NodeId& id, Record& record, const Member& member) const;
+  bool is_doubted(const Member& member) const;
+  void watch_leaders();
+  bool waits_for_name(const Member& member) const;
   bool needs_check(const Record& record, const Member& member) const;
   bool is_open(const NodeId& id, const Record& record, const Member* member) const;
   bool is_outdated(const ViewMember& entry, const Member& member) const;
@@ -84,13 +98,14 @@ class ViewEvidence {
   bool is_kept_out(const Record& record, Standard standard) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsContacts, ReadsFloors, ReadsVerdicts, UsesPolicy,
-        ReadsLeaving>
+        ReadsLeaving, ReadsRing>
       s_;
   const Transitions& transitions_;
   const ViewPtr& view_;
   ViewOutbox& outbox_;
   std::map<NodeId, Record> records_;
   std::uint32_t ticket_ = 0;  // of this period's checks
+  std::optional<Instant> repeat_at_;
 };
 
 }  // namespace quorumor

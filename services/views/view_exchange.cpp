@@ -1,17 +1,51 @@
 // What the service of agreed views does with the messages and notes of other members.
+#include "services/views/view_roles.h"
 #include "services/views/views.h"
+
+#include <algorithm>
 
 namespace quorumor {
 
+// Acks carry the notes only if they have bad news.
 void Views::fill_notes(const Member& /*to*/, MessageKind kind, Notes& notes) {
-  if (view() && kind == MessageKind::ping) notes.add(NoteTag::view, encode_view_note(view()->number));
+  if (!view()) return;
+  ViewStateNote state{.is_disk_failing = is_disk_failing(), .is_orphaned = log_.is_orphaned()};
+  if (kind != MessageKind::ping && !state.is_disk_failing && !state.is_orphaned) return;
+  std::copy_n(view()->digest.begin(), state.digest.size(), state.digest.begin());
+  notes.add(NoteTag::view, encode_view_note(view()->number));
+  notes.add(NoteTag::view_state, encode_view_state_note(state));
+}
+
+// Compares the start of a digest with this node's own view of that number.
+bool Views::is_on_other_side(const Member& sender, const ViewNumber& held, Bytes digest_start) {
+  const Digest* const own = log_.digest_of(held);
+  if (own == nullptr) return forks_.is_other_side(sender.id());
+  if (equal(Bytes(*own).first(digest_start.size()), digest_start)) {
+    forks_.on_erase(sender);
+    return false;
+  }
+  on_other_view(sender, false);
+  return true;
+}
+
+void Views::on_other_view(const Member& sender, bool is_orphaned) {
+  forks_.on_other_view(sender, is_orphaned);
+  evidence_.on_other_side(sender);
+  check_origin();
+  has_news_ = true;
 }
 
 void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
-  if (message.kind != MessageKind::ping) return;
+  if (message.kind != MessageKind::ping && message.kind != MessageKind::ack) return;
   const auto held = decode_view_note(message.notes.find(NoteTag::view));
   if (!held) return;
+  if (const auto state = decode_view_state_note(message.notes.find(NoteTag::view_state)); state && view()) {
+    if (able_.on_note(sender, state->is_disk_failing)) on_member(sender);
+    if (state->is_orphaned && view()->number.era == 1 && !log_.is_orphaned()) return on_other_view(sender, true);
+    is_on_other_side(sender, *held, state->digest);
+  }
   on_stated(sender, *held);
+  if (message.kind != MessageKind::ping || log_.is_orphaned()) return;
   // The budget of pings bounds these notices.
   if (view() && *held < view()->number && s_.quotas.allows(s_.now, sender, Channel::pings)) {
     outbox_.send(sender.id(), ViewMessage::Notice{});
@@ -20,8 +54,11 @@ void Views::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, co
 }
 
 void Views::on_stated(const Member& sender, const ViewNumber& held) {
-  if (view() && evidence_.on_stated(sender, held)) on_member(sender);
+  // An order is adopted only while it is current. Later, its signers may have been discarded.
+  if (order_.view && held == order_.view->number && order_.view->lists(s_.id())) adopt_order(ViewOrder(order_), true);
   const ViewNumber own = view() ? view()->number : ViewNumber{};
+  if (held.era == own.era && (log_.is_orphaned() || forks_.is_other_side(sender.id()))) return;
+  if (view() && evidence_.on_stated(sender, held)) on_member(sender);
   if (confirmers_ && held > own) confirmers_->erase(sender.id());
   if (confirmers_ && held <= own && view()->voter_index(sender.id()) && confirmers_->insert(sender.id()).second) {
     has_news_ = true;
@@ -54,21 +91,38 @@ MessageResult Views::on_message(Member& sender, const Endpoint& /*from*/, const 
 
 bool Views::dispatch(const Member& sender, const ViewMessage& message) {
   const ViewMessage::Body& body = message.body;
-  if (const auto* const part = std::get_if<ViewMessage::Part>(&body)) return on_part(sender, *part);
+  if (const auto* const part = std::get_if<ViewMessage::Part>(&body)) return on_part(sender, message.held, *part);
   if (const auto* const request = std::get_if<ViewMessage::Request>(&body)) {
     on_request(sender, *request);
   } else if (const auto* const check = std::get_if<ViewMessage::Check>(&body)) {
-    outbox_.send(sender.id(),
-                 ViewMessage::Reply{check->ticket, view() ? view()->digest : Digest{}, file_.is_on_disk()});
+    on_check(sender, *check);
   } else if (const auto* const reply = std::get_if<ViewMessage::Reply>(&body)) {
-    evidence_.on_reply(sender, reply->ticket);
-    poll_.on_reply(sender, message.held, *reply);
-    const bool has_taken_over = was_voter_ && !voter_ && message.held >= view()->number && reply->is_on_disk;
-    if (has_taken_over) relieved_by_.insert(sender.id());
+    on_reply(sender, message.held, *reply);
   } else if (!std::holds_alternative<ViewMessage::Notice>(body)) {
     return on_ballot(sender, message);
   }
   return true;
+}
+
+void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
+  // See view_leave.h and view_poll.h.
+  if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
+  if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
+    return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
+  }
+  outbox_.send(sender.id(), ViewMessage::Reply{check.ticket, view()->digest, file_.is_on_disk() && !is_disk_failing()});
+}
+
+void Views::on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply) {
+  poll_.on_reply(sender, held, reply);
+  if (!view() || reply.ticket == kPollTicket) return;
+  evidence_.on_reply(sender, reply.ticket);
+  const bool is_current = !is_on_other_side(sender, held, reply.digest) && held.era == view()->number.era &&
+                          held.count + kViewsBehindMax >= view()->number.count;
+  able_.on_reply(sender, is_current && reply.is_on_disk);
+  leave_.on_reply(sender, held, reply);
+  planner_.on_evidence();
+  if (view()->voter_index(sender.id())) is_touch_stale_ = true;
 }
 
 // A proposal, a vote, or the news of a backing.
@@ -103,56 +157,79 @@ void Views::on_request(const Member& sender, const ViewMessage::Request& request
   }
 }
 
-bool Views::on_part(const Member& sender, const ViewMessage::Part& part) {
+bool Views::on_part(const Member& sender, const ViewNumber& held, const ViewMessage::Part& part) {
   const auto fetched = fetcher_.on_part(sender.id(), part);
   if (!fetched || !needs(fetched->parcel)) return true;
   const Parcel::Kind kind = fetched->parcel.kind;
-  const bool is_lacking = fetched->bytes.empty();
-  const bool is_taken = !is_lacking && take(fetched->parcel, fetched->bytes);
-  fetcher_.report(sender.id(), is_taken);
-  if (is_lacking && (kind == Parcel::Kind::step || kind == Parcel::Kind::order)) poll_.ask();
-  return is_taken || is_lacking;
+  const Taking taking = fetched->bytes.empty() ? Taking::unproven : take(sender, held, fetched->parcel, fetched->bytes);
+  fetcher_.report(sender.id(), taking == Taking::taken);
+  if (taking == Taking::unproven && (kind == Parcel::Kind::step || kind == Parcel::Kind::order)) poll_.ask();
+  return taking != Taking::forged;
 }
 
 bool Views::needs(const Parcel& parcel) const {
   switch (parcel.kind) {
-    case Parcel::Kind::step: return view() && parcel.number == view()->number.next();
-    case Parcel::Kind::view: return !view() || view()->number < parcel.number;
-    case Parcel::Kind::order: return !view() || view()->number.era < parcel.number.era;
+    case Parcel::Kind::step: return view() && !log_.is_orphaned() && parcel.number == view()->number.next();
+    case Parcel::Kind::view: return !view() || (view()->number < parcel.number && !log_.is_orphaned());
+    case Parcel::Kind::order:
+      return (view() ? view()->number.era : order_.view ? order_.view->number.era : 0) < parcel.number.era;
     case Parcel::Kind::change:
     case Parcel::Kind::backing: break;
   }
   return voter_ && voter_->needs(parcel);
 }
 
-// Requires: needs(parcel).
-bool Views::take(const Parcel& parcel, Bytes bytes) {
+// The disks of former voters could sign another history. So a step needs more signers than may lie among the members
+// that still have the role.
+bool Views::has_known_signers(const ViewStep& step) const {
+  if (view()->voting != Voting::named) return true;
+  const auto has_role = [this](const VoterSignature& precommit) {
+    const ViewVoter& voter = view()->voters[precommit.voter];
+    const Member* const member = s_.table.find(voter.id);
+    return member != nullptr && !is_revoked(*member) && member->credential->credential.identity == voter.identity &&
+           member->credential->whole().has_role(kVoterRole);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(step.precommits, has_role)) > view()->tolerated;
+}
+
+// Requires: needs(parcel). `held`: the view that the sender states.
+Views::Taking Views::take(const Member& sender, const ViewNumber& held, const Parcel& parcel, Bytes bytes) {
   switch (parcel.kind) {
     case Parcel::Kind::step: {
       auto step = decode_view_step(bytes);
       ViewPtr next = step ? follow_step(*view(), *step, s_.cluster) : nullptr;
-      if (!next) return false;
-      adopt_step(std::move(*step), std::move(next));
-      return true;
+      if (step && !next) on_other_view(sender, false);
+      if (!next) return Taking::forged;
+      if (!has_known_signers(*step)) return Taking::unproven;
+      const bool is_current = held.era == parcel.number.era && held.count <= parcel.number.count + kViewsBehindMax;
+      adopt_step(std::move(*step), std::move(next), is_current);
+      return Taking::taken;
     }
     case Parcel::Kind::view: {
       const ViewPtr before = view();
       ViewPtr confirmed = view_digest(bytes) == parcel.digest ? decode_view(bytes) : nullptr;
-      if (!confirmed || confirmed->number != parcel.number) return false;
+      if (!confirmed || confirmed->number != parcel.number) return Taking::forged;
+      if (confirmed->voting != poll_.voting()) return Taking::unproven;  // the poll asked the wrong witnesses
       log_.begin(std::move(confirmed));
-      on_adopted(before);
-      return true;
+      on_adopted(before, true);
+      return Taking::taken;
     }
     case Parcel::Kind::order: {
-      const auto order = open_view_order(bytes, s_.authorities);
-      if (!order || order->view->number != parcel.number) return false;
-      adopt_order(*order);
-      return true;
+      auto order = open_view_order(bytes, s_.authorities);
+      if (!order || order->view->number != parcel.number) return Taking::forged;
+      // A node with a view must end its era at once. Others look for the present view first.
+      if (view()) {
+        adopt_order(*order, held == parcel.number);
+      } else {
+        order_ = std::move(*order);
+        poll_.on_adopted();
+      }
+      return Taking::taken;
     }
     case Parcel::Kind::change:
     case Parcel::Kind::backing: break;
   }
-  return voter_->take(parcel, bytes);
+  return voter_->take(parcel, bytes) ? Taking::taken : Taking::forged;
 }
 
 }  // namespace quorumor

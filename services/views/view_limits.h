@@ -16,6 +16,13 @@ inline Duration view_quarantine(const Config& config) noexcept { return Duration
 // Covers a round trip and a disk write: 250 ms with the preset `lan`.
 inline Duration view_timeout(const Config& config) noexcept { return config.probe_timeout / 2; }
 
+// A member that is at most this many views behind counts as current.
+inline constexpr std::uint32_t kViewsBehindMax = 2;
+
+// Advice for the operator, at the end of a message.
+inline constexpr const char* kRestartViews =
+    "restart the views with `quorumor authority start-views --from NODEDIR --authority DIR --out FILE`";
+
 inline constexpr ServiceCounter kViewCounters[] = {
     {"views_adopted", "Agreed views that this node has adopted."},
     {"view_votes", "Prevotes and precommits that this node has cast."},

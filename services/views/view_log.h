@@ -2,6 +2,7 @@
 // Members that are behind get their steps from here. Callers verify what they add.
 //
 // File `views`:  "QVLOG1" | order length u32 | order (view_order.h), or nothing | chain (view_chain.h) | checksum 32
+// An orphaned log (fork_watch.h) has the magic "QVLOST" instead.
 #pragma once
 
 #include "services/views/chain/view_chain.h"
@@ -24,10 +25,15 @@ class ViewLog {
   const ViewChain& chain() const noexcept { return chain_; }   // requires: view()
   const ByteVector& order() const noexcept { return order_; }  // encoded; empty if this node lacks it
   const ViewStep* step_to(const ViewNumber& number) const noexcept;
+  const Digest* digest_of(const ViewNumber& number) const noexcept;  // nullptr if that view is not kept
+  bool is_orphaned() const noexcept { return is_orphaned_; }
 
   // Starts again from this view, and forgets all steps.
   void begin(ViewPtr view);
   void begin(const ViewOrder& order);
+  // Requires: the order began the era of view().
+  void keep_order(const ViewOrder& order) { order_ = encode_view_order(order); }
+  void orphan() noexcept { is_orphaned_ = true; }  // until the next `begin`
   // Requires: the step leads from view() to `next`.
   void append(ViewStep step, ViewPtr next);
 
@@ -35,8 +41,10 @@ class ViewLog {
   ViewChain chain_;
   ByteVector order_;
   ViewPtr view_, before_;
-  ViewPtr next_first_;  // the chain will begin here once enough steps follow
+  ViewPtr next_first_;           // the chain will begin here once enough steps follow
+  std::vector<Digest> digests_;  // of the chain's views
   std::size_t bytes_since_ = 0;
+  bool is_orphaned_ = false;
 };
 
 }  // namespace quorumor

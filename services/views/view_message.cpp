@@ -130,4 +130,20 @@ std::optional<ViewNumber> decode_view_note(Bytes note) noexcept {
   return in.finish() ? std::optional(held) : std::nullopt;
 }
 
+ByteArray<5> encode_view_state_note(const ViewStateNote& state) noexcept {
+  ByteArray<5> note{};
+  Writer out(note);
+  out.raw(state.digest);
+  out.u8(static_cast<std::uint8_t>((state.is_disk_failing ? 1 : 0) | (state.is_orphaned ? 2 : 0)));
+  return note;
+}
+
+std::optional<ViewStateNote> decode_view_state_note(Bytes note) noexcept {
+  Reader in(note);
+  const auto digest = in.array<4>();
+  const unsigned flags = in.u8();
+  if (in.failed()) return std::nullopt;
+  return ViewStateNote{digest, (flags & 1U) != 0, (flags & 2U) != 0};
+}
+
 }  // namespace quorumor

@@ -25,6 +25,9 @@ inline constexpr MessageKind kViewMessage{68}, kViewPartMessage{69};
 inline constexpr std::size_t kViewPartBytes = 896;  // fits a relayed datagram
 inline constexpr std::size_t kViewInlineMax = 768;  // of a change inside a proposal
 
+// Tickets of checks. Those that collect evidence count from 1.
+inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kNoTicket = 0xffff'ffff;
+
 // Names something that may be too large for a datagram. Fields that the kind does not use are zero.
 struct Parcel {
   enum class Kind : std::uint8_t {  // wire values
@@ -48,8 +51,8 @@ struct ViewMessage {
   };
   struct Reply {
     std::uint32_t ticket = 0;
-    Digest digest{};  // of the view held
-    bool is_on_disk = false;
+    Digest digest{};          // of the view held
+    bool is_on_disk = false;  // and the sender can write its votes
   };
   // Proposals and votes are the sender's own, for the view after `held`.
   struct Proposal {
@@ -104,5 +107,15 @@ inline ViewStatement statement_of(const ViewNumber& held, const ViewMessage::Vot
 // The note on a ping (NoteTag::view): era u32 | count u32.
 ByteArray<8> encode_view_note(const ViewNumber& held) noexcept;
 std::optional<ViewNumber> decode_view_note(Bytes note) noexcept;
+
+// The note that goes with it (NoteTag::view_state): the first 4 bytes of the view's digest | flags u8.
+struct ViewStateNote {
+  ByteArray<4> digest{};
+  bool is_disk_failing = false;  // flag 1
+  bool is_orphaned = false;      // flag 2 (fork_watch.h)
+};
+ByteArray<5> encode_view_state_note(const ViewStateNote& state) noexcept;
+// Skips unknown flags and further bytes.
+std::optional<ViewStateNote> decode_view_state_note(Bytes note) noexcept;
 
 }  // namespace quorumor

@@ -1,11 +1,15 @@
 #include "services/views/view_outbox.h"
 
 #include "membership/spread/sender.h"
+#include "services/views/view_roles.h"
 
 namespace quorumor {
 
 void ViewOutbox::send(std::span<const NodeId> to, const ViewMessage::Body& body) {
-  const ViewMessage message{view_ ? view_->number : ViewNumber{}, body};
+  enqueue(to, {view_ ? view_->number : ViewNumber{}, body});
+}
+
+void ViewOutbox::enqueue(std::span<const NodeId> to, const ViewMessage& message) {
   const auto bytes = std::make_shared<const ByteVector>(encode_view_message(message));
   for (const NodeId& id : to) {
     if (id == s_.id() || queue_.size() >= kQueuedMax || (filter_ && !filter_(id, message))) continue;
@@ -41,7 +45,7 @@ void ViewOutbox::transmit(const Queued& queued) {
   const Contact& contact = s_.contacts[*to];
   options.introduce = !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + 10s);
   // Voters need the signed leave sooner than gossip brings it.
-  options.with_own_core = s_.leaving;
+  options.with_own_core = s_.leaving || has_retired(*s_.self);
   if (sender_.send(*to, message, options)) counters_["view_bytes_out"] += queued.bytes->size();
 }
 

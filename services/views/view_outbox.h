@@ -23,6 +23,8 @@ class ViewOutbox {
   void send(const NodeId& to, const ViewMessage::Body& body) { send({&to, 1}, body); }
   void send(std::span<const NodeId> to, const ViewMessage::Body& body);
   void send_to_voters(const ViewMessage::Body& body);
+  // States that this node has no view.
+  void send_without_view(const NodeId& to, const ViewMessage::Body& body) { enqueue({&to, 1}, {{}, body}); }
   void flush();
   std::optional<Instant> next_deadline() const;
 
@@ -36,6 +38,7 @@ class ViewOutbox {
     MessageKind kind{};
     std::shared_ptr<const ByteVector> bytes{};
   };
+  void enqueue(std::span<const NodeId> to, const ViewMessage& message);
   void transmit(const Queued& queued);
 
   Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLeaving, UsesOutputs> s_;

@@ -11,13 +11,16 @@ namespace quorumor {
 void ViewPlanner::on_view() {
   wanted_ = {.seed = view_->seed};
   due_ = removals_since_ = additions_since_ = std::nullopt;
+  asked_since_.reset();
+  ready_.reset();
+  outcomes_.clear();
   arrivals_ = 0;
   is_stale_ = true;
 }
 
 // Drawn voters follow the newest epoch. A view in which all members vote keeps its seed.
 Digest ViewPlanner::seed_for(std::size_t added) const {
-  const bool is_drawn = view_->members.size() + view_->retained.size() + added > kVotersLeast;
+  const bool is_drawn = view_->candidates() + (view_->voting == Voting::everybody ? added : 0) > kVotersLeast;
   return is_drawn && s_.ring.newest() != nullptr ? s_.ring.newest()->seed : view_->seed;
 }
 
@@ -25,7 +28,7 @@ bool ViewPlanner::is_empty(const ViewChange& change) const noexcept {
   return change.added.empty() && change.removed.empty() && change.seed == view_->seed;
 }
 
-ViewPlanner::Findings ViewPlanner::collect() {
+ViewPlanner::Findings ViewPlanner::collect(bool is_last_resort) {
   Findings found;
   std::size_t bytes = 0, staying = view_->members.size();
   const std::size_t room = std::min(kViewChangeItemsMax, kViewMembersMax - staying);
@@ -41,18 +44,20 @@ ViewPlanner::Findings ViewPlanner::collect() {
     found.has_doubt = found.has_doubt || evidence_.is_in_doubt(id);
     found.candidates += evidence_.is_candidate(id) ? 1 : 0;
     if (wanted_.added.size() == room || bytes >= kAddedBytesMax) return;
-    if (auto entry = evidence_.entry_to_add(id, Standard::to_propose)) {
+    if (auto entry = evidence_.entry_to_add(id, Standard::to_propose, is_last_resort)) {
       bytes += view_member_size(wanted_.added.emplace_back(std::move(*entry)));
     }
   });
-  // When all members leave, the view stays as it is, and they find it on their disks.
-  if (staying == 0 && wanted_.added.empty()) wanted_.removed.clear();
+  found.is_emptied = staying == 0 && wanted_.added.empty();
   wanted_.seed = seed_for(wanted_.added.size());
   return found;
 }
 
 void ViewPlanner::plan() {
-  const Findings found = collect();
+  Findings found = collect(false);
+  if (found.is_emptied) found = collect(true);
+  // When all members leave, the view stays as it is, and they find it on their disks.
+  if (found.is_emptied) wanted_.removed.clear();
   const Duration period = s_.config.probe_interval;
   const std::size_t arrivals = found.candidates + wanted_.added.size();
   if (arrivals > std::exchange(arrivals_, arrivals)) arrived_at_ = s_.now;
@@ -71,49 +76,99 @@ void ViewPlanner::plan() {
   }
 }
 
+bool ViewPlanner::keeps_quorum(const ViewChange& change) {
+  constexpr std::size_t kOutcomesMax = 8;
+  if (is_empty(change)) return false;
+  if (outcomes_.size() >= kOutcomesMax) outcomes_.clear();
+  const auto [outcome, is_new] = outcomes_.try_emplace(change_value(*view_, encode_view_change(change)));
+  if (is_new) outcome->second = apply_change(*view_, change);
+  return outcome->second && able_.has_quorum(*outcome->second);
+}
+
+void ViewPlanner::find_ready() {
+  if (!asked_since_) asked_since_ = s_.now;
+  ready_ = wanted_;
+  if (keeps_quorum(*ready_)) return;
+  if (s_.now >= *asked_since_ + 2 * view_timeout(s_.config)) {
+    std::erase_if(ready_->added, [this](const ViewMember& added) {
+      return !view_->lists(added.id) && added.may_vote(view_->voting) && !able_.has_answered(added.id);
+    });
+    if (keeps_quorum(*ready_)) return;
+    std::erase_if(ready_->added, [this](const ViewMember& added) {
+      return view_->voter_index(added.id) && !added.may_vote(view_->voting);
+    });
+    std::erase_if(ready_->removed, [this](const ViewRemoval& removal) {
+      return view_->voter_index(removal.id) && ends_vote(removal.reason, view_->voting) &&
+             removal.reason != RemovalReason::evicted;
+    });
+    ready_->seed = view_->seed;
+    if (keeps_quorum(*ready_)) return;
+  }
+  ready_.reset();
+}
+
 std::optional<Instant> ViewPlanner::advance() {
-  if (is_stale_ && s_.now >= plan_at_) {
+  const Duration timeout = view_timeout(s_.config);
+  // The new voters are asked ahead, so that their answers are there when the change is due.
+  const auto ask_at = [&] { return std::max(*due_, held_until_) - timeout; };
+  const auto lacks_answers = [&] { return due_ && !ready_ && s_.now >= ask_at(); };
+  if ((is_stale_ && s_.now >= plan_at_) || (lacks_answers() && (!asked_since_ || s_.now >= plan_at_ + timeout))) {
     is_stale_ = false;
-    plan_at_ = s_.now + view_timeout(s_.config) / 4;
+    plan_at_ = s_.now + timeout / 4;
     plan();
+    ready_.reset();
+    if (lacks_answers()) {
+      find_ready();
+    } else {
+      asked_since_.reset();
+    }
   }
   std::optional<Instant> next = is_stale_ ? std::optional(plan_at_) : std::nullopt;
-  if (due_ && !is_due()) keep_earlier(next, std::max(*due_, held_until_));
+  if (lacks_answers()) {
+    keep_earlier(next, plan_at_ + timeout);
+  } else if (due_ && !is_due()) {
+    keep_earlier(next, ready_ ? std::max(*due_, held_until_) : ask_at());
+  }
   return next;
 }
 
 std::optional<ViewChange> ViewPlanner::propose(unsigned refused) {
   plan();
+  ready_.reset();
   if (is_empty(wanted_) || s_.now < held_until_) return std::nullopt;
-  if (refused < 2) return wanted_;
+  find_ready();
+  if (!ready_ || refused < 2) return ready_;
   // Each item stays with a chance that halves from proposal to proposal, down to about one item, and then starts over.
-  const std::size_t items = wanted_.added.size() + wanted_.removed.size();
+  const std::size_t items = ready_->added.size() + ready_->removed.size();
   const std::uint64_t odds = std::uint64_t{2}
                              << ((refused - 2) % std::max<unsigned>(1, static_cast<unsigned>(std::bit_width(items))));
   const std::uint64_t sure = s_.public_rng.below(std::max<std::size_t>(items, 1));
   std::uint64_t place = 0;
   const auto is_dropped = [&](const auto&) { return place++ != sure && s_.public_rng.below(odds) != 0; };
-  ViewChange part = wanted_;
+  ViewChange part = *ready_;
   std::erase_if(part.added, is_dropped);
   std::erase_if(part.removed, is_dropped);
-  if (items > 0 && view_->voters.size() < view_->members.size()) part.seed = view_->seed;
-  return part;
+  if (items > 0 && view_->voters.size() < view_->candidates()) part.seed = view_->seed;
+  return keeps_quorum(part) ? part : ready_;
 }
 
-bool ViewPlanner::accepts(const ViewChange& change) const {
+bool ViewPlanner::accepts(const ViewChange& change, const AgreedView& next) {
   const Keyring::Entry* const epoch = s_.ring.newest();
   if (change.seed != view_->seed && (epoch == nullptr || change.seed != epoch->seed)) return false;
   const auto is_justified = [&](const ViewRemoval& removal) {
     const auto reason = evidence_.reason_to_remove(removal.id, Standard::to_accept);
-    // Only a signed departure may lower the number of tolerated liars.
-    return reason && (is_signed_departure(*reason) || !is_signed_departure(removal.reason));
+    // Only a signed departure may lower the number of tolerated liars, or end a named vote.
+    return reason && (is_signed_departure(*reason) || !is_signed_departure(removal.reason)) &&
+           (ends_vote(*reason, view_->voting) || !ends_vote(removal.reason, view_->voting));
   };
+  const auto is_removed = [&next](const ViewMember& member) { return next.find(member.id) == nullptr; };
+  const bool is_last_resort = std::ranges::all_of(view_->members, is_removed);
   const auto is_entitled = [&](const ViewMember& added) {
-    const auto entry = evidence_.entry_to_add(added.id, Standard::to_accept);
+    const auto entry = evidence_.entry_to_add(added.id, Standard::to_accept, is_last_resort);
     return entry && entry->is_same(added);
   };
   return (s_.without.removal_evidence || std::ranges::all_of(change.removed, is_justified)) &&
-         std::ranges::all_of(change.added, is_entitled);
+         std::ranges::all_of(change.added, is_entitled) && able_.has_quorum(next);
 }
 
 }  // namespace quorumor

@@ -5,10 +5,13 @@
 //  * Joins wait until no further member has arrived for a moment, and kJoinPeriodsMax at most.
 //  * Signed departures do not wait, because a leaving process ends soon.
 //  * Once anything is due, the change contains all that is ready.
+//  * A change of the voters needs a quorum of the new ones (able_voters.h). If that does not answer, the change leaves
+//    out first the new voters that are silent, and then the voters that want to go.
 //  * One item that other voters refuse must not block the rest. So after two refused proposals a proposer picks a
 //    random part of its items.
 #pragma once
 
+#include "services/views/able_voters.h"
 #include "services/views/view_evidence.h"
 
 namespace quorumor {
@@ -20,8 +23,8 @@ class ViewPlanner {
   static constexpr std::size_t kAddedBytesMax = std::size_t{512} << 10;
 
   // `view` must outlive this object. All calls but on_evidence require that it is not null.
-  ViewPlanner(const ServiceHost& host, const ViewPtr& view, const ViewEvidence& evidence)
-      : s_(host), transitions_(host.transitions), view_(view), evidence_(evidence) {}
+  ViewPlanner(const ServiceHost& host, const ViewPtr& view, const ViewEvidence& evidence, AbleVoters& able)
+      : s_(host), transitions_(host.transitions), view_(view), evidence_(evidence), able_(able) {}
 
   void on_view();
   void on_evidence() noexcept { is_stale_ = true; }
@@ -30,19 +33,23 @@ class ViewPlanner {
   // Plans again if the evidence has changed. Returns when the answers below may change by themselves.
   std::optional<Instant> advance();
 
-  bool is_due() const noexcept { return due_ && s_.now >= std::max(*due_, held_until_); }
+  bool is_due() const noexcept { return ready_ && due_ && s_.now >= std::max(*due_, held_until_); }
   const ViewChange& wanted() const noexcept { return wanted_; }
   // `refused`: how many proposals for this view have failed. Empty if there is nothing to change.
   std::optional<ViewChange> propose(unsigned refused);
-  bool accepts(const ViewChange& change) const;
+  // `next`: the view that the change leads to.
+  bool accepts(const ViewChange& change, const AgreedView& next);
 
  private:
   struct Findings {
     bool has_departure = false, has_doubt = false;
+    bool is_emptied = false;  // the view would have no member
     std::size_t candidates = 0;
   };
-  Findings collect();
+  Findings collect(bool is_last_resort);
   void plan();
+  void find_ready();
+  bool keeps_quorum(const ViewChange& change);
   Digest seed_for(std::size_t added) const;
   bool is_empty(const ViewChange& change) const noexcept;
 
@@ -50,7 +57,11 @@ class ViewPlanner {
   const Transitions& transitions_;
   const ViewPtr& view_;
   const ViewEvidence& evidence_;
+  AbleVoters& able_;
   ViewChange wanted_;
+  std::optional<ViewChange> ready_;     // what may be proposed of it
+  std::optional<Instant> asked_since_;  // for a quorum of the voters that `wanted_` leads to
+  std::map<Digest, ViewPtr> outcomes_;  // of the last few changes, because they take long to compute
   bool is_stale_ = true;
   Instant plan_at_, held_until_;
   std::optional<Instant> due_, removals_since_, additions_since_;

@@ -1,15 +1,17 @@
 // Finds a view to start from, for a node that has none or is too far behind for certificates.
 //
-// A view counts once more than B members say that they hold it, because one of them is honest. B is taken from the
-// largest size of the cluster that this node knows of, the keymaster's census included. It is at least the number
-// of liars that this node's own view assumes.
+// A witness is a member that its own view lists. With named voters it also needs the role. A view counts once more than
+// B witnesses say that they hold it, because one of them is honest. Where everybody votes, B follows from the largest
+// size of the cluster that this node knows of, and with named voters from the number of members with the role. It is
+// at least the number of liars that this node's own view assumes.
 //
-// A cluster that has just grown may have fewer holders than that: at a bootstrap there is one. So a node without any
-// view also takes the founder's view of era 1, if most answers, and more than 2 B, name that view or none. When the
-// founder is gone or its epoch has retired, any keymaster takes its place.
+// A cluster that has just grown may have fewer holders than that. Two rules cover it:
+//  * Fewer witnesses suffice if every member that could be one has answered, and none names another view.
+//  * Where everybody votes, a node without a view takes the founder's view of era 1 if most answers, and more than
+//    2 B, name that view or none. So liars cannot stall a bootstrap.
 //
-// An attacker can still: give a new node a false view, if it is that keymaster and lets the node hear only liars and
-// other new nodes.
+// An attacker can still: delay new nodes while B or fewer members hold the view; give a new node a false view while no
+// honest holder answers; and do so as the founder, while the first epoch is in use.
 #pragma once
 
 #include "services/views/parcels.h"
@@ -21,17 +23,22 @@ class ViewPoll {
   static constexpr std::size_t kAskedMax = 256;  // in one batch
   static constexpr unsigned kDoublingsMax = 6;   // of the pause between batches
 
-  // `view` must outlive this object.
-  ViewPoll(const ServiceHost& host, const ViewPtr& view, ViewOutbox& outbox, ParcelFetcher& fetcher)
-      : s_(host), view_(view), outbox_(outbox), fetcher_(fetcher) {}
+  // `view` must outlive this object, and so must `ordered`: the first view of an era that this node has not entered.
+  ViewPoll(const ServiceHost& host, const ViewPtr& view, const ViewPtr& ordered, ViewOutbox& outbox,
+           ParcelFetcher& fetcher)
+      : s_(host), view_(view), ordered_(ordered), outbox_(outbox), fetcher_(fetcher) {}
 
   // Asks one more batch of members, as soon as the pause allows.
   void ask() noexcept { is_wanted_ = true; }
   void on_reply(const Member& member, const ViewNumber& held, const ViewMessage::Reply& reply);
+  void on_member() noexcept { batches_ = std::min(batches_, 1U); }  // other answers are possible now
   void on_erase(const Member& member) { answers_.erase(member.id()); }
   void on_adopted();
   // Offers each confirmed view to the fetcher. Returns the time of the next batch.
-  std::optional<Instant> advance();
+  // `is_sure`: this node's own view lists it, and has a quorum that has confirmed it. That counts as an answer.
+  std::optional<Instant> advance(bool is_sure);
+  // Of the newest era that this node knows of.
+  Voting voting() const noexcept;
 
  private:
   struct Answer {
@@ -39,20 +46,26 @@ class ViewPoll {
     Digest digest{};
     auto operator<=>(const Answer&) const = default;
   };
-  std::size_t liars_among(std::size_t members) const;
+  std::uint32_t beta_ppm() const noexcept;
+  bool may_witness(const Member& member) const;
+  bool must_answer(const Member& member) const;
   std::size_t liars_feared() const;
   bool is_founder(const Member& member) const;
-  std::optional<Answer> confirmed() const;
+  bool have_all_answered() const;
+  std::optional<Answer> confirmed(bool is_sure) const;
   void ask_batch();
 
-  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsTable, UsesPolicy, ReadsLive, UsesPublicRng> s_;
+  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsVerdicts, ReadsTable, ReadsContacts, UsesPolicy, ReadsLive,
+        UsesPublicRng>
+      s_;
   const ViewPtr& view_;
+  const ViewPtr& ordered_;
   ViewOutbox& outbox_;
   ParcelFetcher& fetcher_;
   std::map<NodeId, Answer> answers_;  // each member's latest
   bool is_wanted_ = false;
   unsigned batches_ = 0;
-  Instant ask_at_;
+  Instant asked_at_;
   std::optional<Instant> count_at_;
 };
 

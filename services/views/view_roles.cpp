@@ -5,6 +5,18 @@
 
 namespace quorumor {
 
+bool holds_vote(const Member& member) {
+  if (!member.credential->credential.has_role || member.state == MemberState::evicted) return false;
+  return !is_revoked(member) && !is_force_left(member) && !has_retired(member) &&
+         member.credential->whole().has_role(kVoterRole);
+}
+
+bool is_lingering(const Needs<ReadsClock, ReadsConfig, ReadsContacts>& node, const Member& member) noexcept {
+  const Instant heard = node.contacts[member].last_heard;
+  return member.state == MemberState::left && !is_force_left(member) && heard != Instant{} &&
+         node.now < std::max(member.state_since, heard) + node.config.leave_linger;
+}
+
 std::vector<std::uint32_t> proposer_order(const AgreedView& view) {
   ByteArray<16> key{};
   store_le<std::uint64_t>(key.data(), view.number.token());

@@ -1,9 +1,17 @@
-// Who proposes the next view, and who tells whom of it. Both follow from the views alone.
+// Who may vote, who proposes the next view, and who tells whom of it.
 #pragma once
 
+#include "membership/parts/needs.h"
 #include "services/views/chain/view.h"
 
 namespace quorumor {
+
+// The member's signed claim gives up its vote. The next process of that member asks for a vote again.
+inline bool has_retired(const Member& member) noexcept { return member.body && member.body->fields().is_retired; }
+// The member has the role of a named voter, and nothing that this node knows has ended its vote.
+bool holds_vote(const Member& member);
+// The member has left, and its process may still run and vote.
+bool is_lingering(const Needs<ReadsClock, ReadsConfig, ReadsContacts>& node, const Member& member) noexcept;
 
 // Indexes into `view.voters`; round r belongs to entry r modulo the size. A voter's place depends only on its id and
 // the view's number, so no proposer can choose the next one by the change that it proposes.

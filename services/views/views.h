@@ -4,12 +4,14 @@
 // Every message and every ping states its sender's view. A node that is behind fetches what it lacks from that sender,
 // and a node that is ahead says so. So a lost notice costs one probe period, and nothing is sent while nothing changes.
 //
-// A process's first view may be long out of date. It is unconfirmed until a quorum of the voters has stated no newer
-// one.
+// Applications hear only of views that are current. So a view is *unconfirmed* after a start, after a catch-up and
+// after an outage, until a quorum of its voters has stated no newer one.
 //
 // The hooks only take note. All work happens at the end of the call.
 #pragma once
 
+#include "services/views/fork_watch.h"
+#include "services/views/view_leave.h"
 #include "services/views/view_log.h"
 #include "services/views/view_poll.h"
 #include "services/views/voter.h"
@@ -43,10 +45,17 @@ class Views final : public Service {
   const ViewPtr& view() const noexcept { return log_.view(); }
   const ViewVoting* voter() const noexcept { return voter_.get(); }  // nullptr: this node does not vote
   std::size_t voters_reachable() const;
+  bool is_reachable(const ViewVoter& voter) const;  // and able to vote
   bool is_confirmed() const noexcept { return !confirmers_; }
+  bool has_told() const noexcept { return told_ != nullptr; }  // applications, of any view
+  bool is_forked() const noexcept { return log_.is_orphaned() || forks_.has_fork(); }
+  bool is_ready() const noexcept { return is_ready_ || !is_on(); }
+  bool is_relieved() const;
+  std::string name_of(const ViewVoter& voter) const;
   std::string trouble() const;  // empty if there is none
   ByteVector export_chain() const;
   Fallible<void> take_order(Bytes encoded);
+  Fallible<void> retire(bool is_forced);
 
   // For the simulator's liars.
   const ViewChange& wanted() const noexcept { return planner_.wanted(); }
@@ -58,6 +67,7 @@ class Views final : public Service {
   void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_member(const Member& member) override;
   void on_credential(Member& member, bool is_restored) override;
+  void on_name(const Member& member) override { on_member(member); }
   void on_erase(const Member& member) override;
   void on_effect(const Effect& effect) override;
   void on_start() override;
@@ -69,9 +79,12 @@ class Views final : public Service {
   std::optional<Instant> next_deadline() const override { return due_; }
 
  private:
+  enum class Taking : std::uint8_t { taken, unproven, forged };
+
   // views.cpp
+  bool is_disk_failing() const noexcept { return file_.is_failing() || votes_.file.is_failing(); }
+  ViewLeave::Situation situation() const { return {!out_of_touch_since_, voter_ && voter_->is_deciding()}; }
   void check_origin();
-  bool is_orphaned() const noexcept { return has_foreign_origin_ && view() && view()->number.era == 1; }
   void advance();
   void on_period();
   void watch_quorum();
@@ -80,43 +93,53 @@ class Views final : public Service {
   void ask_to_confirm();
   void advance_confirmation();
   void advance_voter();
-  void advance_leave();
-  void adopt_step(ViewStep step, ViewPtr next);
-  void adopt_order(const ViewOrder& order);
-  void on_adopted(const ViewPtr& before);
+  void advance_readiness();
+  void adopt_step(ViewStep step, ViewPtr next, bool is_current);
+  void adopt_order(const ViewOrder& order, bool is_current);
+  void on_adopted(const ViewPtr& before, bool is_current);
   void begin_voting();
   void report(const ViewPtr& before);
   void notify_some();
+  // view_operator.cpp
   std::string missing_voters() const;
   // view_exchange.cpp
+  bool is_on_other_side(const Member& sender, const ViewNumber& held, Bytes digest_start);
+  void on_other_view(const Member& sender, bool is_orphaned);
+  void on_check(const Member& sender, const ViewMessage::Check& check);
+  void on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply);
   void on_stated(const Member& sender, const ViewNumber& held);
   bool dispatch(const Member& sender, const ViewMessage& message);
   bool on_ballot(const Member& sender, const ViewMessage& message);
   void on_request(const Member& sender, const ViewMessage::Request& request);
-  bool on_part(const Member& sender, const ViewMessage::Part& part);
+  bool on_part(const Member& sender, const ViewNumber& held, const ViewMessage::Part& part);
   bool needs(const Parcel& parcel) const;
-  bool take(const Parcel& parcel, Bytes bytes);
+  bool has_known_signers(const ViewStep& step) const;
+  Taking take(const Member& sender, const ViewNumber& held, const Parcel& parcel, Bytes bytes);
 
   Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
         UsesTable, ReadsContacts, ReadsVerdicts, UsesQuotas, UsesSampler, ReadsAblation, ReadsJoined, ReadsLeaving,
         ReadsSilent, UsesOutputs>
       s_;
   const Transitions& transitions_;
+  SelfClaim& self_claim_;
   ViewCounters counters_;
   Votes& votes_;
   ViewLog log_;
+  ViewOrder order_;  // of an era that this node has no view of yet; may be empty
   DurableFile file_;
   ViewOutbox outbox_;
   ParcelFetcher fetcher_;
   ParcelServer server_;
   ViewEvidence evidence_;
+  AbleVoters able_;
   ViewPlanner planner_;
   ViewPoll poll_;
+  ForkWatch forks_;
+  ViewLeave leave_;
   std::unique_ptr<ViewVoting> voter_;
   std::pair<Digest, ByteVector> served_view_;  // the latest that a member asked for, encoded
 
   bool is_started_ = false;
-  bool has_foreign_origin_ = false;  // the views began with another first epoch than the keyring
   bool has_news_ = false;
   bool is_write_urgent_ = false;
   std::optional<Instant> due_;
@@ -126,10 +149,10 @@ class Views final : public Service {
   std::optional<Instant> out_of_touch_since_;
   bool has_alarmed_ = false;
   std::optional<std::set<NodeId>> confirmers_;  // other voters of the view, while it is unconfirmed
-  // A leaving voter stays until members have a view without it on disk: it may hold the only certificate.
-  bool was_voter_ = false;
-  Instant leave_ask_at_;
-  std::set<NodeId> relieved_by_;
+  ViewPtr told_;                                // the view that applications last heard of
+  bool was_deciding_ = false;                   // at the last period
+  bool is_ready_ = false;
+  std::optional<Instant> joined_at_;
 };
 
 }  // namespace quorumor

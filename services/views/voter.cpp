@@ -71,16 +71,22 @@ std::optional<Digest> ViewVoting::candidate() {
 Judgement ViewVoting::judgement_of(const Digest& value) const {
   const auto content = contents_.find(value);
   if (content == contents_.end() || !content->second.change) return Judgement::kUnusable;
-  return p_.planner.accepts(*content->second.change) ? Judgement::kGood : Judgement::kNotYet;
+  return p_.planner.accepts(*content->second.change, *content->second.next) ? Judgement::kGood : Judgement::kNotYet;
 }
 
 Digest ViewVoting::keep_content(Bytes bytes) {
   const Digest value = change_value(*view_, bytes);
   if (contents_.contains(value)) return value;
   auto change = decode_view_change(bytes);
-  if (change && !apply_change(*view_, *change)) change.reset();
-  contents_[value] = {to_vector(bytes), std::move(change)};
+  ViewPtr next = change ? apply_change(*view_, *change) : nullptr;
+  if (!next) change.reset();
+  contents_[value] = {to_vector(bytes), std::move(change), std::move(next)};
   return value;
+}
+
+bool ViewVoting::may_add(const NodeId& id) const {
+  const auto adds = [&id](const auto& content) { return content.second.next && content.second.next->lists(id); };
+  return !view_->lists(id) && std::ranges::any_of(contents_, adds);
 }
 
 // --- receiving ---
@@ -260,7 +266,7 @@ std::optional<ViewVoting::Decided> ViewVoting::decided() {
   const auto content = contents_.find(value);
   if (content == contents_.end() || !content->second.change) return std::nullopt;
   certificate_->change = content->second.bytes;
-  return Decided{*certificate_, apply_change(*view_, *content->second.change)};
+  return Decided{*certificate_, content->second.next};
 }
 
 std::optional<ViewVoting::Decided> ViewVoting::advance(bool is_view_on_disk, bool in_touch) {

@@ -50,11 +50,16 @@ class ViewVoting final : private agreement::Host {
   std::optional<Decided> advance(bool is_view_on_disk, bool in_touch);
   std::optional<Instant> next_deadline() const { return machine_.next_timeout(); }
   const agreement::Durable& state() const noexcept { return machine_.state(); }
+  // A change is under way, or its decision waits for the disk.
+  bool is_deciding() const { return machine_.next_timeout() || machine_.decision(); }
+  // A change that this voter may have supported adds the member.
+  bool may_add(const NodeId& id) const;
 
  private:
   struct Content {
     ByteVector bytes{};
     std::optional<ViewChange> change{};  // empty if it does not fit the view
+    ViewPtr next{};                      // that it leads to
   };
   struct SignedVote {
     agreement::Vote vote{};

@@ -77,6 +77,10 @@ std::optional<std::size_t> AgreedView::voter_index(const NodeId& id) const noexc
   return static_cast<std::size_t>(found - voters.begin());
 }
 
+std::size_t named_quorum(std::size_t voters, std::uint32_t beta_ppm) noexcept {
+  return (voters + tolerated_liars(voters, beta_ppm)) / 2 + 1;
+}
+
 ViewPtr seal_view(AgreedView view) {
   view.digest = view_digest(encode_view(view));
   draw_voters(view);

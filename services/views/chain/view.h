@@ -85,6 +85,9 @@ struct AgreedView {
 };
 using ViewPtr = std::shared_ptr<const AgreedView>;  // null: no view
 
+// The votes that a view needs with this many named voters.
+std::size_t named_quorum(std::size_t voters, std::uint32_t beta_ppm) noexcept;
+
 // Derives the digest and the voters. Requires: the other fields satisfy what decode_view checks.
 ViewPtr seal_view(AgreedView view);
 // The first view of an era. Members rank in the order given, so the first one leads. Null if there is no voter or

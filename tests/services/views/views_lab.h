@@ -15,6 +15,9 @@ namespace quorumor::test {
 struct ViewsLab {
   using Index = sim::World::Index;
   enum class Start : std::uint8_t { bootstrap, order, off };
+  struct Named {
+    std::size_t voters = 3;
+  };
 
   sim::World world;
 
@@ -29,6 +32,16 @@ struct ViewsLab {
     if (start == Start::order) REQUIRE_FALSE(give(0, order(2)).has_value());
     if (start != Start::off) REQUIRE(agree_on(members, 20s));
   }
+  // The first members have the role.
+  ViewsLab(std::size_t members, Named named, std::uint64_t seed = 1) : world(seed) {
+    world.set_parameters({.features = initial_features(3) | kViews | kVoters});
+    sim::NodeSpec founder = spec("n0");
+    founder.roles.emplace_back(kVoterRole);
+    world.start(world.add(founder), true);
+    world.run_for(100ms);
+    for (Index i = 1; i < members; ++i) add(i < named.voters);
+    REQUIRE(agree_on(members, 20s));
+  }
   ~ViewsLab() {
     std::map<ViewNumber, Digest> held;
     for (const sim::Recorded& r : world.events()) {
@@ -39,8 +52,10 @@ struct ViewsLab {
     }
   }
 
-  Index add() {
-    const Index i = world.add(spec("n" + std::to_string(world.size()), {running().front()}));
+  Index add(bool is_voter = false) {
+    sim::NodeSpec added = spec("n" + std::to_string(world.size()), {running().front()});
+    if (is_voter) added.roles = {std::string(kVoterRole)};
+    const Index i = world.add(added);
     world.start(i);
     return i;
   }
@@ -90,19 +105,48 @@ struct ViewsLab {
       return digests.size() == 1;
     });
   }
-  // Ends the process when its leave is complete, as the agent does.
-  void leave(Index i) {
-    const std::size_t before = world.count(Event::Kind::left);
-    world.leave(i);
-    REQUIRE(within(6s, [&] { return world.count(Event::Kind::left) > before; }));
-    world.crash(i);
+  // Ends each process when its leave is complete, as the agent does.
+  void leave(Index i) { leave_together({i}); }
+  void leave_together(std::set<Index> leavers) {
+    std::size_t seen = world.events().size();
+    for (const Index i : leavers) world.leave(i);
+    while (!leavers.empty()) {
+      const auto has_left = [&] {
+        while (seen < world.events().size() && world.events()[seen].event.kind != Event::Kind::left) ++seen;
+        return seen < world.events().size();
+      };
+      REQUIRE(world.run_until(has_left, 6s));
+      const Index i = world.events()[seen++].node;
+      if (leavers.erase(i) != 0) world.crash(i);
+    }
+  }
+  std::optional<Failure> retire(Index i, bool is_forced = false) {
+    return sim::bring(world, i, [&](NodeCore& core) { return retire_voter(core, world.now(), is_forced); });
+  }
+  // All running members are in touch with a quorum, and hold one view of exactly themselves.
+  bool settle(Duration limit) {
+    return within(limit, [&] {
+      const std::vector<Index> all = running();
+      return std::ranges::all_of(all, [&](Index i) {
+        return status(i).in_touch && view(i)->members.size() == all.size() && has(all[0], i) &&
+               view(i)->digest == view(all[0])->digest;
+      });
+    });
+  }
+  // The views that applications at this member have heard of.
+  std::vector<Event> told(Index i) const {
+    std::vector<Event> out;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.node == i && r.event.view && !r.event.is_unconfirmed) out.push_back(r.event);
+    }
+    return out;
   }
 
   void say(Index from, Index to, const ViewMessage::Body& body, std::optional<ViewNumber> held = std::nullopt) {
     world.act(from, [&](NodeCore& core) {
       auto& impl = CoreAccess::impl(core);
       impl.begin(world.now());
-      impl.state.services.get<Views>().send(world.id(to), {held.value_or(view(from)->number), body});
+      impl.state.services.get<Views>().send(world.id(to), {held ? *held : view(from)->number, body});
       return impl.end();
     });
   }

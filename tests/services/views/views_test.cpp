@@ -228,7 +228,8 @@ TEST_CASE("views: a founder that lost its disk does not begin them again") {
   lab.world.clear_events();
   lab.world.start(0);
   REQUIRE(lab.agree_on(4, 5s));
-  CHECK(lab.world.count(Event::Kind::view_changed) == 1);
+  REQUIRE(lab.within(2s, [&] { return !lab.told(0).empty(); }));
+  for (const sim::Recorded& r : lab.world.events()) CHECK((!r.event.view || r.event.view->members.size() == 4));
 }
 
 TEST_CASE("views: without a quorum they stop and say why, and the authority restarts them") {

@@ -1,0 +1,78 @@
+#include "services/views/able_voters.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+
+bool AbleVoters::on_note(const Member& member, bool is_disk_failing) {
+  if (!is_disk_failing && !answers_.contains(member.id())) return false;
+  return std::exchange(answers_[member.id()].is_disk_failing, is_disk_failing) != is_disk_failing;
+}
+
+void AbleVoters::on_reply(const Member& member, bool is_able) {
+  Answer& answer = answers_[member.id()];
+  if (is_able) {
+    answer = {.able_at = s_.now};
+    return;
+  }
+  answer.able_at.reset();
+  if (!answer.refusing_since) answer.refusing_since = s_.now;
+  answer.refuses = s_.now >= *answer.refusing_since + kAnswerPeriods * s_.config.probe_interval;
+}
+
+void AbleVoters::on_view() {
+  to_ask_.clear();
+  ask_at_ = {};
+  std::erase_if(answers_,
+                [this](const auto& entry) { return entry.second.able_at || !view_->voter_index(entry.first); });
+}
+
+void AbleVoters::on_period(bool is_stalled) {
+  for (const ViewVoter& voter : view_->voters) {
+    const auto found = answers_.find(voter.id);
+    const bool has_said_no = found != answers_.end() && (found->second.refusing_since || found->second.is_disk_failing);
+    if (is_stalled || has_said_no) to_ask_.insert(voter.id);
+  }
+}
+
+bool AbleVoters::is_unable(const NodeId& id) const {
+  if (id == s_.id()) return !is_self_able_;
+  const auto found = answers_.find(id);
+  return found != answers_.end() && (found->second.is_disk_failing || found->second.refuses);
+}
+
+bool AbleVoters::is_fresh(const NodeId& id, Duration age) const {
+  const auto found = answers_.find(id);
+  return found != answers_.end() && found->second.able_at && s_.now < *found->second.able_at + age;
+}
+
+bool AbleVoters::has_answered(const NodeId& id) const {
+  if (is_unable(id)) return false;
+  if (id == s_.id()) return !s_.leaving;
+  const Member* const member = s_.table.find(id);
+  if (member == nullptr || member->state == MemberState::left || member->state == MemberState::evicted) return false;
+  return is_fresh(id, kAnswerPeriods * s_.config.probe_interval);
+}
+
+bool AbleVoters::has_quorum(const AgreedView& next) {
+  if (next.voters == view_->voters) return true;
+  const auto answered = [this](const ViewVoter& voter) { return has_answered(voter.id); };
+  if (static_cast<std::size_t>(std::ranges::count_if(next.voters, answered)) >= next.quorum()) return true;
+  for (const ViewVoter& voter : next.voters) {
+    if (voter.id != s_.id() && !is_fresh(voter.id, s_.config.probe_interval)) to_ask_.insert(voter.id);
+  }
+  return false;
+}
+
+std::optional<Instant> AbleVoters::advance() {
+  if (to_ask_.empty()) return std::nullopt;
+  if (s_.now < ask_at_) return ask_at_;
+  ask_at_ = s_.now + view_timeout(s_.config);
+  for (const NodeId& id : std::exchange(to_ask_, {})) {
+    if (!is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kNoTicket});
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,78 @@
+#include "services/views/view_leave.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+bool stays(const Member* member) noexcept { return member != nullptr && member->counts() && !member->is_failed(); }
+
+}  // namespace
+
+// A named voter that only leaves keeps its vote, and is done once it is out of the member list.
+bool ViewLeave::is_listed_voter() const {
+  return view_->voter_index(s_.id()) && (view_->voting == Voting::everybody || is_retiring_ || view_->find(s_.id()));
+}
+
+void ViewLeave::on_view() {
+  if (!has_begun() || !is_listed_voter()) return;
+  was_voter_ = true;
+  answered_.clear();
+}
+
+void ViewLeave::on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply) {
+  if (reply.ticket != kLeaveTicket || !has_begun() || is_listed_voter() || !view_->voter_index(sender.id())) return;
+  // A later view may list this node, unless one has removed it already.
+  if (was_voter_ ? held >= view_->number && reply.is_on_disk : held == view_->number) answered_.insert(sender.id());
+}
+
+bool ViewLeave::lacks_answers() const {
+  const auto is_staying = [this](const ViewVoter& voter) {
+    return voter.id != s_.id() && stays(s_.table.find(voter.id));
+  };
+  const auto staying = static_cast<std::size_t>(std::ranges::count_if(view_->voters, is_staying));
+  if (was_voter_) return answered_.size() < std::min(staying, view_->tolerated + 1);
+  const bool may_be_added =
+      !view_->lists(s_.id()) && ViewMember::of(s_.self->credential->whole()).may_vote(view_->voting);
+  return may_be_added && answered_.size() < view_->quorum();
+}
+
+bool ViewLeave::is_needed(const Situation& situation) const {
+  if (!is_going()) return false;
+  if (situation.in_touch && situation.is_deciding) return true;
+  if (!is_listed_voter()) return (was_voter_ || situation.in_touch) && lacks_answers();
+  const auto is_staying = [this](const Member* member) { return member != s_.self && stays(member); };
+  return situation.in_touch && std::ranges::any_of(s_.table.all(), is_staying);
+}
+
+bool ViewLeave::is_relieved() const { return is_retiring_ && has_begun() && !is_listed_voter() && !lacks_answers(); }
+
+// Named voters keep their vote by design.
+void ViewLeave::warn_if_still_voter(const Situation& situation) {
+  if (has_warned_ || !s_.leaving || view_->voting == Voting::named || !is_listed_voter() || s_.table.size() == 1)
+    return;
+  if (is_needed(situation) && s_.now + 2 * view_timeout(s_.config) < *began_at_ + s_.config.leave_linger) return;
+  has_warned_ = true;
+  s_.event(Event::Kind::view_alarm, *s_.self,
+           "this node could not hand over its vote, and is still a voter of view " + to_string(view_->number) +
+               "; the views may need it, so start it again with its directory");
+}
+
+// The checks carry this node's claim to the voters, and the replies show who has the view without it.
+std::optional<Instant> ViewLeave::advance(const Situation& situation) {
+  if (!is_going()) return std::nullopt;
+  const bool is_first = !has_begun();
+  if (is_first) {
+    began_at_ = s_.now;
+    on_view();
+  }
+  warn_if_still_voter(situation);
+  if (!is_needed(situation) && !(is_first && view_->voting == Voting::named)) return std::nullopt;
+  if (s_.now >= ask_at_) {
+    ask_at_ = s_.now + view_timeout(s_.config);
+    outbox_.send_to_voters(ViewMessage::Check{kLeaveTicket});
+  }
+  return ask_at_;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,146 @@
+// What operators ask of the service of agreed views, and what it tells them.
+#include "base/text.h"
+#include "membership/parts/cluster_features.h"
+#include "membership/state/self_claim.h"
+#include "services/views/view_roles.h"
+#include "services/views/views.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+bool Views::is_reachable(const ViewVoter& voter) const {
+  return !log_.is_orphaned() && evidence_.is_reachable(voter) && !able_.is_unable(voter.id);
+}
+
+std::size_t Views::voters_reachable() const {
+  if (!view()) return 0;
+  const auto is_counted = [this](const ViewVoter& voter) { return is_reachable(voter); };
+  return static_cast<std::size_t>(std::ranges::count_if(view()->voters, is_counted));
+}
+
+std::string Views::name_of(const ViewVoter& voter) const {
+  if (const ViewMember* const entry = view()->find(voter.id)) return entry->name;
+  const Member* const member = s_.table.find(voter.id);
+  return member != nullptr ? std::string(member->credential->credential.name) : to_hex(voter.id);
+}
+
+// The first few, by name.
+std::string Views::missing_voters() const {
+  constexpr std::size_t kNamed = 5;
+  std::vector<std::string> names;
+  for (const ViewVoter& voter : view()->voters) {
+    if (is_reachable(voter)) continue;
+    names.push_back(name_of(voter) + (evidence_.is_reachable(voter) ? ", which runs but cannot vote" : ""));
+  }
+  std::ranges::sort(names);
+  if (names.size() > kNamed) names[kNamed] = "...";
+  names.resize(std::min(names.size(), kNamed + 1));
+  return comma_list(names);
+}
+
+std::string Views::trouble() const {
+  if (!is_on()) {
+    return s_.joined ? "this cluster has no agreed views; switch them on with `quorumor authority start-views --from "
+                       "NODEDIR --authority DIR --out FILE`"
+                     : "this node has no view, because it has not joined a cluster yet";
+  }
+  if (!view()) {
+    const bool is_named = s_.ring.newest() != nullptr && poll_.voting() == Voting::named;
+    return std::string("this node has no view yet; ") + (is_named ? "check that the voters run" : "try again shortly") +
+           ", and if no member has a view, " + kRestartViews;
+  }
+  if (log_.is_orphaned()) {
+    return std::string("two nodes were bootstrapped, and this node's views are of the one whose keys lost; ") +
+           kRestartViews;
+  }
+  if (const std::size_t reachable = voters_reachable(); reachable < view()->quorum()) {
+    return "views have stopped at " + to_string(view()->number) + ": this node reaches " + std::to_string(reachable) +
+           " of " + std::to_string(view()->voters.size()) + " voters, and a change needs " +
+           std::to_string(view()->quorum()) + "; " +
+           (is_disk_failing() ? "free some space on this node's disk, and " : "") + "bring voters back (" +
+           missing_voters() + "), or if they are lost for good, " + kRestartViews;
+  }
+  if (forks_.has_fork()) return forks_.alarm();
+  if (!is_confirmed()) {
+    return "too few voters have confirmed that " + to_string(view()->number) + " is the newest view; try again shortly";
+  }
+  return is_disk_failing() ? "this node cannot write its views or votes to disk, so it does not vote; free some space"
+                           : "";
+}
+
+// Where everybody votes, a leave gives up the vote anyway.
+bool Views::is_relieved() const { return !view() || view()->voting != Voting::named || leave_.is_relieved(); }
+
+Fallible<void> Views::retire(bool is_forced) {
+  if (s_.silent || s_.leaving) return fail("this node is about to end; start it again, and then retire it");
+  if (!view()) return is_on() && !is_forced ? Fallible<void>(fail(trouble() + ", or give --force")) : success();
+  if (view()->voting != Voting::named || leave_.is_going()) return success();
+  if (!is_forced && view()->voter_index(s_.id())) {
+    const auto stays = [this](const ViewVoter& voter) {
+      return voter.id != s_.id() && is_reachable(voter) && holds_vote(*s_.table.find(voter.id)) &&
+             s_.table.find(voter.id)->is_live();
+    };
+    const auto staying = static_cast<std::size_t>(std::ranges::count_if(view()->voters, stays));
+    const std::size_t remaining = view()->voters.size() - 1;
+    const std::size_t needed = named_quorum(remaining, view()->beta_ppm);
+    if (staying < needed || voters_reachable() < view()->quorum()) {
+      return fail("the views would stop: " + std::to_string(staying) + " of the " + std::to_string(remaining) +
+                  " other voters can vote, and they would need " + std::to_string(needed) +
+                  "; start or add a voter first, or give --force");
+    }
+  }
+  leave_.retire();
+  self_claim_.retire();
+  has_news_ = true;
+  return success();
+}
+
+ByteVector Views::export_chain() const {
+  if (!view()) return {};
+  ViewChain chain = log_.chain();
+  chain.confirmations = {{s_.id(), ViewStatement::confirming(*view()).sign(s_.identity, s_.cluster)}};
+  chain.endorsements = s_.authorities.endorsements();
+  std::set<NodeId> signers{s_.id()};
+  ViewPtr before = chain.first;
+  for (const ViewStep& step : chain.steps) {
+    for (const VoterSignature& precommit : step.precommits) {
+      if (precommit.voter < before->voters.size()) signers.insert(before->voters[precommit.voter].id);
+    }
+    before = apply_change(*before, *decode_view_change(step.change));
+  }
+  for (const NodeId& id : signers) {
+    if (const Member* const member = s_.table.find(id)) chain.credentials.push_back(member->credential->record);
+  }
+  return encode_view_chain(chain);
+}
+
+Fallible<void> Views::take_order(Bytes encoded) {
+  const auto order = open_view_order(encoded, s_.authorities);
+  if (!order) return fail("this is not an order for views that this cluster's authority has signed");
+  if (s_.silent || s_.leaving) return fail("this node is about to end; give the order to another member");
+  if (!s_.joined) return fail("this node has not joined a cluster yet; give the order to a member");
+  if (!has_all(cluster_features(s_), kProtocol2)) {
+    return fail(
+        "agreed views need protocol-2; switch it on with `quorumor authority enable protocol-2 --authority DIR --out "
+        "FILE`");
+  }
+  if (order->view->voting == Voting::named && !has_all(cluster_features(s_), kProtocol3)) {
+    return fail("named voters need protocol-3; pass the whole order to `quorumor start-views FILE --dir NODEDIR`");
+  }
+  has_news_ = true;
+  const std::uint32_t era = order->view->number.era;
+  if (!view() || view()->number.era < era) {
+    is_write_urgent_ = true;
+    adopt_order(*order, true);
+    return success();
+  }
+  if (view()->number.era > era || !(log_.order().empty() || equal(log_.order(), encoded))) {
+    return fail("this order begins era " + std::to_string(era) + ", and this node already holds view " +
+                to_string(view()->number) + "; " + kRestartViews);
+  }
+  notify_some();
+  return success();
+}
+
+}  // namespace quorumor
