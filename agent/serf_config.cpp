@@ -40,7 +40,6 @@ constexpr std::pair<std::string_view, const char*> kSerfLeftOut[] = {
     {"query_size_limit", "a query has at most 512 bytes, including its filters"},
     {"broadcast_timeout", "each event has its own TTL"},
     {"disable_name_resolution validate_node_names", "the authority assigns the names"},
-    {"profile_path", "each timing is a setting; see `quorumor config example`"},
     {"protocol enable_compression msgpack_use_new_time_format", "it applies only to Serf's own protocol"},
 };
 

@@ -23,6 +23,7 @@ type Options struct {
 	AdminSocket    bool   // commands such as `quorumor members` work on this node
 	Queries        bool   // receive *Query items; otherwise the node declines queries
 	LogLevel       string // debug, info, warning or error: receive *LogEntry items from this level up
+	Voters         bool   // with Bootstrap and Views: only members with the role "voter" vote
 }
 
 // AcceptedPool is another cluster whose forwarded events and queries a node accepts.
@@ -40,7 +41,7 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 	for name, value := range map[string]string{
 		"directory": o.Directory, "advertise": o.Advertise, "preset": o.Preset, "passphrase_file": o.PassphraseFile,
 		"log_level": o.LogLevel, "bootstrap": strconv.FormatBool(o.Bootstrap), "views": strconv.FormatBool(o.Views),
-		"admin_socket": strconv.FormatBool(o.AdminSocket),
+		"admin_socket": strconv.FormatBool(o.AdminSocket), "voters": strconv.FormatBool(o.Voters),
 	} {
 		if value != "" {
 			set(name, value)

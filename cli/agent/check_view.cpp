@@ -120,7 +120,8 @@ CheckResult kernel_of(const api::Status& status, double most_percent) {
 }
 
 CheckResult views_of(const api::AgreedViews& views) {
-  if (!views.view || !views.in_touch) return {"views", false, views.reason.value_or("this node has no view")};
+  if (!views.view || !views.in_touch || views.reason)
+    return {"views", false, views.reason.value_or("this node has no view")};
   const std::string said = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
                            std::to_string(views.voters_reachable) + " of " + counted(views.voters, "voter", "voters") +
                            " reachable, " + std::to_string(views.quorum) + " needed";

@@ -22,7 +22,7 @@ namespace {
 struct InitOptions {
   std::string dir, authority, label, name, zone, address, passphrase_file, invitation;
   std::size_t uses = 10;
-  bool json = false;
+  bool json = false, voters = false;
 };
 
 bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
@@ -48,6 +48,7 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
     return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
   if (!o.zone.empty() && o.zone != c.zone) return fail(o.dir + " is in another zone; leave --zone out");
   if (!c.has_role(kKeymasterRole)) return fail(o.dir + " is not a keymaster; give the --dir of the first node");
+  if (o.voters && !c.has_role(kVoterRole)) return fail(o.dir + " lacks the role voter; leave --voters out");
   return bundle;
 }
 
@@ -82,6 +83,7 @@ Fallible<Bundle> admit_first_node(const InitOptions& o, const std::string& name,
   admission.name = name;
   admission.zone = o.zone;
   admission.roles = std::vector{std::string(kKeymasterRole)};
+  if (o.voters) admission.roles->emplace_back(kVoterRole);
   admission.not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24 * 365};
   const auto install = [&node](const Bundle& bundle) -> Fallible<Finish> {
     return Finish([&node, &bundle] { return node.install_bundle(bundle); });
@@ -136,7 +138,8 @@ Fallible<int> init_cluster(const InitOptions& o) {
     BOOST_OUTCOME_TRY(bundle, admit_first_node(o, name, authority, passphrase, rng));
   }
 
-  const std::string agent = "quorumor agent --dir " + shell_word(o.dir) + flags + " --bootstrap";
+  const std::string agent =
+      "quorumor agent --dir " + shell_word(o.dir) + flags + " --bootstrap" + (o.voters ? " --views --voters" : "");
   boost::json::object out;
   describe(out, authority);
   out["authority_dir"] = o.authority;
@@ -175,6 +178,7 @@ void add_init_command(CLI::App& app, Chosen& chosen) {
   add_path(c, "--authority", o->authority, "The authority's directory, to make")->required();
   c->add_option("--name", o->name, "The first node's name (default: the host name)");
   c->add_option("--zone", o->zone, "The first node's failure zone");
+  c->add_flag("--voters", o->voters, "Give the first node the role voter, for views with named voters");
   c->add_option("--label", o->label, "The cluster's name, such as prod/dc1 (cluster)");
   c->add_option("--address", o->address, "HOST:PORT at which other nodes reach this one");
   add_path(c, "--invitation", o->invitation, "Also write an invitation for other nodes to this file; needs --address");

@@ -1,6 +1,7 @@
 #include "cli/client/admin_client.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/asking.h"
+#include "cli/client/voters.h"
 #include "cli/client/waiting_agent.h"
 #include "cli/cluster/peers_view.h"
 #include "cli/cluster/why_view.h"
@@ -30,7 +31,7 @@ struct ClientOptions {
   std::string dir, name, pool;
   std::uint64_t count = 0;
   std::optional<std::uint64_t> since;
-  bool json = false, watch = false, is_named = false;
+  bool json = false, watch = false, is_named = false, retire = false, force = false;
 };
 
 Fallible<int> status(const ClientOptions& o) {
@@ -97,9 +98,13 @@ enum class LeaveEnd { told, not_told, not_joined };
 
 // Follows the events first, so that the leave's end cannot be missed; the stream ends when the agent has given its
 // directory back, so that another can be started the moment this command returns.
-Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir) {
+Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir, const ClientOptions& o) {
   BOOST_OUTCOME_TRY(const bool was_waiting, stop_if_waiting(dir.string()));
   if (was_waiting) return LeaveEnd::not_joined;
+  if (o.retire) {
+    BOOST_OUTCOME_TRY(const bool is_retired, retire_vote_of(dir.string(), o.force));
+    if (!is_retired) warn("no view has taken this node's vote, so the views may stop until it returns");
+  }
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(dir));
   BOOST_OUTCOME_TRYV(client.follow("/v1/events"));
   BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/leave"));
@@ -107,17 +112,18 @@ Fallible<LeaveEnd> leave_node(const std::filesystem::path& dir) {
     BOOST_OUTCOME_TRY(const auto line, client.next_line(kLeavePatience));
     if (!line) return out;
     const EventView event = view_event(*line);
+    if (event.kind == "view_alarm") warn(event.text);
     if (event.kind != "leave_done") continue;
     out = event.text.find(kLeftWithoutJoining) == std::string::npos ? LeaveEnd::told : LeaveEnd::not_joined;
   }
 }
 
-Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, bool as_json) {
+Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, const ClientOptions& o) {
   std::string text;
   json::object each;
   bool told_all = true;
   for (const PoolPlace& pool : pools) {
-    BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(pool.directory));
+    BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(pool.directory, o));
     each[pool.name] = end == LeaveEnd::told;
     told_all = told_all && end == LeaveEnd::told;
     text += "Left the pool " + pool.name;
@@ -125,19 +131,19 @@ Fallible<int> leave_pools(const std::vector<PoolPlace>& pools, bool as_json) {
     if (end == LeaveEnd::not_told) text += ", but could not tell the others in time: they will see a failure";
     text += ".\n";
   }
-  return print_answer(as_json, text, {{"left", told_all}, {"pools", each}});
+  return print_answer(o.json, text, {{"left", told_all}, {"pools", each}});
 }
 
 Fallible<int> leave(const ClientOptions& o) {
   if (!o.pool.empty()) {
     BOOST_OUTCOME_TRY(const auto directory, find_pool(o.dir, o.pool));
-    return leave_pools({{word_from(o.pool), directory}}, o.json);
+    return leave_pools({{word_from(o.pool), directory}}, o);
   }
   if (auto pools = read_pool_list(o.dir)) {
     std::erase_if(pools.value(), [](const PoolPlace& pool) { return !AdminClient::connect(pool.directory); });
-    if (!pools.value().empty()) return leave_pools(pools.value(), o.json);
+    if (!pools.value().empty()) return leave_pools(pools.value(), o);
   }
-  BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(o.dir));
+  BOOST_OUTCOME_TRY(const LeaveEnd end, leave_node(o.dir, o));
   json::object out;
   out["left"] = end == LeaveEnd::told;
   if (end == LeaveEnd::not_joined)
@@ -192,7 +198,10 @@ void add_client_commands(CLI::App& app, Chosen& chosen) {
       ->check(sequence_number());
 
   o = add_question<ClientOptions>(app, chosen, "leave", "Leave the cluster and stop the agent", leave);
-  app.get_subcommand("leave")->add_option("--pool", o->pool, "Leave only this pool (default: all the agent's pools)");
+  c = app.get_subcommand("leave");
+  c->add_option("--pool", o->pool, "Leave only this pool (default: all the agent's pools)");
+  auto* const retire = c->add_flag("--retire", o->retire, "First give up this node's vote as a named voter");
+  c->add_flag("--force", o->force, "Retire even if the views would lose their quorum")->needs(retire);
 }
 
 }  // namespace quorumor

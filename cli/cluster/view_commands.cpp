@@ -42,6 +42,10 @@ std::string view_headline(const api::WholeView& view) {
 
 // Only the whole list shows how many voters are no members.
 std::string retained_line(const api::WholeView& view) {
+  if (!view.named_voters.empty()) {
+    const auto shown = [](const api::NamedVoter& voter) { return voter.name + (voter.reachable ? "" : " (missing)"); };
+    return printable("Named voters: " + text(api::list_of(view.named_voters, shown))) + ".\n";
+  }
   const auto voting = static_cast<std::size_t>(std::ranges::count(view.members, true, &api::ViewEntry::voter));
   if (view.members.size() != view.size || voting >= view.voters) return {};
   return "Voters that were removed, and still count until they return or others join: " + text(view.voters - voting) +

@@ -1,6 +1,7 @@
 #include "cli/authority/authority_commands.h"
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
+#include "cli/client/voters.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/number_option.h"
@@ -26,6 +27,7 @@ struct KeyOptions {
   std::string timeout = "60s";
   std::uint64_t epoch = 0;
   bool keep = false;
+  bool force = false;
   bool watch = false;
   bool json = false;
 };
@@ -175,6 +177,9 @@ bool may_be_revoked(const std::string& dir, const NodeId& id) {
 Fallible<int> evict(const KeyOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, check_eviction(o, authority));
+  if (!o.force) {
+    BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, {&id, 1}, VoteEnding::at_once));
+  }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
   BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
   std::optional<Failure> doubt;
@@ -274,6 +279,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("NAME", o->member, "The member's name, or its id")->transform(typed_member)->required();
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
+  c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed authority key ('-': standard input)");
   add_rotation(c, *o);

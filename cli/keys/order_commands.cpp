@@ -1,6 +1,7 @@
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
 #include "cli/client/embedded_node.h"
+#include "cli/client/voters.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/keys/renewal_command.h"
@@ -122,9 +123,14 @@ Fallible<int> close_invited(const OrderOptions& o) {
   return print_answer(o.json, said, out);
 }
 
+Fallible<void> check_vote_ending(const OrderOptions& o, const NodeId& id, VoteEnding ending) {
+  return o.force ? success() : check_voters_remain(o.dir, {&id, 1}, ending);
+}
+
 Fallible<int> revoke(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::revocation));
   BOOST_OUTCOME_TRYV(check_voided(o, record));
+  BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
   BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/revoke"));
   BOOST_OUTCOME_TRYV(publish_closures(o.dir, record));
   BOOST_OUTCOME_TRYV(check_effect(o, record));
@@ -152,6 +158,7 @@ Fallible<void> check_generation(const OrderOptions& o, const AuthorityRecord& re
 Fallible<int> force_leave(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto record, read_order(o, RumorKind::force_leave));
   BOOST_OUTCOME_TRYV(check_generation(o, record));
+  BOOST_OUTCOME_TRYV(check_vote_ending(o, record.id(), VoteEnding::at_once));
   BOOST_OUTCOME_TRYV(hand_in(o, record, "/v1/force-leave"));
   return report(o, record, "counts as left here, and every member will hear of it.\n");
 }
@@ -241,8 +248,11 @@ Fallible<int> renew(const OrderOptions& o) {
   BOOST_OUTCOME_TRY(const auto directory, StateDirectory::open(o.dir));
   BOOST_OUTCOME_TRY(const auto content, read_carried(o.file, kRenewalsBytesMax));
   if (as_text(content).starts_with(kRenewalsMagic))
-    return renew_members(directory, content, input_name(o.file), o.json);
+    return renew_members(directory, content, input_name(o.file), o.json, o.force);
   BOOST_OUTCOME_TRY(const auto bundle, renewed_bundle(content, o.file));
+  if (const Credential& renewed = bundle.credential.credential; !renewed.has_role(kVoterRole)) {
+    BOOST_OUTCOME_TRYV(check_vote_ending(o, renewed.id, VoteEnding::by_a_view));
+  }
   BOOST_OUTCOME_TRY(const auto before,
                     read_file(std::filesystem::path(o.dir) / "credential", kBundleMax, Privacy::secret));
   BOOST_OUTCOME_TRYV(directory.install_bundle(bundle));
@@ -277,12 +287,16 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
   const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";
   auto* const revoking = app.add_subcommand("revoke", "Publish a revocation that the authority signed");
   OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke --out`", revoke);
-  revoking->add_flag("--force", revoked.force, kEvicts);
+  revoking->add_flag("--force", revoked.force, std::string(kEvicts) + ", or if the views would stop");
   auto* const closing = app.add_subcommand("close", "Publish the order that closes an invitation");
   OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close --out`", close_invited);
   closing->add_flag("--force", closed.force, kEvicts);
-  add_order(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"), chosen,
-            "The order from `quorumor authority force-leave --out`", force_leave);
+  const auto may_end_vote = [&chosen](CLI::App* command, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
+    OrderOptions& options = add_order(command, chosen, file, run);
+    command->add_flag("--force", options.force, "Go on even if the views would lose their quorum of named voters");
+  };
+  may_end_vote(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"),
+               "The order from `quorumor authority force-leave --out`", force_leave);
   auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
   OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
   c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
@@ -290,10 +304,10 @@ void add_order_commands(CLI::App& app, Chosen& chosen) {
   OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views --out`", publish_era);
   starting->add_flag("--force", era.force,
                      "Publish it even if too few of its voters are alive, or live members are too old");
-  add_order(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
-            chosen, "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
-  add_order(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),
-            chosen, "The file from `quorumor authority renew --out`", renew);
+  may_end_vote(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
+               "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
+  may_end_vote(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),
+               "The file from `quorumor authority renew --out`", renew);
 }
 
 }  // namespace quorumor

@@ -2,6 +2,7 @@
 
 #include "cli/client/admin_client.h"
 #include "cli/client/embedded_node.h"
+#include "cli/client/voters.h"
 #include "cli/common/answer.h"
 #include "crypto/identity/record.h"
 #include "membership/state/renewal_file.h"
@@ -15,7 +16,8 @@ namespace {
 
 struct CheckedRenewals {
   std::size_t valid = 0;
-  Bytes own;  // this node's, if it is valid and newer
+  Bytes own;                         // this node's, if it is valid and newer
+  std::vector<NodeId> without_vote;  // whose credential lacks the role voter
 };
 
 Fallible<CheckedRenewals> check_renewals(const RenewalList& list, const Authorities& authorities,
@@ -33,6 +35,7 @@ Fallible<CheckedRenewals> check_renewals(const RenewalList& list, const Authorit
     }
     if (validity == Validity::expired) continue;
     ++out.valid;
+    if (!c.has_role(kVoterRole)) out.without_vote.push_back(c.id);
     if (c.id == in_force.id && c.identity == in_force.identity && c.serial > in_force.serial) out.own = record;
   }
   if (out.valid > 0) return out;
@@ -41,7 +44,8 @@ Fallible<CheckedRenewals> check_renewals(const RenewalList& list, const Authorit
 
 }  // namespace
 
-Fallible<int> renew_members(const StateDirectory& directory, Bytes content, const std::string& file, bool as_json) {
+Fallible<int> renew_members(const StateDirectory& directory, Bytes content, const std::string& file, bool as_json,
+                            bool is_forced) {
   const std::string dir = directory.path().string();
   const auto list = decode_renewals(content);
   if (!list) return fail(file + " is damaged; copy the file that `quorumor authority renew --out FILE` wrote again");
@@ -58,6 +62,9 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
   }
   const WallTime now = wall_now();
   BOOST_OUTCOME_TRY(const auto checked, check_renewals(*list, authorities, bundle->credential.credential, file, now));
+  if (!is_forced) {
+    BOOST_OUTCOME_TRYV(check_voters_remain(dir, checked.without_vote, VoteEnding::by_a_view));
+  }
   BOOST_OUTCOME_TRYV(add_given_renewals(directory.path(), *list, now));
 
   // An agent writes its own credential, after it has checked its revocations.

@@ -241,7 +241,9 @@ AdminAnswer liveness(const RuntimeAdmin& /*admin*/) { return ok(R"({"ok":true})"
 AdminAnswer readiness(const RuntimeAdmin& admin) {
   const auto& is_leaving = admin.program().is_leaving;
   if (is_leaving && is_leaving()) return admin_error(503, "this node is leaving the cluster");
-  if (!admin.view().stats.joined) return admin_error(503, "this node has not joined; `quorumor status` says why");
+  const StatusView status = admin.view();
+  if (!status.stats.joined) return admin_error(503, "this node has not joined; `quorumor status` says why");
+  if (!status.views.is_ready) return admin_error(503, "this node is not in the agreed view yet");
   return ok(R"({"ok":true})");
 }
 
@@ -367,7 +369,10 @@ const std::vector<AdminCommand>& commands() {
        "Returns an array with the `method`, `path` and `description` of each route."},
       {"/metrics", metrics, "The same as `/v1/metrics`."},
       {"/healthz", liveness, "Answers 200 while the event loop runs, even if the node is cut off."},
-      {"/readyz", readiness, "Answers 200 once the node has joined, and 503 before that and while it leaves."},
+      {"/readyz", readiness,
+       "Answers 200 once the node has joined, and 503 before that and while it leaves. With agreed views, it also "
+       "waits "
+       "up to 30 probe periods for the view to list the node."},
   });
   return table;
 }

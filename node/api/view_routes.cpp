@@ -1,10 +1,13 @@
 #include "node/api/view_routes.h"
 
 #include "base/names.h"
+#include "node/api/json/requests.h"
 #include "node/api/json/view_json.h"
 #include "node/api/url_query.h"
 #include "node/api/view_readers.h"
 #include "services/views/chain/view_order.h"
+
+#include <algorithm>
 
 namespace quorumor::route {
 namespace {
@@ -50,6 +53,13 @@ Fallible<Payload> parse_view_order(const RawInput& in) {
   return in.body;
 }
 
+// Returns whether it is forced.
+Fallible<bool> parse_retirement(const Input& in) {
+  if (!in.query.empty() && in.query != "force=true") return misuse("the only query is ?force=true");
+  BOOST_OUTCOME_TRYV(parse_empty(in.body));
+  return !in.query.empty();
+}
+
 Fallible<ViewStatus> status_with_view(const Context& c) {
   ViewStatus status = view_status(c.core);
   if (!status.view) return fail(status.reason);
@@ -68,7 +78,14 @@ Reply get_view(const Context& c, const ViewQuestion& question) {
     return AdminAnswer{.queue = c.admin.view_readers().open(c.core, question.among)};
   }
   BOOST_OUTCOME_TRY(const ViewStatus status, status_with_view(c));
-  return AdminAnswer{200, api::json_text(whole_view_of(status, question.among, c.core.id()))};
+  api::WholeView out = whole_view_of(status, question.among, c.core.id());
+  if (status.view->voting == Voting::named) {
+    for (const VoterStatus& voter : view_voters(c.core)) {
+      out.named_voters.push_back({voter.name, to_hex(voter.id), voter.is_reachable});
+    }
+    std::ranges::sort(out.named_voters, {}, &api::NamedVoter::name);
+  }
+  return AdminAnswer{200, api::json_text(out)};
 }
 
 Reply get_leader(const Context& c, const ViewQuestion& question) {
@@ -109,6 +126,12 @@ Reply start_views(const Context& c, const Payload& order) {
   return accept_if(c.runtime.command("the order is not on disk", obey));
 }
 
+Reply retire_vote(const Context& c, bool is_forced) {
+  const auto retire = [&](NodeCore& core, Instant now) { return retire_voter(core, now, is_forced); };
+  BOOST_OUTCOME_TRYV(c.runtime.command("this node retires all the same", retire));
+  return AdminAnswer{200, api::json_text(api::Retirement{view_status(c.core).is_relieved})};
+}
+
 }  // namespace
 
 std::vector<AdminCommand> view_commands() {
@@ -128,6 +151,9 @@ std::vector<AdminCommand> view_commands() {
       {"POST", "/v1/view/order", parse_view_order, start_views,
        "Publishes the first view of an era. The body is the authority's order in binary form. The feature `views` must "
        "be on; `quorumor start-views` does both."},
+      {"POST", "/v1/view/retire", parse_retirement, retire_vote,
+       "Gives up this node's named vote. No body. Repeat the request until `retired` is true, and then leave. Answers "
+       "409 if no quorum would remain, unless `?force=true` is given."},
   };
 }
 

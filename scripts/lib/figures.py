@@ -480,6 +480,8 @@ TABLES = {
 def page():
     parts = [figure_captions.OPENING]
     for title, plots, captions in figure_captions.SECTIONS:
+        if not any(data(name.split()[0])["points"] for name in captions):
+            continue
         parts += [f"## {title}\n"] + [f"![{name}](../figures/{name}.svg)\n" for name in plots]
         for name, caption in captions.items():
             given = data(name.split()[0])

@@ -42,6 +42,7 @@ class Options:
     admin_socket: bool = False  # commands such as `quorumor members` work on this node
     queries: bool = False  # receive Query items; otherwise the node declines queries
     logger: logging.Logger | None = None  # gets the node's log while the program receives items
+    voters: bool = False  # with `bootstrap` and `views`: only members with the role "voter" vote
 
 
 def _named_values(options: Options) -> Iterator[tuple[str, str]]:
@@ -49,7 +50,7 @@ def _named_values(options: Options) -> Iterator[tuple[str, str]]:
     yield "passphrase_file", os.fspath(options.passphrase_file)
     for name in ("bind", "join", "quorum_events", "refused_events"):
         yield from ((name, value) for value in lib.several(getattr(options, name)))
-    for name in ("bootstrap", "views", "preset", "admin_socket"):
+    for name in ("bootstrap", "views", "voters", "preset", "admin_socket"):
         yield name, str(getattr(options, name))
     if options.advertise is not None:
         yield "advertise", options.advertise

@@ -49,6 +49,7 @@ api::WholeView whole_view_of(const ViewStatus& status, const Among& among, const
                      .beta = beta_text(view.beta_ppm),
                      .in_touch = status.in_touch,
                      .reason = api::only_if(!status.reason.empty(), status.reason)};
+  out.voting = view.voting == Voting::named ? "named" : "everybody";
   if (const ViewMember* const leader = leader_of(view, among)) out.leader = leader->name;
   for (const ViewMember& member : view.members) {
     if (among.matches(member)) out.members.push_back(view_entry_of(view, member, self));

@@ -1,0 +1,50 @@
+#include "cli/client/voters.h"
+
+#include "cli/client/asking.h"
+#include "node/api/cluster_options.h"
+#include "node/api/json/view_objects.h"
+#include "services/views/chain/view.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+namespace quorumor {
+
+Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeId> members, VoteEnding ending) {
+  const auto answer = ask_for<api::WholeView>(dir, "/v1/view");
+  if (!answer) return success();
+  const api::WholeView& view = answer.value();
+  api::Texts going;
+  std::size_t able = 0;
+  for (const api::NamedVoter& voter : view.named_voters) {
+    const bool is_going = std::ranges::any_of(members, [&voter](const NodeId& id) { return to_hex(id) == voter.id; });
+    if (is_going) going.push_back(voter.name);
+    able += !is_going && voter.reachable ? 1 : 0;
+  }
+  if (going.empty()) return success();
+  BOOST_OUTCOME_TRY(const std::uint32_t beta_ppm, parse_beta(view.beta, "the agent's beta"));
+  const std::size_t needed =
+      std::max(named_quorum(view.voters - going.size(), beta_ppm), ending == VoteEnding::at_once ? view.quorum : 0);
+  if (able >= needed) return success();
+  return fail(printable("the views would stop without the vote of " + comma_list(going) + ": they need " +
+                        std::to_string(needed) + " other voters, and " + std::to_string(able) +
+                        " can vote; start or add a voter first, or give --force"));
+}
+
+Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
+  constexpr std::chrono::milliseconds kPause{100};
+  const std::chrono::seconds patience{is_forced ? 5 : 60};
+  const auto until = std::chrono::steady_clock::now() + patience;
+  const std::string target = is_forced ? "/v1/view/retire?force=true" : "/v1/view/retire";
+  for (;; std::this_thread::sleep_for(kPause)) {
+    BOOST_OUTCOME_TRY(const auto answer, ask_for<api::Retirement>(dir, target, "POST"));
+    if (answer.retired) return true;
+    if (std::chrono::steady_clock::now() >= until) break;
+  }
+  if (is_forced) return false;
+  return fail("no view has taken this node's vote yet, so it keeps running; `quorumor view --dir " + shell_word(dir) +
+              "` shows the missing voters. Bring them back and try again, or give --force");
+}
+
+}  // namespace quorumor
