@@ -164,7 +164,7 @@ class Compose(Case):
 class Chart(Case):
     def render(self, *values):
         text = run("helm", "template", "quorumor", CHART, "--namespace", "test", "--kube-version", "1.30.0",
-                   *(f"--set={value}" for value in values))
+                   *(f"--set={value}" for value in ["keymasters.replicas=1", *values]))
         self.objects = {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(text) if o}
 
     def volume(self, pod, name, source, group):
@@ -221,7 +221,7 @@ class Chart(Case):
             token = re.search(r"(qreq2-\S+)", pod.log.read_text()).group(1)
             self.quorumor("authority", "init", "--label", "chart", "--out", "authority")
             self.quorumor("authority", "admit", "--authority", "authority", "--request", token, "--name", pod.name,
-                          "--role", "keymaster", "--out", "bundle")
+                          "--role", "keymaster", "--role", "voter", "--out", "bundle")
             run(*pod.words(["quorumor", "node", "install", "-"]), input=(self.folder / "bundle").read_bytes())
         self.assertEqual(pod.process.wait(20), 0)
         pod.start(pod.commands[1])
@@ -253,6 +253,7 @@ class Chart(Case):
             self.render(*values)
             pod = self.start_keymaster()
             self.expect([pod])
+            self.assertIn("Named voters: quorumor-keymaster-0.", run(*pod.words(["quorumor", "view"])))
             self.assertEqual(pod.stop(), 0)
 
     def test_all_pods_return_at_new_addresses(self):

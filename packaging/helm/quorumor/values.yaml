@@ -11,8 +11,9 @@ settings:
 config: ""
 
 # Keymasters are the seeds, and countersign invitations. The authority admits each one.
+# With the role voter they also keep the agreed views, whatever happens to the members. Three survive the loss of one.
 keymasters:
-  replicas: 1
+  replicas: 3
   # The first keymaster starts a new cluster if its volume holds no keys. Set this to false once the cluster runs.
   bootstrap: true
   storage: 1Gi

@@ -76,7 +76,12 @@ spec:
           args:
             - |
               set -- agent --config /etc/quorumor/agent.toml
-              [ "$POD_INDEX" != 0 ] || set -- "$@" --bootstrap
+              if [ "$POD_INDEX" = 0 ]; then
+                set -- "$@" --bootstrap
+                case $(quorumor node show --dir "$QUORUMOR_DIR" --json) in
+                  *'"voter"'*) set -- "$@" --views --voters ;;
+                esac
+              fi
               exec quorumor "$@"
           {{- else }}
           args: [agent, --config, /etc/quorumor/agent.toml]
