@@ -164,7 +164,7 @@ def check_versions(c):
     step("versions and tags in the mixed cluster")
     header, *rows = [line.split() for line in c.run("n1", "members", "--detailed").splitlines()]
     shown = {row[0].rstrip("*"): row[header.index("PROTOCOL") - len(header)] for row in rows}
-    assert shown == {name: "1" if program == c.old else "2" for name, program in c.running.items()}, shown
+    assert shown == {name: "1" if program == c.old else "3" for name, program in c.running.items()}, shown
     assert c.status("n1")["protocol"]["features"] == [], "an existing cluster has switched by itself"
     for reader in c.one_of_each_release():
         assert all(member["tags"] == {"role": "web"} for member in c.place.states(reader).values())
@@ -209,7 +209,7 @@ def downgrade_and_return(c, name):
 
 
 def has_feature(c, name):
-    return c.status(name).get("protocol", {}).get("features") == ["protocol-2"]
+    return c.status(name).get("protocol", {}).get("features") in (["protocol-2"], ["protocol-2", "protocol-3"])
 
 
 def check_refused(c, name, seed):
