@@ -1,6 +1,7 @@
 #include "cli/client/voters.h"
 
 #include "cli/client/asking.h"
+#include "cli/common/table.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/view_objects.h"
 #include "services/views/chain/view.h"
@@ -38,7 +39,7 @@ Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
   const auto until = std::chrono::steady_clock::now() + patience;
   const std::string target = is_forced ? "/v1/view/retire?force=true" : "/v1/view/retire";
   for (;; std::this_thread::sleep_for(kPause)) {
-    BOOST_OUTCOME_TRY(const auto answer, ask_for<api::Retirement>(dir, target, "POST"));
+    BOOST_OUTCOME_TRY(const auto answer, ask_for<api::VoteRetirement>(dir, target, "POST"));
     if (answer.retired) return true;
     if (std::chrono::steady_clock::now() >= until) break;
   }

@@ -129,7 +129,7 @@ Reply start_views(const Context& c, const Payload& order) {
 Reply retire_vote(const Context& c, bool is_forced) {
   const auto retire = [&](NodeCore& core, Instant now) { return retire_voter(core, now, is_forced); };
   BOOST_OUTCOME_TRYV(c.runtime.command("this node retires all the same", retire));
-  return AdminAnswer{200, api::json_text(api::Retirement{view_status(c.core).is_relieved})};
+  return AdminAnswer{200, api::json_text(api::VoteRetirement{view_status(c.core).is_relieved})};
 }
 
 }  // namespace

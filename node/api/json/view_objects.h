@@ -20,7 +20,7 @@ QUORUMOR_JSON_OBJECT(WholeView, (Text, view), (std::uint64_t, token), (std::uint
                      (Count, tolerated), (Count, liars), (Text, beta), (bool, in_touch), (optional<Text>, reason),
                      (vector<ViewEntry>, members), (Text, voting), (vector<NamedVoter>, named_voters));
 // POST /v1/view/retire
-QUORUMOR_JSON_OBJECT(Retirement, (bool, retired));
+QUORUMOR_JSON_OBJECT(VoteRetirement, (bool, retired));
 // GET /v1/leader
 QUORUMOR_JSON_OBJECT(ViewLeader, (Text, leader), (Text, id), (bool, self), (Text, view), (std::uint64_t, token),
                      (bool, in_touch), (optional<Text>, reason));
