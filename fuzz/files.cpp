@@ -25,8 +25,10 @@
 #include "pki/stored_json.h"
 #include "reasons.h"
 #include "sealed_box.h"
+#include "services/admission/account.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
+#include "services/admission/issued.h"
 #include "services/revocation/verdict_file.h"
 #include "target.h"
 #include "wire/renewals.h"
@@ -352,6 +354,13 @@ void read_invitation_formats(Bytes bytes) {
     QUORUMOR_ASSERT(decode_decision(encode_decision(*decision)) == decision);
   if (const auto book = AdmissionBook::decode({}, bytes))
     QUORUMOR_ASSERT(AdmissionBook::decode({}, book->encode({})).has_value());
+  if (const auto repeat = decode_repeat(bytes)) {
+    QUORUMOR_ASSERT(encode_repeat(repeat->back(), repeat->front()) == to_vector(bytes));
+  }
+  if (const auto issued = Issued::decode({}, bytes)) QUORUMOR_ASSERT(equal(Issued::encode({}, *issued), bytes));
+  if (const auto account = parse_account(as_text(bytes))) {
+    QUORUMOR_ASSERT(parse_account(encode_account(*account)) == account);
+  }
   if (const auto kept = decode_ledger_invitation({}, bytes)) {
     QUORUMOR_ASSERT(decode_ledger_invitation({}, encode_ledger_invitation(*kept)) == kept);
   }

@@ -17,5 +17,24 @@
 namespace quorumor {
 
 inline constexpr RumorKind kLatestAdmissionRumor{75}, kRepeatRumor{76};
+inline constexpr std::size_t kAdmissionRecordMax = kCredentialContentMax + limits::kSignature;
+inline constexpr std::size_t kGrantRecordMin = kGrantRecordMax - 2 * kNameMax + 1;
+inline constexpr std::size_t kRepeatRecordMax = 2 + 2 * kAdmissionRecordMax - kGrantRecordMin;
+static_assert(is_record_size(kRepeatRumor, kRepeatRecordMax), "a repeat must fit in a datagram");
+
+// An invited member's credential, with its record.
+struct AdmissionRecord {
+  ByteVector record;
+  Credential credential;
+  Admitted admitted;
+};
+using Repeat = std::array<AdmissionRecord, 2>;
+
+// The decoders check no signature.
+std::optional<AdmissionRecord> decode_admission_record(Bytes record);
+std::optional<Repeat> decode_repeat(Bytes record);
+// Empty unless the two records make a repeat.
+std::optional<ByteVector> encode_repeat(const AdmissionRecord& one, const AdmissionRecord& other);
+bool is_genuine(const Authorities& authorities, const AdmissionRecord& admission);
 
 }  // namespace quorumor

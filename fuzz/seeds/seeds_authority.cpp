@@ -5,8 +5,10 @@
 #include "pki/authority_formats.h"
 #include "pki/authority_log.h"
 #include "sealed_box.h"
+#include "services/admission/account.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
+#include "services/admission/issued.h"
 #include "wire/renewals.h"
 #include "wrong.h"
 
@@ -98,6 +100,17 @@ void make_invitation_seeds() {
   const ByteVector application = sign_application(token.key, token.cluster(), token.grants.front(), key, "web-1");
   AdmissionBook book;
   book.add({key, "web-1", grant}, {}, 0, kThen);
+  const auto admit = [&](const PublicKey& identity) {
+    const ByteVector asked = sign_application(token.key, token.cluster(), token.grants.front(), identity, "web-1");
+    return decode_admission_record(sign_admission(token.key, token.cluster(), asked, 0, kThen)).value();
+  };
+  const AdmissionRecord admitted = admit(key);
+  const ByteVector repeat = encode_repeat(admitted, admit(authority().public_key())).value();
+  const std::string account =
+      encode_account({{AccountLine::Mark::answers, admitted.record}, {AccountLine::Mark::repeat, repeat}});
+  save_chosen("files/invitation_account", kInvitations, to_vector(as_bytes(account)));
+  save_chosen("files/invitation_issued", kInvitations, Issued::encode({}, {admitted}));
+  save_chosen("files/invitation_repeat", kInvitations, repeat);
   save_chosen("files/invitation", kInvitations, encode_invitation(token));
   save_chosen("files/invitation_application", kInvitations, application);
   save_chosen("files/invitation_book", kInvitations, book.encode({}));

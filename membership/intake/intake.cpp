@@ -1,12 +1,14 @@
 #include "membership/intake/intake.h"
 
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/twins.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
 #include "membership/table/keymasters.h"
 #include "membership/table/precedence.h"
 #include "membership/table/renewal.h"
+#include "wire/admission_records.h"
 
 #include <algorithm>
 #include <utility>
@@ -106,7 +108,8 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   const NodeId id = offered.id;
   Member* held = s_.table.find(id);
   if (held == s_.self && !offered.admitted) return restoring_ ? IntakeResult::known : renewal_.adopt(offered, rumor);
-  if (offered.admitted && held != nullptr) return restoring_ ? IntakeResult::known : meet_twin(rumor);
+  if (offered.admitted && !restoring_ && meet_twin(rumor) == IntakeResult::forged) return IntakeResult::forged;
+  if (offered.admitted && (held != nullptr || (!restoring_ && is_disputed(s_, offered)))) return IntakeResult::known;
   if (!restoring_ && (is_too_new(s_, offered) || s_.verdicts.is_void(offered))) return IntakeResult::known;
   CredentialFit fit = CredentialFit::in_force;
   if (held != nullptr) {
@@ -142,19 +145,34 @@ IntakeResult Intake::credential(const Rumor& rumor) {
 }
 
 IntakeResult Intake::meet_twin(const Rumor& rumor) {
-  const auto key = is_signed_record(rumor.record) ? key_of_claim(rumor) : std::nullopt;
-  const Member* const held = key ? s_.table.find(key->about) : nullptr;
+  const auto offered = decode_admission_record(rumor.record);
+  if (!offered || s_.verdicts.is_void(offered->credential)) return IntakeResult::known;
+  const NodeId& id = offered->credential.id;
+  const Bytes known = known_credential(s_, id);
+  const auto first = decode_admission_record(
+      !known.empty() ? known : s_.verdicts.latest_of(offered->admitted.invitation, offered->admitted.keymaster));
+  if (!first || first->credential.id != id || first->admitted == offered->admitted) return IntakeResult::known;
+  const Member* const held = s_.table.find(id);
+  const bool is_first_void = s_.verdicts.is_void(first->credential) && held != s_.self;
+  if (!is_first_void && has_all(cluster_features(s_), kProtocol3)) {
+    const auto repeat = encode_repeat(*first, *offered);
+    const bool is_forged = repeat && judge({kRepeatRumor, *repeat, {}}) == IntakeResult::forged;
+    return is_forged ? IntakeResult::forged : IntakeResult::known;
+  }
   // A keymaster that was restored from a backup may not know of a member that is gone.
-  if (held == nullptr || !held->credential->credential.is_invited || !held->is_live()) return IntakeResult::known;
-  const auto offered = decode_credential(rumor.content());
-  const Admitted first = held->credential->whole().admitted.value_or(Admitted{});
-  if (!offered || !offered.value().admitted || offered.value().admitted == first) return IntakeResult::known;
-  const Member* const keymaster = find_keymaster(s_.table, first.keymaster);
-  if (keymaster == nullptr || keymaster->state == MemberState::evicted) return IntakeResult::known;
-  const bool is_signed = verify_admission(s_.authorities, rumor.content(), rumor.signature());
-  if (const auto check = note_check(s_.counters, is_signed); check != IntakeResult::accepted) return check;
-  s_.effects.post(
-      TwoStories{RumorKind::credential, keymaster->id(), held->credential->record, to_vector(rumor.record)});
+  const Member* const keymaster = find_keymaster(s_.table, first->admitted.keymaster);
+  const bool convicts =
+      held != nullptr && held->is_live() && keymaster != nullptr && keymaster->state != MemberState::evicted;
+  if (!is_first_void && !convicts) return IntakeResult::known;
+  const IntakeResult check = note_check(s_.counters, is_genuine(s_.authorities, *offered));
+  if (check != IntakeResult::accepted) return check;
+  if (!is_first_void) {
+    s_.effects.post(TwoStories{RumorKind::credential, keymaster->id(), first->record, offered->record});
+    return IntakeResult::known;
+  }
+  // A listed member leaves a floor, which goes when the valid credential is offered again.
+  s_.verdicts.forget_admission(id);
+  held != nullptr ? s_.effects.post(MemberForgotten{id}) : s_.floors.erase(id);
   return IntakeResult::known;
 }
 
@@ -361,6 +379,8 @@ IntakeResult Intake::accusation(const Rumor& rumor) {
   if (accuser == nullptr || accuser->newest_serial() < a.serial) return orphan(RumorKind::credential, a.accuser);
   if (accuser->state == MemberState::evicted) return IntakeResult::refused;
   if (!accuser->core) return orphan(RumorKind::core, a.accuser);
+  // Members that lack its key cannot answer its probes, nor read its accusations to refute them.
+  if (accuser->credential->credential.is_repeated) return IntakeResult::known;
   const Witness witness = witness_of(a, s_.now);
   struct Told {
     const AccusedSubject* subject;

@@ -18,7 +18,7 @@ namespace quorumor {
 class Intake {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsAddresses, UsesTable,
-                                UsesContacts, UsesMuting, UsesFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesHealth,
+                                UsesContacts, UsesMuting, UsesFloors, UsesVerdicts, UsesQuotas, UsesQueue, UsesHealth,
                                 UsesPolicy, UsesCounters, ReadsJoined, ReadsLeaving, ReadsSilent, UsesSnapshot,
                                 UsesLinks, UsesOutputs, UsesEffects, UsesOldKey, ReadsRing, UsesServices>;
 
@@ -31,7 +31,8 @@ class Intake {
   const WantItem& missing() const noexcept { return missing_; }
   std::uint64_t coordinate() const noexcept { return coordinate_; }  // of the orphan, to ask for it again
 
-  // If this is a second admission under the id of an invited member, has the keymaster convicted. Takes nothing.
+  // Handles a second admission under the id of an invited member: raises the alarm, or without protocol 3 has the
+  // keymaster convicted. If a closure has voided only the first admission, forgets that one. Takes no credential.
   IntakeResult meet_twin(const Rumor& credential);
 
   // Takes this node's own signed accusation, and treats it like any other.

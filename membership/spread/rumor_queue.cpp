@@ -1,6 +1,7 @@
 #include "membership/spread/rumor_queue.h"
 
 #include "base/assert.h"
+#include "wire/admission_records.h"
 #include "wire/closure.h"
 
 #include <algorithm>
@@ -40,7 +41,7 @@ RumorQueue::Class RumorQueue::class_of(RumorKind kind, Purpose purpose) noexcept
     case RumorKind::body: return Class::claims;
     case RumorKind::event: return Class::events;
   }
-  return kind == kClosureRumor ? Class::orders : Class::events;
+  return kind == kClosureRumor || kind == kRepeatRumor ? Class::orders : Class::events;
 }
 
 // What only one party can say, and says once, gives way last. Next what decides states, the defense before the charge;
@@ -60,7 +61,7 @@ std::size_t RumorQueue::urgency(RumorKind kind, Purpose purpose) noexcept {
     case RumorKind::features:
     case RumorKind::proof: return 8;
   }
-  return kind == kClosureRumor ? 8 : 0;
+  return kind == kClosureRumor || kind == kRepeatRumor ? 8 : 0;
 }
 
 // Any order will do that keeps the rumors about one subject together. By words: byte by byte shows in profiles.

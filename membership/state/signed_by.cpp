@@ -11,7 +11,7 @@ IntakeResult note_check(Counters& counters, bool good) noexcept {
 
 IntakeResult check_signer(const Needs<ReadsCluster, UsesCounters, UsesOldKey>& state, const HeldCredential& signer,
                           Serial named, SignDomain domain, const Rumor& rumor) {
-  const bool is_old = named < signer.credential.serial;
+  const bool is_old = named < signer.credential.serial || signer.credential.is_repeated;
   if (is_old && state.has_met_old_key) return IntakeResult::refused;
   const bool good = verify(signer.credential.identity, domain, state.cluster, rumor.content(), rumor.signature());
   if (good || !is_old) return note_check(state.counters, good);

@@ -6,6 +6,7 @@
 // force, and does not verify, is dropped without counting as a forgery, and the rest of its datagram is read. A forger
 // could name an old serial ten times per datagram; so after one such failed check, further records with old serials are
 // dropped unread until the next call of the core (in a stream, until the next record: there, records are bounded).
+// The same holds for an invited id with two keys, of which an honest member may hold the other.
 #pragma once
 
 #include "membership/parts/intake_result.h"

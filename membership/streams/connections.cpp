@@ -142,7 +142,9 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
       if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
     }
     if (checked.error() == Refusal::expired && !hello.visit) on_expired(connection, hello);
-    if (checked.error() == Refusal::bad_proof) intake_.meet_twin({RumorKind::credential, hello.credential, {}});
+    if (checked.error() == Refusal::bad_proof || checked.error() == Refusal::revoked) {
+      intake_.meet_twin({RumorKind::credential, hello.credential, {}});
+    }
     connection.refused = refused_server(s_, hello, checked.error());
     return refuse(connection, checked.error());
   }

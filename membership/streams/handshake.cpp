@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/twins.h"
 
 #include <algorithm>
 
@@ -61,9 +62,10 @@ std::optional<Refusal> credential_refusal(const Needs<ReadsClock, ReadsTable, Re
   if (is_replaced(state, c) || state.verdicts.is_evicted(c.id, c.identity, c.serial) || state.verdicts.is_void(c)) {
     return Refusal::revoked;
   }
-  // Only a keymaster that lies signs a second key for an invited member's id.
+  // A keymaster that lies, or was restored from a backup, can sign a second key for an invited member's id.
   const Member* const held = c.admitted ? state.table.find(c.id) : nullptr;
   if (held != nullptr && held->credential->credential.identity != c.identity) return Refusal::bad_proof;
+  if (is_disputed(state, c)) return Refusal::bad_proof;
   const Validity validity = check_validity(c, state.wall_now());
   if (validity == Validity::valid) return std::nullopt;
   return validity == Validity::expired ? Refusal::expired : Refusal::not_yet_valid;

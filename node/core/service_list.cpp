@@ -2,6 +2,7 @@
 #include "membership/spread/zones.h"
 #include "node/core/services.h"
 #include "services/admission/admissions.h"
+#include "services/admission/issued.h"
 #include "services/broadcast/broadcast.h"
 #include "services/coordinates/coordinates.h"
 #include "services/events/queries.h"
@@ -17,10 +18,10 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Zones::kDeclaration,      &Revocations::kDeclaration,  &Broadcast::kDeclaration,   &Payloads::kDeclaration,
-      &Events::kDeclaration,     &Queries::kDeclaration,      &Messages::kDeclaration,    &Renewals::kDeclaration,
-      &Admissions::kDeclaration, &MemberStates::kDeclaration, &Coordinates::kDeclaration, &Votes::kDeclaration,
-      &Views::kDeclaration,      &Federation::kDeclaration,
+      &Zones::kDeclaration,  &Revocations::kDeclaration, &Broadcast::kDeclaration,    &Payloads::kDeclaration,
+      &Events::kDeclaration, &Queries::kDeclaration,     &Messages::kDeclaration,     &Renewals::kDeclaration,
+      &Issued::kDeclaration, &Admissions::kDeclaration,  &MemberStates::kDeclaration, &Coordinates::kDeclaration,
+      &Votes::kDeclaration,  &Views::kDeclaration,       &Federation::kDeclaration,
   };
   return kServices;
 }

@@ -25,6 +25,12 @@ std::uint16_t AdmissionBook::next_number(const Grant& grant) const noexcept {
   return found == uses_.end() ? grant.first : std::max(found->second.next, grant.first);
 }
 
+std::map<NodeId, std::uint16_t> AdmissionBook::next_numbers() const {
+  std::map<NodeId, std::uint16_t> out;
+  for (const auto& [invitation, use] : uses_) out.emplace(invitation, use.next);
+  return out;
+}
+
 AdmissionBook::Uses::const_iterator AdmissionBook::first_to_expire() const noexcept {
   return std::min_element(uses_.begin(), uses_.end(),
                           [](const auto& a, const auto& b) { return a.second.expires < b.second.expires; });

@@ -30,6 +30,8 @@ class AdmissionBook {
   };
 
   std::uint16_t next_number(const Grant& grant) const noexcept;
+  // By invitation id.
+  std::map<NodeId, std::uint16_t> next_numbers() const;
   // False if the book is full of invitations that have not expired.
   bool has_room(const Grant& grant, WallTime now) const noexcept;
   // Requires: has_room; the number is at least next_number.

@@ -1,11 +1,15 @@
 #include "services/admission/admissions.h"
 
+#include "membership/parts/cluster_features.h"
+#include "membership/parts/names.h"
+#include "membership/parts/twins.h"
 #include "membership/spread/sender.h"
 #include "membership/streams/channels.h"
 #include "membership/table/keymasters.h"
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -32,9 +36,36 @@ Admissions::Admissions(const ServiceHost& host)
     : s_(host),
       counters_(host.own_counters),
       sender_(host.sender),
-      admitter_(host, host.own_file, counters_["members_admitted"]) {}
+      admitter_(host, host.own_file, counters_["members_admitted"]),
+      issued_(host.services.get<Issued>()) {}
 
-void Admissions::on_start() { s_.services.channels().connections().add_user(*this); }
+void Admissions::on_start() {
+  s_.services.channels().connections().add_user(*this);
+  admitter_.on_start();
+}
+
+// An admission that is announced before its number is on disk could be repeated after a crash.
+void Admissions::on_written(bool on_disk) {
+  for (const ByteVector& credential : admitter_.on_written(on_disk)) {
+    if (announces_) announce(credential);
+    if (auto admission = decode_admission_record(credential)) issued_.add(std::move(*admission));
+  }
+}
+
+// Announces the admissions from before protocol 3 was switched on, or from before a crash.
+void Admissions::on_call_end() {
+  if (announces_ || !s_.self->credential->credential.is_keymaster || !has_all(cluster_features(s_), kProtocol3)) return;
+  announces_ = true;
+  for (const AccountLine& line : account()) {
+    if (line.is_admission()) announce(line.record);
+  }
+}
+
+void Admissions::announce(Bytes credential) {
+  const Rumor rumor{kLatestAdmissionRumor, credential, {}};
+  RumorOffer offer{rumor, nullptr, {}};
+  s_.services.owner_of(rumor.kind)->on_rumor(offer);
+}
 
 bool Admissions::on_petition(Connection& connection, std::span<const Rumor> records) {
   if (records.size() != 1 || records.front().kind != kApplicationRecord) return false;
@@ -48,7 +79,7 @@ bool Admissions::on_petition(Connection& connection, std::span<const Rumor> reco
 std::optional<Decision> Admissions::serve(Connection& connection, const Application& application, Bytes record) {
   const Digest digest = application_digest(record);
   if (!verify_application(s_.authorities, record)) return Decision{Outcome::not_signed, digest};
-  if (auto early = early_decision(s_, application, digest)) return early;
+  if (auto early = admitter_.early_decision(application, digest)) return early;
   GrantUse& use = use_of(application.grant);
   if (!use.used.take(s_.now, use.used_up.empty() ? kOfGrant : kOfSpentGrant)) {
     return Decision{use.used_up.empty() ? Outcome::busy : Outcome::used_up, digest, use.used_up};
@@ -142,12 +173,37 @@ std::optional<Instant> Admissions::next_deadline() const {
 
 Fallible<std::string> Admissions::on_command(std::size_t /*command*/, std::string_view argument) {
   if (!argument.empty()) return misuse("admissions takes no argument");
-  std::string out = "quorumor-admissions-1";
+  return encode_account(account());
+}
+
+// Each id appears once, with the credential that this node holds for it. Evicted members are left out.
+Account Admissions::account() const {
+  using Mark = AccountLine::Mark;
+  const bool is_current = s_.joined && has_all(cluster_features(s_), kProtocol3);
+  Account out{{is_current ? Mark::current : Mark::self, s_.self->credential->record}};
+  std::set<NodeId> listed;
+  const auto add = [&](Mark mark, Bytes record) {
+    auto admission = decode_admission_record(record);
+    if (!admission) return;
+    const Credential& credential = admission->credential;
+    const bool is_held_or_repeated =
+        !known_credential(s_, credential.id).empty() || !s_.verdicts.repeat_of(credential.id).empty();
+    if (mark == Mark::issued && is_held_or_repeated) return;
+    if (s_.verdicts.is_evicted(credential.id, kInvitedSerial) || s_.verdicts.is_void(credential)) return;
+    if (listed.insert(credential.id).second) out.push_back({mark, std::move(admission->record)});
+  };
   for (const Member* const member : s_.table.all()) {
-    const HeldCredential& held = *member->credential;
-    if (!held.credential.is_invited || member->state == MemberState::evicted) continue;
-    out += "\n" + std::string(held.credential.name) + " " + to_hex(held.record);
+    const bool answers = member->is_live() && may_answer(*member);
+    add(answers ? Mark::answers : Mark::member, member->credential->record);
   }
+  for (const Floor& floor : s_.floors.all()) add(Mark::member, s_.floors.credential_of(floor.id));
+  for (const AdmissionRecord& admission : issued_.all()) add(Mark::issued, admission.record);
+  for (std::size_t i = 0; i < s_.verdicts.size(); ++i) {
+    const Rumor verdict = s_.verdicts.at(i);
+    if (verdict.kind == kLatestAdmissionRumor) add(Mark::issued, verdict.record);
+    if (verdict.kind == kRepeatRumor) out.push_back({Mark::repeat, to_vector(verdict.record)});
+  }
+  if (!admitter_.book().next_numbers().empty()) out.push_back({Mark::book, admitter_.book().encode(s_.cluster)});
   return out;
 }
 

@@ -1,6 +1,9 @@
 // Serves the holders of invitations (docs/protocol/invitations.md). Any member takes an application on a TLS stream,
 // checks it, and forwards it to the keymaster that its grant names. A keymaster decides (admitter.h).
 //
+// With protocol 3 a keymaster announces its latest admission under each grant. It issues numbers in order, so every
+// member then knows how many there are.
+//
 // Each invitation has its own rate limit, which is charged after the signatures are checked. So an old token, which
 // anybody may read, cannot delay the holders of another one. An attacker can still use up the limit on TLS handshakes.
 #pragma once
@@ -9,7 +12,9 @@
 #include "membership/parts/service.h"
 #include "membership/streams/connections.h"
 #include "membership/table/per_member.h"
+#include "services/admission/account.h"
 #include "services/admission/admitter.h"
+#include "services/admission/issued.h"
 
 #include <map>
 #include <string>
@@ -33,14 +38,15 @@ class Admissions final : public Service, private ConnectionUser {
       {"members_admitted", "Holders of an invitation that this keymaster has admitted."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable,
-                                ReadsVerdicts, ReadsJoined, UsesServices>;
+                                ReadsFloors, ReadsVerdicts, ReadsJoined, UsesServices>;
 
   explicit Admissions(const ServiceHost& host);
 
   void on_start() override;
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   Fallible<std::string> on_command(std::size_t command, std::string_view argument) override;
-  void on_written(bool on_disk) override { admitter_.on_written(on_disk); }
+  void on_written(bool on_disk) override;
+  void on_call_end() override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -71,6 +77,8 @@ class Admissions final : public Service, private ConnectionUser {
   void on_drained(Connection& /*connection*/) override {}
   using Service::on_frame;
 
+  void announce(Bytes credential);
+  Account account() const;
   // Empty if the application now waits for a keymaster.
   std::optional<Decision> serve(Connection& connection, const Application& application, Bytes record);
   GrantUse& use_of(const Grant& grant);
@@ -83,6 +91,8 @@ class Admissions final : public Service, private ConnectionUser {
   OwnCounters<kCounters> counters_;
   Sender& sender_;
   Admitter admitter_;
+  Issued& issued_;
+  bool announces_ = false;
   std::map<StreamId, Waiting> waiting_;                         // at most streams_max
   std::map<std::pair<PublicKey, PublicKey>, GrantUse> grants_;  // by invitation and keymaster; at most kGrantsMost
   PerMember<Gcra> forwarded_{s_.table};

@@ -1,24 +1,33 @@
 #include "services/admission/admitter.h"
 
 #include "membership/parts/cluster_features.h"
+#include "wire/admission_records.h"
+
+#include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
-std::optional<Decision> early_decision(const Needs<ReadsClock, ReadsRing, ReadsVerdicts, ReadsJoined>& node,
-                                       const Application& application, const Digest& digest) {
+std::optional<Decision> Admitter::early_decision(const Application& application, const Digest& digest) const {
   const Grant& grant = application.grant;
-  const Rumor closure = node.verdicts.closure_over(grant.invitation, static_cast<std::uint16_t>(grant.end - 1));
-  if (!closure.record.empty()) return Decision{Outcome::closed, digest, to_vector(closure.record)};
-  if (node.wall_now() > grant.expires) return Decision{Outcome::expired, digest};
+  const Rumor closure = s_.verdicts.closure_over(grant.invitation, static_cast<std::uint16_t>(grant.end - 1));
+  const Bytes closed_by = closure.record.empty() ? s_.verdicts.repeat_under(grant) : closure.record;
+  if (!closed_by.empty()) return Decision{Outcome::closed, digest, to_vector(closed_by)};
+  if (s_.wall_now() > grant.expires) return Decision{Outcome::expired, digest};
   if (!matches_pattern(grant.pattern, application.name)) return Decision{Outcome::name_not_allowed, digest};
-  if (!node.joined) return Decision{Outcome::busy, digest};
-  if (admits_protocol_1(node)) return Decision{Outcome::needs_protocol_2, digest};
+  // The seeds may be the very nodes that wait for admission.
+  const bool has_waited = s_.now >= admits_from_ && s_.ring.newest_with_key() != nullptr;
+  if (!s_.joined && !has_waited) return Decision{Outcome::busy, digest};
+  if (admits_protocol_1(s_)) return Decision{Outcome::needs_protocol_2, digest};
   return std::nullopt;
 }
 
-// The book may come from a backup, so the members that this node knows count too.
+// The book may come from a backup, so the admissions and members that this node knows count too.
 std::uint16_t Admitter::free_number(const Grant& grant) const {
-  const std::uint16_t next = book_.next_number(grant);
+  std::uint16_t next = book_.next_number(grant);
+  if (const auto latest = decode_admission_record(s_.verdicts.latest_of(grant.invitation, grant.keymaster))) {
+    next = std::max(next, static_cast<std::uint16_t>(latest->admitted.number + 1));
+  }
   for (std::uint16_t free = grant.end; free > next; --free) {
     const NodeId id = invited_id(grant.invitation, static_cast<std::uint16_t>(free - 1));
     if (s_.table.find(id) != nullptr || s_.floors.find(id) != nullptr || s_.verdicts.is_evicted(id, kInvitedSerial)) {
@@ -46,9 +55,10 @@ bool Admitter::is_name_taken(std::string_view name) const {
 Decision Admitter::decide(const Application& application, Bytes record) {
   const Grant& grant = application.grant;
   const Digest digest = application_digest(record);
-  if (auto early = early_decision(s_, application, digest)) return std::move(*early);
+  if (auto early = early_decision(application, digest)) return std::move(*early);
   const AdmissionBook::Recent* entry = book_.find(digest);
-  if (entry == nullptr) {
+  const bool is_new = entry == nullptr;
+  if (is_new) {
     const std::uint16_t number = free_number(grant);
     if (number >= grant.end) {
       const Signature signature = s_.identity.sign(SignDomain::denial, s_.cluster, used_up_statement(grant));
@@ -62,7 +72,17 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     ++admitted_;
   }
   if (is_unwritten_) s_.out.push(Persist{kAdmissionSlot, true, book_.encode(s_.cluster)});
-  return {Outcome::admitted, digest, sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at)};
+  ByteVector credential = sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at);
+  if (is_new) {
+    if (unwritten_.size() == AdmissionBook::kRecentMost) unwritten_.erase(unwritten_.begin());
+    unwritten_.push_back(credential);
+  }
+  return {Outcome::admitted, digest, std::move(credential)};
+}
+
+std::vector<ByteVector> Admitter::on_written(bool on_disk) {
+  is_unwritten_ = !on_disk;
+  return on_disk ? std::exchange(unwritten_, {}) : std::vector<ByteVector>();
 }
 
 }  // namespace quorumor

@@ -1,5 +1,5 @@
 // A keymaster's decision on an application. The number of an admission is on disk before the admission leaves: a second
-// admission under one number would convict this node.
+// admission under one number would close this node's share, or without protocol 3 convict this node.
 #pragma once
 
 #include "membership/parts/needs.h"
@@ -7,19 +7,19 @@
 #include "services/admission/decision.h"
 
 #include <optional>
+#include <vector>
 
 namespace quorumor {
 
 inline constexpr Persist::What kAdmissionSlot{6};
 
-// The decision that any member can make without the keymaster; empty if the keymaster must decide.
-std::optional<Decision> early_decision(const Needs<ReadsClock, ReadsRing, ReadsVerdicts, ReadsJoined>& node,
-                                       const Application& application, const Digest& digest);
-
 class Admitter {
  public:
   // A node that was just admitted keeps its name for this long, although it has not joined yet.
   static constexpr Duration kNameReserved = 20s;
+  // After a start, seeds and remembered members get this long to tell of closures and of admissions that a backup
+  // lacks.
+  static constexpr Duration kSyncGrace = 5s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, ReadsRing, ReadsTable, ReadsFloors,
                                 ReadsVerdicts, ReadsJoined, UsesOutputs>;
@@ -28,10 +28,15 @@ class Admitter {
   Admitter(const Needs& needs, Bytes file, std::uint64_t& admitted)
       : s_(needs), book_(AdmissionBook::decode(s_.cluster, file).value_or(AdmissionBook())), admitted_(admitted) {}
 
+  void on_start() noexcept { admits_from_ = s_.now + kSyncGrace; }
+  // The decision that any member can make without the keymaster; empty if the keymaster must decide.
+  std::optional<Decision> early_decision(const Application& application, const Digest& digest) const;
   // Requires: `record` is verified, decodes to `application`, and its grant names this node. The caller sends the
   // decision within the same call into the core, so that a failed write stops it.
   Decision decide(const Application& application, Bytes record);
-  void on_written(bool on_disk) noexcept { is_unwritten_ = !on_disk; }
+  // Returns the credentials whose numbers this write has put on disk.
+  std::vector<ByteVector> on_written(bool on_disk);
+  const AdmissionBook& book() const noexcept { return book_; }
 
  private:
   std::uint16_t free_number(const Grant& grant) const;
@@ -41,6 +46,8 @@ class Admitter {
   AdmissionBook book_;
   std::uint64_t& admitted_;
   bool is_unwritten_ = false;
+  std::vector<ByteVector> unwritten_;  // at most AdmissionBook::kRecentMost
+  Instant admits_from_ = Instant::max();
 };
 
 }  // namespace quorumor

@@ -1,5 +1,6 @@
 #include "services/admission/applicant.h"
 
+#include "wire/admission_records.h"
 #include "wire/closure.h"
 #include "wire/first_frame.h"
 
@@ -78,6 +79,12 @@ bool Applicant::take_credential(Bytes record) {
 }
 
 bool Applicant::is_closed_by(Bytes record, const Grant& grant) const {
+  if (const auto repeat = decode_repeat(record)) {
+    const auto holds = [&](const AdmissionRecord& one) {
+      return grant_of(one.record) == grant && is_genuine(token_.authorities(), one);
+    };
+    return std::all_of(repeat->begin(), repeat->end(), holds);
+  }
   if (!is_signed_record(record)) return false;
   const auto closure = decode_closure(content_of(record));
   return closure && closure.value().covers(grant.invitation, static_cast<std::uint16_t>(grant.end - 1)) &&

@@ -1,6 +1,7 @@
 #include "services/admission/decision.h"
 
 #include "base/codec.h"
+#include "wire/admission_records.h"
 #include "wire/closure.h"
 
 #include <algorithm>
@@ -9,7 +10,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::size_t kDecisionHead = 1 + sizeof(Digest) + 2;
-constexpr std::size_t kDecisionRecordMax = kClosureContentMax + limits::kSignature;
+constexpr std::size_t kDecisionRecordMax = std::max(kClosureContentMax + limits::kSignature, kRepeatRecordMax);
 static_assert(is_record_size(kDecisionRecord, kDecisionHead + kDecisionRecordMax));
 
 // A rumor of a service's kind must be longer than a signature.

@@ -20,7 +20,7 @@ inline constexpr MessageKind kApplicationMessage{73}, kDecisionMessage{74};
 enum class Outcome : std::uint8_t {  // wire values
   admitted,                          // the record is the credential
   used_up,                           // the record is the keymaster's signature over used_up_statement
-  closed,                            // the record is a closure of the grant's last number
+  closed,                            // the record is a closure of the grant's last number, or a repeat under the grant
   expired,
   name_not_allowed,
   name_taken,
@@ -44,7 +44,7 @@ Digest used_up_statement(const Grant& grant) noexcept;
 // True if the grant's keymaster has signed that statement.
 bool proves_used_up(const ClusterId& cluster, const Grant& grant, Bytes signature) noexcept;
 
-// Requires: a record no longer than a closure's.
+// Requires: a record no longer than a closure's or a repeat's.
 ByteVector encode_decision(const Decision& decision);
 std::optional<Decision> decode_decision(Bytes bytes);
 

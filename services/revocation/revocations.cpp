@@ -2,8 +2,10 @@
 
 #include "defense/proof/equivocation.h"
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/twins.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
+#include "membership/table/keymasters.h"
 #include "membership/table/renewal.h"
 #include "wire/event_names.h"
 
@@ -16,12 +18,26 @@ namespace {
 constexpr Duration kVerdictInterval = 1s;
 
 constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation,  RumorKind::force_leave, RumorKind::proof,
-                                        RumorKind::endorsement, RumorKind::features,    kClosureRumor};
+                                        RumorKind::endorsement, RumorKind::features,    kClosureRumor,
+                                        kRepeatRumor,           kLatestAdmissionRumor};
 
 RumorKey closure_key(const Rumor& closure) noexcept {
   RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));
   key.kind = kClosureRumor;
   return key;
+}
+
+// A node without a key does not know the features yet, and gets the verdicts before the keys.
+bool lacks_protocol_3(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
+  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
+}
+
+std::string repeat_alarm(const Repeat& repeat, const Member* keymaster) {
+  const std::string who = keymaster != nullptr ? "the keymaster " + std::string(keymaster->credential->credential.name)
+                                               : std::string("a keymaster");
+  return who + " has admitted both " + repeat[0].credential.name + " and " + repeat[1].credential.name +
+         " under one id, so its share of the invitation is closed; renew the one that should stay with `quorumor " +
+         "authority renew`, and revoke the keymaster unless it was restored from a backup";
 }
 
 std::string reason_of(const Rumor& record) {
@@ -87,6 +103,10 @@ void Revocations::restore(const std::vector<VerdictRecord>& records, const std::
       restore_proof(r.record);
     } else if (r.kind == kClosureRumor) {
       if (const auto decoded = decode_closure(rumor.content())) hold_closure(decoded.value(), rumor);
+    } else if (r.kind == kRepeatRumor) {
+      if (const auto decoded = decode_repeat(r.record)) hold_repeat(*decoded, rumor);
+    } else if (r.kind == kLatestAdmissionRumor) {
+      if (const auto decoded = decode_admission_record(r.record)) hold_latest(*decoded);
     } else if (r.kind == RumorKind::features) {
       if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
     } else {
@@ -133,8 +153,11 @@ IntakeResult Revocations::take(const Rumor& rumor) {
     case RumorKind::endorsement: return endorsement(rumor);
     case RumorKind::features: return feature_order(rumor);
     case RumorKind::proof: return proof(rumor);
-    default: return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
+    default: break;
   }
+  if (rumor.kind == kRepeatRumor) return repeat(rumor);
+  if (rumor.kind == kLatestAdmissionRumor) return latest_admission(rumor);
+  return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
 }
 
 IntakeResult Revocations::check(SignDomain domain, const Rumor& rumor) {
@@ -225,6 +248,69 @@ IntakeResult Revocations::closure(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
+IntakeResult Revocations::hold_repeat(const Repeat& repeat, const Rumor& rumor) {
+  const Verdicts::Fit fit = s_.verdicts.judge_repeat(repeat[0].credential.id);
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  const IntakeResult checked =
+      note_check(s_.counters, is_genuine(s_.authorities, repeat[0]) && is_genuine(s_.authorities, repeat[1]));
+  if (checked != IntakeResult::accepted) return checked;
+  s_.verdicts.add_repeat(repeat[0].credential.id, repeat[0].admitted, to_vector(rumor.record));
+  ++counters_["admissions_repeated"];
+  return checked;
+}
+
+IntakeResult Revocations::repeat(const Rumor& rumor) {
+  const auto decoded = decode_repeat(rumor.record);
+  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
+  if (const auto held = hold_repeat(*decoded, rumor); held != IntakeResult::accepted) return held;
+  const NodeId& id = decoded->front().credential.id;
+  unwritten_ = true;
+  s_.queue.push({kRepeatRumor, {}, id}, rumor);
+  Member* const member = s_.table.find(id);
+  if (member != nullptr) bind(*member);
+  // A joiner is told of repeats that were settled long ago.
+  const Member* const keymaster = find_keymaster(s_.table, decoded->front().admitted.keymaster);
+  if (s_.joined || member == s_.self || keymaster == s_.self) {
+    Event alarm;
+    alarm.kind = Event::Kind::admission_alarm;
+    alarm.reason = repeat_alarm(*decoded, keymaster);
+    s_.out.push(std::move(alarm));
+  }
+  return IntakeResult::accepted;
+}
+
+IntakeResult Revocations::hold_latest(const AdmissionRecord& admission) {
+  const WallTime expired = s_.wall_now() - kClockTolerance;
+  const Verdicts::Fit fit = s_.verdicts.judge_latest(admission.admitted);
+  if (fit == Verdicts::Fit::known || admission.credential.not_after < expired) return IntakeResult::known;
+  s_.verdicts.expire_latest(expired);
+  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  const IntakeResult checked = note_check(s_.counters, is_genuine(s_.authorities, admission));
+  if (checked != IntakeResult::accepted) return checked;
+  s_.verdicts.add_latest(admission.admitted, admission.credential.not_after, admission.record);
+  return checked;
+}
+
+IntakeResult Revocations::latest_admission(const Rumor& rumor) {
+  const auto decoded = decode_admission_record(rumor.record);
+  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
+  if (const auto held = hold_latest(*decoded); held != IntakeResult::accepted) return held;
+  unwritten_ = true;
+  RumorKey key = announcement_key(hash("quorumor grant", {decoded->admitted.invitation, decoded->admitted.keymaster}));
+  key.kind = kLatestAdmissionRumor;
+  if (s_.joined) s_.queue.push(key, rumor);
+  return IntakeResult::accepted;
+}
+
+// Any member can make such a proof from a repeat. Members may hold one from before protocol 3: once the authority has
+// revoked its keymaster, the others take it too, so that their digests agree.
+bool Revocations::is_replaced_by_alarm(const Proof& proof) const {
+  if (proof.kind != RumorKind::credential || !has_all(cluster_features(s_), kProtocol3)) return false;
+  const auto accused = accused_by(proof);
+  return accused && s_.verdicts.revoked_through(accused->id) < accused->serial;
+}
+
 // A keymaster that lies can sign a second key for an invited member's id. What that key signs proves nothing against
 // the member.
 bool Revocations::is_against_twin(const Proof& proof) const {
@@ -238,6 +324,7 @@ bool Revocations::is_against_twin(const Proof& proof) const {
 // hashed last.
 IntakeResult Revocations::proof(const Rumor& rumor) {
   const auto decoded = decode_proof(rumor.record);
+  if (decoded && is_replaced_by_alarm(decoded.value())) return IntakeResult::known;
   if (!decoded || is_against_twin(decoded.value())) return IntakeResult::refused;
   if (admits_protocol_1(s_) && quotes_new_event(decoded.value())) return IntakeResult::known;
   const bool is_hashed = is_of_draw(decoded.value());
@@ -415,7 +502,14 @@ void Revocations::bind(Member& member) {
     s_.verdicts.note_credential(member.id(), held->credential.identity, held->credential.serial);
   }
   if (member.credential->credential.is_invited) {
-    if (const auto admitted = member.credential->whole().admitted) s_.verdicts.note_admission(member.id(), *admitted);
+    const Credential credential = member.credential->whole();
+    if (credential.admitted) s_.verdicts.note_admission(member.id(), *credential.admitted);
+    const bool is_repeated = has_open_repeat(s_.verdicts, credential);
+    if (member.credential->credential.is_repeated != is_repeated) {
+      HeldCredential marked(credential, member.credential->record);
+      marked.credential.is_repeated = is_repeated;
+      member.credential = std::move(marked);
+    }
   }
   const Serial through = s_.verdicts.evicted_through(member.id());
   const Generation left = s_.verdicts.force_left_through(member.id());

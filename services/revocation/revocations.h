@@ -35,6 +35,9 @@
 // * Closure of an invitation (wire/closure.h): held, persisted and spread like a verdict. The invited members that it
 //   does not list are evicted as by a revocation.
 //
+// * Repeat and latest admission (wire/admission_records.h): held, persisted and spread like verdicts, with protocol 3.
+//   A repeat raises an alarm, and replaces the proof against a keymaster that has signed one number twice.
+//
 // An attacker can still: withhold the record from a revoked thief, which then keeps sending, but no member answers it.
 // Each forged record costs one signature check, and one more for each endorsed key; nothing else changes.
 #pragma once
@@ -57,8 +60,10 @@ inline constexpr const char* kVoided = "revoked by the authority: its invitation
 
 class Revocations final : public Service {
  public:
-  static constexpr ServiceCounter kCounters[] = {
-      {"verdicts_over_limit", "Revocations and forced leaves dropped because the list is full."}};
+  static constexpr ServiceCounter kCounters[] = {{"verdicts_over_limit",
+                                                  "Revocations and forced leaves dropped because the list is full."},
+                                                 {"admissions_repeated",
+                                                  "Admission numbers that a keymaster has given to two nodes."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, UsesAuthorities, ReadsSelf, ReadsRing, UsesTable,
                                 UsesVerdicts, UsesQueue, UsesCounters, ReadsAblation, ReadsJoined, ReadsLeaving,
@@ -75,7 +80,7 @@ class Revocations final : public Service {
   void on_start() override;
 
   // --- rumors ---
-  // Requires: a revocation, a force-leave, a proof, an endorsement, a feature order or a closure.
+  // Requires: a kind of kDeclaration.
   IntakeResult take(const Rumor& rumor);
   IntakeResult on_rumor(RumorOffer& offer) override { return take(offer.rumor); }
   // Two verified records of a member contradict each other: makes the proof, and treats it like one that others send.
@@ -117,6 +122,11 @@ class Revocations final : public Service {
   IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
   IntakeResult closure(const Rumor& rumor);
   IntakeResult hold_closure(const Closure& closure, const Rumor& rumor);
+  IntakeResult repeat(const Rumor& rumor);
+  IntakeResult hold_repeat(const Repeat& repeat, const Rumor& rumor);
+  IntakeResult latest_admission(const Rumor& rumor);
+  IntakeResult hold_latest(const AdmissionRecord& admission);
+  bool is_replaced_by_alarm(const Proof& proof) const;
   bool is_against_twin(const Proof& proof) const;
   IntakeResult proof(const Rumor& rumor);
   IntakeResult check(SignDomain domain, const Rumor& rumor);

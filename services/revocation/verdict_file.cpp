@@ -11,7 +11,8 @@ constexpr std::string_view kVerdictMagic = "QVERD1", kVerdictDomain = "quorumor 
 
 bool is_verdict(RumorKind kind) noexcept {
   return kind == RumorKind::revocation || kind == RumorKind::force_leave || kind == RumorKind::endorsement ||
-         kind == RumorKind::proof || kind == RumorKind::features || kind == kClosureRumor;
+         kind == RumorKind::proof || kind == RumorKind::features || kind == kClosureRumor || kind == kRepeatRumor ||
+         kind == kLatestAdmissionRumor;
 }
 
 }  // namespace

@@ -3,31 +3,35 @@
 // revoked members: a damaged file is an error.
 //
 // Layout: "QVERD1" | cluster id 32 | record count u32 | {kind u8: 6 revocation, 7 force-leave, 8 proof, 10 endorsement,
-// 11 feature order, 72 closure | record bytes16} ... | BLAKE2b-256 of all before. Endorsements come first, each after
-// the endorsement of its signer; a file without endorsements has the same format as before they were introduced.
-// Integers are little-endian.
+// 11 feature order, 72 closure, 75 latest admission, 76 repeat | record bytes16} ... | BLAKE2b-256 of all before.
+// Endorsements come first, each after the endorsement of its signer; a file without endorsements has the same format as
+// before they were introduced. Integers are little-endian.
 #pragma once
 
 #include "base/result.h"
 #include "membership/table/verdicts.h"
+#include "wire/admission_records.h"
 
 #include <vector>
 
 namespace quorumor {
 
 struct VerdictRecord {
-  RumorKind kind = RumorKind::revocation;  // or force_leave, proof, endorsement, features, closure
+  RumorKind kind = RumorKind::revocation;  // or any other kind of the layout
   ByteVector record;                       // content || signature
   friend bool operator==(const VerdictRecord&, const VerdictRecord&) = default;
 };
 
 inline constexpr std::size_t kVerdictsMax = Verdicts::kRevocationsMax + Verdicts::kForceLeavesMax +
                                             Verdicts::kConvictionsMax + Verdicts::kCopiesMax + kEndorsedMax +
-                                            Verdicts::kFeatureOrdersMax + Verdicts::kClosuresMax;
+                                            Verdicts::kFeatureOrdersMax + Verdicts::kClosuresMax +
+                                            Verdicts::kRepeatsMax + Verdicts::kLatestAdmissionsMax;
 static_assert(kFeatureOrderContentMax <= kRevocationContentMax, "the size of a revocation bounds that of any order");
 inline constexpr std::size_t kVerdictBytesMax =
     6 + 32 + 4 + 32 + kVerdictsMax * (1 + 2 + kRevocationContentMax + limits::kSignature) +
-    (Verdicts::kConvictionsMax + Verdicts::kCopiesMax) * kProofContentMax + Verdicts::kClosuresMax * kClosureContentMax;
+    (Verdicts::kConvictionsMax + Verdicts::kCopiesMax) * kProofContentMax +
+    Verdicts::kClosuresMax * kClosureContentMax + Verdicts::kRepeatsMax * kRepeatRecordMax +
+    Verdicts::kLatestAdmissionsMax * kAdmissionRecordMax;
 
 enum class VerdictFileError : std::uint8_t { damaged, wrong_cluster };
 // Requires: at most kEndorsedMax endorsements (content || signature).

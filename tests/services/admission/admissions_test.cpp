@@ -1,9 +1,7 @@
 // Invitations, and attacks on each of their six rules (docs/protocol/invitations.md) by a thief with a token and by a
 // keymaster that lies.
 #include "defense/proof/equivocation.h"
-#include "sim/world/authority.h"
-#include "sim/world/invitations.h"
-#include "support/labs/support.h"
+#include "invitation_lab.h"
 #include "wire/first_frame.h"
 
 #include <algorithm>
@@ -12,68 +10,7 @@
 #include <vector>
 
 using namespace quorumor;
-using sim::InvitedNode;
-using sim::World;
-
-namespace {
-
-constexpr World::Index kFirstKeymaster = 0, kSecondKeymaster = 1, kMember = 2, kOther = 3;
-
-ByteVector record_of_node(const InvitedNode& node) {
-  return join_record(node.credential.content, node.credential.signature);
-}
-
-struct InvitationLab {
-  World world{1};
-
-  explicit InvitationLab(Features features = kProtocol2) {
-    world.set_parameters({.features = features});
-    for (std::size_t i = 0; i < 4; ++i) {
-      auto spec = test::spec("n" + std::to_string(i), std::vector<std::size_t>(i == 0 ? 0 : 1, 0));
-      if (i <= kSecondKeymaster) spec.roles = {std::string(kKeymasterRole)};
-      world.start(world.add(spec), i == 0);
-      world.run_for(100ms);
-    }
-    REQUIRE(world.run_until([&] { return world.all_alive(); }, 10s));
-    world.run_for(10s);
-  }
-
-  InvitationToken invite(std::uint16_t share, const std::string& label = "first", Duration valid = 1h) const {
-    return sim::invite(world, label, {kFirstKeymaster, kSecondKeymaster}, share, "web-*", valid);
-  }
-  InvitedNode admit(const InvitationToken& token, const std::string& name) {
-    const auto node = sim::enrol(world, kMember, token, name, name);
-    REQUIRE(node.has_value());
-    return node.value_or(InvitedNode{});
-  }
-  World::Index join(const InvitedNode& node) {
-    const World::Index index = sim::start_invited(world, node, kMember);
-    REQUIRE(world.run_until([&] { return world.all_see(MemberState::alive, index); }, 10s));
-    return index;
-  }
-  std::optional<Outcome> ask(const InvitationToken& token, const std::string& machine, const std::string& name) {
-    Applicant applicant(token, sim::machine_key(machine).public_key(), name);
-    return sim::attempt(world, kMember, applicant);
-  }
-  // Gives a credential to a member, as a liar would.
-  IntakeResult show(const InvitedNode& node, World::Index to = kOther) {
-    return test::offer(world, to, RumorKind::credential, record_of_node(node));
-  }
-  bool lists(World::Index reader, const InvitedNode& node) {
-    const Member* member = CoreAccess::impl(world.core(reader)).state.table.find(node.credential.credential.id);
-    return member != nullptr && equal(member->credential->record, record_of_node(node));
-  }
-  World::Index keymaster_of(const InvitedNode& node) const {
-    const PublicKey key = node.credential.credential.admitted.value_or(Admitted{}).keymaster;
-    return key == world.credential(kFirstKeymaster).credential.identity ? kFirstKeymaster : kSecondKeymaster;
-  }
-};
-
-std::uint16_t number_of(const InvitedNode& node) {
-  return node.credential.credential.admitted.value_or(Admitted{}).number;
-}
-
-}  // namespace
+using namespace quorumor::test::invited;
 
 TEST_CASE("patterns match whole names") {
   CHECK(matches_pattern("web-*", "web-1"));
@@ -245,7 +182,7 @@ TEST_CASE("rule 4: the id follows from the invitation and the number") {
   CHECK(lab.show(forged) == IntakeResult::refused);
 }
 
-TEST_CASE("two admissions under one number convict the keymaster, not the member") {
+TEST_CASE("without protocol 3, two admissions under one number convict the keymaster, not the member") {
   InvitationLab lab;
   const InvitationToken token = lab.invite(2);
   const InvitedNode honest = lab.admit(token, "web-1");

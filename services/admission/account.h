@@ -1,0 +1,39 @@
+// What a node knows of admissions, and its text form: the output of `quorumor admissions`.
+//
+// The first line is "quorumor-admissions-1". Each further line is `[NAME] [@MARK] HEX`, with a signed record or a file
+// as the last word. Release 16136ea5 reads only that word, and skips those that are not credentials.
+//
+//   no mark    the credential of a listed or forgotten member
+//   @answers   the same, and the member answers this node
+//   @issued    a credential whose node this node has never seen
+//   @repeat    a repeat (wire/admission_records.h)
+//   @self      this node's own credential
+//   @current   the same, and this node is in a cluster whose keymasters announce their admissions
+//   @book      this keymaster's admission book
+#pragma once
+
+#include "base/bytes.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorumor {
+
+struct AccountLine {
+  enum class Mark : std::uint8_t { member, answers, issued, repeat, self, current, book };
+  Mark mark = Mark::member;
+  ByteVector record;  // longer than a signature
+  friend bool operator==(const AccountLine&, const AccountLine&) = default;
+
+  bool is_admission() const noexcept { return mark <= Mark::issued; }
+};
+using Account = std::vector<AccountLine>;
+
+std::string encode_account(const Account& account);
+// Empty if the text is something else. Lines with an unknown mark are skipped.
+std::optional<Account> parse_account(std::string_view text);
+
+}  // namespace quorumor
