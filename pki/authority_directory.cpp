@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -73,31 +72,6 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
   if (entry != nullptr) out.serial = std::max(out.serial, entry->serial);
   out.at = wall_from_seconds(unix_seconds(now));
   out.reason = reason;
-  return out;
-}
-
-// Returns the credentials that verify and are not void. The ledger learns the admissions among them, and the closures.
-std::vector<Credential> learn_credentials(const AuthorityDirectory::Evidence& evidence, const Authorities& signers,
-                                          Ledger& ledger) {
-  std::vector<Closure> closures;
-  for (const ByteVector& each : evidence.closures) {
-    if (!is_signed_record(each) || !signers.verify(SignDomain::closure, content_of(each), signature_of(each))) continue;
-    if (auto closure = decode_closure(content_of(each))) closures.push_back(std::move(closure).value());
-  }
-  std::vector<Credential> out;
-  for (const ByteVector& each : evidence.credentials) {
-    if (!is_signed_record(each)) continue;
-    auto verified = verify_credential(signers, content_of(each), signature_of(each));
-    if (!verified) continue;
-    Credential& credential = verified.value().credential;
-    if (const std::optional<Admitted> admitted = credential.admitted) {
-      const bool is_void = std::any_of(closures.begin(), closures.end(), [&](auto& c) { return c.voids(*admitted); });
-      if (is_void || !learn_admission(ledger, credential, grant_of(each), evidence.even_closed)) continue;
-      credential.admitted.reset();
-    }
-    out.push_back(std::move(credential));
-  }
-  for (const Closure& closure : closures) learn_closure(ledger, closure);
   return out;
 }
 
@@ -358,10 +332,12 @@ Fallible<Reissued> AuthorityDirectory::reissue(const Admission& admission, const
   then.put(revocation);
   then.put(entry);
   Reissued out{issue(entry, admission.told, key), sign(key, revocation)};
-  if (shares == FormerShares::closed) {
+  if (shares != FormerShares::open) {
     // A repeated call does not know the former key any more.
     for (const PublicKey& former : old->identity == admission.key ? former_keymasters(then) : std::set{old->identity}) {
-      BOOST_OUTCOME_TRYV(add_closures(out.order, close_grants(then, former, revocation.at), key));
+      BOOST_OUTCOME_TRY(const auto closures,
+                        close_grants(then, former, shares == FormerShares::closed_with_unknown, revocation.at));
+      BOOST_OUTCOME_TRYV(add_closures(out.order, closures, key));
     }
   }
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, out));
@@ -505,7 +481,7 @@ Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has
 
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
                                                      WallTime now, const Handover<AuthorityRecord>& hand_over,
-                                                     bool anew) const {
+                                                     bool anew, bool voids_unknown) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   const LedgerEntry* entry = known.find_id(id);
@@ -520,7 +496,8 @@ Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std
   then.put(revocation);
   AuthorityRecord order = sign(key, revocation);
   if (entry != nullptr) {
-    BOOST_OUTCOME_TRYV(add_closures(order, close_grants(then, entry->identity, revocation.at), key));
+    BOOST_OUTCOME_TRY(const auto closures, close_grants(then, entry->identity, voids_unknown, revocation.at));
+    BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
   }
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order));
   return order;
@@ -565,59 +542,13 @@ Fallible<AuthorityRecord> AuthorityDirectory::close(const std::string& invitatio
   return order;
 }
 
-Fallible<AuthorityDirectory::Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime now) const {
+Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime now) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   Authorities signers = authorities();
   signers.endorse_all(evidence.endorsements);
   Ledger then = known;
-  Learned out;
-  for (const ByteVector& order : evidence.revocations) {
-    if (!is_signed_record(order)) continue;
-    const auto revocation = decode_revocation(content_of(order));
-    if (!revocation || !signers.verify(SignDomain::revocation, content_of(order), signature_of(order))) continue;
-    ++out.verified_revocations;
-    const Revocation* held = then.find_revocation(revocation.value().id);
-    if (held != nullptr && held->serial >= revocation.value().serial) continue;
-    then.put(revocation.value());
-    ++out.revocations;
-  }
-  std::vector<Credential> credentials = learn_credentials(evidence, signers, then);
-  const auto invited = then.invited();
-  out.verified_credentials = credentials.size();
-  // Of a name that went from one machine to another, the newest credential has it: the former id is revoked by now.
-  std::sort(credentials.begin(), credentials.end(), [](const Credential& a, const Credential& b) {
-    return std::tie(b.serial, b.id) < std::tie(a.serial, a.id);
-  });
-  for (Credential& credential : credentials) {
-    const LedgerEntry* const held = then.find_id(credential.id);
-    if (held != nullptr && held->serial >= credential.serial) continue;
-    if (held != nullptr && !credential.draws) credential.draws = held->draws;  // only a keymaster's names them
-    // Of two invited members with one name, the later admission has it: a machine without a disk has started again.
-    const LedgerEntry* const rival = then.find_name(credential.name);
-    const bool are_invited = rival != nullptr && invited.contains(credential.id) && invited.contains(rival->id);
-    if (are_invited && rival->id != credential.id && rival->roles.empty()) {
-      out.displaced.push_back(credential.name);
-      if (std::pair(invited.at(credential.id).at, credential.id) < std::pair(invited.at(rival->id).at, rival->id))
-        continue;
-      then.forget(NodeId(rival->id));
-    }
-    const auto is_in_the_way = [&](const LedgerEntry* one) {
-      if (one == nullptr || one->id == credential.id) return false;
-      if (!then.is_revoked(*one) || (one->serial > credential.serial && !invited.contains(credential.id))) return true;
-      then.forget(NodeId(one->id));
-      return false;
-    };
-    const bool is_new = held == nullptr;
-    if (is_in_the_way(then.find_name(credential.name)) || is_in_the_way(then.find_key(credential.identity)) ||
-        (is_new && !then.has_room(now))) {
-      out.conflicts.push_back(credential.name);
-      continue;
-    }
-    if (is_new) then.make_room(now);
-    then.put(std::move(credential));
-    ++out.credentials;
-  }
+  const Learned out = learn_evidence(then, evidence, signers, now);
   BOOST_OUTCOME_TRYV(record(known, then, now, Handover<Learned>{}, out));
   return out;
 }

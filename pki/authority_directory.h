@@ -22,6 +22,7 @@
 #include "pki/files/passphrase_source.h"
 #include "pki/handover.h"
 #include "pki/invitations.h"
+#include "pki/learning.h"
 
 #include <optional>
 
@@ -33,9 +34,9 @@ struct Reissued {
   AuthorityRecord order;
 };
 
-// What becomes of a replaced keymaster's shares of invitations. Closing them voids the admissions that the ledger
-// lacks, so learn those first.
-enum class FormerShares { open, closed };
+// What becomes of a replaced keymaster's shares of invitations. Closing them would void the admissions that the
+// ledger lacks, so `closed` fails if there is one.
+enum class FormerShares { open, closed, closed_with_unknown };
 
 struct RenewalRequest {
   std::vector<std::string> members;  // names or ids; empty: all that are not revoked
@@ -122,22 +123,13 @@ class AuthorityDirectory {
   // Holds the lock and updates the ledger. Revokes every serial up to now. Repeating the call is no error and gives the
   // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
   // has it as revoked, because the ledger does not know of a pardon: a new record. The order also closes a
-  // keymaster's grants, so learn its admissions first.
+  // keymaster's grants, so learn its admissions first: it fails if one is unknown, unless `voids_unknown`.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
-                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false) const;
+                                   const Handover<AuthorityRecord>& hand_over = {}, bool anew = false,
+                                   bool voids_unknown = false) const;
   // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
   // issued, and their revocations. Ignores records with any other signature.
-  struct Evidence {
-    std::vector<ByteVector> endorsements, credentials, revocations, closures;  // signed records from a node's files
-    // A closure is being written again, so admissions made before the first one was published count too.
-    bool even_closed = false;
-  };
-  struct Learned {
-    std::size_t verified_credentials = 0, verified_revocations = 0;
-    std::size_t credentials = 0, revocations = 0;  // new to the ledger
-    std::vector<std::string> displaced;            // names of invited members that a later admission has taken
-    std::vector<std::string> conflicts;            // names that the ledger has given to another id or key since
-  };
+  using Evidence = NodeEvidence;
   Fallible<Learned> learn(const Evidence& evidence, WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
   // authority's.

@@ -1,6 +1,9 @@
 #include "pki/invitations.h"
 
+#include "base/text.h"
+
 #include <algorithm>
+#include <set>
 
 namespace quorumor {
 namespace {
@@ -44,7 +47,64 @@ Fallible<void> check_invitation_request(const InvitationRequest& request) {
   return success();
 }
 
+// Requires: the numbers are unknown.
+void void_numbers(Ledger& ledger, const std::vector<UnknownAdmission>& numbers, WallTime now) {
+  for (const UnknownAdmission& one : numbers) {
+    ledger.invitations()[one.invitation].admitted[one.number] = {{}, wall_from_seconds(unix_seconds(now))};
+  }
+}
+
+Failure refuse_to_void(const Ledger& ledger, const std::vector<UnknownAdmission>& unknown) {
+  return fail("the order would evict " + describe_unknown(ledger, unknown) +
+              "; give --from the directory of that keymaster or of an older member, or add --void-unknown");
+}
+
 }  // namespace
+
+std::vector<UnknownAdmission> unknown_admissions(const Ledger& ledger, WallTime now) {
+  std::set<NodeId> known;  // a ledger from a backup may have only the renewal or the revocation
+  for (const LedgerEntry& entry : ledger.entries()) known.insert(entry.id);
+  for (const Revocation& revocation : ledger.revocations()) known.insert(revocation.id);
+  std::vector<UnknownAdmission> out;
+  for (std::size_t index = 0; index < ledger.invitations().size(); ++index) {
+    const LedgerInvitation& invitation = ledger.invitations()[index];
+    for (const LedgerInvitation::Range& range : invitation.ranges) {
+      for (std::uint16_t number = range.first; number < invitation.next_number(range); ++number) {
+        const auto& [next, use] = *invitation.admitted.lower_bound(number);  // not older than this number
+        if (next == number && !use.is_unknown()) continue;
+        const bool has_expired = use.at + invitation.lifetime + kClockTolerance < now;
+        if (has_expired || known.contains(invited_id(invitation.key, number))) continue;
+        out.push_back({index, range.keymaster, number});
+      }
+    }
+  }
+  return out;
+}
+
+std::string some_of(std::vector<std::string> words, std::size_t shown) {
+  const std::size_t more = words.size() - std::min(words.size(), shown);
+  words.resize(words.size() - more);
+  return comma_list(words) + (more == 0 ? "" : " and " + std::to_string(more) + " more");
+}
+
+std::string keymaster_name(const Ledger& ledger, const PublicKey& keymaster) {
+  const LedgerEntry* const entry = ledger.find_key(keymaster);
+  return entry != nullptr ? entry->name : "the key " + to_hex(Bytes(keymaster).first(6));
+}
+
+std::string describe_unknown(const Ledger& ledger, const std::vector<UnknownAdmission>& unknown) {
+  std::vector<std::string> ids;
+  std::set<PublicKey> keys;
+  for (const UnknownAdmission& one : unknown) {
+    ids.push_back(to_hex(invited_id(ledger.invitations()[one.invitation].key, one.number)));
+    keys.insert(one.keymaster);
+  }
+  std::vector<std::string> keymasters;
+  keymasters.reserve(keys.size());
+  for (const PublicKey& key : keys) keymasters.push_back(keymaster_name(ledger, key));
+  return std::to_string(ids.size()) + (ids.size() == 1 ? " member" : " members") + " that " + comma_list(keymasters) +
+         " admitted and the authority does not know (" + some_of(ids) + ")";
+}
 
 Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const InvitationRequest& request, const PublicKey& key,
                                            WallTime now) {
@@ -79,6 +139,14 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, id));
   LedgerInvitation& invitation = ledger.invitations()[index];
   std::vector<std::string> unmet = voiding.members;
+  std::vector<UnknownAdmission> asked, unasked;
+  for (const UnknownAdmission& one : unknown_admissions(ledger, now)) {
+    if (one.invitation != index) continue;
+    const bool is_named = std::erase(unmet, to_hex(invited_id(invitation.key, one.number))) > 0;
+    (is_named || voiding.all || voiding.unknown ? asked : unasked).push_back(one);
+  }
+  if (!unasked.empty()) return refuse_to_void(ledger, unasked);
+  void_numbers(ledger, asked, now);
   for (auto& [number, use] : invitation.admitted) {
     const NodeId member = invited_id(invitation.key, number);
     const LedgerEntry* const entry = ledger.find_id(member);
@@ -99,7 +167,12 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
   return invitation.close(0, kInvitationUsesMax, now);
 }
 
-std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, WallTime now) {
+Fallible<std::vector<Closure>> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown,
+                                            WallTime now) {
+  std::vector<UnknownAdmission> unknown = unknown_admissions(ledger, now);
+  std::erase_if(unknown, [&](const UnknownAdmission& one) { return one.keymaster != keymaster; });
+  if (!unknown.empty() && !voids_unknown) return refuse_to_void(ledger, unknown);
+  void_numbers(ledger, unknown, now);
   std::vector<Closure> out;
   for (LedgerInvitation& invitation : ledger.invitations()) {
     for (const LedgerInvitation::Range& range : invitation.ranges) {
@@ -108,30 +181,6 @@ std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, Wa
     }
   }
   return out;
-}
-
-bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant, bool even_closed) {
-  auto& all = ledger.invitations();
-  const auto found = std::find_if(all.begin(), all.end(), [&](const auto& one) { return one.key == grant.invitation; });
-  if (found != all.end()) return found->learn(grant, credential, even_closed);
-  if (all.size() >= kLedgerInvitationsMax) return false;
-  all.push_back({grant.invitation, grant.expires, grant.lifetime, grant.pattern, grant.zone, {}, {}});
-  return all.back().learn(grant, credential, even_closed);
-}
-
-void learn_closure(Ledger& ledger, const Closure& closure) {
-  for (LedgerInvitation& invitation : ledger.invitations()) {
-    if (invitation.key != closure.invitation) continue;
-    for (LedgerInvitation::Range& range : invitation.ranges) {
-      if (closure.covers(invitation.key, static_cast<std::uint16_t>(range.end - 1))) range.is_closed = true;
-    }
-    for (auto& [number, use] : invitation.admitted) {
-      if (use.is_void() || !closure.voids({invitation.key, {}, number, use.digest})) continue;
-      const LedgerEntry* const entry = ledger.find_id(invited_id(invitation.key, number));
-      if (entry != nullptr && entry->serial == kInvitedSerial) ledger.forget(NodeId(entry->id));
-      use.digest = {};
-    }
-  }
 }
 
 }  // namespace quorumor

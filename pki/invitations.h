@@ -26,22 +26,33 @@ struct InvitationRequest {
 struct Voiding {
   bool all = false;
   std::vector<std::string> members;  // names or ids
+  bool unknown = false;              // also the admissions that the ledger lacks
 };
+
+// A number that a keymaster has issued, whose credential may still be valid, and whose admission the ledger lacks.
+struct UnknownAdmission {
+  std::size_t invitation = 0;  // in Ledger::invitations
+  PublicKey keymaster{};
+  std::uint16_t number = 0;
+};
+std::vector<UnknownAdmission> unknown_admissions(const Ledger& ledger, WallTime now);
+// Names the members by id, and their keymasters. Requires: at least one.
+std::string describe_unknown(const Ledger& ledger, const std::vector<UnknownAdmission>& unknown);
+// The first words, and how many more there are.
+std::string some_of(std::vector<std::string> words, std::size_t shown = 20);
+// The keymaster's name, or the beginning of its key if the ledger no longer has it.
+std::string keymaster_name(const Ledger& ledger, const PublicKey& keymaster);
 
 // Shares the uses evenly between the keymasters.
 Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const InvitationRequest& request, const PublicKey& key,
                                            WallTime now);
 // `id`: as LedgerInvitation::id shows it, or a beginning that only one has.
 Fallible<std::size_t> find_invitation(const Ledger& ledger, const std::string& id);
-// Changes the ledger, and returns at least one closure.
+// Changes the ledger, and returns at least one closure. Fails if it would void an unknown admission unasked.
 Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::string& id, const Voiding& voiding,
                                                 WallTime now);
 // The same for all grants to a keymaster; it may have none.
-std::vector<Closure> close_grants(Ledger& ledger, const PublicKey& keymaster, WallTime now);
-// Notes a verified credential of an invited member under its invitation, which the ledger may lack after a restore.
-// False if the admission is void.
-bool learn_admission(Ledger& ledger, const Credential& credential, const Grant& grant, bool even_closed);
-// Marks the ranges that a verified closure ends, after the admissions that it keeps were learned.
-void learn_closure(Ledger& ledger, const Closure& closure);
+Fallible<std::vector<Closure>> close_grants(Ledger& ledger, const PublicKey& keymaster, bool voids_unknown,
+                                            WallTime now);
 
 }  // namespace quorumor

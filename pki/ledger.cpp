@@ -221,6 +221,8 @@ std::optional<std::string> Ledger::first_lacking(const Ledger& other, WallTime n
         (of_invitations.contains(theirs.id) || (theirs.serial == kInvitedSerial && !invitations_.empty())))
       continue;
     if (ours == nullptr && (covers(revoked.find(theirs.id), theirs) || has_expired(theirs, now))) continue;
+    const LedgerEntry* const heir = ours == nullptr && theirs.roles.empty() ? find_name(theirs.name) : nullptr;
+    if (heir != nullptr && of_invitations.contains(heir->id)) continue;
     if (ours == nullptr || ours->serial < theirs.serial || ours->identity != theirs.identity) return theirs.name;
   }
   for (const Revocation& theirs : other.revocations_) {

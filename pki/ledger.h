@@ -65,8 +65,8 @@ class Ledger {
   void put(LedgerEntry entry);
   // Replaces the revocation of this id, or adds it. Requires: a time in whole seconds.
   void put(Revocation revocation);
-  // Removes the entry, which frees the name and the key. Requires: the id is revoked, or it was admitted by an
-  // invitation, because nothing else of the entry remains.
+  // Removes the entry, which frees the name and the key. Requires: the id is revoked, was admitted by an
+  // invitation, or has lost its name to an invited member, because nothing else of the entry remains.
   void forget(const NodeId& id);
 
   const std::vector<LedgerInvitation>& invitations() const noexcept { return invitations_; }  // oldest first

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace quorumor {
 namespace {
@@ -24,6 +25,18 @@ std::size_t LedgerInvitation::uses() const noexcept {
   return sum;
 }
 
+std::uint16_t LedgerInvitation::next_number(const Range& range) const noexcept {
+  const auto after = admitted.lower_bound(range.end);
+  if (after == admitted.begin()) return range.first;
+  return std::max(range.first, static_cast<std::uint16_t>(std::prev(after)->first + 1));
+}
+
+std::size_t LedgerInvitation::used() const noexcept {
+  std::size_t sum = 0;
+  for (const Range& range : ranges) sum += std::size_t{next_number(range)} - range.first;
+  return sum;
+}
+
 bool LedgerInvitation::is_closed() const noexcept {
   return std::all_of(ranges.begin(), ranges.end(), [](const Range& range) { return range.is_closed; });
 }
@@ -32,7 +45,7 @@ std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t 
   for (Range& range : ranges) range.is_closed = range.is_closed || (first <= range.first && range.end <= end);
   std::vector<Closure> out{{key, first, end, now, {}}};
   for (auto at = admitted.lower_bound(first); at != admitted.end() && at->first < end; ++at) {
-    if (at->second.is_void()) continue;
+    if (at->second.is_void() || at->second.is_unknown()) continue;
     if (out.back().kept.size() == kClosureKeptMax) {
       out.back().end = at->first;
       out.push_back({key, at->first, end, now, {}});
@@ -41,19 +54,6 @@ std::vector<Closure> LedgerInvitation::close(std::uint16_t first, std::uint16_t 
   }
   for (Closure& closure : out) std::sort(closure.kept.begin(), closure.kept.end());
   return out;
-}
-
-bool LedgerInvitation::learn(const Grant& granted, const Credential& credential, bool even_closed) {
-  const Admitted admission = credential.admitted.value_or(Admitted{});
-  if (const auto known = admitted.find(admission.number); known != admitted.end()) {
-    return known->second.digest == admission.digest;
-  }
-  const auto range =
-      std::find_if(ranges.begin(), ranges.end(), [&](const Range& r) { return r.first == granted.first; });
-  if (range != ranges.end() ? range->is_closed && !even_closed : ranges.size() == kGrantsMax) return false;
-  if (range == ranges.end()) ranges.push_back({granted.keymaster, granted.first, granted.end, false});
-  admitted[admission.number] = {admission.digest, credential.not_before};
-  return true;
 }
 
 ByteVector encode_ledger_invitation(const LedgerInvitation& invitation) {

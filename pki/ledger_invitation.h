@@ -25,9 +25,15 @@ struct LedgerInvitation {
     friend bool operator==(const Range&, const Range&) = default;
   };
   struct Use {
-    AdmissionDigest digest{};  // zero: a closure has voided it
+    AdmissionDigest digest{};  // zero: a closure has voided it; all ones: issued, but the ledger lacks the admission
     WallTime at;
     bool is_void() const noexcept { return digest == AdmissionDigest{}; }
+    bool is_unknown() const noexcept { return digest == unknown(at).digest; }
+    static Use unknown(WallTime latest) noexcept {
+      Use out{{}, latest};
+      out.digest.fill(std::byte{0xff});
+      return out;
+    }
     friend bool operator==(const Use&, const Use&) = default;
   };
 
@@ -44,12 +50,12 @@ struct LedgerInvitation {
   }
   std::string id() const;  // as commands show it
   std::size_t uses() const noexcept;
+  // A keymaster issues its numbers in order, so all up to the highest in `admitted` are used. Returns the next one.
+  std::uint16_t next_number(const Range& range) const noexcept;
+  std::size_t used() const noexcept;
   bool is_closed() const noexcept;
   // Closes the ranges from `first` to before `end`, and returns closures that keep the admissions in `admitted`.
   std::vector<Closure> close(std::uint16_t first, std::uint16_t end, WallTime now);
-  // Takes a verified admission under this grant. False if its number belongs to another admission, or is closed unless
-  // `even_closed`.
-  bool learn(const Grant& grant, const Credential& credential, bool even_closed);
   friend bool operator==(const LedgerInvitation&, const LedgerInvitation&) = default;
 };
 

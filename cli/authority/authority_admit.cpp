@@ -38,6 +38,7 @@ struct AdmitOptions {
   bool no_roles = false;
   bool pardon = false;
   bool force = false;
+  bool voids_unknown = false;
 };
 
 // What was issued; the order only if a name went to another key.
@@ -93,6 +94,7 @@ Fallible<void> check_admit_usage(const AdmitOptions& o) {
   if (o.no_roles && o.has_roles) return misuse("--role and --no-roles exclude each other; give one of them");
   if (o.name.empty() == o.renew.empty()) return misuse("give either --name NAME, or --renew NAME for a known node");
   if (!o.from.empty() && o.replace.empty()) return misuse("--from goes with --replace FILE");
+  if (o.voids_unknown && o.from.empty()) return misuse("--void-unknown goes with --replace FILE and --from NODEDIR");
   if (!o.renew.empty()) return check_renew_usage(o);
   if (o.pardon) return misuse("--pardon goes with --renew NAME");
   if (o.dir.empty() == o.request.empty()) {
@@ -165,7 +167,9 @@ Fallible<Issue> issue(const AdmitOptions& o, const AuthorityDirectory& authority
   }
   const auto hand_over = [&](const Reissued& both) { return hand_over_both(o, node, both); };
   BOOST_OUTCOME_TRY(auto invitations, learn_before_replacing(o, authority));
-  const FormerShares shares = o.from.empty() ? FormerShares::open : FormerShares::closed;
+  const FormerShares shares = o.from.empty()    ? FormerShares::open
+                              : o.voids_unknown ? FormerShares::closed_with_unknown
+                                                : FormerShares::closed;
   BOOST_OUTCOME_TRY(auto both, authority.reissue(admission, key, now, rng, hand_over, shares));
   return Issue{std::move(both.bundle), std::move(both.order), std::move(invitations)};
 }
@@ -298,6 +302,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
            "With --name: move the name to a new machine, and write the old machine's revocation to this file");
   add_path(c, "--from", o->from,
            "With --replace: a node's directory or a copy of its file `members`, to learn the invited members from");
+  add_void_unknown(c, o->voids_unknown);
   const auto sets = [](bool& flag) { return [&flag](const std::string&) { flag = true; }; };
   c->add_option("--zone", o->zone, "Failure zone ('' for none; default: unchanged)")->each(sets(o->has_zone));
   c->add_option("--role", o->roles, "A role such as keymaster; may repeat (default: unchanged)")

@@ -23,9 +23,19 @@ void add_authority_learn(CLI::App* group, Chosen& chosen);        // learn
 void add_authority_renewal(CLI::App* group, Chosen& chosen);      // renew
 void add_authority_invitations(CLI::App* group, Chosen& chosen);  // invite | invitations | close
 
+struct LearnWishes {
+  bool even_closed = false;                          // as in NodeEvidence
+  bool is_quiet = false;                             // the command does not depend on knowing every admission
+  std::vector<std::string> preferred{}, excepted{};  // as in NodeEvidence
+};
 // What `authority learn --from` does, with its warnings.
-Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
-                                                 bool even_closed = false);
+Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
+                             const LearnWishes& wishes = {});
+// Warns of the members that keymasters have admitted and the ledger lacks. Returns their ids.
+Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority);
+// Warns if the word is a name that an invitation may have given to a member that the ledger lacks.
+void warn_of_heir(const Ledger& ledger, const std::string& member);
+void add_void_unknown(CLI::App* command, bool& flag);
 // Learns from `from`, if given, which id an invited member's name has now, and a keymaster's admissions: its revocation
 // voids those that the ledger lacks. So it fails for such a keymaster without `from`.
 Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,

@@ -45,7 +45,7 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
   BOOST_OUTCOME_TRY(const auto status, ask_status(dir));
   if (status.cluster != to_hex(authority.cluster())) return fail("the agent of " + dir + " is in another cluster");
   BOOST_OUTCOME_TRYV(exit_if_joined(dir, status));
-  BOOST_OUTCOME_TRYV(learn_from(authority, dir));
+  BOOST_OUTCOME_TRYV(learn_from(authority, dir, {.is_quiet = true}));
   api::WholeView view;
   if (status.views && status.views->view) {
     BOOST_OUTCOME_TRY(view, ask_for<api::WholeView>(dir, "/v1/view"));

@@ -80,7 +80,7 @@ Fallible<int> invite(const InviteOptions& o) {
 
 const char* state_of(const LedgerInvitation& invitation, WallTime now) {
   if (invitation.is_closed()) return "closed";
-  if (invitation.admitted.size() >= invitation.uses()) return "used up";
+  if (invitation.used() >= invitation.uses()) return "used up";
   return now > invitation.expires ? "expired" : "open";
 }
 
@@ -98,17 +98,18 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
   }
+  BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   std::vector<Row> rows;
   boost::json::array list;
   for (const LedgerInvitation& one : ledger.invitations()) {
     const char* const state = state_of(one, wall_now());
-    rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.admitted.size()),
+    rows.push_back({one.id(), one.pattern, one.zone.empty() ? "-" : one.zone, std::to_string(one.used()),
                     std::to_string(one.uses()), to_text(one.expires), state});
     list.emplace_back(boost::json::object{{"id", one.id()},
                                           {"name", one.pattern},
                                           {"zone", one.zone},
-                                          {"used", one.admitted.size()},
+                                          {"used", one.used()},
                                           {"uses", one.uses()},
                                           {"expires", to_text(one.expires)},
                                           {"state", state},
@@ -118,6 +119,7 @@ Fallible<int> list_invitations(const CloseOptions& o) {
   if (o.from.empty() && !rows.empty()) text += "USED may be out of date; add --from NODEDIR to ask a member.\n";
   boost::json::object out;
   out["invitations"] = std::move(list);
+  out["unknown"] = to_array(unknown);
   return print_answer(o.json, text, out);
 }
 
@@ -128,17 +130,21 @@ Fallible<int> write_closure(const CloseOptions& o) {
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  Voiding voiding = o.voiding;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_from(authority, o.from, true));
+    BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from, {true, voiding.all, {}, voiding.members}));
+    std::erase_if(voiding.members, [&learned](const std::string& word) { return learned.choices.contains(word); });
   }
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
   };
-  BOOST_OUTCOME_TRYV(authority.close(o.invitation, o.voiding, key, wall_now(), hand_over));
+  BOOST_OUTCOME_TRYV(authority.close(o.invitation, voiding, key, wall_now(), hand_over));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, o.invitation));
   const LedgerInvitation& closed = ledger.invitations()[index];
-  const auto kept = std::ranges::count_if(closed.admitted, [](const auto& use) { return !use.second.is_void(); });
+  const auto kept = std::ranges::count_if(closed.admitted, [](const auto& use) {
+    return !use.second.is_void() && !use.second.is_unknown();
+  });
   const boost::json::array names = invited_names(ledger, closed);
   if (o.voiding.all && !names.empty()) {
     warn(std::to_string(names.size()) + " members, such as '" + std::string(names.front().as_string()) +
@@ -201,24 +207,41 @@ Fallible<std::string> write_invitation(const AuthorityDirectory& authority, cons
 Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
                                      const std::string& from) {
   if (!from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_from(authority, from));
+    BOOST_OUTCOME_TRY(const auto before, authority.ledger());
+    const auto typed = array_from_hex<sizeof(NodeId)>(member);
+    const LedgerEntry* const known = typed ? before.find_id(*typed) : before.find_name(member);
+    const bool is_keymaster = known != nullptr && known->has_role(kKeymasterRole);
+    BOOST_OUTCOME_TRYV(learn_from(authority, from, {is_keymaster, !is_keymaster}));
   }
   BOOST_OUTCOME_TRY(const NodeId id, authority.find_member(member));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const LedgerEntry* const entry = ledger.find_id(id);
-  if (entry == nullptr) return success();
-  if (!from.empty()) {
-    if (!entry->has_role(kKeymasterRole)) return success();
-    BOOST_OUTCOME_TRYV(learn_from(authority, from, true));
-  } else if (ledger.has_open_grants(entry->identity)) {
+  if (entry == nullptr || !from.empty()) return success();
+  if (ledger.has_open_grants(entry->identity)) {
     return misuse("'" + entry->name +
                   "' is the keymaster of invitations, and its revocation voids the admissions that " +
                   "the authority does not know; add --from NODEDIR, so that those of your members stay");
-  } else if (entry->name == member && ledger.invited().contains(id)) {
+  }
+  if (entry->name == member && ledger.invited().contains(id)) {
     return misuse("an invitation may have given the name '" + member + "' to a new member; add --from NODEDIR, or " +
                   "give the id from `quorumor members --json`");
   }
+  warn_of_heir(ledger, member);
   return success();
+}
+
+void warn_of_heir(const Ledger& ledger, const std::string& member) {
+  const LedgerEntry* const entry = ledger.find_name(member);
+  const auto may_give_name = [&member](const LedgerInvitation& one) {
+    return !one.is_closed() && one.admitted.size() < one.uses() && matches_pattern(one.pattern, member);
+  };
+  if (entry == nullptr || !entry->roles.empty() || std::ranges::none_of(ledger.invitations(), may_give_name)) return;
+  warn("'" + member + "' means " + to_hex(entry->id) + " here; if an invitation has given that name to a new member, " +
+       "run `quorumor authority learn --from NODEDIR` first");
+}
+
+void add_void_unknown(CLI::App* command, bool& flag) {
+  command->add_flag("--void-unknown", flag, "Also evict invited members that neither the authority nor the node knows");
 }
 
 void add_authority_invitations(CLI::App* group, Chosen& chosen) {
@@ -240,6 +263,7 @@ void add_authority_invitations(CLI::App* group, Chosen& chosen) {
   c->add_option("--except", o->voiding.members, "A member of this invitation to evict; may repeat")
       ->transform(typed_member);
   c->add_flag("--keep-none", o->voiding.all, "Evict all members of this invitation that were not renewed");
+  add_void_unknown(c, o->voiding.unknown);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed key ('-': standard input)");

@@ -1,14 +1,19 @@
 // `authority learn`: takes into the ledger what nodes have on their disks of this authority's decisions. A ledger from
 // a backup lacks those that came after the backup: it would give a member a second id, and renew the credentials of
 // revoked nodes.
+#include "base/text.h"
 #include "cli/authority/authority_commands.h"
+#include "cli/client/asking.h"
 #include "cli/client/closures.h"
 #include "cli/common/answer.h"
 #include "cli/common/path_option.h"
 #include "crypto/identity/record.h"
+#include "membership/table/floor_record.h"
 #include "membership/table/member_log.h"
 #include "pki/files/file.h"
 #include "pki/times.h"
+#include "services/admission/admission_book.h"
+#include "services/admission/issued.h"
 #include "services/revocation/verdict_file.h"
 
 #include <boost/json/value.hpp>
@@ -23,7 +28,50 @@ struct LearnOptions {
 
 using Evidence = AuthorityDirectory::Evidence;
 
-// Adds the signed records of a node's file `verdicts`, `members` or `credential`.
+void add_repeat(Bytes record, Evidence& out) {
+  if (auto repeat = decode_repeat(record)) {
+    for (AdmissionRecord& admission : *repeat) out.issued.push_back(std::move(admission.record));
+  }
+}
+
+WallTime start_of(const Coordinate& claim) {
+  return wall_from_millis(static_cast<std::int64_t>(claim.generation.value >> kGenerationRandomBits));
+}
+
+void add_members(const Snapshot& snapshot, Evidence& out) {
+  for (const Floor& floor : snapshot.floors) out.presence[floor.id].started = start_of(floor.at);
+  for (const SnapshotRecord& member : snapshot.members) {
+    out.credentials.push_back(is_floor_record(member) ? member.body : member.credential);
+    if (!is_signed_record(member.core)) continue;
+    if (const auto core = decode_core(content_of(member.core))) {
+      out.presence[core.value().id].started = start_of(core.value().at);
+    }
+  }
+}
+
+// False if the bytes are no admission book of this cluster.
+bool add_book(const ClusterId& cluster, Bytes bytes, Evidence& out) {
+  const auto book = AdmissionBook::decode(cluster, bytes);
+  if (book) out.next_numbers = book->next_numbers();
+  return book.has_value();
+}
+
+void add_account(const ClusterId& cluster, const Account& account, Evidence& out) {
+  using Mark = AccountLine::Mark;
+  for (const AccountLine& line : account) {
+    if (line.mark == Mark::repeat) add_repeat(line.record, out);
+    if (line.mark == Mark::book) add_book(cluster, line.record, out);
+    const auto credential = decode_credential(content_of(line.record));
+    if (!credential) continue;
+    (line.mark == Mark::issued ? out.issued : out.credentials).push_back(line.record);
+    if (line.mark == Mark::issued) continue;
+    out.presence[credential.value().id].answers = line.mark != Mark::member;
+    if (!line.is_admission()) out.own_key = credential.value().identity;
+    out.is_current = out.is_current || line.mark == Mark::current;
+  }
+}
+
+// Adds what one of a node's files, or the output of `quorumor admissions`, says.
 Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::string& file, Evidence& out) {
   const Failure foreign = fail(file + " is of another cluster");
   const auto verdicts = decode_verdicts(cluster, bytes);
@@ -32,40 +80,59 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
       if (held.kind == RumorKind::endorsement) out.endorsements.push_back(held.record);
       if (held.kind == RumorKind::revocation) out.revocations.push_back(held.record);
       if (held.kind == kClosureRumor) out.closures.push_back(held.record);
+      if (held.kind == kLatestAdmissionRumor) out.issued.push_back(held.record);
+      if (held.kind == kRepeatRumor) add_repeat(held.record, out);
     }
     return success();
   }
   if (verdicts.error() == VerdictFileError::wrong_cluster) return foreign;
   const auto log = decode_members(cluster, bytes);
   if (log) {
-    for (const SnapshotRecord& member : log.value().snapshot.members) out.credentials.push_back(member.credential);
+    add_members(log.value().snapshot, out);
     return success();
   }
   if (log.error() == SnapshotError::wrong_cluster) return foreign;
   if (log.error() == SnapshotError::other_layout) {
     return fail(file + " was written by another version of quorumor; run its node with this version first");
   }
-  if (const auto listed = parse_admissions(as_text(bytes))) {
-    out.credentials.insert(out.credentials.end(), listed->begin(), listed->end());
+  if (const auto account = parse_account(as_text(bytes))) {
+    add_account(cluster, *account, out);
     return success();
   }
+  if (auto issued = Issued::decode(cluster, bytes)) {
+    for (AdmissionRecord& admission : *issued) out.issued.push_back(std::move(admission.record));
+    return success();
+  }
+  if (add_book(cluster, bytes, out)) return success();
   const auto bundle = decode_bundle(bytes);
   if (!bundle)
     return fail(file +
                 " is damaged, or is not a node's `verdicts` or `members` file, or the output of `quorumor admissions`");
   if (bundle.value().cluster() != cluster) return foreign;
   out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
+  out.own_key = bundle.value().credential.credential.identity;
   return success();
 }
 
-// `from`: a node's directory, or a copy of one of the three files in it that matter. A node that knows of no revocation
-// has no file `verdicts`.
+// A running agent writes `members` only every few seconds, and that file does not say who answers.
+void add_running_agent(const ClusterId& cluster, const std::string& dir, Evidence& out) {
+  if (const auto account = ask_admissions(dir)) add_account(cluster, account.value(), out);
+  const auto members = ask_members(dir);
+  if (!members) return;
+  for (const api::Member& member : members.value()) {
+    const auto id = array_from_hex<sizeof(NodeId)>(member.id);
+    const bool is_live = member.state == "alive" || member.state == "suspect";
+    if (id) out.presence[*id].answers = is_live && !member.failed && !member.lapsed;
+  }
+}
+
+// `from`: a node's directory, or a copy of one of its files. A node has only the files that it needs.
 Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& from) {
   std::error_code ignored;
   std::vector<std::string> files{from};
   if (std::filesystem::is_directory(from, ignored)) {
     files.clear();
-    for (const char* name : {"verdicts", "members", "credential"}) {
+    for (const char* name : {"verdicts", "members", "credential", "admissions", "issued"}) {
       files.push_back((std::filesystem::path(from) / name).string());
     }
   }
@@ -76,22 +143,21 @@ Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& fr
     if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
     BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
   }
-  // A running agent writes `members` only every few seconds.
-  if (const auto running = ask_admissions(from); files.size() > 1 && running) {
-    out.credentials.insert(out.credentials.end(), running.value().begin(), running.value().end());
-  }
+  if (files.size() > 1) add_running_agent(cluster, from, out);
   return out;
 }
 
 Fallible<int> learn(const LearnOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto learned, learn_from(authority, o.from));
+  BOOST_OUTCOME_TRY(const auto unknown, warn_of_unknown(authority));
   const std::size_t credentials = learned.verified_credentials, revocations = learned.verified_revocations;
   boost::json::object out;
   out["credentials"] = credentials;
   out["revocations"] = revocations;
   out["learned_credentials"] = learned.credentials;
   out["learned"] = learned.revocations;
+  out["unknown"] = to_array(unknown);
   return print_answer(o.json,
                       o.from + " has " + std::to_string(credentials) + " credentials and " +
                           std::to_string(revocations) + " revocations; " + std::to_string(learned.credentials) +
@@ -99,12 +165,40 @@ Fallible<int> learn(const LearnOptions& o) {
                       out);
 }
 
+void warn_of_repeat(const Learned::Repeated& repeat) {
+  const std::string others = comma_list(repeat.others);
+  if (repeat.winner.empty()) {
+    warn("a keymaster has admitted " + others + " under one id; choose the one that stays with `quorumor authority " +
+         "renew NAME --from NODEDIR`, or by its key if the names are equal");
+  } else {
+    warn("a keymaster has admitted " + repeat.winner + " and " + others +
+         " under one id; a renewal or a closure keeps " +
+         "only the first, so the other needs a new invitation and an empty directory");
+  }
+}
+
 }  // namespace
 
-Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
-                                                 bool even_closed) {
+Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority) {
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const std::vector<UnknownAdmission> unknown = unknown_admissions(ledger, wall_now());
+  std::vector<std::string> ids;
+  ids.reserve(unknown.size());
+  for (const UnknownAdmission& one : unknown) {
+    ids.push_back(to_hex(invited_id(ledger.invitations()[one.invitation].key, one.number)));
+  }
+  if (!unknown.empty()) {
+    warn("this leaves out " + describe_unknown(ledger, unknown) +
+         "; give --from the directory of that keymaster or of an older member");
+  }
+  return ids;
+}
+
+Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from, const LearnWishes& wishes) {
   BOOST_OUTCOME_TRY(auto evidence, read_evidence(authority.cluster(), from));
-  evidence.even_closed = even_closed;
+  evidence.even_closed = wishes.even_closed;
+  evidence.preferred = wishes.preferred;
+  evidence.excepted = wishes.excepted;
   BOOST_OUTCOME_TRY(auto learned, authority.learn(evidence, wall_now()));
   for (const std::string& name : learned.conflicts) {
     warn("a credential of '" + name +
@@ -113,9 +207,17 @@ Fallible<AuthorityDirectory::Learned> learn_from(const AuthorityDirectory& autho
          "revoke the wrong one by its id, not by the name");
   }
   if (!learned.displaced.empty()) {
-    warn(
-        std::to_string(learned.displaced.size()) + " invited members, such as '" + learned.displaced.front() +
-        "', share their name with a later admission, and will not be renewed; if one still runs, give it another name");
+    warn("these members are not renewed, because their names have newer holders: " + some_of(learned.displaced) +
+         "; if one is still needed, admit it under another name");
+  }
+  for (const Learned::Repeated& repeat : learned.repeats) warn_of_repeat(repeat);
+  if (wishes.even_closed && !wishes.is_quiet && !learned.unjoined.empty()) {
+    warn(from + " has never seen these admitted nodes, which the order keeps: " + some_of(learned.unjoined) +
+         "; revoke any that are not yours");
+  }
+  if (!learned.unasked.empty() && !wishes.is_quiet) {
+    warn(from + " may not know every member that " + comma_list(learned.unasked) +
+         " admitted; to be sure, give --from that keymaster's directory, or its output of `quorumor admissions`");
   }
   return learned;
 }

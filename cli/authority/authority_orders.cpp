@@ -19,7 +19,7 @@ struct VerdictOptions {
   std::string authority, member, reason, passphrase_file, from;
   std::vector<std::string> features;
   std::uint64_t generation = 0;
-  bool json = false, anew = false;
+  bool json = false, anew = false, voids_unknown = false;
 };
 
 Fallible<int> revoke(const VerdictOptions& o) {
@@ -34,7 +34,8 @@ Fallible<int> revoke(const VerdictOptions& o) {
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
   };
-  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew));
+  BOOST_OUTCOME_TRY(const auto record,
+                    authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew, o.voids_unknown));
   const Revocation& revocation = std::get<Revocation>(record.what);
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   if (ledger.find_id(id) == nullptr) {
@@ -66,6 +67,8 @@ Fallible<int> force_leave(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  warn_of_heir(ledger, o.member);
   const ForceLeave order{id, Generation{o.generation}, wall_from_seconds(unix_seconds(wall_now()))};
   BOOST_OUTCOME_TRYV(authority.write_order(o.out.place, key, order, o.out.text));
   json::object out;
@@ -134,6 +137,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   add_path(c, "--from", o->from,
            "A node's directory, to learn the invited members from; a keymaster's admissions stay");
+  add_void_unknown(c, o->voids_unknown);
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");

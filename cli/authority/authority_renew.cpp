@@ -33,12 +33,7 @@ Fallible<void> check_renewals_place(const std::string& path) {
   return fail(path + " exists and is not a file of renewals; give --out another name");
 }
 
-std::string some_names(const std::vector<std::string>& names) {
-  constexpr std::size_t kShown = 5;
-  std::string out;
-  for (std::size_t i = 0; i < names.size() && i < kShown; ++i) out += (i == 0 ? "" : ", ") + names[i];
-  return names.size() > kShown ? out + " and " + std::to_string(names.size() - kShown) + " more" : out;
-}
+std::string some_names(const std::vector<std::string>& names) { return some_of(names, 5); }
 
 // The renewed members whose credential a keymaster had signed.
 std::vector<std::string> first_renewals(const Ledger& before, std::vector<std::string> renewed) {
@@ -59,11 +54,20 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   BOOST_OUTCOME_TRYV(check_renewals_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
+  std::vector<std::string> members = o.members, displaced, unknown;
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_from(authority, o.from));
+    BOOST_OUTCOME_TRY(auto learned, learn_from(authority, o.from, {false, !o.all, members}));
+    for (std::string& word : members) {
+      if (const auto chosen = learned.choices.find(word); chosen != learned.choices.end())
+        word = to_hex(chosen->second);
+    }
+    displaced = std::move(learned.displaced);
+  }
+  if (o.all) {
+    BOOST_OUTCOME_TRY(unknown, warn_of_unknown(authority));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
-  const auto is_open = [](const LedgerInvitation& one) { return !one.is_closed() && one.admitted.size() < one.uses(); };
+  const auto is_open = [](const LedgerInvitation& one) { return !one.is_closed() && one.used() < one.uses(); };
   if (o.all && o.from.empty() && std::any_of(ledger.invitations().begin(), ledger.invitations().end(), is_open)) {
     warn(
         "invitations may have admitted members that this authority does not know; add --from NODEDIR to renew them "
@@ -73,7 +77,7 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   const WallTime not_after = wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
   SystemRng rng;
   const auto hand_over = [&o](const RenewalResult& result) { return stage_carried(o.out, "RENEWALS", result.file); };
-  BOOST_OUTCOME_TRY(const auto done, authority.renew({o.members, not_after, o.skip_expired}, key, now, rng, hand_over));
+  BOOST_OUTCOME_TRY(const auto done, authority.renew({members, not_after, o.skip_expired}, key, now, rng, hand_over));
 
   boost::json::object out;
   describe(out, authority);
@@ -84,6 +88,8 @@ Fallible<int> renew_credentials(const RenewOptions& o) {
   out["invited"] = to_array(invited);
   out["revoked"] = to_array(done.revoked);
   out["expired"] = to_array(done.expired);
+  out["superseded"] = to_array(displaced);
+  out["unknown"] = to_array(unknown);
   std::string text = "Renewed until " + to_text(not_after) + ": " + some_names(done.renewed) + "\n";
   if (!invited.empty()) text += "Admitted by invitation, and new to the authority: " + some_names(invited) + "\n";
   if (!done.revoked.empty()) text += "Skipped as revoked: " + some_names(done.revoked) + "\n";

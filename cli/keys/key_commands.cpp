@@ -12,6 +12,7 @@
 #include "pki/authority_directory.h"
 #include "pki/times.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <thread>
@@ -29,6 +30,7 @@ struct KeyOptions {
   bool keep = false;
   bool force = false;
   bool watch = false;
+  bool voids_unknown = false;
   bool json = false;
 };
 
@@ -150,7 +152,8 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
   BOOST_OUTCOME_TRYV(check_options(o, keys));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const auto admissions = ask_admissions(o.dir);
-  if (!ledger.invitations().empty() || (admissions && !admissions.value().empty())) {
+  if (!ledger.invitations().empty() ||
+      (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission))) {
     BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.dir));
   }
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
@@ -194,7 +197,7 @@ Fallible<int> evict(const KeyOptions& o) {
   };
   // A ledger from a backup may have it as revoked, and not know that it was pardoned.
   BOOST_OUTCOME_TRY(const auto revoked,
-                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id)));
+                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id), o.voids_unknown));
   if (const auto closed = publish_closures(o.dir, revoked); !closed && !doubt) doubt = closed.error();
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
@@ -282,6 +285,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed authority key ('-': standard input)");
+  add_void_unknown(c, o->voids_unknown);
   add_rotation(c, *o);
 }
 

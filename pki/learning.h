@@ -1,0 +1,60 @@
+// Updates a ledger from the signed records of a node: a pure function. A ledger lacks the admissions by invitation, and
+// after a restore also the decisions made since the backup.
+//
+// * A name goes to its newest holder. A member with a role keeps its name. Otherwise a member that answers goes first,
+//   then one that has ever joined, then the one that was admitted or started last. The others leave the ledger.
+// * Of two admissions under one number, the earlier one is learned if the node or the ledger holds it. Otherwise the
+//   operator must choose, because a keymaster can backdate an admission, and a restored one holds the later.
+#pragma once
+
+#include "pki/ledger.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+struct NodeEvidence {
+  // Signed records, not verified. The credentials are those of listed and forgotten members.
+  std::vector<ByteVector> endorsements, credentials, revocations, closures;
+  // A closure is being written again, so admissions made before the first one was published count too.
+  bool even_closed = false;
+  std::vector<ByteVector> issued{};  // admissions that the node does not hold as a member's credential
+
+  struct Presence {
+    bool answers = false;
+    std::optional<WallTime> started{};
+  };
+  std::map<NodeId, Presence> presence{};
+
+  PublicKey own_key{};
+  std::map<NodeId, std::uint16_t> next_numbers{};  // of the node's admission book, by invitation id
+  bool is_current = false;                         // the node knows the latest admission of every keymaster
+
+  // The operator's choice between two admissions under one number: names, or keys as Learned::repeats shows them.
+  std::vector<std::string> preferred{}, excepted{};
+};
+
+struct Learned {
+  std::size_t verified_credentials = 0, verified_revocations = 0;
+  std::size_t credentials = 0, revocations = 0;  // new to the ledger
+  std::vector<std::string> displaced;            // members whose name has a newer holder, as "NAME (ID)"
+  std::vector<std::string> conflicts;            // names that the ledger has given to another id or key since
+  struct Repeated {
+    std::string winner;  // empty if the operator must choose
+    std::vector<std::string> others;
+  };
+  std::vector<Repeated> repeats;          // the admissions as "NAME (key KEY)"
+  std::map<std::string, NodeId> choices;  // the words of `preferred` and `excepted` that named such an admission
+  std::vector<std::string> unjoined;      // names of admitted nodes that the node has never seen as members
+  std::vector<std::string> unasked;       // keymasters that may have admitted members unknown to the node
+};
+
+// Ignores records that `signers` have not signed.
+Learned learn_evidence(Ledger& ledger, const NodeEvidence& evidence, const Authorities& signers, WallTime now);
+
+}  // namespace quorumor

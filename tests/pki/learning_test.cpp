@@ -1,0 +1,140 @@
+// What the authority learns of admissions by invitation, and what its orders then keep.
+#include "authority_fixture.h"
+#include "crypto/identity/record.h"
+
+#include <string>
+#include <vector>
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct LearningDesk : AuthorityFixture {
+  AuthorityDirectory authority = make("authority");
+  SigningKey key = authority.key(std::nullopt).value();
+  SigningKey keymaster = SigningKey::generate(rng);
+  NodeId keymaster_id = admit_keymaster();
+  InvitationToken token = authority.invite({"*", "", 4, now + 1h, 24h, {}, {{"seed:1"}}}, key, now, rng).value();
+  std::string invitation = ledger().invitations().front().id();
+
+  NodeId admit_keymaster() {
+    Admission admission = ask("k1");
+    admission.key = keymaster.public_key();
+    admission.roles = {std::string(kKeymasterRole)};
+    return authority.admit(admission, key, now, rng).value().credential.credential.id;
+  }
+  Ledger ledger() const { return authority.ledger().value(); }
+  NodeId id(std::uint16_t number) const { return invited_id(token.key.public_key(), number); }
+  // Each admission is a minute later than the last.
+  ByteVector admission(const std::string& name, std::uint16_t number) {
+    now += 1min;
+    const ByteVector application = sign_application(token.key, authority.cluster(), token.grants.front(),
+                                                    SigningKey::generate(rng).public_key(), name);
+    return sign_admission(keymaster, authority.cluster(), application, number, now);
+  }
+  static NodeEvidence node(std::vector<ByteVector> members, std::vector<ByteVector> issued = {}) {
+    NodeEvidence out;
+    out.credentials = std::move(members);
+    out.issued = std::move(issued);
+    return out;
+  }
+  Learned learn(const NodeEvidence& evidence) const { return authority.learn(evidence, now).value(); }
+  Fallible<AuthorityRecord> close(const Voiding& voiding = {}) const {
+    return authority.close(invitation, voiding, key, now);
+  }
+};
+
+bool keeps(const Fallible<AuthorityRecord>& order, const ByteVector& admission) {
+  REQUIRE_MESSAGE(order.has_value(), message_of(order));
+  const Admitted admitted = decode_credential(content_of(admission)).value().admitted.value();
+  return !std::get<Closure>(order.value().what).voids(admitted);
+}
+
+}  // namespace
+
+TEST_CASE("learning: no order voids an unknown admission unasked") {
+  LearningDesk desk;
+  const ByteVector off = desk.admission("off", 0), latest = desk.admission("latest", 1);
+  CHECK(desk.learn(desk.node({}, {latest})).unjoined == std::vector<std::string>{"latest"});
+  CHECK(desk.ledger().invitations().front().used() == 2);
+  const std::string unknown = to_hex(desk.id(0));
+  check_message(message_of(desk.close()), {unknown.c_str(), "k1", "--void-unknown"});
+  check_message(message_of(desk.authority.revoke(desk.keymaster_id, "lost", desk.key, desk.now)), {unknown.c_str()});
+  CHECK(desk.ledger().revocations().empty());
+
+  SUBCASE("another node knows it") {
+    desk.learn(desk.node({off}));
+    CHECK(keeps(desk.close(), off));
+  }
+  SUBCASE("--void-unknown") { CHECK_FALSE(keeps(desk.close({false, {}, true}), off)); }
+  SUBCASE("--except") { CHECK_FALSE(keeps(desk.close({false, {unknown}, false}), off)); }
+  SUBCASE("it has expired") { desk.now += 26h; }
+  CHECK(keeps(desk.close(), latest));
+  CHECK_FALSE(keeps(desk.close({true, {}, false}), latest));
+}
+
+TEST_CASE("learning: a keymaster's book counts numbers whose credentials are lost") {
+  LearningDesk desk;
+  NodeEvidence evidence;
+  CHECK(desk.learn(evidence).unasked == std::vector<std::string>{"k1"});
+  evidence.own_key = desk.keymaster.public_key();
+  evidence.next_numbers[invitation_id(desk.token.key.public_key())] = 2;
+  CHECK(desk.learn(evidence).unasked.empty());
+  CHECK(unknown_admissions(desk.ledger(), desk.now).size() == 2);
+  desk.learn(desk.node({desk.admission("a", 0), desk.admission("b", 1)}));
+  CHECK(unknown_admissions(desk.ledger(), desk.now).empty());
+}
+
+TEST_CASE("learning: of a repeated number, the restored keymaster's own view voids nobody") {
+  LearningDesk desk;
+  const ByteVector first = desk.admission("web-1", 0), twin = desk.admission("web-2", 0);
+  desk.learn(desk.node({twin}));
+  NodeEvidence evidence = desk.node({twin}, {first});
+  CHECK(desk.learn(evidence).repeats.at(0).winner.empty());
+  CHECK(desk.ledger().find_id(desk.id(0)) == nullptr);
+  CHECK_FALSE(desk.close().has_value());
+
+  bool keeps_first = true;
+  SUBCASE("a member that knew the earlier one") { evidence = desk.node({first}, {twin}); }
+  SUBCASE("--except") { evidence.excepted = {"web-2"}; }
+  SUBCASE("renew NAME") {
+    evidence.preferred = {"web-2"};
+    keeps_first = false;
+  }
+  desk.learn(evidence);
+  const auto order = desk.close();
+  CHECK(keeps(order, first) == keeps_first);
+  CHECK(keeps(order, twin) != keeps_first);
+}
+
+TEST_CASE("learning: a name means its newest holder") {
+  LearningDesk desk;
+  const SignedCredential former = desk.admit(desk.authority, "web-1").value().credential;
+  const Ledger before = desk.ledger();
+  NodeEvidence evidence = desk.node({join_record(former.content, former.signature), desk.admission("web-1", 0)});
+  NodeId holder = desk.id(0);
+  SUBCASE("an invited heir") {}
+  SUBCASE("also if the former holder was renewed since") {
+    desk.now += 1min;
+    REQUIRE(desk.authority.renew({{}, desk.now + 48h}, desk.key, desk.now, desk.rng).has_value());
+    evidence.presence[desk.id(0)].answers = true;
+  }
+  SUBCASE("not while the former holder answers") {
+    holder = former.credential.id;
+    evidence.presence[holder].answers = true;
+  }
+  SUBCASE("not a node that has never joined") { evidence.issued = {desk.admission("web-1", 1)}; }
+  SUBCASE("also after its revocation") {
+    desk.learn(evidence);
+    REQUIRE(desk.authority.revoke(holder, "stolen", desk.key, desk.now).has_value());
+  }
+  for (int time = 0; time < 2; ++time) {
+    CHECK_FALSE(desk.learn(evidence).displaced.empty());
+    CHECK(desk.authority.find_member("web-1").value() == holder);
+  }
+  CHECK_FALSE(desk.ledger().first_lacking(before, desk.now));  // a standby can be updated
+
+  desk.learn(desk.node({desk.admission("k1", 2)}));
+  CHECK(desk.authority.find_member("k1").value() == desk.keymaster_id);
+}
