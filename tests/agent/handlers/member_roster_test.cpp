@@ -22,6 +22,7 @@ struct Row {
   std::vector<Endpoint> endpoints = {};
   ByteVector metadata = {};
   std::optional<Duration> heard = {};
+  bool superseded = false;
 
   void move_to(std::uint8_t host) { endpoints = {Endpoint::v4(192, 0, 2, host, 7947)}; }
   void set_role(const std::string& role) { metadata = encode_tags({{"role", role}}).value(); }
@@ -51,6 +52,7 @@ struct RosterLab {
         view.failed = row.failed;
         view.self = row.self;
         view.heard = row.heard;
+        view.superseded = row.superseded;
         visit(view);
       }
     });
@@ -125,6 +127,30 @@ TEST_CASE("roster: a replaced process does not join again unless it was heard af
   CHECK(lab.changes() == "leave a 192.0.2.2");
   crashed.heard = 0s;
   CHECK(lab.changes() == "join a 192.0.2.1");
+}
+
+TEST_CASE("roster: a superseded member does not stand for its name, even if it is newer and up") {
+  RosterLab lab;
+  Row& holder = lab.add(1, "a", 1);
+  CHECK(lab.changes() == "join a 192.0.2.1");
+  Row& rival = lab.add(2, "a", 2);
+  rival.superseded = true;
+  CHECK(lab.changes() == "");
+  CHECK_FALSE(lab.roster.expects_join());
+  holder.heard = 3s;
+  rival.heard = 1s;
+  rival.state = State::left;
+  CHECK(lab.changes() == "");
+  rival.state = State::alive;
+  holder.failed = true;
+  CHECK(lab.changes() == "failed a 192.0.2.1");
+  std::swap(holder.superseded, rival.superseded);
+  CHECK(lab.changes() == "join a 192.0.2.2");
+  holder.failed = false;
+  std::swap(holder.superseded, rival.superseded);
+  CHECK(lab.changes() == "leave a 192.0.2.2; join a 192.0.2.1");
+  lab.rows.erase(2);
+  CHECK(lab.changes() == "");
 }
 
 TEST_CASE("roster: a name is up while any of its ids is, and a new address is a leave and a join") {
