@@ -86,7 +86,7 @@ ViewGauges RuntimeAdmin::view_gauges() const {
   return {.is_on = status.is_on,
           .in_touch = status.in_touch,
           .is_member = status.is_member,
-          .is_leader = status.is_confirmed && leader_of(*status.view)->id == runtime_.core().id(),
+          .is_leader = status.is_confirmed && leader_of(*status.told)->id == runtime_.core().id(),
           .era = status.view->number.era,
           .count = status.view->number.count,
           .members = status.view->members.size(),

@@ -6,7 +6,8 @@ namespace quorumor {
 
 std::shared_ptr<LineQueue> ViewReaders::open(const NodeCore& core, const Among& among) {
   auto lines = std::make_shared<LineQueue>(kBacklog);
-  if (const ViewStatus status = view_status(core); status.is_confirmed) {
+  if (ViewStatus status = view_status(core); status.is_confirmed) {
+    status.view = status.told;
     lines->add(api::json_text(whole_view_of(status, among, core.id())));
   }
   std::erase_if(watchers_, [](const Watcher& watcher) { return watcher.lines.expired(); });

@@ -15,7 +15,8 @@ ViewStatus view_status(const NodeCore& core) {
   status.is_member = status.view->find(core.id()) != nullptr;
   status.is_voter = status.view->voter_index(core.id()).has_value();
   status.voters_reachable = views.voters_reachable();
-  status.is_confirmed = views.has_told();
+  status.told = views.told();
+  status.is_confirmed = status.told != nullptr;
   status.in_touch = views.is_confirmed() && status.voters_reachable >= status.view->quorum();
   return status;
 }

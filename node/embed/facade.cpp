@@ -194,17 +194,17 @@ class Facade final : public Node {
   // A view never changes, so these four work on the caller's thread.
   std::optional<ViewInfo> view() const override {
     const auto [status, self] = views();
-    return status.is_confirmed ? std::optional(to_view(*status.view, self)) : std::nullopt;
+    return status.is_confirmed ? std::optional(to_view(*status.told, self)) : std::nullopt;
   }
 
   std::optional<LeaderInfo> leader(const AmongOptions& among) const override {
     const auto [status, self] = views();
-    return status.is_confirmed ? to_leader(*status.view, self, among) : std::nullopt;
+    return status.is_confirmed ? to_leader(*status.told, self, among) : std::nullopt;
   }
 
   OwnersInfo owners(const std::string& key, std::size_t replicas, const AmongOptions& among) const override {
     const auto [status, self] = views();
-    return status.is_confirmed ? to_owners(*status.view, self, key, replicas, among) : OwnersInfo{};
+    return status.is_confirmed ? to_owners(*status.told, self, key, replicas, among) : OwnersInfo{};
   }
 
   QuorumInfo quorum() const override { return to_quorum(views().first); }

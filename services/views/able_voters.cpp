@@ -5,15 +5,27 @@
 
 namespace quorumor {
 
+// The delay keeps a liar from switching the quorum off and on with every note.
+void AbleVoters::end_failure(Answer& answer) const {
+  if (answer.failing_at && s_.now >= *answer.failing_at + kAnswerPeriods * s_.config.probe_interval) {
+    answer.failing_at.reset();
+  }
+}
+
 bool AbleVoters::on_note(const Member& member, bool is_disk_failing) {
   if (!is_disk_failing && !answers_.contains(member.id())) return false;
-  return std::exchange(answers_[member.id()].is_disk_failing, is_disk_failing) != is_disk_failing;
+  Answer& answer = answers_[member.id()];
+  const bool was_failing = answer.failing_at.has_value();
+  end_failure(answer);
+  if (is_disk_failing) answer.failing_at = s_.now;
+  return answer.failing_at.has_value() != was_failing;
 }
 
 void AbleVoters::on_reply(const Member& member, bool is_able) {
   Answer& answer = answers_[member.id()];
   if (is_able) {
-    answer = {.able_at = s_.now};
+    end_failure(answer);
+    answer = {.able_at = s_.now, .failing_at = answer.failing_at};
     return;
   }
   answer.able_at.reset();
@@ -31,7 +43,7 @@ void AbleVoters::on_view() {
 void AbleVoters::on_period(bool is_stalled) {
   for (const ViewVoter& voter : view_->voters) {
     const auto found = answers_.find(voter.id);
-    const bool has_said_no = found != answers_.end() && (found->second.refusing_since || found->second.is_disk_failing);
+    const bool has_said_no = found != answers_.end() && (found->second.refusing_since || found->second.failing_at);
     if (is_stalled || has_said_no) to_ask_.insert(voter.id);
   }
 }
@@ -39,7 +51,7 @@ void AbleVoters::on_period(bool is_stalled) {
 bool AbleVoters::is_unable(const NodeId& id) const {
   if (id == s_.id()) return !is_self_able_;
   const auto found = answers_.find(id);
-  return found != answers_.end() && (found->second.is_disk_failing || found->second.refuses);
+  return found != answers_.end() && (found->second.failing_at || found->second.refuses);
 }
 
 bool AbleVoters::is_fresh(const NodeId& id, Duration age) const {
@@ -70,7 +82,7 @@ std::optional<Instant> AbleVoters::advance() {
   if (s_.now < ask_at_) return ask_at_;
   ask_at_ = s_.now + view_timeout(s_.config);
   for (const NodeId& id : std::exchange(to_ask_, {})) {
-    if (!is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kNoTicket});
+    if (is_unable(id) || !is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kNoTicket});
   }
   return std::nullopt;
 }

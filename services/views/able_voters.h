@@ -43,9 +43,10 @@ class AbleVoters {
  private:
   struct Answer {
     std::optional<Instant> able_at{}, refusing_since{};
-    bool is_disk_failing = false;
-    bool refuses = false;  // for kAnswerPeriods
+    std::optional<Instant> failing_at{};  // when it last said that its disk fails
+    bool refuses = false;                 // for kAnswerPeriods
   };
+  void end_failure(Answer& answer) const;
   bool is_fresh(const NodeId& id, Duration age) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving> s_;

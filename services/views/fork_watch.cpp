@@ -1,6 +1,7 @@
 #include "services/views/fork_watch.h"
 
 #include "defense/quorum/committee.h"
+#include "services/views/view_roles.h"
 
 #include <algorithm>
 
@@ -19,7 +20,7 @@ void ForkWatch::on_ring() {
   if (tip_ && log_.view() && !descends_from_tip(newest->announcement.announcement)) {
     const bool has_both_first_epochs = tip_->epoch == Epoch{1} && s_.ring.find_readable(*tip_) != nullptr &&
                                        s_.ring.find(Epoch{1}) != nullptr && newest->epoch() == Epoch{1};
-    has_moved_keys_ = has_moved_keys_ || !has_both_first_epochs;
+    if (!has_both_first_epochs) keys_moved_at_ = s_.now;
   }
   tip_ = newest->name();
 }
@@ -52,10 +53,13 @@ bool ForkWatch::has_lost() const {
   const ViewPtr& view = log_.view();
   if (!view || view->number.era != 1) return false;
   if (has_lost_first_epoch()) return true;
-  if (!has_moved_keys_) return false;
-  const auto goes_on = [](const auto& entry) { return !entry.second.is_orphaned; };
-  const auto witnesses = static_cast<std::size_t>(std::ranges::count_if(others_, goes_on));
-  return witnesses > std::max(view->liars, tolerated_liars(s_.live, view->beta_ppm));
+  if (!keys_moved_at_ || s_.now > *keys_moved_at_ + kKeptPeriods * s_.config.probe_interval) return false;
+  const bool is_named = view->voting == Voting::named;
+  const auto is_witness = [&](const auto& entry) {
+    return !entry.second.is_orphaned && (!is_named || holds_vote(*s_.table.find(entry.first)));
+  };
+  const auto witnesses = static_cast<std::size_t>(std::ranges::count_if(others_, is_witness));
+  return witnesses > std::max(view->liars, is_named ? 0 : tolerated_liars(s_.live, view->beta_ppm));
 }
 
 std::string ForkWatch::alarm() const {

@@ -4,7 +4,8 @@
 // does not take the other side's views, because a keymaster could then replace all views by signing a first epoch.
 //
 //  * While both first epochs are in the keyring, the ring's order says which side has lost.
-//  * Later, a node has lost if its keys have moved to another chain, and more than B members show other views.
+//  * Later, a node has lost if its keys have lately moved to another chain, and more than B members show other
+//    views. With named voters only members with the role count.
 //
 // A liar can raise the alarm, which then names it. Bound: one entry for each member of the table.
 #pragma once
@@ -47,7 +48,7 @@ class ForkWatch {
   const ViewLog& log_;
   std::map<NodeId, Other> others_;
   std::optional<EntryName> tip_;  // the newest epoch with a key, at the last call of on_ring
-  bool has_moved_keys_ = false;
+  std::optional<Instant> keys_moved_at_;
   Instant quiet_until_;  // limits the rate of alarms
 };
 

@@ -259,6 +259,10 @@ std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, St
   if (!view_->lists(id)) return std::nullopt;
   const Member* const member = s_.table.find(id);
   const auto departure = departure_of(id, member);
+  // Syncs omit members that have left, so a new voter may know only the order. It may be an old one, so others propose.
+  if (member == nullptr && standard == Standard::to_accept && s_.verdicts.force_left_through(id) != Generation{}) {
+    return RemovalReason::evicted;
+  }
   if (!is_member) return departure && ends_vote(*departure, view_->voting) ? departure : std::nullopt;
   if (departure) return departure;
   const Record& record = record_of(id);

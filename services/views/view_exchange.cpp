@@ -180,14 +180,16 @@ bool Views::needs(const Parcel& parcel) const {
 }
 
 // The disks of former voters could sign another history. So a step needs more signers than may lie among the members
-// that still have the role.
+// that still have the role. A fellow voter also counts those that run, because this step may be what takes their role.
 bool Views::has_known_signers(const ViewStep& step) const {
   if (view()->voting != Voting::named) return true;
   const auto has_role = [this](const VoterSignature& precommit) {
     const ViewVoter& voter = view()->voters[precommit.voter];
     const Member* const member = s_.table.find(voter.id);
-    return member != nullptr && !is_revoked(*member) && member->credential->credential.identity == voter.identity &&
-           member->credential->whole().has_role(kVoterRole);
+    if (member == nullptr || is_revoked(*member) || member->credential->credential.identity != voter.identity) {
+      return false;
+    }
+    return member->credential->whole().has_role(kVoterRole) || (voter_ && member->is_live());
   };
   return static_cast<std::size_t>(std::ranges::count_if(step.precommits, has_role)) > view()->tolerated;
 }
@@ -210,8 +212,10 @@ Views::Taking Views::take(const Member& sender, const ViewNumber& held, const Pa
       ViewPtr confirmed = view_digest(bytes) == parcel.digest ? decode_view(bytes) : nullptr;
       if (!confirmed || confirmed->number != parcel.number) return Taking::forged;
       if (confirmed->voting != poll_.voting()) return Taking::unproven;  // the poll asked the wrong witnesses
+      // A newcomer that a liar's view lists would be a witness for it.
+      if (!before && poll_.had_few_holders() && confirmed->lists(s_.id())) return Taking::unproven;
       log_.begin(std::move(confirmed));
-      on_adopted(before, true);
+      on_adopted(before, false);
       return Taking::taken;
     }
     case Parcel::Kind::order: {

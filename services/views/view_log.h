@@ -12,7 +12,7 @@ namespace quorumor {
 class ViewLog {
  public:
   // The log keeps at least this many steps or bytes, and at most about twice as many.
-  static constexpr std::size_t kStepsKept = 32;
+  static constexpr std::size_t kStepsKept = 128;
   static constexpr std::size_t kBytesKept = std::size_t{256} << 10;
 
   explicit ViewLog(const ClusterId& cluster) { chain_.cluster = cluster; }

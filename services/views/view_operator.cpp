@@ -54,6 +54,10 @@ std::string Views::trouble() const {
     return std::string("two nodes were bootstrapped, and this node's views are of the one whose keys lost; ") +
            kRestartViews;
   }
+  if (out_of_touch_since_ && poll_.has_newer_answer()) {
+    return "members hold newer views than " + to_string(view()->number) +
+           ", which this node cannot verify yet; if this lasts, stop it and remove the file `views` from its directory";
+  }
   if (const std::size_t reachable = voters_reachable(); reachable < view()->quorum()) {
     return "views have stopped at " + to_string(view()->number) + ": this node reaches " + std::to_string(reachable) +
            " of " + std::to_string(view()->voters.size()) + " voters, and a change needs " +

@@ -36,12 +36,10 @@ bool ViewPoll::must_answer(const Member& member) const {
 
 std::size_t ViewPoll::liars_feared() const {
   const std::size_t census = std::min(s_.ring.newest()->announcement.announcement.census, Census::kMost);
-  std::size_t witnesses = std::max({s_.live, s_.policy->basis(), census});
-  if (voting() == Voting::named) {
-    const auto is_counted = [](const Member* member) { return holds_vote(*member); };
-    witnesses = static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_counted));
-  }
-  return std::max(tolerated_liars(witnesses, beta_ppm()), view_ ? view_->liars : 0);
+  const std::size_t members = std::max({s_.live, s_.policy->basis(), census});
+  if (voting() == Voting::everybody) return std::max(tolerated_liars(members, beta_ppm()), view_ ? view_->liars : 0);
+  const auto is_counted = [](const Member* member) { return holds_vote(*member); };
+  return tolerated_liars(static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_counted)), beta_ppm());
 }
 
 bool ViewPoll::is_founder(const Member& member) const {
@@ -71,17 +69,49 @@ bool ViewPoll::have_all_answered() const {
   return std::ranges::none_of(s_.table.all(), is_missing);
 }
 
-std::optional<ViewPoll::Answer> ViewPoll::confirmed(bool is_sure) const {
+bool ViewPoll::has_newer_answer() const {
+  return std::ranges::any_of(answers_,
+                             [this](const auto& entry) { return view_ && entry.second.number > view_->number; });
+}
+
+bool ViewPoll::has_own_voters(const Answer& answer) const {
+  const auto holds = [&](const auto& entry) { return entry.second == answer && view_->voter_index(entry.first); };
+  const auto is_witness = [this](const ViewVoter& voter) {
+    const Member* const member = s_.table.find(voter.id);
+    return member != nullptr && may_witness(*member);
+  };
+  // Named voters may run on without their role.
+  if (static_cast<std::size_t>(std::ranges::count_if(view_->voters, is_witness)) < view_->quorum()) return true;
+  return static_cast<std::size_t>(std::ranges::count_if(answers_, holds)) > view_->tolerated;
+}
+
+std::size_t ViewPoll::unanswered_voters() const {
+  const auto is_awaited = [this](const Member* member) {
+    return member != s_.self && member->counts() && !member->is_failed() && holds_vote(*member) &&
+           !answers_.contains(member->id());
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_awaited));
+}
+
+// Of several views with enough holders, the one with the most.
+std::optional<ViewPoll::Answer> ViewPoll::confirmed(bool in_touch) {
   std::map<Answer, std::size_t> holders;
-  std::size_t without_view = 1;  // this node
+  std::size_t without_view = 1, with_view = 0;  // this node has none
   for (const auto& [id, answer] : answers_) {
-    if (may_witness(*s_.table.find(id))) ++(answer.number.era == 0 ? without_view : holders[answer]);
+    if (!may_witness(*s_.table.find(id))) continue;
+    ++(answer.number.era == 0 ? without_view : with_view);
+    if (answer.number.era != 0) ++holders[answer];
   }
-  const std::size_t feared = liars_feared();
-  for (auto held = holders.rbegin(); held != holders.rend(); ++held) {
-    if (held->second > feared) return held->first;
+  std::optional<Answer> best;
+  for (const auto& [answer, count] : holders) {
+    if (view_ && (answer.number <= view_->number || (in_touch && !has_own_voters(answer)))) continue;
+    if (!best || count >= holders[*best]) best = answer;
   }
-  if (holders.size() == 1 && !is_sure && have_all_answered()) return holders.begin()->first;
+  if (!best) return std::nullopt;
+  const std::size_t count = holders[*best];
+  const std::size_t others = voting() == Voting::named ? with_view - count + unanswered_voters() : 0;
+  had_few_holders_ = count <= std::max(liars_feared(), others);
+  if (!had_few_holders_ || (holders.size() == 1 && have_all_answered())) return best;
   for (const auto& [id, answer] : answers_) {
     if (answer.number.era != 1 || !is_founder(*s_.table.find(id))) continue;
     const std::size_t support = holders[answer] + without_view;
@@ -103,7 +133,9 @@ void ViewPoll::ask_batch() {
     if (&member == s_.self || !may_witness(member)) continue;
     const bool is_present = (member.is_live() && !member.is_failed()) || is_lingering(s_, member);
     const auto answer = answers_.find(member.id());
-    const bool is_open = answer == answers_.end() ? must_answer(member) : answer->second.number.era != 0;
+    const bool is_own_voter = view_ && view_->voter_index(member.id());
+    const bool is_open =
+        answer == answers_.end() ? must_answer(member) || is_own_voter : answer->second.number.era != 0;
     if (!is_present && answer != answers_.end() && !must_answer(member)) {
       answers_.erase(answer);
     } else if (is_founder(member) || (is_present && sampled++ < sample) ||
@@ -114,13 +146,13 @@ void ViewPoll::ask_batch() {
   outbox_.send(asked, ViewMessage::Check{kPollTicket});
 }
 
-std::optional<Instant> ViewPoll::advance(bool is_sure) {
+std::optional<Instant> ViewPoll::advance(bool in_touch) {
   if (s_.ring.newest() == nullptr) return std::nullopt;
   const Duration timeout = view_timeout(s_.config);
   // Answers are counted a timeout after the question, so that liars gain nothing by answering first.
   if (count_at_ && s_.now >= *count_at_) {
     count_at_.reset();
-    if (const auto found = confirmed(is_sure); found && (!view_ || view_->number < found->number)) {
+    if (const auto found = confirmed(in_touch)) {
       for (const auto& [id, answer] : answers_) {
         if (answer == *found) fetcher_.offer(id, {Parcel::Kind::view, found->number, 0, found->digest});
       }

@@ -1,11 +1,16 @@
 // Finds a view to start from, for a node that has none or is too far behind for certificates.
 //
 // A witness is a member that its own view lists. With named voters it also needs the role. A view counts once more than
-// B witnesses say that they hold it, because one of them is honest. Where everybody votes, B follows from the largest
-// size of the cluster that this node knows of, and with named voters from the number of members with the role. It is
-// at least the number of liars that this node's own view assumes.
+// B witnesses say that they hold it, because one of them is honest. With named voters, B follows from the number of
+// members with the role. Syncs omit stopped voters, so the holders must also outnumber all witnesses that disagree or
+// have yet to answer. Where everybody votes, B follows from the largest size of the cluster that this node knows of,
+// and is at least the number of liars that this node's own view assumes.
 //
-// A cluster that has just grown may have fewer holders than that. Two rules cover it:
+// While a quorum of this node's own view runs, more than f of its voters must be among the holders. So members that a
+// liar has fooled cannot pass its view on.
+//
+// A cluster that has just grown may have fewer holders than that. Two rules cover it, for a view that does not list
+// the new node already:
 //  * Fewer witnesses suffice if every member that could be one has answered, and none names another view.
 //  * Where everybody votes, a node without a view takes the founder's view of era 1 if most answers, and more than
 //    2 B, name that view or none. So liars cannot stall a bootstrap.
@@ -35,8 +40,10 @@ class ViewPoll {
   void on_erase(const Member& member) { answers_.erase(member.id()); }
   void on_adopted();
   // Offers each confirmed view to the fetcher. Returns the time of the next batch.
-  // `is_sure`: this node's own view lists it, and has a quorum that has confirmed it. That counts as an answer.
-  std::optional<Instant> advance(bool is_sure);
+  // `in_touch`: with a quorum of this node's own view.
+  std::optional<Instant> advance(bool in_touch);
+  bool had_few_holders() const noexcept { return had_few_holders_; }  // the view that was offered last
+  bool has_newer_answer() const;
   // Of the newest era that this node knows of.
   Voting voting() const noexcept;
 
@@ -52,7 +59,9 @@ class ViewPoll {
   std::size_t liars_feared() const;
   bool is_founder(const Member& member) const;
   bool have_all_answered() const;
-  std::optional<Answer> confirmed(bool is_sure) const;
+  bool has_own_voters(const Answer& answer) const;
+  std::size_t unanswered_voters() const;
+  std::optional<Answer> confirmed(bool in_touch);
   void ask_batch();
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsRing, ReadsVerdicts, ReadsTable, ReadsContacts, UsesPolicy, ReadsLive,
@@ -63,7 +72,7 @@ class ViewPoll {
   ViewOutbox& outbox_;
   ParcelFetcher& fetcher_;
   std::map<NodeId, Answer> answers_;  // each member's latest
-  bool is_wanted_ = false;
+  bool is_wanted_ = false, had_few_holders_ = false;
   unsigned batches_ = 0;
   Instant asked_at_;
   std::optional<Instant> count_at_;

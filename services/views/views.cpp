@@ -179,8 +179,7 @@ void Views::advance() {
   if (file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
   advance_readiness();
   if (!view() && is_on() && s_.joined) poll_.ask();
-  const bool is_sure = view() && view()->lists(s_.id()) && is_confirmed() && !out_of_touch_since_;
-  if (is_on()) keep_earlier(due_, poll_.advance(is_sure));
+  if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_));
   fetcher_.drop_if([this](const Parcel& parcel) { return !needs(parcel); });
   keep_earlier(due_, fetcher_.advance());
   outbox_.flush();
@@ -306,9 +305,7 @@ void Views::on_adopted(const ViewPtr& before, bool is_current) {
   leave_.on_view();
   was_deciding_ = false;
   if (confirmers_) std::erase_if(*confirmers_, [this](const NodeId& id) { return !view()->voter_index(id); });
-  // A first view that does not list this node gives it no duty, so newcomers need not ask.
-  const bool has_duty = !before && view()->find(s_.id()) != nullptr;
-  if (is_confirmed() && (has_duty || !is_current)) begin_confirmation();
+  if (is_confirmed() && (!before || !is_current)) begin_confirmation();
   begin_voting();
   report(before);
   // Voters add a member once it holds a view.

@@ -47,7 +47,7 @@ class Views final : public Service {
   std::size_t voters_reachable() const;
   bool is_reachable(const ViewVoter& voter) const;  // and able to vote
   bool is_confirmed() const noexcept { return !confirmers_; }
-  bool has_told() const noexcept { return told_ != nullptr; }  // applications, of any view
+  const ViewPtr& told() const noexcept { return told_; }  // the view that applications last heard of
   bool is_forked() const noexcept { return log_.is_orphaned() || forks_.has_fork(); }
   bool is_ready() const noexcept { return is_ready_ || !is_on(); }
   bool is_relieved() const;
@@ -149,8 +149,8 @@ class Views final : public Service {
   std::optional<Instant> out_of_touch_since_;
   bool has_alarmed_ = false;
   std::optional<std::set<NodeId>> confirmers_;  // other voters of the view, while it is unconfirmed
-  ViewPtr told_;                                // the view that applications last heard of
-  bool was_deciding_ = false;                   // at the last period
+  ViewPtr told_;
+  bool was_deciding_ = false;  // at the last period
   bool is_ready_ = false;
   std::optional<Instant> joined_at_;
 };

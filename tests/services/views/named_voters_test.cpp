@@ -141,6 +141,30 @@ TEST_CASE("named voters: a newcomer needs more than f holders of the role") {
   CHECK(lab.within(15s, [&] { return lab.view(late) != nullptr; }));
 }
 
+TEST_CASE("named voters: a newcomer hears of no view while only a stale voter runs") {
+  ViewsLab lab(3, Named{3});
+  lab.world.run_for(2s);
+  lab.world.crash(0);
+  REQUIRE(lab.settle(15s));
+  lab.leave_together({1, 2});
+  lab.world.start(0);
+  const ViewsLab::Index late = lab.add();
+  REQUIRE(lab.within(30s, [&] { return lab.view(late) != nullptr; }));
+  lab.world.run_for(5s);
+  CHECK(lab.told(late).empty());
+}
+
+TEST_CASE("named voters: a forced leave ends the vote of a member that a new voter never knew") {
+  ViewsLab lab(3, Named{3});
+  lab.leave(0);
+  lab.world.run_for(20s);
+  const ViewsLab::Index heir = lab.add(true);
+  REQUIRE(lab.settle(10s));
+  REQUIRE(lab.parts(heir).table.find(lab.world.id(0)) == nullptr);
+  REQUIRE_FALSE(sim::force_leave(lab.world, 0, 1).has_value());
+  CHECK(lab.within(10s, [&] { return lab.view(heir)->voters.size() == 3; }));
+}
+
 TEST_CASE("named voters: a member that was away does not follow steps that only revoked voters signed") {
   ViewsLab lab(3, Named{1});
   lab.world.run_for(12s);

@@ -93,12 +93,12 @@ TEST_CASE("operations: one holder is believed only if all have answered, and non
   CHECK(asked_for_view == 0);
 }
 
-TEST_CASE("operations: the only voter does not take a newcomer's word for a later view") {
-  ViewsLab lab(1, ViewsLab::Start::bootstrap);
-  lab.drop<ViewMessage::Part>(0);
-  for (int i = 0; i < 4; ++i) lab.add();
+TEST_CASE("operations: members that are no voters cannot replace a view that has its quorum") {
+  ViewsLab lab(4, ViewsLab::Start::bootstrap);
+  for (const ViewsLab::Index i : lab.running()) lab.drop<ViewMessage::Part>(i);
+  const std::array liars{lab.add(), lab.add()};
   lab.world.run_for(2s);
-  lab.drop<ViewMessage::Reply>(1);
+  for (const ViewsLab::Index liar : liars) lab.drop<ViewMessage::Reply>(liar);
   std::size_t asked_for_view = 0;
   lab.views(0).set_filter([&](const NodeId&, const ViewMessage& m) {
     const auto* const request = std::get_if<ViewMessage::Request>(&m.body);
@@ -106,7 +106,9 @@ TEST_CASE("operations: the only voter does not take a newcomer's word for a late
     return !std::holds_alternative<ViewMessage::Part>(m.body);
   });
   for (int i = 0; i < 100; ++i) {
-    lab.say(1, 0, ViewMessage::Reply{kPollTicket, Digest{std::byte{1}}, true}, ViewNumber{1, 99});
+    for (const ViewsLab::Index liar : liars) {
+      lab.say(liar, 0, ViewMessage::Reply{kPollTicket, Digest{std::byte{1}}, true}, ViewNumber{1, 99});
+    }
     lab.world.run_for(100ms);
   }
   CHECK(asked_for_view == 0);

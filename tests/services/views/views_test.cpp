@@ -302,14 +302,14 @@ TEST_CASE("views: they are decided and spread although a fifth of all datagrams 
 }
 
 TEST_CASE("views: a member that missed more steps than the others keep starts from a confirmed view") {
-  ViewsLab lab(6);
-  lab.leave(5);
+  ViewsLab lab(4);
+  lab.leave(3);
   for (std::size_t i = 0; i < ViewLog::kStepsKept + 1; ++i) {
-    lab.leave(4);
-    lab.world.start(4);
-    REQUIRE(lab.agree_on(5, 20s));
+    lab.leave(2);
+    lab.world.start(2);
+    REQUIRE(lab.agree_on(3, 20s));
   }
   REQUIRE(decode_view_chain(export_views(lab.world.peek(0)))->first->number.count > 2);
-  lab.world.start(5);
-  CHECK(lab.agree_on(6, 20s));
+  lab.world.start(3);
+  CHECK(lab.agree_on(4, 20s));
 }
