@@ -229,8 +229,9 @@ void Views::begin_confirmation() {
   ask_to_confirm();
 }
 
+// A node whose votes are ahead of its view does not vote, and does not confirm that view either.
 bool Views::has_confirmers_enough() const {
-  return !log_.is_orphaned() && confirmers_->size() + (view()->voter_index(s_.id()) ? 1 : 0) >= view()->quorum();
+  return !log_.is_orphaned() && confirmers_->size() + (voter_ ? 1 : 0) >= view()->quorum();
 }
 
 void Views::ask_to_confirm() {
@@ -305,8 +306,8 @@ void Views::on_adopted(const ViewPtr& before, bool is_current) {
   leave_.on_view();
   was_deciding_ = false;
   if (confirmers_) std::erase_if(*confirmers_, [this](const NodeId& id) { return !view()->voter_index(id); });
-  if (is_confirmed() && (!before || !is_current)) begin_confirmation();
   begin_voting();
+  if (is_confirmed() && (!before || !is_current)) begin_confirmation();
   report(before);
   // Voters add a member once it holds a view.
   const bool has_begun = !log_.before() && !s_.leaving;
