@@ -1,7 +1,8 @@
-# Precompiled headers. Parsing the standard library and membership/parts takes about half of the time of a typical unit.
+# Precompiled headers. Parsing the standard library and membership/parts takes about a third of the time of a typical unit.
 #
 # A target gets the header of the highest room that it links. Targets with equal options share one compiled header.
 # Builds without QUORUMOR_PRECOMPILE, and clang-tidy, still find a missing #include.
+# Only clang uses them: g++ 12 warns falsely about the bounds of a precompiled std::string.
 option(QUORUMOR_PRECOMPILE "Precompile the headers that most units include" OFF)
 
 set(precompiled_standard <algorithm> <deque> <functional> <map> <set>)
@@ -75,6 +76,6 @@ function(quorumor_precompile)
   endforeach()
 endfunction()
 
-if(QUORUMOR_PRECOMPILE)
+if(QUORUMOR_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   quorumor_precompile()
 endif()
