@@ -110,6 +110,8 @@ class Accounts(unittest.TestCase):
         refused = self.close("k1")
         self.assertEqual(refused.returncode, 1)
         self.assertIn("web-1", refused.stderr)
+        chosen = self.answer("renew", "web-1", "--from", p.path("k1"), "--out", p.path("renewals"))
+        self.assertEqual(chosen["renewed"], ["web-1"])
         self.assertEqual(json.loads(self.close("n2").stdout)["kept"], ["web-1"])
         p.run("close", self.order, "--dir", p.path("n2"))
         self.assertEqual(p.agents["web-2"].wait(30), 3)
