@@ -226,13 +226,9 @@ Fallible<void> Agent::start() {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }
   BOOST_OUTCOME_TRYV(open_http());
-  // No node applies before the loop runs, so a failure of any pool spends no use of an invitation. A cluster is started
-  // last, because that cannot be undone.
-  for (const bool bootstrap : {false, true}) {
-    for (const auto& node : nodes_) {
-      if (bootstraps(options_, node->name()) != bootstrap) continue;
-      BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstrap, options_.release)));
-    }
+  // No node applies before the loop runs, so a failure of any pool spends no use of an invitation.
+  for (const auto& node : nodes_) {
+    BOOST_OUTCOME_TRYV(in_pool(node->name(), node->open(bootstraps(options_, node->name()), options_.release)));
   }
   BOOST_OUTCOME_TRYV(connect_pools());
 
