@@ -119,7 +119,9 @@ void read_accept(FederationTable& table, std::vector<AcceptSetting>& all) {
   table.required("authority", "the key that `quorumor authority show` prints", [&out](const TomlValue& value) {
     const auto key = array_from_hex<sizeof(PublicKey)>(word_from(value.text));
     out.authority = key.value_or(PublicKey{});
-    return key ? "" : "takes a public key of 64 hexadecimal digits, in quotes; `quorumor authority show` prints it";
+    return key ? ""
+               : "takes a public key of 64 hexadecimal digits, in quotes; `quorumor authority show --authority DIR` "
+                 "prints it";
   });
   table.required("liars", "the number of its members that may lie", [&out](const TomlValue& value) -> std::string {
     const auto liars = value.kind == TomlValue::Kind::number ? parse_whole_number(value.text) : std::nullopt;

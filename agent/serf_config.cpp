@@ -189,7 +189,7 @@ class SerfConversion {
     if (!name.empty() && !is_valid_member_name(name)) {
       leave_out("node_name", "a name has only a-z, 0-9, '.', '_' and '-'");
     } else if (set("node_name", "name", name)) {
-      note("node_name", "only an invitation uses name; otherwise give it to `quorumor authority admit --name`");
+      note("node_name", "only an invitation uses name; otherwise, it is the --name of `quorumor authority admit`");
     }
     set("profile", "preset", word_from(text("profile")));
     const std::string level = word_from(text("log_level"));

@@ -4,6 +4,7 @@
 #include "cli/common/cli11.h"
 #include "cli/common/commands.h"
 #include "cli/common/mistakes.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/dashboard/dashboard_command.h"
 #include "cli/manual/manual_commands.h"
@@ -145,6 +146,7 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
   } catch (const CLI::ParseError& error) {
     return refusal(usage_failure(app, error));
   }
+  learn_suggestions(app);
   if (!chosen) return printing(app.help(), stderr, 2);  // of the deepest command that was named
   if (choice.pool.empty() || !pool_directory.empty()) return chosen;
   return [words, program, choice] {

@@ -51,7 +51,7 @@ std::optional<Failure> check_binding(const LedgerEntry* by_name, const LedgerEnt
   }
   if (by_key != nullptr && by_key->name != a.name) {
     return fail("this node's key is admitted already, as '" + by_key->name + "'; renew it with --name " + by_key->name +
-                ", or make a second node with `quorumor node init` in another directory");
+                ", or make a second node with `quorumor node init --dir NEWDIR`");
   }
   return std::nullopt;
 }
@@ -118,7 +118,7 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
     return fail("'" + a.name + "' was revoked at " + to_text(revoked->at) +
                 (revoked->reason.empty() ? "" : " (" + revoked->reason + ")") +
                 "; take the revocation back with --renew " + a.name +
-                " --pardon, or give the machine a new identity with `quorumor node init` in another directory");
+                " --pardon, or give the machine a new identity with `quorumor node init --dir NEWDIR`");
   }
 
   LedgerEntry out = known != nullptr ? *known : LedgerEntry{};
@@ -160,7 +160,7 @@ std::vector<std::string> admission_warnings(const LedgerEntry& entry, WallTime n
     out.push_back(
         "'" + entry.name +
         "' can begin no epoch by this clock, because a clock was wrong at its first admission; if this clock is "
-        "right, make the node a new identity with `quorumor node init` in another directory, and admit that "
+        "right, make the node a new identity with `quorumor node init --dir NEWDIR`, and admit that "
         "with --replace");
   }
   for (const std::string& role : entry.roles) {

@@ -163,7 +163,8 @@ Fallible<AuthorityDirectory> AuthorityDirectory::open(const fs::path& path) {
   if (!bytes && may_exist(path / kKey)) return needs_restore(file.string() + " is missing");
   if (!bytes) {
     return fail(file.string() +
-                " is missing: this is not an authority's directory; `quorumor authority init` makes one");
+                " is missing: this is not an authority's directory; `quorumor authority init --label LABEL --out DIR` "
+                "makes one");
   }
   auto description = decode_description(as_text(*bytes));
   if (!description) return needs_restore(file.string() + " is damaged");
@@ -514,7 +515,10 @@ Fallible<InvitationToken> AuthorityDirectory::invite(const InvitationRequest& re
                                                      WallTime now, Rng& secret_rng,
                                                      const Handover<InvitationToken>& hand_over) const {
   if (own_.has_shared_secret) {
-    return fail("this cluster admits by a shared secret; use `quorumor node init --shared-secret-file` on each node");
+    return fail(
+        "this cluster admits by a shared secret; use `quorumor node init --dir NODEDIR --name NAME "
+        "--shared-secret-file FILE` on "
+        "each node");
   }
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());

@@ -12,7 +12,8 @@ constexpr std::string_view kSealPurpose = "quorumor authority key";
 }  // namespace
 
 Failure needs_restore(const std::string& what) {
-  return fail(what + "; restore the authority from its latest backup with `quorumor authority restore`");
+  return fail(what +
+              "; restore the authority from its latest backup with `quorumor authority restore --from FILE --out DIR`");
 }
 
 Fallible<WipedBytes> seal_key(const SigningKey& key, const Passphrase& passphrase, Rng& secret_rng) {

@@ -83,8 +83,8 @@ ByteVector encode_record(const AuthorityRecord& record) {
 
 Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   const Failure not_one = fail(file +
-                               " is damaged or not an authority's order; give the file that `quorumor authority revoke "
-                               "--out FILE`, `force-leave`, `enable` or `close` wrote, unchanged");
+                               " is damaged or not an authority's order; give the file that `quorumor authority "
+                               "revoke`, `force-leave`, `enable` or `close` wrote, unchanged");
   const Failure forged = fail(
       file + " is not signed by the authority that it names: damaged or forged; have the authority write it again");
   Reader r(bytes);

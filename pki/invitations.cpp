@@ -161,7 +161,7 @@ Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::strin
   if (!unmet.empty()) {
     return fail("--except '" + unmet.front() +
                 "' was not admitted by this invitation, or is already left out; if it was renewed, use " +
-                "`quorumor authority revoke` for it");
+                "`quorumor authority revoke NAME --reason TEXT` for it");
   }
   // All numbers, because a ledger from a backup may not know every grant.
   return invitation.close(0, kInvitationUsesMax, now);

@@ -161,16 +161,17 @@ Fallible<Action> read_nothing(const Body& /*body*/) {
 
 Fallible<Action> forbid_force_leave(const Body& /*body*/) {
   return fail(
-      "only the authority can force a member to leave; run `quorumor authority force-leave NODE`, then publish the "
-      "order with `quorumor force-leave FILE`");
+      "only the authority can force a member to leave; run `quorumor authority force-leave NODE --generation N "
+      "--authority DIR --out FILE`, then publish the "
+      "order with `quorumor force-leave FILE --dir NODEDIR`");
 }
 
 Fallible<Action> forbid_key_change(const Body& /*body*/) {
-  return fail("keymasters generate and retire the keys; run `quorumor keys rotate` on a keymaster");
+  return fail("keymasters generate and retire the keys; run `quorumor keys rotate --dir NODEDIR` on a keymaster");
 }
 
 Fallible<Action> forbid_key_list(const Body& /*body*/) {
-  return fail("the agent never reveals a key; `quorumor keys list` shows the epochs and who holds them");
+  return fail("the agent never reveals a key; `quorumor keys list --dir NODEDIR` shows the epochs and who holds them");
 }
 
 struct Command {

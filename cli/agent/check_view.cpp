@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "cli/client/admin_views.h"
 #include "cli/cluster/paths_view.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 
 #include <algorithm>
@@ -63,7 +64,7 @@ CheckResult renewal_of(const api::MemberExpiry& first, std::int64_t least) {
   const std::string when = days < 0 ? " has expired" : " expires first, in " + counted(days, "day", "days");
   const std::string said = "the credential of " + text(first.member) + when;
   if (days >= least) return {"renewal", true, said};
-  return CheckResult::warning("renewal", said + "; run `quorumor authority renew --all`");
+  return CheckResult::warning("renewal", said + "; run `quorumor authority renew --all --from NODEDIR`");
 }
 
 CheckResult epoch_of(const api::Keys& keys, const std::optional<Duration>& most) {
@@ -90,7 +91,7 @@ CheckResult census_of(const api::Status& status) {
   }
   const bool is_well = !status.census || status.census->knows_enough;
   return {"members", is_well,
-          is_well ? "this node knows enough of its cluster"
+          is_well ? "this node knows enough members"
                   : "possibly eclipsed: this node knows a small part of about " + text(status.census->members) +
                         " members"};
 }
@@ -100,14 +101,14 @@ CheckResult reachable_of(const api::Status& status) {
     return {"address", false,
             "this node is hidden and has no relay; a reachable member must have relay_bandwidth above 0"};
   }
-  if (!status.often_accused) return {"address", true, "others seldom find this node silent"};
+  if (!status.often_accused) return {"address", true, "this node answers other members' probes"};
   return {"address", false,
-          "others find this node silent again and again: can they reach it at " + text(status.advertised) + "?"};
+          "this node often misses other members' probes; can they reach it at " + text(status.advertised) + "?"};
 }
 
 CheckResult clock_of(const api::Status& status) {
   const auto& warning = status.clock_warning;
-  if (!warning) return {"clock", true, "no clock was found wrong"};
+  if (!warning) return {"clock", true, "no clock problem was seen"};
   const std::int64_t age = warning->age_ms;
   return {"clock", age > kClockDoubted, format_age(age) + " ago: " + text(warning->message)};
 }
@@ -175,7 +176,7 @@ std::string findings_text(const std::vector<CheckResult>& findings) {
   std::string out;
   for (const CheckResult& f : sorted) {
     const char* const verdict = f.is_warning ? "warning " : "ok      ";
-    out += (f.is_well ? verdict : "FAILED  ") + padded(f.subject, 12) + printable(f.text) + "\n";
+    out += (f.is_well ? verdict : "FAILED  ") + padded(f.subject, 12) + printable(complete_suggestions(f.text)) + "\n";
   }
   return out;
 }
@@ -183,7 +184,7 @@ std::string findings_text(const std::vector<CheckResult>& findings) {
 json::object findings_json(const std::vector<CheckResult>& findings) {
   json::array list;
   for (const CheckResult& f : findings) {
-    json::object finding{{"subject", f.subject}, {"ok", f.is_well}, {"text", f.text}};
+    json::object finding{{"subject", f.subject}, {"ok", f.is_well}, {"text", complete_suggestions(f.text)}};
     if (f.is_warning) finding["warning"] = true;
     list.push_back(std::move(finding));
   }

@@ -37,7 +37,9 @@ CheckResult look_at_directory(const AgentSettings& settings) {
   if (!directory) return {"directory", false, directory.error().message};
   const auto sealed = directory.value().is_sealed();
   if (!sealed) return {"directory", false, sealed.error().message};
-  if (is_held(settings.dir)) return {"directory", false, "an agent runs in it already; ask that: quorumor check"};
+  if (is_held(settings.dir))
+    return {"directory", false,
+            "an agent runs in it already; ask that: quorumor check --dir " + shell_word(settings.dir)};
   std::error_code error;
   const auto space = std::filesystem::space(settings.dir, error);
   const std::string room = error ? "" : ", " + format_bytes(space.available) + " free";
@@ -50,7 +52,7 @@ CheckResult look_at_credential(const AgentSettings& settings, WallTime now) {
   const auto bundle = directory.value().bundle();
   if (!bundle) return {"credential", false, bundle.error().message};
   if (!bundle.value())
-    return {"credential", false, "none; have the authority admit this node, then `quorumor node install`"};
+    return {"credential", false, "none; have the authority admit this node, then run `quorumor node install FILE`"};
   const Credential& own = bundle.value()->credential.credential;
   const std::string until = " until " + to_text(own.not_after);
   switch (check_validity(own, now)) {

@@ -148,7 +148,7 @@ Fallible<int> write_closure(const CloseOptions& o) {
   const boost::json::array names = invited_names(ledger, closed);
   if (o.voiding.all && !names.empty()) {
     warn(std::to_string(names.size()) + " members, such as '" + std::string(names.front().as_string()) +
-         "', stay because they were renewed; use `quorumor authority revoke` for them");
+         "', stay because they were renewed; use `quorumor authority revoke NAME --reason TEXT` for each");
   }
   const bool evicts = o.voiding.all || !o.voiding.members.empty();
   const boost::json::object out{{"id", closed.id()}, {"kept", names}, {"order", o.out.place}};

@@ -99,7 +99,7 @@ Fallible<Features> parse_features(const std::vector<std::string>& names) {
 Fallible<int> enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
   if ((features & (kViews | kVoters)) != 0)
-    return misuse("views need a first view; use `quorumor authority start-views`");
+    return misuse("views need a first view; use `quorumor authority start-views --from NODEDIR`");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));

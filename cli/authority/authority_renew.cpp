@@ -25,7 +25,7 @@ Fallible<void> check_renewals_place(const std::string& path) {
   if (path == kStandardStream) return success();
   BOOST_OUTCOME_TRYV(check_names_file(path));
   if (may_exist(folder_of(path) / "identity")) {
-    return fail("--out " + path + " is in a node's directory; write it elsewhere, and pass it to `quorumor renew`");
+    return fail("--out " + path + " is in a node's directory; write it elsewhere, and then run `quorumor renew FILE`");
   }
   if (!may_exist(path)) return success();
   const auto bytes = read_carried(path, kRenewalsBytesMax);

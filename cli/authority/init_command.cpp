@@ -67,9 +67,10 @@ Fallible<Bundle> admit_first_node(const InitOptions& o, const std::string& name,
                                   const Passphrase& passphrase, Rng& rng) {
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const bool has_identity = may_exist(std::filesystem::path(o.dir) / "identity");
-  const Failure has_members =
-      fail(o.authority + " has members already; add this node with `quorumor authority admit`, " +
-           "or give another --authority for a new cluster");
+  const Failure has_members = fail(
+      o.authority +
+      " has members already; add this node with `quorumor authority admit --name NAME --request TOKEN --out FILE`, " +
+      "or give another --authority for a new cluster");
   if (!has_identity && !ledger.entries().empty()) return has_members;
   BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
   BOOST_OUTCOME_TRY(const auto node, has_identity ? StateDirectory::open(o.dir) : StateDirectory::create(o.dir, rng));
@@ -109,6 +110,12 @@ Fallible<void> invite_others(const InitOptions& o, const AuthorityDirectory& aut
   request.told.addresses = {o.address};
   BOOST_OUTCOME_TRYV(write_invitation(authority, key, request, o.invitation));
   return success();
+}
+
+std::string invite_command(const InitOptions& o) {
+  return "  quorumor authority invite --authority " + shell_word(o.authority) + " --introduce " +
+         (o.address.empty() ? "HOST:PORT" : shell_word(o.address)) + " --out " +
+         (o.invitation.empty() ? "FILE" : shell_word(o.invitation)) + "\n";
 }
 
 Fallible<int> init_cluster(const InitOptions& o) {
@@ -154,16 +161,16 @@ Fallible<int> init_cluster(const InitOptions& o) {
                      "Start the node:\n  " +
                      agent + "\n";
   if (o.invitation.empty()) {
-    return print_answer(o.json, text + "Then write an invitation for other nodes: `quorumor authority invite`.\n", out);
+    return print_answer(o.json, text + "Then write an invitation for other nodes:\n" + invite_command(o), out);
   }
   out["invitation"] = o.invitation;
   if (!is_new && may_exist(o.invitation)) {
-    return print_answer(o.json, text + "Kept " + o.invitation + "; `quorumor authority invite` writes a new one.\n",
-                        out);
+    return print_answer(o.json, text + "Kept " + o.invitation + ". To write a new one:\n" + invite_command(o), out);
   }
   BOOST_OUTCOME_TRYV(invite_others(o, authority, passphrase));
-  text += o.invitation + " is a secret, and admits " + std::to_string(o.uses) +
-          " nodes within 24 hours, a thief's too. Copy it to each, and run there:\n  quorumor agent --dir NODEDIR "
+  text += o.invitation + " admits " + std::to_string(o.uses) +
+          " nodes within 24 hours. Keep it secret: anyone who has it can add a node.\nCopy it to each new node, and "
+          "run there:\n  quorumor agent --dir NODEDIR "
           "--invitation " +
           shell_word(o.invitation) + "\n";
   return print_answer(o.json, text, out);

@@ -4,6 +4,7 @@
 #include "cli/client/embedded_node.h"
 #include "node/api/admin_socket.h"
 #include "node/api/json/waiting_objects.h"
+#include "pki/files/file.h"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -26,7 +27,7 @@ std::string how_to_start(const std::string& directory) {
   std::error_code ignored;
   return std::filesystem::exists(std::filesystem::path(directory) / "pools", ignored)
              ? "; this is one of several pools, so start or restart their agent: quorumor agent --config FILE"
-             : "; start it: quorumor agent --dir " + directory + " ...";
+             : "; start it with its usual options: quorumor agent --dir " + shell_word(directory);
 }
 
 Failure connect_failure(const std::string& directory, int error) {

@@ -1,5 +1,6 @@
 #include "cli/client/admin_views.h"
 
+#include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "node/api/event_log.h"
 #include "node/api/json/view_json.h"
@@ -35,8 +36,8 @@ std::string odds(double probability) {
 std::string failure_text(const api::Observers& observers) {
   const double drawn = observers.failure, on_path = observers.failure_on_path;
   if (drawn < 1e-15 && on_path < 1e-15) return {};
-  std::string out = "; chance fails some member in " + (drawn < 1e-15 ? std::string("no") : odds(drawn)) + " epochs";
-  if (on_path > drawn) out += ", with an attacker on the path in " + odds(on_path);
+  std::string out = "; risk of a bad draw per epoch: " + (drawn < 1e-15 ? std::string("none") : odds(drawn));
+  if (on_path > drawn) out += ", with an on-path attacker " + odds(on_path);
   return out;
 }
 
@@ -118,7 +119,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
                      "possibly eclipsed: this node knows a small part of about " + text(s.census->members) +
                          " members" + (s.census->may_judge ? "" : ", and declares nobody dead") +
                          "; join by more members, or correct the number: `quorumor authority admit --renew " +
-                         text(s.name) + " --members N --authority DIR --out FILE`, then `quorumor node renew`");
+                         text(s.name) + " --members N --out FILE`, then `quorumor node renew FILE`");
   }
   if (!s.holds_all_members.value_or(true)) {
     out.emplace_back("warning", "no room for all members: this node declares nobody dead; raise members_max");
@@ -129,17 +130,16 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   if (s.rotation_problem) out.emplace_back("warning", text(s.rotation_problem));
   if (s.often_accused) {
     out.emplace_back("warning",
-                     "others find this node silent again and again: can they reach it at " + text(s.advertised) + "?");
+                     "this node often misses other members' probes; can they reach it at " + text(s.advertised) + "?");
   }
   if (s.shared_secret) {
     out.emplace_back(
         "note",
-        "identities are free: anybody who knows the cluster's passphrase can add any number of members, and "
-        "choose epochs and their census, so quorums do not protect against them; nodes choose whom to "
-        "contact by network");
+        "identities are free: anybody who knows the cluster's passphrase can add any number of members and rotate the "
+        "key, so quorums do not protect against them; nodes contact all networks equally often");
   }
   if (s.foreign_chains > 0) {
-    out.emplace_back("warning", "members hold keys that do not meet this node's: `quorumor keys list` names them");
+    out.emplace_back("warning", "some members use another key chain than this node: `quorumor keys list` names them");
   }
   return out;
 }
@@ -190,16 +190,17 @@ std::string status_text(const api::Status& s) {
   if (const auto line = s.network ? network_line(*s.network) : ""; !line.empty()) lines.push_back({"network", line});
   if (s.views) lines.push_back({"agreed view", agreed_views_line(*s.views)});
   if (s.view > 0) {
-    lines.push_back({"view", "probes in turn, and gossips to, " + text(s.view) + " of the members (view_max)"});
+    lines.push_back({"view", "probes and gossips to " + text(s.view) + " of the members (view_max)"});
   }
   if (const auto unlocked = s.key_memory.unlocked_bytes; unlocked > 0) {
-    lines.push_back({"key memory", format_bytes(unlocked) + " NOT locked: swap may get it; raise LimitMEMLOCK"});
+    lines.push_back(
+        {"key memory", format_bytes(unlocked) + " NOT locked, and may be swapped to disk; raise LimitMEMLOCK"});
   }
   for (const api::Seed& seed : s.seeds) lines.push_back({"seed", seed_line(seed)});
   for (auto& warning : warnings_of(s)) lines.push_back(std::move(warning));
   if (s.disk.last_failure) lines.push_back({"disk", disk_line(s.disk)});
   std::string out;
-  for (const auto& [key, value] : lines) out += padded(key, 12) + printable(value) + "\n";
+  for (const auto& [key, value] : lines) out += padded(key, 12) + printable(complete_suggestions(value)) + "\n";
   return out;
 }
 

@@ -36,13 +36,13 @@ std::string headline(const api::Why& why) {
   }
   if (why.self) return out + " (this node itself)";
   if (why.failed && why.state != "dead") out += "; it has failed: it does not answer this node";
-  return out + (why.lapsed ? "; it neither ranks nor counts here" : "");
+  return out + (why.lapsed ? "; it is not an observer, and its accusations do not count" : "");
 }
 
 std::string missing_text(const api::Why& why) {
   const bool doubted = why.state == "suspect" || why.state == "unreachable";
-  if (why.state == "dead") return "Nothing is missing; it comes back by a newer claim of its own.\n";
-  if (why.missing.empty()) return doubted ? "Nothing is missing: it is about to be declared dead.\n" : "";
+  if (why.state == "dead") return "It becomes alive again as soon as its agent runs and reaches a member.\n";
+  if (why.missing.empty()) return doubted ? "All conditions are met: it is about to be declared dead.\n" : "";
   if (!doubted) {
     std::string out = "Not in doubt: ";
     for (const std::string& m : why.missing) out += m + ".";
@@ -110,7 +110,7 @@ std::string window_text(const api::Why& why) {
   const auto ended = window.ends_ms;
   const bool again = why.state == "suspect" && window.began_ms + kSame < why.since_ms;
   std::string out = (again ? "began again " : "began ") + ago(window.began_ms);
-  if (again) out += " (this node had stood still)";
+  if (again) out += " (this node was paused)";
   if (ended < 0) out += ", ends in " + age_text(-ended);
   if (ended >= 0) out += window.over ? ", ended " + ago(window.ends_ms) : std::string(", is up");
   const auto deferrals = window.deferrals;
@@ -132,7 +132,7 @@ std::string last_probe_text(const api::LastProbe& probe) {
 }
 
 std::string link_text(const api::Why& why) {
-  const std::string heard = "heard of " + ago(why.last_heard_ms);
+  const std::string heard = "last heard " + ago(why.last_heard_ms);
   if (!why.round_trip_us) return heard + ", round trip not measured yet";
   char figures[80];
   std::snprintf(figures, sizeof figures, ", round trip %.1f ms, phi %.2f",

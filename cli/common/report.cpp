@@ -1,6 +1,7 @@
 #include "base/text.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
+#include "cli/common/suggestions.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -10,11 +11,13 @@
 namespace quorumor {
 
 int report(const Failure& failure) {
-  std::fprintf(stderr, "quorumor: %s\n", one_line(failure.message).c_str());
+  std::fprintf(stderr, "quorumor: %s\n", one_line(complete_suggestions(failure.message)).c_str());
   return failure.usage ? 2 : 1;
 }
 
-void warn(const std::string& message) { std::fprintf(stderr, "quorumor: warning: %s\n", one_line(message).c_str()); }
+void warn(const std::string& message) {
+  std::fprintf(stderr, "quorumor: warning: %s\n", one_line(complete_suggestions(message)).c_str());
+}
 
 int print_answer(bool as_json, const std::string& text, const boost::json::object& json) {
   const std::string out = as_json ? boost::json::serialize(json) + "\n" : text;

@@ -36,7 +36,7 @@ Fallible<int> set_state_key(const StateFlags& o) {
     return misuse(
         "write `quorumor state set KEY VALUE`, one key at a time; for a key and a value with '=', use --file");
   }
-  if (!o.value.is_given()) return misuse("give VALUE or --file; `quorumor state delete` removes a key");
+  if (!o.value.is_given()) return misuse("give VALUE or --file; `quorumor state delete KEY` removes a key");
   BOOST_OUTCOME_TRY(const std::string value, read_payload(o.value));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
   BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/state/set" + url_query_text({{"key", o.key}}), value));

@@ -65,7 +65,7 @@ Fallible<int> verify_file(const VerifyOptions& o) {
     if (as_text(carried.value()).starts_with(kViewChainMagic)) return verify_chain(o, authority, carried.value());
     if (decode_era_order(carried.value())) {
       return fail(input_name(o.file) +
-                  " is an order for `quorumor start-views`; `quorumor view --export` writes a chain");
+                  " is an order for `quorumor start-views`; `quorumor view --export FILE` writes a chain");
     }
   }
   if (is_stream_place(o.file))
@@ -83,7 +83,8 @@ Fallible<int> verify_file(const VerifyOptions& o) {
 void add_verify_command(CLI::App& app, Chosen& chosen) {
   auto* const command = app.add_subcommand("verify", "Check a certificate or a chain of views, offline");
   const auto o = std::make_shared<VerifyOptions>();
-  add_path(command, "FILE", o->file, "The file from `quorumor audit`, or from `quorumor view --export`")->required();
+  add_path(command, "FILE", o->file, "The file from `quorumor audit`, or from `quorumor view --export FILE`")
+      ->required();
   add_path(command, "--authority", o->authority, "The authority's public key, a file with it, or its directory")
       ->required();
   command->add_option_function<int>(

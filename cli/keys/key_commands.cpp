@@ -5,6 +5,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/number_option.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
@@ -60,7 +61,8 @@ std::string rotated_text(const RotationResult& done, bool kept) {
   std::snprintf(seconds, sizeof seconds, "%.1f", done.seconds);
   return "Epoch " + text(done.epoch) + ": every alive member (" + text(done.alive) + ") held it after " + seconds +
          " s; " +
-         (kept ? "the older epochs are kept: `quorumor keys retire` retires them.\n"
+         (kept ? complete_suggestions("the older epochs are kept: `quorumor keys retire " +
+                                      text(done.epoch.value() - 1) + "` retires them.\n")
                : "epochs up to " + text(done.retired_through) + " retire by themselves now.\n");
 }
 
@@ -165,7 +167,8 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
   if (!namesake.empty()) {
     return fail("the cluster has a member " + o.member + " with the id " + namesake +
                 ", and this authority knows it as " + to_hex(id) +
-                "; give the id that you mean (if the ledger is older, `quorumor authority learn` updates it)");
+                "; give the id that you mean (if the ledger is older, `quorumor authority learn --from " +
+                shell_word(o.dir) + "` updates it)");
   }
   return id;
 }

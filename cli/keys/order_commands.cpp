@@ -34,9 +34,9 @@ struct OrderWords {
 
 OrderWords words_of(RumorKind kind) noexcept {
   if (kind == RumorKind::features) return {"a feature order", "enable", "FEATURE"};
-  if (kind == kClosureRumor) return {"the closure of an invitation", "close", "ID"};
-  if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME"};
-  return {"a forced leave", "force-leave", "NAME"};
+  if (kind == kClosureRumor) return {"the closure of an invitation", "close", "ID --from NODEDIR"};
+  if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME --reason TEXT"};
+  return {"a forced leave", "force-leave", "NAME --generation N"};
 }
 
 Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord& record) {
@@ -61,7 +61,7 @@ Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   BOOST_OUTCOME_TRY(const auto record, read_record(o.file));
   if (record.kind() != wanted) {
     const OrderWords given = words_of(record.kind());
-    return fail(o.file + " is " + given.noun + "; pass it to `quorumor " + given.command + "`");
+    return fail(o.file + " is " + given.noun + "; run `quorumor " + given.command + " " + shell_word(o.file) + "`");
   }
   BOOST_OUTCOME_TRYV(check_order_cluster(o, record));
   return record;
@@ -90,9 +90,9 @@ Fallible<void> check_effect(const OrderOptions& o, const AuthorityRecord& record
     warn("the agent of " + o.dir + " knows no member " + to_hex(record.id()) +
          "; `quorumor members` lists those it knows");
   } else if (member->state != "evicted") {
-    return fail(
-        o.file + " has no effect: " + text(member->name) +
-        " has a newer credential than this revocation covers; write a new one: `quorumor authority revoke --anew`");
+    return fail(o.file + " has no effect: " + text(member->name) +
+                " has a newer credential than this revocation covers; write a new one: `quorumor authority revoke " +
+                to_hex(record.id()) + " --anew --reason TEXT`");
   }
   return success();
 }
@@ -286,28 +286,28 @@ OrderOptions& add_order(CLI::App* c, Chosen& chosen, const char* file, Fallible<
 void add_order_commands(CLI::App& app, Chosen& chosen) {
   const char* const kEvicts = "Publish it even if it evicts invited members that it does not list";
   auto* const revoking = app.add_subcommand("revoke", "Publish a revocation that the authority signed");
-  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke --out`", revoke);
+  OrderOptions& revoked = add_order(revoking, chosen, "The order from `quorumor authority revoke`", revoke);
   revoking->add_flag("--force", revoked.force, std::string(kEvicts) + ", or if the views would stop");
   auto* const closing = app.add_subcommand("close", "Publish the order that closes an invitation");
-  OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close --out`", close_invited);
+  OrderOptions& closed = add_order(closing, chosen, "The order from `quorumor authority close`", close_invited);
   closing->add_flag("--force", closed.force, kEvicts);
   const auto may_end_vote = [&chosen](CLI::App* command, const char* file, Fallible<int> (*run)(const OrderOptions&)) {
     OrderOptions& options = add_order(command, chosen, file, run);
     command->add_flag("--force", options.force, "Go on even if the views would lose their quorum of named voters");
   };
   may_end_vote(app.add_subcommand("force-leave", "Publish a forced leave that the authority signed"),
-               "The order from `quorumor authority force-leave --out`", force_leave);
+               "The order from `quorumor authority force-leave`", force_leave);
   auto* const c = app.add_subcommand("enable", "Publish a feature order that the authority signed");
-  OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable --out`", enable);
+  OrderOptions& o = add_order(c, chosen, "The order from `quorumor authority enable`", enable);
   c->add_flag("--force", o.force, "Publish it even if live members are too old; they are cut off until upgraded");
   auto* const starting = app.add_subcommand("start-views", "Publish the order that starts or restarts agreed views");
-  OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views --out`", publish_era);
+  OrderOptions& era = add_order(starting, chosen, "The order from `quorumor authority start-views`", publish_era);
   starting->add_flag("--force", era.force,
                      "Publish it even if too few of its voters are alive, or live members are too old");
   may_end_vote(app.get_subcommand("node")->add_subcommand("renew", "Install a renewed credential without a restart"),
                "The file from `quorumor authority renew`, or a bundle from `admit --renew`", renew);
   may_end_vote(app.add_subcommand("renew", "Renew the cluster's credentials with a file that the authority signed"),
-               "The file from `quorumor authority renew --out`", renew);
+               "The file from `quorumor authority renew`", renew);
 }
 
 }  // namespace quorumor

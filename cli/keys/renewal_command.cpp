@@ -39,7 +39,8 @@ Fallible<CheckedRenewals> check_renewals(const RenewalList& list, const Authorit
     if (c.id == in_force.id && c.identity == in_force.identity && c.serial > in_force.serial) out.own = record;
   }
   if (out.valid > 0) return out;
-  return fail("all credentials in " + file + " have expired; run `quorumor authority renew` again, or check the clock");
+  return fail("all credentials in " + file +
+              " have expired; run `quorumor authority renew --all` again, or check the clock");
 }
 
 }  // namespace
@@ -48,7 +49,7 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
                             bool is_forced) {
   const std::string dir = directory.path().string();
   const auto list = decode_renewals(content);
-  if (!list) return fail(file + " is damaged; copy the file that `quorumor authority renew --out FILE` wrote again");
+  if (!list) return fail(file + " is damaged; copy the file that `quorumor authority renew` wrote again");
   BOOST_OUTCOME_TRY(const auto bundle, directory.bundle());
   if (!bundle) return fail(dir + " has no credential; give the directory of a member");
   if (list->cluster != bundle->cluster()) {

@@ -1,6 +1,7 @@
 #include "cli/keys/rotation.h"
 
 #include "cli/client/asking.h"
+#include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "pki/files/file.h"
 
@@ -33,8 +34,9 @@ std::string naming(const char* before, const api::Texts& names, const char* afte
 
 // Those that are given no key, and what to do about it; nothing if there are none.
 std::string expired_text(const api::Keys& keys) {
-  return naming("expired credential, so no key is given to: ", keys.expired,
-                " (`quorumor authority admit --renew NAME`, then `quorumor node renew` there)");
+  return naming(
+      "expired credential, so no key is given to: ", keys.expired,
+      " (`quorumor authority admit --renew NAME --out FILE`, then `quorumor node renew FILE --dir NODEDIR` there)");
 }
 
 std::string waits_for(const api::Keys& keys) {
@@ -110,8 +112,8 @@ class Rotation {
       return fail("not every alive member holds epoch " + out_.epoch + " in time: " + text(own->holders) + " of " +
                   text(keys.alive) + waits_for(keys) +
                   ". Members that hold it use it, and no older epoch is retired, so nothing is lost; continue with "
-                  "`quorumor keys retire`" +
-                  hint());
+                  "`quorumor keys retire " +
+                  text(out_.epoch.value() - 1) + "`" + hint());
     }
   }
 
@@ -181,11 +183,12 @@ std::string keys_text(const api::Keys& keys) {
   for (const api::ForeignChain& c : keys.foreign_chains) {
     out += "another chain, which does not meet this one: " + printable(text(c.chain)) + ", epoch " + text(c.epoch) +
            ", shown by " + printable(text(c.shown_by)) +
-           "\n  `quorumor keys adopt NAME`, at each member of the half that gives way, makes one cluster of both\n";
+           "\n  to merge the halves, run `quorumor keys adopt CHAIN --dir NODEDIR` at each member of one, with the "
+           "chain of the other\n";
   }
   out += naming("lacks the newest: ", keys.laggards, "\n");
   out += naming("has not told this node yet what it holds: ", keys.unheard, "\n");
-  if (!keys.expired.empty()) out += expired_text(keys) + "\n";
+  if (!keys.expired.empty()) out += complete_suggestions(expired_text(keys)) + "\n";
   if (const auto& r = keys.retirement) {
     out += "retirement through " + text(r->through) + " is announced; here it waits for " +
            (r->newer_key ? "answers under a newer key: " + text(r->acked) + " of " + text(r->needed) : "a newer key") +

@@ -137,8 +137,8 @@ Fallible<int> init_by_secret(const NodeDirOptions& o) {
   return print_answer(o.json,
                       std::string(before.bundle ? "Renewed '" : "Admitted '") + c.name + "' to '" + bundle.label +
                           "' by the cluster's passphrase, until " + to_text(c.not_after) +
-                          ".\nWhoever knows the passphrase can add members and revoke them: with an authority of your "
-                          "own (`quorumor authority init`), only you can.\n" +
+                          ".\nAnyone who knows the passphrase can add and revoke members. A cluster from `quorumor "
+                          "init` has its own authority, which prevents that.\n" +
                           next_start(o.dir, bundle),
                       out);
 }
@@ -158,7 +158,10 @@ Fallible<int> init_node(const NodeDirOptions& o) {
   }
   if (!o.secret_file.empty()) return init_by_secret(o);
   if (o.exact_secret) return misuse("--exact-secret goes with --shared-secret-file");
-  if (o.pardon) return misuse("--pardon needs --shared-secret-file; otherwise use `quorumor authority admit --pardon`");
+  if (o.pardon)
+    return misuse(
+        "--pardon needs --shared-secret-file; otherwise use `quorumor authority admit --renew NAME --pardon --out "
+        "FILE`");
   if (!o.name.empty()) return misuse("--name goes with --shared-secret-file; otherwise the authority names the node");
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto identity, first_identity(o, rng));
@@ -289,9 +292,10 @@ Fallible<int> seal(const NodeDirOptions& o) {
   BOOST_OUTCOME_TRYV(directory.seal(*passphrase, rng));
   return answer_sealed(o, true,
                        "Sealed: identity and ring in " + o.dir +
-                           " open with this passphrase only, and without it the node is lost. Start its agent with\n"
+                           " open with this passphrase only, and without it the node is lost. Start its agent with its "
+                           "usual options and the passphrase:\n"
                            "  quorumor agent --dir " +
-                           shell_word(o.dir) + " --passphrase-file FILE ...\n");
+                           shell_word(o.dir) + " --passphrase-file FILE\n");
 }
 
 Fallible<int> unseal(const NodeDirOptions& o) {
@@ -323,7 +327,7 @@ Fallible<Bundle> read_bundle(const std::string& place) {
     return fail(file +
                 " is not signed by the authority that it names: damaged or forged; ask the authority for it again");
   }
-  return fail(file + " is damaged or not a bundle; give the file that `quorumor authority admit --out FILE` wrote");
+  return fail(file + " is damaged or not a bundle; give the file that `authority admit` wrote");
 }
 
 void add_node_commands(CLI::App& app, Chosen& chosen) {
@@ -364,7 +368,7 @@ void add_node_commands(CLI::App& app, Chosen& chosen) {
     add_node_directory(c, o->dir, "The node's directory")->required();
   };
   begin("install", "Check the authority's bundle and install it");
-  add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit --out` ('-': standard input)")->required();
+  add_path(c, "FILE", o->file, "The bundle from `quorumor authority admit` ('-': standard input)")->required();
   run_with(c, o, chosen, install);
 
   begin("show", "Show the contents of a node's directory, without secrets");

@@ -192,10 +192,13 @@ Reply enable(const Context& c, const EnableOrder& given) {
 
 Fallible<void> check_keymaster_role(const Context& c) {
   if (c.core.check_keymaster() != KeysError::not_keymaster) return success();
+  std::string kept;  // --role replaces all roles
+  const Credential own = c.runtime.credential();
+  for (const std::string& role : own.roles) kept += " --role " + role;
   return fail(
       "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
       " `quorumor authority admit --renew " +
-      c.runtime.credential().name + " --role keymaster --out FILE`");
+      own.name + " --role keymaster --out FILE" + kept + "`");
 }
 
 // First repeats a failed write that the announcement would wait for: the operator may just have freed the disk.

@@ -100,7 +100,8 @@ std::string describe(Refusal refusal, const Subject& self) {
                "address, and compare the secret file and --label of both";
       }
       return "it could not open our hello: it is in another cluster, or not a quorumor node; check the address. A node "
-             "of that cluster needs a directory of its own: quorumor node init, then its authority admits it";
+             "of that cluster needs a directory of its own (`quorumor node init --dir NEWDIR`) and a credential from "
+             "its authority";
     case Refusal::expired:
       return "it says that this node's credential expired; if the clocks are right, ask your authority to renew it: " +
              renew;
@@ -136,7 +137,7 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
       return "its credential is revoked or replaced; take it off the list of seeds, or give it a new credential";
     case Refusal::unknown_version:
       return "no protocol version in common: it may lack a feature that this cluster has switched on (see `quorumor "
-             "status`); upgrade the older of the two nodes";
+             "status --dir NODEDIR`); upgrade the older of the two nodes";
     case Refusal::bad_proof:
       return "it does not hold the key of the credential that it shows; somebody may have copied it; check the address";
     case Refusal::unknown_authority:
@@ -226,10 +227,18 @@ Sentence describe_seed(const Event& event) {
 constexpr const char* kCloned =
     " was run by two processes; the one that was started last goes on, the other ends; find the copy of its directory";
 
+Sentence describe_eclipse(const Event& event, const Subject& self) {
+  return {LogLevel::warning, "possibly eclipsed: this node " + event.reason +
+                                 "; join by more members (`quorumor join HOST:PORT --dir " +
+                                 shell_word(self.directory) +
+                                 "`), or run `quorumor keys rotate --dir KEYMASTERDIR` if the "
+                                 "cluster shrank more than an hour ago"};
+}
+
 Sentence describe_clone_alarm(const Event& event, const Subject& self) {
   return {LogLevel::error, "another process runs with this node's identity" + because(event.reason) +
                                "; this one ends; find the copy of " + self.directory +
-                               ", or give this machine an identity of its own: quorumor node init"};
+                               ", or give this machine an identity of its own: quorumor node init --dir NEWDIR"};
 }
 
 // A member that is refused is a mistake of somebody's; a stranger on the network is not.
@@ -297,13 +306,12 @@ Sentence describe(const Event& event, const Subject& self) {
                                      "; correct --advertise of one of the two"};
     case Event::Kind::foreign_chain:
       return {LogLevel::warning, "keys of this cluster that do not meet this node's own" + why + ", at " + member +
-                                     "; `quorumor keys list` on both sides names them, `quorumor keys adopt` ends it"};
+                                     "; `quorumor keys list --dir " + shell_word(self.directory) +
+                                     "` names the chains, and `quorumor keys adopt CHAIN --dir NODEDIR` at each member "
+                                     "of one half merges them"};
     case Event::Kind::chain_adopted:
       return {LogLevel::warning, "this node's own keys are dropped for those of " + member + why};
-    case Event::Kind::eclipsed:
-      return {LogLevel::warning, "possibly eclipsed: this node " + event.reason +
-                                     "; join by more members (`quorumor join`), or run `quorumor keys rotate` if the "
-                                     "cluster shrank more than an hour ago"};
+    case Event::Kind::eclipsed: return describe_eclipse(event, self);
     case Event::Kind::member_forgotten: return {LogLevel::info, member + " is no longer listed" + why};
     case Event::Kind::member_failed: return {LogLevel::warning, member + " has failed" + why};
     case Event::Kind::member_recovered: return {LogLevel::info, member + " has recovered" + why};

@@ -150,7 +150,7 @@ std::vector<AdminCommand> view_commands() {
        "Returns the views that this node has kept and their certificates, as a file for `quorumor verify`."},
       {"POST", "/v1/view/order", parse_view_order, start_views,
        "Publishes the first view of an era. The body is the authority's order in binary form. The feature `views` must "
-       "be on; `quorumor start-views` does both."},
+       "be on; `quorumor start-views FILE` does both."},
       {"POST", "/v1/view/retire", parse_retirement, retire_vote,
        "Gives up this node's named vote. No body. Repeat the request until `retired` is true, and then leave. Answers "
        "409 if no quorum would remain, unless `?force=true` is given."},

@@ -170,17 +170,17 @@ std::string why_left(const Explained& s, const Member& subject) {
   const Generation through = s.verdicts.force_left_through(subject.id());
   const bool by_itself = !subject.core || subject.core->core.leaving || subject.core->core.at.generation > through;
   if (!by_itself) return "the authority declared it gone (force-leave): it is back once it starts again";
-  return "it left by its own word: it cannot die";
+  return "it has left the cluster, so it is not declared dead";
 }
 
 void add_missing(const Explained& s, const Doubt* doubt, const Member& subject, Explanation& out) {
   switch (subject.state) {
-    case MemberState::unknown: out.missing.push_back("a claim of it: only its credential is known"); break;
+    case MemberState::unknown: out.missing.push_back("this node knows only its credential so far"); break;
     case MemberState::alive: out.missing.push_back(why_not_doubted(out)); break;
     case MemberState::suspect:
     case MemberState::unreachable: add_missing_of_doubted(s, doubt, subject, out); break;
     case MemberState::left: out.missing.push_back(why_left(s, subject)); break;
-    case MemberState::evicted: out.missing.push_back("it is evicted: nothing is stronger"); break;
+    case MemberState::evicted: out.missing.push_back("it is evicted, and no claim of its own changes that"); break;
     case MemberState::dead: break;
   }
 }

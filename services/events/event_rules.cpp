@@ -67,7 +67,7 @@ Fallible<void> check_own_event(const EventRules& rules, std::string_view name, E
   BOOST_OUTCOME_TRYV(check_application_name(name));
   if (policy != EventPolicy::origin_signed || rules.rule_of(name) != EventRules::Rule::quorum) return success();
   return fail("the configuration of this node believes '" + std::string(name) +
-              "' only of a quorum; sign it with `quorumor event --quorum`");
+              "' only of a quorum; sign it with `quorumor event NAME --quorum`");
 }
 
 }  // namespace quorumor

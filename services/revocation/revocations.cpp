@@ -36,8 +36,9 @@ std::string repeat_alarm(const Repeat& repeat, const Member* keymaster) {
   const std::string who = keymaster != nullptr ? "the keymaster " + std::string(keymaster->credential->credential.name)
                                                : std::string("a keymaster");
   return who + " has admitted both " + repeat[0].credential.name + " and " + repeat[1].credential.name +
-         " under one id, so its share of the invitation is closed; renew the one that should stay with `quorumor " +
-         "authority renew`, and revoke the keymaster unless it was restored from a backup";
+         " under one id, so its share of the invitation is closed; renew the one that should stay with `quorumor "
+         "authority renew NAME --from NODEDIR --authority DIR --out FILE`, and revoke the keymaster unless it was "
+         "restored from a backup";
 }
 
 std::string reason_of(const Rumor& record) {

@@ -175,8 +175,7 @@ TEST_CASE("the status tells of a view, and of a table without room for all membe
   CHECK(shown().find("room") == std::string::npos);
   s.stats.view = 44;
   s.stats.holds_all = false;
-  CHECK(shown().find("view        probes in turn, and gossips to, 44 of the members (view_max)\n") !=
-        std::string::npos);
+  CHECK(shown().find("view        probes and gossips to 44 of the members (view_max)\n") != std::string::npos);
   CHECK(shown().find("warning     no room for all members: this node declares nobody dead; raise members_max\n") !=
         std::string::npos);
 }

@@ -45,14 +45,14 @@ TEST_CASE("check: a node that is well") {
   CHECK(findings_text(findings) ==
         "ok      quorum      2 of 3 observers must agree on a death\n"
         "ok      suspects    no member is in doubt\n"
-        "ok      members     this node knows enough of its cluster\n"
+        "ok      members     this node knows enough members\n"
         "ok      health      0 (0 best, 7 worst)\n"
-        "ok      address     others seldom find this node silent\n"
+        "ok      address     this node answers other members' probes\n"
         "ok      epoch       the cluster's key is 1m00s old\n"
         "ok      keymasters  this agent does not report them\n"
         "ok      credential  valid for 90 days, until 2027-03-01T00:00:00.000Z\n"
         "ok      disk        5.0 GB free\n"
-        "ok      clock       no clock was found wrong\n"
+        "ok      clock       no clock problem was seen\n"
         "ok      kernel      dropped 0 of 1000 datagrams\n");
 }
 

@@ -46,7 +46,7 @@ TEST_CASE("a suspect as an operator reads it") {
         "muted         n4 (refuted 2 times)\n"
         "window        began 2.4s ago, ends in 1.6s, put off 1 of 2 times because it answered\n"
         "last probe    none yet\n"
-        "link          heard of 5.9s ago, round trip 1.2 ms, phi 12.35\n"
+        "link          last heard 5.9s ago, round trip 1.2 ms, phi 12.35\n"
         "address       192.0.2.7:7947 is claimed by n3 too; correct --advertise of one of them\n"
         "this node     may declare members dead: synced with 3, 3 needed\n"
         "id            05050505050505050505050505050505, generation 18446744073709551615, incarnation 3\n"
@@ -58,7 +58,7 @@ TEST_CASE("a suspect as an operator reads it") {
 
 TEST_CASE("a dead member: who accused it, what the last probe found, and that nothing is missing") {
   const std::string text = shown(dead_sample());
-  has(text, "n5 is dead for 3.0s: no refutation in time, accused by 3, last probe unanswered\nNothing is missing");
+  has(text, "n5 is dead for 3.0s: no refutation in time, accused by 3, last probe unanswered\nIt becomes alive");
   has(text, "Accusers: 3 of 1 count, 3 needed\n");
   has(text, "not accusing  observers: none\n");
   has(text, "window        began 7.0s ago, ended 3.0s ago\n");
@@ -99,14 +99,14 @@ TEST_CASE("what varies: probes, weights, the defense, the quorum") {
   e.tally.quorum = false;
   has(shown(e), "3 needed; no quorum\n");
   e.window->began = 600ms;
-  has(shown(e), "window        began again 0.6s ago (this node had stood still), ends in 1.6s");
+  has(shown(e), "window        began again 0.6s ago (this node was paused), ends in 1.6s");
   e.window->began = 2'400ms;
   e.window->ends_in = -200ms;
   has(shown(e), "window        began 2.4s ago, is up, put off");
   e.missing.clear();
-  has(shown(e), "Nothing is missing: it is about to be declared dead.\n");
+  has(shown(e), "All conditions are met: it is about to be declared dead.\n");
   e.round_trip.reset();
-  has(shown(e), "link          heard of 5.9s ago, round trip not measured yet\n");
+  has(shown(e), "link          last heard 5.9s ago, round trip not measured yet\n");
   e.defended = false;
   has(shown(e), "defense       off: any one accuser is enough, and nobody probes for itself\n");
   CHECK(shown(e).find("last probe ") == std::string::npos);

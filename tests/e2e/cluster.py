@@ -57,7 +57,7 @@ class Cluster(WithPlace):
             self.assertEqual(why["last_probe"]["result"], "failed")
             self.assertGreaterEqual(why["last_probe"]["ended_ms"], why["since_ms"])
             text = p.run("why", victim, "--dir", p.path(n))
-            lapsed = "(; it neither ranks nor counts here)?"  # at a survivor that never met it
+            lapsed = "(; it is not an observer, .* count)?"  # at a survivor that never met it
             self.assertRegex(text, rf"^{victim} is dead for .*, last probe unanswered{lapsed}\n")
             self.assertRegex(text, r"(?m)^last probe +not answered, ")
             for name in accusers:

@@ -86,8 +86,8 @@ class Mistakes(Desk):
             (2, "--replace goes with --name", [*admit, "--renew", "n1", "--replace", "o", "--out", "b"]),
             # Commands for agents, at places where none can run.
             (1, ["absent does not exist", "`quorumor node init`"], ["members", "--dir", "absent"]),
-            (1, ["no file n2", "`quorumor authority revoke NAME --out FILE`"], ["revoke", "n2", "--dir", "n1"]),
-            (1, ["no file n2", "`quorumor authority force-leave NAME --out FILE`"], ["force-leave", "n2", "--dir", "n1"]),
+            (1, ["no file n2", "`quorumor authority revoke NAME --reason TEXT --out"], ["revoke", "n2", "--dir", "n1"]),
+            (1, ["no file n2", "`quorumor authority force-leave NAME --generation"], ["force-leave", "n2", "--dir", "n1"]),
             (1, "auth is an authority's directory", ["members", "--dir", "auth"]),
             (1, "is not a node's directory", ["leave", "--dir", "folder"]),
             (1, "give --dir a directory for the whole cluster", ["dev", "--dir", "n1"]),
@@ -269,7 +269,7 @@ class Live(unittest.TestCase):
         wait(lambda: time.time() > end + 1, 30)
         done = p.call("keys", "rotate", *self.at("n1"), "--timeout", "2s")
         self.assertEqual(done.returncode, 1, done)
-        self.assertIn("no key is given to: n3 (`quorumor authority admit --renew NAME`", done.stderr)
+        self.assertIn("no key is given to: n3 (`quorumor authority admit --renew NAME --out FILE ", done.stderr)
         self.assertIn("no key is given to: n3", p.run("keys", "list", *self.at("n1")))
 
     def test_a_reinstalled_machine_has_its_name_back(self):

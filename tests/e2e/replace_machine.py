@@ -25,22 +25,14 @@ def documented_commands():
     return [shlex.split(line, comments=True)[1:] for line in block.replace("\\\n", " ").splitlines()]
 
 
-class ReplaceMachine(unittest.TestCase):
-    """The cluster of the README: the only keymaster n1, and n2 and n3 from an invitation that is still open."""
-
-    def setUp(self):
+class Replacing(unittest.TestCase):
+    def bootstrap(self, init=(), agent=()):
         p = self.p = Place(PROGRAM)
         self.addCleanup(p.close)
         p.run("init", "--dir", p.path("n1"), "--name", "n1", "--authority", p.path("authority"), "--address",
-              p.bind_words("n1")[1], "--invitation", p.path("invitation"))
+              p.bind_words("n1")[1], "--invitation", p.path("invitation"), *init)
         pathlib.Path(p.path("n1.toml")).write_text('[bootstrap]\nepoch_interval_min = "1s"\n', encoding="ascii")
-        p.start("n1", bootstrap=True, more=["--config", p.path("n1.toml")])
-        for name in ("n2", "n3"):
-            self.start_invited(name, "n1")
-        wait(lambda: p.all_alive(["n1", "n2", "n3"]), 20)
-
-    def start_invited(self, name, seed):
-        return self.p.start(name, join=[seed], more=["--invitation", self.p.path("invitation"), "--name", name])
+        p.start("n1", bootstrap=True, more=["--config", p.path("n1.toml"), *agent])
 
     def replace(self, name, witness, keymaster, without=None):
         """Returns the words of the first command, and its warnings."""
@@ -67,6 +59,19 @@ class ReplaceMachine(unittest.TestCase):
     def alive(self, reader):
         return sorted(m["name"] for m in self.p.ask(reader, "members") if m["state"] == "alive")
 
+
+class InvitedCluster(Replacing):
+    """The cluster of the README: the only keymaster n1, and n2 and n3 from an invitation that is still open."""
+
+    def setUp(self):
+        self.bootstrap()
+        for name in ("n2", "n3"):
+            self.start_invited(name, "n1")
+        wait(lambda: self.p.all_alive(["n1", "n2", "n3"]), 20)
+
+    def start_invited(self, name, seed):
+        return self.p.start(name, join=[seed], more=["--invitation", self.p.path("invitation"), "--name", name])
+
     def test_the_only_keymaster_is_lost(self):
         p = self.p
         p.agents["n1"].kill()
@@ -91,6 +96,24 @@ class ReplaceMachine(unittest.TestCase):
     def test_an_invited_member_that_still_runs(self):
         self.replace("n3", witness="n2", keymaster="n1")
         self.assertEqual(self.p.agents["n3"].wait(20), REVOKED)
+
+
+class NamedVoters(Replacing):
+    def test_the_new_machine_votes_in_place_of_the_old_one(self):
+        self.bootstrap(init=["--voters"], agent=["--views", "--voters"])
+        p = self.p
+        for name in ("n2", "n3"):
+            p.node(name, roles=["keymaster", "voter"])
+            p.start(name, join=["n1"])
+
+        def votes(name):
+            views = (p.ask(name, "status") or {}).get("views", {})
+            return views.get("voter") and (views["voters"], views["voters_reachable"]) == (3, 3)
+
+        wait(lambda: all(votes(name) for name in ("n1", "n2", "n3")), 30)
+        p.agents["n1"].kill()
+        self.replace("n1", witness="n2", keymaster="n3")
+        wait(lambda: all(votes(name) for name in ("new", "n2", "n3")), 30)
 
 
 if __name__ == "__main__":

@@ -52,8 +52,8 @@ api::Deaths deaths_of(const Stats& stats) {
     case Hindrance::not_joined: return no("not_joined", "it has not joined");
     case Hindrance::too_few_heard:
       return no("too_few_heard", "it has heard too few of about " + std::to_string(stats.census) +
-                                     " members; join through more members, or run `quorumor keys rotate` at a "
-                                     "keymaster if the cluster shrank more than an hour ago");
+                                     " members; join through more members, or run `quorumor keys rotate --dir "
+                                     "KEYMASTERDIR` if the cluster shrank more than an hour ago");
     case Hindrance::table_full: return no("table_full", "it has no room for all members; raise members_max");
     case Hindrance::too_few_syncs:
       return no("too_few_syncs",

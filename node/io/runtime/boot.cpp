@@ -23,9 +23,10 @@ Fallible<Bundle> load_bundle(const StateDirectory& directory) {
   BOOST_OUTCOME_TRY(auto bundle, directory.bundle());
   if (bundle) return std::move(*bundle);
   const std::string path = shell_word(directory.path());
-  return fail("no credential in " + directory.path().string() + "; ask your authority: quorumor authority admit " +
-              "--request TOKEN --name NAME --out FILE (`quorumor node show --dir " + path +
-              "` prints the token), then quorumor node install --dir " + path + " FILE");
+  return fail("no credential in " + directory.path().string() +
+              "; ask your authority: quorumor authority admit --request TOKEN --name NAME --out FILE --authority DIR "
+              "(`quorumor node show --dir " +
+              path + "` prints the token), then quorumor node install --dir " + path + " FILE");
 }
 
 Failure revoked(std::string message) {
@@ -199,17 +200,17 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
 
 std::string way_back_of_revoked(const std::string& name, std::string_view reason) {
   if (reason.find(kProven) != std::string_view::npos) {
-    return "its identity key is out for good: make a new identity in another directory (quorumor node init), and have "
+    return "its identity key is out for good: make a new identity (quorumor node init --dir NEWDIR), and have "
            "the authority admit it with --name " +
-           name + " --replace";
+           name + " --replace FILE";
   }
   if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
   if (reason.find("replaced by ") != std::string_view::npos) {
-    return "another identity has its name now; to use this machine again, make a new identity in another directory "
-           "(quorumor node init), and have the authority admit it under another name";
+    return "another identity has its name now; to use this machine again, make a new identity (quorumor node init "
+           "--dir NEWDIR), and have the authority admit it under another name";
   }
   return "only your authority can take that back: quorumor authority admit --renew " + name +
-         " --pardon --out FILE, then quorumor node install";
+         " --pardon --out FILE --authority DIR, then quorumor node install --dir NODEDIR FILE";
 }
 
 std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes) {

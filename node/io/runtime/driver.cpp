@@ -29,7 +29,7 @@ Fallible<void> result_of(MessageNews::Result result, const std::string& member) 
       return fail(member + " refuses messages of this name; see its [events] settings");
     case MessageNews::Result::timed_out:
       return fail(member + " has not acknowledged the message in time, and may or may not have it; check with " +
-                  "`quorumor why " + member + "`, or allow more time");
+                  "`quorumor why " + member + " --dir NODEDIR`, or allow more time");
     case MessageNews::Result::gone: break;
   }
   return fail(member + " has stopped or restarted before it acknowledged the message, and may or may not have got it");

@@ -68,7 +68,8 @@ std::string OwnTags::problem() const {
   if (left_out_.empty()) return {};
   return "of the configured tags, " + left_out_ + " are left out: with those that commands have set (" +
          file_.string() + ") they have more than " + std::to_string(limits::kMetadata) +
-         " bytes; delete some by `quorumor tags --delete KEY`, then restart";
+         " bytes; delete some by `quorumor tags --delete KEY --dir " + shell_word(file_.parent_path()) +
+         "`, then restart";
 }
 
 Fallible<void> OwnTags::change(const TagChanges& changes) {

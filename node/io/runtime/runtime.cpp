@@ -332,7 +332,8 @@ Fallible<void> Runtime::take_renewals() {
   const auto list = decode_renewals(file);
   if (!list || list->cluster != cluster_) {
     return fail((directory_.path() / kGivenRenewalsFile).string() +
-                " is damaged or of another cluster; run `quorumor renew FILE` again, or remove it");
+                " is damaged or of another cluster; run `quorumor renew FILE --dir " + shell_word(directory_.path()) +
+                "` again, or remove it");
   }
   std::vector<ByteVector> endorsements;
   for (const Bytes record : list->endorsements) endorsements.push_back(to_vector(record));

@@ -61,8 +61,9 @@ std::string keymaster_without_draws(const std::string& name) {
          "' needs a new credential before it can begin an epoch: run `quorumor authority admit --authority DIR "
          "--name " +
          name +
-         " --request TOKEN --out FILE` with the request that `quorumor node show --json` prints on that node, then "
-         "`quorumor node renew FILE` there";
+         " --request TOKEN --out FILE` with the request that `quorumor node show --json --dir NODEDIR` prints on that "
+         "node, then "
+         "`quorumor node renew FILE --dir NODEDIR` there";
 }
 
 std::optional<std::string> rotation_problem(const Credential& credential) {

@@ -18,8 +18,8 @@ constexpr std::size_t kSecretSlack = 4096;
 
 Failure damaged_identity(const fs::path& file) {
   return fail(file.string() +
-              " is damaged; restore it from a backup, or make a new node with `quorumor node init` in another"
-              " directory and have the authority admit it under another name");
+              " is damaged; restore it from a backup, or make a new node with `quorumor node init --dir NEWDIR` and "
+              "have the authority admit it under another name");
 }
 
 Failure damaged_ring(const fs::path& file) {
@@ -82,7 +82,7 @@ Fallible<WipedBytes> SecretFiles::identity_file() const {
   }
   return fail(identity_path().string() +
               " is missing; restore it from a backup, or make a new node with"
-              " `quorumor node init` in an empty directory");
+              " `quorumor node init --dir NEWDIR`");
 }
 
 Fallible<std::optional<WipedBytes>> SecretFiles::ring_file(const fs::path& path) const {
@@ -151,7 +151,7 @@ Fallible<WipedBytes> SecretFiles::open_ring(const fs::path& path, Bytes stored) 
   BOOST_OUTCOME_TRY(const bool is_sealed, this->is_sealed());
   if (!is_sealed && !key_) {
     return fail(path.string() + " is sealed and the identity is not: `quorumor node seal --dir " + shell_word(folder_) +
-                "` was interrupted; run it again with the same passphrase");
+                " --passphrase-file FILE` was interrupted; run it again with the same passphrase");
   }
   if (!key_) return needs_passphrase(path);
   if (!key_->has_salt_of(sealed->box)) {

@@ -110,7 +110,8 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
   if (old && old.value().cluster() != bundle.cluster()) {
     if (may_exist(path_ / kRing) || may_exist(path_ / kMembers)) {
       return fail(path_.string() + " belongs to the cluster '" + old.value().label + "' and this bundle to '" +
-                  bundle.label + "'; a node in another cluster needs another directory (`quorumor node init`)");
+                  bundle.label +
+                  "'; a node in another cluster needs another directory (`quorumor node init --dir NEWDIR`)");
     }
   } else if (old && old.value().credential.credential.id == wanted.id) {
     if (is_older(bundle, old.value()) || contradicts(bundle, old.value())) {
@@ -246,7 +247,7 @@ Fallible<Generation> StateDirectory::next_generation(WallTime wall, Rng& rng) co
   if (time > kGenerationTimeMax) {
     return fail((path_ / kGeneration).string() +
                 " has reached the highest generation, or the clock is beyond the year 10889; set the clock, and if "
-                "that does not help, make a new node with `quorumor node init`");
+                "that does not help, make a new node with `quorumor node init --dir NEWDIR`");
   }
   const Generation next{time << kGenerationRandomBits | (rng.next_u64() & ((1U << kGenerationRandomBits) - 1))};
   BOOST_OUTCOME_TRYV(store_generation(next));

@@ -362,7 +362,7 @@ TEST_CASE("members are found by name or id; who left, or was never there") {
   CHECK(!world.peek(0).explain(world.now(), std::string(32, '0')));
   world.leave(2);
   REQUIRE(world.run_until([&] { return world.state_of(2, 0) == MemberState::left; }, 10s));
-  CHECK(why(world, 0, "n2").missing == Strings{"it left by its own word: it cannot die"});
+  CHECK(why(world, 0, "n2").missing == Strings{"it has left the cluster, so it is not declared dead"});
   // A new machine with an old one's name.
   rename(member(world, 0, 3), "n2");
   CHECK(why(world, 0, "n2").id == world.id(3));
