@@ -425,10 +425,17 @@ Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::ve
 
 Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, const SigningKey& key, WallTime now,
                                                    Rng& rng, const Handover<EraOrder>& hand_over) const {
-  const FeatureOrder features{kViews, wall_from_seconds(unix_seconds(now))};
+  const Features needed = kViews | (request.voting == Voting::named ? kProtocol3 : 0);
+  const FeatureOrder features{needed, wall_from_seconds(unix_seconds(now))};
   if (!is_valid(features)) return fail(kBadClock);
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(auto members, view_members(request.members, now));
+  const auto may_vote = [&request](const ViewMember& member) { return member.may_vote(request.voting); };
+  if (!members.empty() && std::ranges::none_of(members, may_vote)) {
+    return fail(
+        "none of these members has the role voter; grant it with `quorumor authority admit --authority DIR "
+        "--renew NAME --role voter --out FILE`, and repeat --role for each role that the member has");
+  }
   BOOST_OUTCOME_TRY(const auto stored, read_file(path_ / kEra, kSmallFileMax, Privacy::secret));
   const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");
   if (!last || *last > kEraMax) {
@@ -438,7 +445,7 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
   if (era > kEraMax) return fail("all eras are used; move the nodes to a new cluster label");
   Digest seed{};
   rng.fill(seed);
-  ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members));
+  ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members), request.voting);
   if (!view) return fail("a view has 1 to " + std::to_string(kViewMembersMax) + " members");
   const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
   Finish finish;

@@ -54,6 +54,7 @@ struct EraRequest {
   std::vector<std::string> members;  // names or ids; the first one leads
   std::uint32_t beta_ppm = 0;
   std::uint32_t era_least = 0;  // above the cluster's present era, if that is known
+  Voting voting = Voting::everybody;
 };
 
 class AuthorityDirectory {

@@ -23,7 +23,7 @@ struct EraOptions {
   std::string authority, passphrase_file, from, beta;
   std::vector<std::string> members;
   std::uint32_t era = 0;
-  bool json = false;
+  bool json = false, voters = false, no_voters = false;
 };
 
 // The ids of the members that the agent holds for alive. Those of its view keep their order, so a live leader stays.
@@ -55,6 +55,7 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
     view.beta = newest == keys.epochs.end() ? beta_text(request.beta_ppm) : newest->beta;
   }
   BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(view.beta, "the agent's beta"));
+  if (view.voting == "named") request.voting = Voting::named;
   request.era_least = std::max(request.era_least, view.era + 1);
   if (request.members.empty()) {
     BOOST_OUTCOME_TRY(request.members, live_members_by_rank(dir, view));
@@ -72,8 +73,13 @@ int print_era_order(const EraOptions& o, const AgreedView& view) {
   out["beta"] = beta_text(view.beta_ppm);
   out["members"] = to_array(names);
   out["order"] = o.out.place;
+  std::erase_if(members, [&view](const ViewMember& m) { return !m.may_vote(view.voting); });
+  const api::Texts voters = api::list_of(members, [](const ViewMember& m) { return m.name; });
+  const bool is_named = view.voting == Voting::named;
+  if (is_named) out["named_voters"] = to_array(voters);
   const std::string said = "View " + to_string(view.number) + ", beta " + beta_text(view.beta_ppm) + ", leader " +
-                           names.front() + ", members: " + comma_list(names) + ".\nWrote " +
+                           names.front() + ", members: " + comma_list(names) +
+                           (is_named ? ".\nNamed voters: " + comma_list(voters) : "") + ".\nWrote " +
                            (o.out.is_standard() ? "the order" : o.out.place) +
                            " (no secret); pass it to any running node:\n  quorumor start-views " +
                            shell_word(o.out.place) + " --dir NODEDIR\n";
@@ -89,6 +95,7 @@ Fallible<int> sign_era(const EraOptions& o) {
   if (!o.from.empty()) {
     BOOST_OUTCOME_TRYV(complete_from_agent(authority, o.from, request));
   }
+  if (o.voters || o.no_voters) request.voting = o.voters ? Voting::named : Voting::everybody;
   if (!o.beta.empty()) {
     BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(o.beta));
   }
@@ -111,6 +118,8 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   add_path(c, "--from", o->from,
            "A running node's directory, for its era, its beta and, without NAME, its live members");
   c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
+  auto* const voters = c->add_flag("--voters", o->voters, "Only members with the role voter vote; needs protocol 3");
+  c->add_flag("--no-voters", o->no_voters, "All members vote, although --from has named voters")->excludes(voters);
   c->add_option("--era", o->era, "The least era to use; a standby or a restored authority needs it without --from")
       ->check(whole_number());
   add_path(c, "--passphrase-file", o->passphrase_file,
