@@ -13,6 +13,7 @@ set(QUORUMOR_FUZZ_EDGES_ONLY "^$" CACHE STRING "Which rooms tell fuzzers no oper
 option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs" ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_SHARED "Make quorumor::quorumor a shared library; needs QUORUMOR_STATIC=OFF" OFF)
 set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
+option(QUORUMOR_PRECOMPILE "For development: precompile the central headers (clang), and link with mold" OFF)
 option(QUORUMOR_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)

@@ -3,7 +3,6 @@
 # A target gets the header of the highest room that it links. Targets with equal options share one compiled header.
 # Builds without QUORUMOR_PRECOMPILE, and clang-tidy, still find a missing #include.
 # Only clang uses them: g++ 12 warns falsely about the bounds of a precompiled std::string.
-option(QUORUMOR_PRECOMPILE "Precompile the headers that most units include" OFF)
 
 set(precompiled_standard <algorithm> <deque> <functional> <map> <set>)
 set(precompiled_rooms quorumor_sim_world quorumor_membership_parts)

@@ -24,6 +24,12 @@ add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
 include(Hardening)
 
+# A change to the core relinks about a hundred test programs.
+find_program(QUORUMOR_MOLD mold)
+if(QUORUMOR_PRECOMPILE AND QUORUMOR_MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
+
 add_library(quorumor_flags INTERFACE)
 target_compile_features(quorumor_flags INTERFACE cxx_std_20)
 # No fused multiply-add: thresholds must agree between nodes of different builds.
