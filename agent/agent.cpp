@@ -204,7 +204,14 @@ void Agent::start_gateway() {
                                        [this](const std::string& line) { note(LogLevel::warning, "gateway", line); });
 }
 
+// A pool that cannot be admitted ends the agent, like any other failure of the start.
 void Agent::on_waiting() {
+  const auto is_refused = [](const auto& node) {
+    return !node->has_started() && node->exit_code().value_or(kExitLeft) != kExitLeft;
+  };
+  if (std::ranges::any_of(nodes_, is_refused)) {
+    for (const auto& node : nodes_) node->begin_leave("another pool was not admitted: leaves the cluster");
+  }
   start_gateway();
   if (service_.is_wanted() && !has_ended()) tell_service();
 }

@@ -4,6 +4,7 @@
 #include "pki/invitations.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <set>
 #include <tuple>
@@ -155,8 +156,8 @@ class Learner {
     return !all.empty();
   }
 
-  // nullptr if the operator must choose.
-  const Contender* choose(const NodeId& id, const std::vector<Contender>& all) {
+  // nullptr if the operator must choose. `standing`: the admission that stays if no other clearly wins.
+  const Contender* choose(const NodeId& id, const std::vector<Contender>& all, const AdmissionDigest* standing) {
     if (all.size() == 1) return &all.front();
     const Contender* winner = nullptr;
     std::vector<const Contender*> left;
@@ -171,6 +172,9 @@ class Learner {
     std::sort(left.begin(), left.end(), [&](const auto* a, const auto* b) { return date(a) < date(b); });
     const bool is_clear = left.size() == 1 || (left.size() > 1 && left[0]->is_held && date(left[0]) < date(left[1]));
     if (winner == nullptr && is_clear) winner = left.front();
+    for (const Contender* const one : left) {
+      if (winner == nullptr && standing != nullptr && one->digest == *standing) winner = one;
+    }
     Learned::Repeated& report = out_.repeats.emplace_back();
     for (const Contender& one : all) {
       (&one == winner ? report.winner : report.others.emplace_back()) = label_of(one);
@@ -183,7 +187,9 @@ class Learner {
     if (invitation == nullptr) return;
     const auto known = invitation->admitted.find(contest.number);
     if (known != invitation->admitted.end() && !add_own_contender(id, known->second, contest)) return;
-    const Contender* const winner = choose(id, contest.contenders);
+    // The ledger may have its admission from this same keymaster, after a restore.
+    const bool stands = known != invitation->admitted.end() && contest.grant.keymaster != evidence_.own_key;
+    const Contender* const winner = choose(id, contest.contenders, stands ? &known->second.digest : nullptr);
     const LedgerEntry* const entry = ledger_.find_id(id);
     const bool is_renewed = entry != nullptr && entry->serial != kInvitedSerial;
     if (entry != nullptr && !is_renewed && (winner == nullptr || winner->credential.identity != entry->identity)) {
@@ -214,7 +220,8 @@ class Learner {
         const std::uint16_t next = invitation.next_number(range);
         if (has_expired || next == range.end || (range.is_closed && !evidence_.even_closed)) continue;
         if (range.keymaster != evidence_.own_key) {
-          if (!evidence_.is_current && !range.is_closed) unasked.insert(range.keymaster);
+          const bool has_announced = evidence_.is_current && evidence_.answering_keymasters.contains(range.keymaster);
+          if (!has_announced && !range.is_closed) unasked.insert(range.keymaster);
         } else if (counted != evidence_.next_numbers.end() && next < counted->second && counted->second <= range.end) {
           invitation.admitted[static_cast<std::uint16_t>(counted->second - 1)] =
               LedgerInvitation::Use::unknown(std::min(this_second(), invitation.expires));
@@ -252,22 +259,32 @@ class Learner {
     }
   }
 
-  // The greater rank holds the name. Of members that answer, nodes prefer the one that an invitation did not admit, or
-  // else the earlier admission (membership/parts/names.h).
+  // The greater rank holds the name. Of members that answer, nodes prefer the one that the authority has signed, then
+  // the present holder, then the newest admission (membership/parts/names.h).
   auto name_rank(const Credential& one, bool by_date) const {
     const auto invited = invited_.find(one.id);
-    const bool is_invited = invited != invited_.end(), is_revoked = ledger_.is_revoked(one);
+    const bool was_invited = invited != invited_.end(), is_revoked = ledger_.is_revoked(one);
+    const bool is_invited = was_invited && one.serial == kInvitedSerial;
     const auto seen = evidence_.presence.find(one.id);
     const auto presence = by_date || seen == evidence_.presence.end() ? NodeEvidence::Presence{} : seen->second;
     const bool answers = presence.answers && !is_revoked;
     const bool has_joined = joined_.contains(one.id) || !only_issued_.contains(one.id) || one.serial != kInvitedSerial;
     // The authority uses the time as the serial, so a renewal changes this date.
     const std::int64_t admitted =
-        is_invited ? unix_seconds(invited->second.at)
-                   : static_cast<std::int64_t>(std::min<std::uint64_t>(one.serial.value, UINT32_MAX));
-    const std::int64_t date = answers ? -admitted : presence.started ? unix_seconds(*presence.started) : admitted;
-    return std::tuple(!one.roles.empty() && !is_revoked, answers, answers && !is_invited, has_joined, date, is_invited,
-                      one.id);
+        was_invited ? unix_seconds(invited->second.at)
+                    : static_cast<std::int64_t>(std::min<std::uint64_t>(one.serial.value, UINT32_MAX));
+    const std::int64_t date = !answers && presence.started ? unix_seconds(*presence.started) : admitted;
+    return std::tuple(!one.roles.empty() && !is_revoked, answers, answers && presence.holds_name,
+                      answers && !is_invited, has_joined, date, was_invited, one.id);
+  }
+
+  // True if the authority's own member has started since the invited one was admitted, and may still be running.
+  bool may_have_returned(const Credential& former, const Credential& heir) const {
+    const auto invited = invited_.find(heir.id);
+    const auto seen = evidence_.presence.find(former.id);
+    if (evidence_.is_running || invited == invited_.end() || seen == evidence_.presence.end()) return false;
+    return heir.serial == kInvitedSerial && former.serial != kInvitedSerial && seen->second.started &&
+           *seen->second.started > invited->second.at + std::chrono::seconds(1);
   }
 
   // Settles a name that an invitation has given away. False if the credential's member does not get it.
@@ -281,7 +298,8 @@ class Learner {
     const bool wins = name_rank(*rival, by_date) < name_rank(credential, by_date);
     const Credential& loser = wins ? *rival : credential;
     const bool is_revoked = ledger_.is_revoked(loser);
-    if (!loser.roles.empty() && !is_revoked) return true;  // a conflict
+    const bool may_hold = !loser.roles.empty() || may_have_returned(loser, wins ? credential : *rival);
+    if (may_hold && !is_revoked) return true;  // a conflict
     if (!is_revoked && rival->identity != credential.identity) {
       out_.displaced.push_back(loser.name + " (" + to_hex(loser.id) + ")");
     }

@@ -1,10 +1,12 @@
 // Updates a ledger from the signed records of a node: a pure function. A ledger lacks the admissions by invitation, and
 // after a restore also the decisions made since the backup.
 //
-// * A name goes to its newest holder. A member with a role keeps its name. Otherwise a member that answers goes first,
-//   then one that has ever joined, then the one that was admitted or started last. The others leave the ledger.
+// * A name goes to its newest holder. A member with a role keeps its name. Otherwise the node's holder goes first if it
+//   answers, then any that answers, then one that has ever joined, then the one that was admitted or started last. The
+//   others leave the ledger.
 // * Of two admissions under one number, the earlier one is learned if the node or the ledger holds it. Otherwise the
-//   operator must choose, because a keymaster can backdate an admission, and a restored one holds the later.
+//   ledger keeps the one that it has, unless the node is their keymaster. In all other cases the operator must choose,
+//   because a keymaster can backdate an admission, and a restored one holds the later.
 #pragma once
 
 #include "pki/ledger.h"
@@ -13,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,12 +31,15 @@ struct NodeEvidence {
   struct Presence {
     bool answers = false;
     std::optional<WallTime> started{};
+    bool holds_name = false;  // it answers, and the node prefers it to its namesakes
   };
   std::map<NodeId, Presence> presence{};
+  bool is_running = false;  // a running agent has said who answers
 
   PublicKey own_key{};
   std::map<NodeId, std::uint16_t> next_numbers{};  // of the node's admission book, by invitation id
-  bool is_current = false;                         // the node knows the latest admission of every keymaster
+  bool is_current = false;                         // the node knows the latest admission of `answering_keymasters`
+  std::set<PublicKey> answering_keymasters{};
 
   // The operator's choice between two admissions under one number: names, or keys as Learned::repeats shows them.
   std::vector<std::string> preferred{}, excepted{};

@@ -150,9 +150,7 @@ Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o,
   for (const LedgerInvitation& invitation : ledger.invitations()) {
     if (std::ranges::any_of(invitation.ranges, is_open_share)) out.push_back(invitation.id());
   }
-  if (o.from.empty() && out.empty()) {
-    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, {}));  // an invited name may have a newer holder
-  }
+  if (o.from.empty()) warn_of_heir(ledger, o.name);
   return out;
 }
 

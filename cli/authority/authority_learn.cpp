@@ -63,11 +63,19 @@ void add_account(const ClusterId& cluster, const Account& account, Evidence& out
     if (line.mark == Mark::book) add_book(cluster, line.record, out);
     const auto credential = decode_credential(content_of(line.record));
     if (!credential) continue;
+    if (line.mark == Mark::keymaster) {
+      out.answering_keymasters.insert(credential.value().identity);
+      continue;
+    }
     (line.mark == Mark::issued ? out.issued : out.credentials).push_back(line.record);
     if (line.mark == Mark::issued) continue;
-    out.presence[credential.value().id].answers = line.mark != Mark::member;
-    if (!line.is_admission()) out.own_key = credential.value().identity;
-    out.is_current = out.is_current || line.mark == Mark::current;
+    Evidence::Presence& presence = out.presence[credential.value().id];
+    presence.answers = presence.answers || (line.mark != Mark::member && line.mark != Mark::namesake);
+    presence.holds_name = presence.holds_name || line.mark == Mark::holder;
+    if (line.mark != Mark::self && line.mark != Mark::current) continue;
+    out.own_key = credential.value().identity;
+    out.is_running = true;
+    out.is_current = line.mark == Mark::current;
   }
 }
 

@@ -149,8 +149,11 @@ IntakeResult Intake::meet_twin(const Rumor& rumor) {
   if (!offered || s_.verdicts.is_void(offered->credential)) return IntakeResult::known;
   const NodeId& id = offered->credential.id;
   const Bytes known = known_credential(s_, id);
-  const auto first = decode_admission_record(
-      !known.empty() ? known : s_.verdicts.latest_of(offered->admitted.invitation, offered->admitted.keymaster));
+  auto first = decode_admission_record(known);
+  const bool is_renewed = !first && !known.empty();
+  if (!first) {
+    first = decode_admission_record(s_.verdicts.latest_of(offered->admitted.invitation, offered->admitted.keymaster));
+  }
   if (!first || first->credential.id != id || first->admitted == offered->admitted) return IntakeResult::known;
   const Member* const held = s_.table.find(id);
   const bool is_first_void = s_.verdicts.is_void(first->credential) && held != s_.self;
@@ -159,10 +162,12 @@ IntakeResult Intake::meet_twin(const Rumor& rumor) {
     const bool is_forged = repeat && judge({kRepeatRumor, *repeat, {}}) == IntakeResult::forged;
     return is_forged ? IntakeResult::forged : IntakeResult::known;
   }
-  // A keymaster that was restored from a backup may not know of a member that is gone.
+  if (is_renewed) return IntakeResult::known;
+  // A keymaster that was restored from a backup may not know of a member that is gone. It may not know of protocol 3
+  // either, so it leaves its own conviction to the other members.
   const Member* const keymaster = find_keymaster(s_.table, first->admitted.keymaster);
-  const bool convicts =
-      held != nullptr && held->is_live() && keymaster != nullptr && keymaster->state != MemberState::evicted;
+  const bool convicts = held != nullptr && held->is_live() && keymaster != nullptr && keymaster != s_.self &&
+                        keymaster->state != MemberState::evicted;
   if (!is_first_void && !convicts) return IntakeResult::known;
   const IntakeResult check = note_check(s_.counters, is_genuine(s_.authorities, *offered));
   if (check != IntakeResult::accepted) return check;

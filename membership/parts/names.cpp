@@ -21,10 +21,7 @@ std::uint64_t last_begun(const Member& member) noexcept {
 auto name_rank(const Member& member, bool is_reserved) noexcept {
   const HeldCredential::Parsed& credential = member.credential->credential;
   const bool answers = may_answer(member);
-  const auto issued = static_cast<std::int64_t>(credential.issued);
-  const std::int64_t date = !answers                ? static_cast<std::int64_t>(last_begun(member))
-                            : credential.is_invited ? -issued
-                                                    : issued;
+  const std::uint64_t date = answers ? std::uint64_t{credential.issued} : last_begun(member);
   return std::tuple(!(is_reserved && credential.is_invited), answers, answers && !credential.is_invited,
                     member.core.has_value(), date, member.id());
 }
@@ -51,7 +48,7 @@ const Member* holder_of(const Needs<ReadsTable>& node, std::string_view name) no
   if (namesakes.empty()) return any;
   const Member& best = choose_holder(namesakes);
   if (!best.superseded) return &best;
-  // The best one has not been heard yet.
+  // The best one has not been heard yet, or is invited and has found a holder that answers.
   const auto present = std::find_if(namesakes.begin(), namesakes.end(), [](const Member* m) { return !m->superseded; });
   return present != namesakes.end() ? *present : &best;
 }

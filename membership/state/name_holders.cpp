@@ -15,6 +15,11 @@ bool is_barred_by(const Member& best, const Member& member) noexcept {
 
 bool has_admitted_itself(const Member& member) noexcept { return member.credential->credential.admitted_itself; }
 
+bool started_before_admission(const Member& member, const Member& invited) noexcept {
+  return member.core && (member.core->core.at.generation.value >> kGenerationRandomBits) / 1000 <=
+                            invited.credential->credential.issued;
+}
+
 }  // namespace
 
 void NameHolders::before_notice(Member& member, bool says_alive) {
@@ -77,7 +82,14 @@ bool NameHolders::is_undecided(std::span<Member* const> namesakes, const Member&
 void NameHolders::settle(Member& member, const Member* has_notice) {
   const auto namesakes = s_.table.namesakes(member);
   if (namesakes.empty()) return set_superseded(member, false, has_notice);
-  const Member& best = choose_holder(namesakes);
+  const Member& newest = choose_holder(namesakes);
+  // This node always answers itself, so it yields to an admission that was made before its start.
+  const auto keeps_name = [&](const Member* m) {
+    return newest.credential->credential.is_invited && !m->superseded && may_answer(*m) && !is_awaited(*m) &&
+           (m != s_.self || started_before_admission(*m, newest));
+  };
+  const auto keeper = std::ranges::find_if(namesakes, keeps_name);
+  const Member& best = keeper != namesakes.end() ? **keeper : newest;
   const bool undecided = is_undecided(namesakes, best);
   const auto holds = [&](const Member& m) {
     const bool answers = may_answer(m) && !is_awaited(m);

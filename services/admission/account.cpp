@@ -12,8 +12,9 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kAccountHeader = "quorumor-admissions-1";
-constexpr std::array<std::string_view, 7> kAccountMarks = {"",      "@answers", "@issued", "@repeat",
-                                                           "@self", "@current", "@book"};
+constexpr std::array<std::string_view, 10> kAccountMarks = {"",          "@answers",  "@issued", "@repeat",
+                                                            "@self",     "@current",  "@book",   "@holder",
+                                                            "@namesake", "@keymaster"};
 
 }  // namespace
 

@@ -10,6 +10,9 @@
 //   @self      this node's own credential
 //   @current   the same, and this node is in a cluster whose keymasters announce their admissions
 //   @book      this keymaster's admission book
+//   @holder    the credential of a member that answers, and holds a name that other members have too
+//   @namesake  the credential of any other member with such a name
+//   @keymaster the credential of another keymaster that answers this node
 #pragma once
 
 #include "base/bytes.h"
@@ -23,7 +26,7 @@
 namespace quorumor {
 
 struct AccountLine {
-  enum class Mark : std::uint8_t { member, answers, issued, repeat, self, current, book };
+  enum class Mark : std::uint8_t { member, answers, issued, repeat, self, current, book, holder, namesake, keymaster };
   Mark mark = Mark::member;
   ByteVector record;  // longer than a signature
   friend bool operator==(const AccountLine&, const AccountLine&) = default;

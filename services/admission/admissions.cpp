@@ -176,7 +176,7 @@ Fallible<std::string> Admissions::on_command(std::size_t /*command*/, std::strin
   return encode_account(account());
 }
 
-// Each id appears once, with the credential that this node holds for it. Evicted members are left out.
+// Each admitted id appears once, with the credential that this node holds for it. Evicted members are left out.
 Account Admissions::account() const {
   using Mark = AccountLine::Mark;
   const bool is_current = s_.joined && has_all(cluster_features(s_), kProtocol3);
@@ -194,7 +194,14 @@ Account Admissions::account() const {
   };
   for (const Member* const member : s_.table.all()) {
     const bool answers = member->is_live() && may_answer(*member);
-    add(answers ? Mark::answers : Mark::member, member->credential->record);
+    const ByteVector record = to_vector(member->credential->record);
+    add(answers ? Mark::answers : Mark::member, record);
+    if (member->has_namesake && member->state != MemberState::evicted) {
+      out.push_back({answers && !member->superseded ? Mark::holder : Mark::namesake, record});
+    }
+    if (answers && member != s_.self && member->credential->credential.is_keymaster) {
+      out.push_back({Mark::keymaster, record});
+    }
   }
   for (const Floor& floor : s_.floors.all()) add(Mark::member, s_.floors.credential_of(floor.id));
   for (const AdmissionRecord& admission : issued_.all()) add(Mark::issued, admission.record);

@@ -130,6 +130,12 @@ void Revocations::restore_proof(const ByteVector& record) {
 }
 
 void Revocations::on_ring() {
+  // A liar may have sent these before the first key, and older releases cannot read a file that has one.
+  if (lacks_protocol_3(s_)) {
+    const std::size_t before = s_.verdicts.size();
+    s_.verdicts.expire_latest(WallTime::max());
+    unwritten_ = unwritten_ || s_.verdicts.size() != before;
+  }
   for (const Keyring::Entry& entry : s_.ring.entries()) {
     s_.verdicts.note_announced(entry.announcement.announcement.revocations);
   }
@@ -264,15 +270,18 @@ IntakeResult Revocations::hold_repeat(const Repeat& repeat, const Rumor& rumor) 
 IntakeResult Revocations::repeat(const Rumor& rumor) {
   const auto decoded = decode_repeat(rumor.record);
   if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
+  const Admitted& admitted = decoded->front().admitted;
+  const bool was_open = s_.verdicts.repeat_under(grant_of(decoded->front().record)).empty() &&
+                        s_.verdicts.closure_over(admitted.invitation, admitted.number).record.empty();
   if (const auto held = hold_repeat(*decoded, rumor); held != IntakeResult::accepted) return held;
   const NodeId& id = decoded->front().credential.id;
   unwritten_ = true;
   s_.queue.push({kRepeatRumor, {}, id}, rumor);
   Member* const member = s_.table.find(id);
   if (member != nullptr) bind(*member);
-  // A joiner is told of repeats that were settled long ago.
-  const Member* const keymaster = find_keymaster(s_.table, decoded->front().admitted.keymaster);
-  if (s_.joined || member == s_.self || keymaster == s_.self) {
+  // A joiner is told of repeats that were settled long ago, and a liar can repeat every number of its share.
+  const Member* const keymaster = find_keymaster(s_.table, admitted.keymaster);
+  if (member == s_.self || (was_open && (s_.joined || keymaster == s_.self))) {
     Event alarm;
     alarm.kind = Event::Kind::admission_alarm;
     alarm.reason = repeat_alarm(*decoded, keymaster);
@@ -305,11 +314,13 @@ IntakeResult Revocations::latest_admission(const Rumor& rumor) {
 }
 
 // Any member can make such a proof from a repeat. Members may hold one from before protocol 3: once the authority has
-// revoked its keymaster, the others take it too, so that their digests agree.
+// revoked its keymaster, the others take it too, so that their digests agree. A node that has not joined may
+// not know of protocol 3 yet. It gets a valid proof again with a later sync, unless the proof evicts the node itself.
 bool Revocations::is_replaced_by_alarm(const Proof& proof) const {
-  if (proof.kind != RumorKind::credential || !has_all(cluster_features(s_), kProtocol3)) return false;
+  if (proof.kind != RumorKind::credential) return false;
   const auto accused = accused_by(proof);
-  return accused && s_.verdicts.revoked_through(accused->id) < accused->serial;
+  if (!accused || s_.verdicts.revoked_through(accused->id) >= accused->serial) return false;
+  return has_all(cluster_features(s_), kProtocol3) || (accused->id != s_.id() && !(s_.joined && lacks_protocol_3(s_)));
 }
 
 // A keymaster that lies can sign a second key for an invited member's id. What that key signs proves nothing against

@@ -90,6 +90,34 @@ class Accounts(unittest.TestCase):
         self.assertEqual(len(self.renew_all("k1")["superseded"]), 1)
         wait(lambda: p.ask("heir", "status")["credential"]["days_left"] > 600, 15)
 
+    def test_a_member_that_returns_keeps_its_name_at_an_offline_authority(self):
+        p = self.p
+        p.start("n2", join=["k1"])
+        wait(lambda: p.all_alive_of(["k1", "n2"]), 15)
+        own = p.ask("n2", "status")["id"]
+        self.stop("n2")
+        self.invited("heir", "n2")
+        p.start("n2", join=["k1"])
+        wait(lambda: any(m["id"] == own and not m["superseded"] for m in p.ask("k1", "members")), 15)
+        pathlib.Path(p.path("carried")).write_text(p.run("admissions", "--dir", p.path("k1")), encoding="ascii")
+        answer = self.answer("renew", "--all", "--days", "700", "--from", p.path("carried"), "--out", p.path("new"))
+        self.assertIn(p.ask("heir", "status")["id"], answer["superseded"][0])
+
+    def test_close_names_a_keymaster_that_does_not_answer(self):
+        p = self.p
+        p.start("n2", join=["k1"])
+        wait(lambda: p.all_alive_of(["k1", "n2"]), 15)
+        self.assertNotIn("may not know", self.authority("learn", "--from", p.path("n2")).stderr)
+        self.stop("k1")
+        wait(lambda: p.states("n2")["k1"]["state"] == "left", 10)
+        self.assertIn("may not know every member that k1 admitted", self.close("n2").stderr)
+
+    def test_an_invited_member_is_replaced_without_from(self):
+        self.invited("web-1")
+        self.answer("learn", "--from", self.p.path("k1"))
+        self.p.run("node", "init", "--dir", self.p.path("new"))
+        self.answer("admit", "--name", "web-1", "--dir", self.p.path("new"), "--replace", self.order)
+
     def test_a_restored_keymaster(self):
         p = self.p
         self.stop("k1")

@@ -204,6 +204,21 @@ class Waiting(unittest.TestCase):
         self.assertIn("Left the pool wan.", p.run("leave", "--dir", p.path("lan")))
         self.assertEqual(p.agents["web"].wait(10), 0)
 
+    def test_a_pool_that_is_refused_ends_the_agent(self):
+        p = self.p
+        p.authority("lan-authority", label="lan")
+        p.node("lan", authority="lan-authority", roles=["keymaster"])
+        self.start_hub()
+        self.invite(p.address("hub"), "--uses", "1")
+        self.start("first")
+        self.wait_until_joined("first")
+        config = self.write("pools.toml", f'name = "web"\n[[pool]]\nname = "wan"\ndir = "{p.path("web")}"\n'
+                            f'bind = ["{p.bind_words("web")[1]}"]\ninvitation = "{self.file}"\n[[pool]]\nname = "lan"\n'
+                            f'dir = "{p.path("lan")}"\nbind = ["{p.bind_words("lan")[1]}"]\n')
+        done = p.call("agent", "--config", config, "--bootstrap", "--pool", "lan")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("used up", done.stderr)
+
 
 if __name__ == "__main__":
     end_well_on_signals()

@@ -78,6 +78,11 @@ TEST_CASE("learning: a keymaster's book counts numbers whose credentials are los
   LearningDesk desk;
   NodeEvidence evidence;
   CHECK(desk.learn(evidence).unasked == std::vector<std::string>{"k1"});
+  evidence.is_current = true;
+  CHECK(desk.learn(evidence).unasked == std::vector<std::string>{"k1"});
+  evidence.answering_keymasters = {desk.keymaster.public_key()};
+  CHECK(desk.learn(evidence).unasked.empty());
+  evidence = {};
   evidence.own_key = desk.keymaster.public_key();
   evidence.next_numbers[invitation_id(desk.token.key.public_key())] = 2;
   CHECK(desk.learn(evidence).unasked.empty());
@@ -91,6 +96,7 @@ TEST_CASE("learning: of a repeated number, the restored keymaster's own view voi
   const ByteVector first = desk.admission("web-1", 0), twin = desk.admission("web-2", 0);
   desk.learn(desk.node({twin}));
   NodeEvidence evidence = desk.node({twin}, {first});
+  evidence.own_key = desk.keymaster.public_key();
   CHECK(desk.learn(evidence).repeats.at(0).winner.empty());
   CHECK(desk.ledger().find_id(desk.id(0)) == nullptr);
   CHECK_FALSE(desk.close().has_value());
@@ -106,6 +112,44 @@ TEST_CASE("learning: of a repeated number, the restored keymaster's own view voi
   const auto order = desk.close();
   CHECK(keeps(order, first) == keeps_first);
   CHECK(keeps(order, twin) != keeps_first);
+}
+
+TEST_CASE("learning: a backdated twin does not remove a member from the ledger") {
+  LearningDesk desk;
+  const ByteVector backdated = desk.admission("liar", 0), honest = desk.admission("web-1", 0);
+  desk.learn(desk.node({honest}));
+  desk.learn(desk.node({honest}, {backdated}));
+  CHECK(keeps(desk.close(), honest));
+}
+
+TEST_CASE("learning: of two invited members that answer, the ledger chooses as the nodes do") {
+  LearningDesk desk;
+  const ByteVector former = desk.admission("web", 0), heir = desk.admission("web", 1);
+  NodeEvidence evidence = desk.node({former, heir});
+  evidence.presence[desk.id(0)].answers = evidence.presence[desk.id(1)].answers = true;
+  NodeId holder = desk.id(1);
+  SUBCASE("the newest admission") {}
+  SUBCASE("the node's holder") {
+    holder = desk.id(0);
+    evidence.presence[holder].holds_name = true;
+  }
+  SUBCASE("a renewed member") {
+    holder = desk.id(0);
+    desk.learn(desk.node({former}));
+    REQUIRE(desk.authority.renew({{}, desk.now + 48h}, desk.key, desk.now, desk.rng).has_value());
+  }
+  desk.learn(evidence);
+  CHECK(desk.authority.find_member("web").value() == holder);
+}
+
+TEST_CASE("learning: stored files do not take the name of a member that has started since its heir's admission") {
+  LearningDesk desk;
+  const NodeId former = desk.admit(desk.authority, "web-1").value().credential.credential.id;
+  NodeEvidence evidence = desk.node({desk.admission("web-1", 0)});
+  evidence.presence[former].started = desk.now + 1min;
+  evidence.presence[desk.id(0)].started = desk.now + 2min;
+  CHECK(desk.learn(evidence).conflicts == std::vector<std::string>{"web-1"});
+  CHECK(desk.authority.find_member("web-1").value() == former);
 }
 
 TEST_CASE("learning: a name means its newest holder") {

@@ -199,6 +199,59 @@ TEST_CASE("only the keymaster and a holder of the token can raise the alarm, and
   CHECK(offer(lab, kFirstKeymaster) == IntakeResult::accepted);
 }
 
+TEST_CASE("a grant raises one alarm, however many of its numbers are repeated") {
+  RestoreLab lab;
+  for (std::uint16_t number = 0; number < 3; ++number) {
+    const auto forge = [&](const std::string& name) {
+      return sim::forge_admission(lab.world, kFirstKeymaster, lab.token, name + std::to_string(number), name, number);
+    };
+    test::offer(lab.world, kOther, kRepeatRumor, repeat_of(forge("a"), forge("b")));
+  }
+  lab.world.run_for(5s);
+  CHECK(lab.world.count(Event::Kind::admission_alarm) == 4);
+}
+
+TEST_CASE("a repeat of a renewed member's number raises the alarm") {
+  RestoreLab lab;
+  const InvitedNode first = lab.admit(lab.token, "web-1");
+  const World::Index earlier = lab.join(first);
+  Credential renewed = first.credential.credential;
+  renewed.admitted.reset();
+  renewed.serial = Serial{2};
+  const SignedCredential issued = issue_credential(lab.world.authority(), lab.world.cluster(), renewed);
+  test::offer(lab.world, earlier, RumorKind::credential, join_record(issued.content, issued.signature));
+  lab.world.run_for(30s);
+  REQUIRE_FALSE(lab.lists(kOther, first));
+  lab.show(sim::forge_admission(lab.world, kFirstKeymaster, lab.token, "twin", "web-2", 0));
+  CHECK_FALSE(lab.state(kOther).verdicts.repeat_of(renewed.id).empty());
+}
+
+TEST_CASE("a node that may not know of protocol 3 convicts no keymaster") {
+  RestoreLab lab(kProtocol2);
+  const InvitedNode first = lab.admit(lab.token, "web-1");
+  lab.join(first);
+  const InvitedNode twin = sim::forge_admission(lab.world, kFirstKeymaster, lab.token, "twin", "web-2", 0);
+  lab.show(twin, kFirstKeymaster);
+  CHECK(lab.state(kFirstKeymaster).verdicts.convictions() == 0);
+
+  const World::Index joiner = lab.world.add(test::spec("joiner", {kMember}));
+  lab.world.start(joiner);
+  const Proof proof = prove(RumorKind::credential, record_of_node(first), record_of_node(twin),
+                            lab.state(kFirstKeymaster).self->credential->record)
+                          .value();
+  CHECK(test::offer(lab.world, joiner, RumorKind::proof, encode_proof(proof)) == IntakeResult::known);
+}
+
+TEST_CASE("a joiner drops a latest admission when its keys show that protocol 3 is off") {
+  RestoreLab lab(kProtocol2);
+  const InvitedNode node = lab.admit(lab.token, "web-1");
+  const World::Index joiner = lab.world.add(test::spec("joiner", {kMember}));
+  lab.world.start(joiner);
+  REQUIRE(test::offer(lab.world, joiner, kLatestAdmissionRumor, record_of_node(node)) == IntakeResult::accepted);
+  lab.world.run_for(10s);
+  CHECK(lab.state(joiner).verdicts.size() == lab.state(kMember).verdicts.size());
+}
+
 TEST_CASE("a keymaster accounts for all its admissions after a restart, and a newcomer knows the latest") {
   using Mark = AccountLine::Mark;
   RestoreLab lab;

@@ -153,22 +153,39 @@ TEST_CASE("names: an heir that starts before the crash is noticed gets the name 
   CHECK(std::ranges::count(last, "dead") + std::ranges::count(last, "failed") == 0);
 }
 
-TEST_CASE("names: a former holder that comes back has its name again, and keeps it over a restart") {
+TEST_CASE("names: a former holder that comes back stays superseded, also at late joiners and restarted members") {
   NameLab lab;
   const auto former = lab.invited("first");
   lab.crash(former);
   const auto heir = lab.invited("second");
   lab.world.start(former);
   lab.join_late();
-  lab.check_holder(former, {"first"});
-  CHECK(lab.changes(1) == Words{"first", "-", "second", "-", "first"});
+  lab.world.restart(2);
+  lab.world.run_for(10s);
+  lab.check_holder(heir, {"second"});
+  CHECK(lab.changes(1) == Words{"first", "-", "second"});
+}
 
-  lab.world.clear_events();
-  lab.leave(heir);
-  lab.leave(former);
-  lab.check_holder(former, {"first"});
-  CHECK(lab.reported(1, heir).empty());
-  CHECK(lab.reported(1, former) == Words{"left"});
+TEST_CASE("names: an earlier admission that joins late does not get the name of a member that answers") {
+  NameLab lab;
+  const auto early = sim::forge_admission(lab.world, 0, lab.token, "early", "web", lab.admissions++);
+  lab.world.run_for(30s);
+  const auto honest = lab.invited("honest");
+  lab.publish(sim::start_invited(lab.world, early, 0), "early");
+  lab.join_late();
+  lab.check_holder(honest, {"honest"});
+  CHECK(lab.changes(1) == Words{"honest"});
+}
+
+TEST_CASE("names: a later admission does not displace an invited holder that answers") {
+  NameLab lab;
+  const auto honest = lab.invited("honest");
+  const auto liar = lab.invited("liar");
+  for (const NameLab::Index reader : {NameLab::Index{0}, NameLab::Index{1}, honest}) {
+    CHECK(holder_of(lab.parts(reader), "web")->id() == lab.world.id(honest));
+    CHECK(lab.reported(reader, liar).empty());
+  }
+  CHECK(lab.changes(1) == Words{"honest"});
 }
 
 TEST_CASE("names: the name does not fall back to the former holder when the heir is gone") {
@@ -188,11 +205,9 @@ TEST_CASE("names: the name does not fall back to the former holder when the heir
   CHECK_FALSE(lab.world.peek(1).explain(lab.world.now(), "web").has_value());
 }
 
-TEST_CASE("names: an invited liar does not get the name of a member that answers") {
+TEST_CASE("names: an invited liar does not get the name of a member that the authority admitted and that answers") {
   NameLab lab;
-  NameLab::Index honest = 0;
-  SUBCASE("an invited member") { honest = lab.invited("honest"); }
-  SUBCASE("a member that the authority admitted") { honest = lab.admitted("honest"); }
+  const auto honest = lab.admitted("honest");
   const auto liar = lab.invited("liar");
   lab.world.restart(2);
   const auto late = lab.join_late();
