@@ -171,6 +171,7 @@ class Invitations(unittest.TestCase):
         self.assertEqual(blind.returncode, 2)
         self.assertIn("--from", blind.stderr)
         p.run("evict", "k2", "--reason", "stolen", "--keep", "--authority", p.path("authority"), "--dir", p.path("k1"))
+        self.assertEqual(p.agents["k2"].wait(30), 3)  # until it hears of the order, it signs void admissions
         self.refused("web-2", 1, "closed")
         self.assertTrue(p.all_alive_of(["k1", "web-1"]))
 

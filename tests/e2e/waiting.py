@@ -111,7 +111,8 @@ class Waiting(unittest.TestCase):
                       ["wait", "--timeout", "200ms"]):
             done = p.call(*words, "--dir", p.path("web"))
             self.assertEqual((done.returncode, done.stdout), (1, ""), words)
-            self.assertRegex(done.stderr, f"^quorumor: (after 200ms: )?this node is not admitted yet: {self.nobody}.*\\n$")
+            self.assertRegex(done.stderr,
+                             f"^quorumor: (after 200ms: )?this node is not admitted yet: {self.nobody}.*\\n$")
 
         for name, bind, says in [("web", f"127.0.0.1:{free_port()}", "already running"),
                                  ("other", p.address("web"), "in use")]:
