@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 namespace quorumor::sim {
@@ -20,6 +21,9 @@ enum class Fault : std::uint8_t {
   skew    // its wall clock is off
 };
 
+// Begins the runner's note that the operator has waited in vain for something that the manual promises.
+inline constexpr std::string_view kOverdue = "overdue: ";
+
 class Cast {
  public:
   using Index = std::size_t;
@@ -29,10 +33,11 @@ class Cast {
     bool is_twin = false;    // a liar's second machine; its adversary starts and stops it, so `running` stays false
     bool running = false;
     bool paused = false;
-    bool blocked = false;    // it handles no message, but its timers run; still a reader
-    bool left = false;       // by its own leave, this boot
-    bool revoked = false;    // by the authority, for ever
-    bool disturbed = false;  // some fault has touched it in this run: not "healthy" in Lifeguard's sense
+    bool blocked = false;       // it handles no message, but its timers run; still a reader
+    bool left = false;          // by its own leave, this boot
+    bool revoked = false;       // by the authority, for ever
+    bool is_discarded = false;  // the machine and its disk are gone for good
+    bool disturbed = false;     // some fault has touched it in this run: not "healthy" in Lifeguard's sense
     // Some fault was aimed at it: it crashed, paused, was blocked, or was a link's smaller side.
     bool at_fault = false;
     std::optional<Instant> started_at;    // of the present boot
@@ -60,6 +65,7 @@ class Cast {
   Index add_twin();  // the next machine; its identity is a liar's, and is not counted again
   void corrupt(Index i);
   void revoke(Index i) { roles_[i].revoked = true; }
+  void discard(Index i) { roles_[i].is_discarded = true; }
   void note_started(Index i, Instant at);
   void note_stopped(Index i, Instant at, Fault why);
   void note_paused(Index i, bool paused, Instant at);

@@ -1,6 +1,7 @@
 #include "sim/cast/view_watch.h"
 
 #include "node/core/view_calls.h"
+#include "services/views/views.h"
 
 #include <algorithm>
 
@@ -13,6 +14,10 @@ std::optional<ViewMessage> view_message_in(const Message* message) {
 
 ViewPtr view_of(const World& world, World::Index node) {
   return world.is_running(node) ? view_status(world.peek(node)).view : nullptr;
+}
+
+bool has_lost_votes(const World& world, World::Index node) {
+  return world.disk(node).was_set_back(Votes::kDeclaration.file->slot);
 }
 
 bool ViewHistory::note(const Stage& stage, const Recorded& r) {
@@ -45,7 +50,7 @@ std::vector<World::Index> ViewHistory::removed_by(const World& world, const Agre
 bool ViewHistory::is_within_bounds(const Stage& stage, const ViewNumber& number) const {
   const auto is_faulty = [&](const ViewVoter& voter) {
     const auto machine = stage.world.find(voter.id);
-    return !machine || !stage.cast.is_honest(*machine) || stage.world.disk(*machine).wipes() > 0;
+    return !machine || !stage.cast.is_honest(*machine) || has_lost_votes(stage.world, *machine);
   };
   for (auto at = views_.lower_bound({number.era, 0}); at != views_.end() && at->first <= number; ++at) {
     const AgreedView& view = *at->second;

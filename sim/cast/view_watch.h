@@ -17,6 +17,9 @@ std::optional<ViewMessage> view_message_in(const Message* message);
 // Null if the machine does not run or has no view.
 ViewPtr view_of(const World& world, World::Index node);
 
+// True if the machine's file of votes was wiped or restored, so that it may contradict itself like a liar.
+bool has_lost_votes(const World& world, World::Index node);
+
 // The views that honest members have reported; of two under one number, the first. Bound: one for each view change.
 class ViewHistory {
  public:
@@ -29,7 +32,7 @@ class ViewHistory {
   // The machines that are members of the view before this one, and not of this one.
   std::vector<World::Index> removed_by(const World& world, const AgreedView& view) const;
   // False if this view or an earlier one of its era has more faulty voters than it tolerates. Then nothing is promised
-  // of later views. A voter whose disk was wiped is faulty too, because it has forgotten its votes.
+  // of later views. A voter that has lost its votes is faulty too.
   bool is_within_bounds(const Stage& stage, const ViewNumber& number) const;
 
  private:

@@ -24,7 +24,7 @@ class Agreed final : public QuorumChecker {
     const bool is_twice = std::adjacent_find(signers.begin(), signers.end()) != signers.end();
     const bool has_honest = std::any_of(signers.begin(), signers.end(), [&](const std::string& name) {
       for (World::Index i = 0; i < stage.world.size(); ++i) {
-        if (stage.cast.is_honest(i) && name_of(stage, i) == name) return true;
+        if (stage.cast.is_honest(i) && stage.world.credential(i).credential.name == name) return true;
       }
       return false;
     });

@@ -51,6 +51,38 @@ class OneView final : public ViewChecker {
   std::map<ViewNumber, World::Index> first_holders_;
 };
 
+// An application hears only of views that were current at some time since its process started. A view is out of date
+// once a quorum of its voters hold a later one: then every quorum that could confirm it has an honest voter that knows.
+class CurrentViews final : public ViewChecker {
+ public:
+  using ViewChecker::ViewChecker;
+  std::string_view promise() const noexcept override { return "current-views"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return;
+    history_.note(stage, r);
+    const AgreedView& view = *r.event.view;
+    auto& held = held_since_[r.node];
+    held.erase(held.upper_bound(view.number), held.end());  // a disk has lost them
+    held.try_emplace(view.number, r.at);
+    if (r.event.is_unconfirmed) return;
+    const Instant started = stage.cast[r.node].started_at.value_or(r.at);
+    const auto had_moved_on = [&](const ViewVoter& voter) {
+      const auto& views = held_since_[stage.world.find(voter.id).value_or(World::kNobody)];
+      const auto later = views.upper_bound(view.number);
+      return later != views.end() && later->second < started;
+    };
+    if (static_cast<std::size_t>(std::ranges::count_if(view.voters, had_moved_on)) < least_safe_quorum(view)) return;
+    if (!history_.is_within_bounds(stage, view.number)) return;
+    complain(stage, r.node, r.node,
+             name_of(stage, r.node) + " tells its application of view " + to_string(view.number) +
+                 ", which was out of date before the process started");
+  }
+
+ private:
+  std::map<World::Index, std::map<ViewNumber, Instant>> held_since_;
+};
+
 // No honest, reachable member is removed. A member counts as reachable unless a fault has touched it in this run, or
 // the voters that lie or may have lost its answers could be a quorum.
 class NoFalseRemoval final : public ViewChecker {
@@ -61,7 +93,7 @@ class NoFalseRemoval final : public ViewChecker {
   std::string_view promise() const noexcept override { return "no-false-removal"; }
 
   void on_action(const Stage&, const std::string& what, World::Index node) override {
-    if (what == "leave") leavers_.push_back(node);
+    if (what == "leave" || what == "retire-voter") leavers_.push_back(node);
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
@@ -118,7 +150,12 @@ class ViewsCatchUp final : public ViewChecker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (!history_.note(stage, r)) return;
-    for (const World::Index member : history_.removed_by(stage.world, *r.event.view)) ++removals_[member];
+    for (const World::Index member : history_.removed_by(stage.world, *r.event.view)) {
+      // A signed leave brings no quarantine, unless a fault has kept it from the voters.
+      const Cast::Role& role = stage.cast[member];
+      const bool has_left = role.left || (role.running && look_into(stage.world, member).leaving);
+      if (!has_left || role.disturbed) ++removals_[member];
+    }
   }
 
   void on_phase(const Stage& stage, Phase phase) override {
@@ -176,7 +213,7 @@ class ViewsCatchUp final : public ViewChecker {
   static bool has_quorum(const Stage& stage, const AgreedView& view) {
     const auto votes = [&](const ViewVoter& voter) {
       const auto machine = stage.world.find(voter.id);
-      return machine && takes_part(stage, *machine) && stage.world.disk(*machine).wipes() == 0;
+      return machine && takes_part(stage, *machine) && !has_lost_votes(stage.world, *machine);
     };
     return static_cast<std::size_t>(std::ranges::count_if(view.voters, votes)) >= least_safe_quorum(view);
   }
@@ -204,6 +241,7 @@ class ViewsCatchUp final : public ViewChecker {
 std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared) {
   std::vector<std::unique_ptr<Checker>> out;
   out.push_back(std::make_unique<OneView>(shared));
+  out.push_back(std::make_unique<CurrentViews>(shared));
   out.push_back(std::make_unique<NoFalseRemoval>(shared));
   out.push_back(std::make_unique<ViewsCatchUp>(shared));
   out.push_back(honest_votes_checker(shared));

@@ -39,6 +39,10 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(memory_bound_checker(shared));
   out.push_back(no_oversize_checker(shared));
   out.push_back(no_reflection_checker(shared));
+  if (stage.scenario.has_operations()) {
+    out.push_back(views_go_on_checker(shared));
+    out.push_back(nobody_stranded_checker(shared));
+  }
   if (stage.scenario.cluster.views) {
     for (auto& checker : view_checkers(shared)) out.push_back(std::move(checker));
   }

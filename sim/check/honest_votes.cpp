@@ -4,8 +4,8 @@
 //  * The voter never says two things in one step of a round, not even after a crash.
 //  * After it has precommitted a value, it prevotes another only if that one can have had a quorum of prevotes since.
 //
-// A voter whose disk was wiped is excused. Frames that a relay carries are not read, so the last rule is not checked in
-// a world with routers. Bound: one entry for each statement of the run.
+// A voter that has lost its votes is excused. Frames that a relay carries are not read, so the last rule is not checked
+// in a world with routers. Bound: one entry for each statement of the run.
 #include "services/views/views.h"
 #include "services/views/vote_file.h"
 #include "sim/cast/view_watch.h"
@@ -43,7 +43,7 @@ class HonestVotes final : public Checker {
   using Step = std::tuple<World::Index, ViewNumber, std::uint32_t, Kind>;  // voter, view, round, kind
 
   static bool is_bound(const Stage& stage, World::Index node) {
-    return stage.cast.is_honest(node) && stage.world.disk(node).wipes() == 0;
+    return stage.cast.is_honest(node) && !has_lost_votes(stage.world, node);
   }
 
   void check(const Stage& stage, World::Index voter, const ViewStatement& said) {

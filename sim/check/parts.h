@@ -38,6 +38,8 @@ std::unique_ptr<Checker> unheard_checker(SharedPtr shared);
 std::unique_ptr<Checker> crash_is_failed_checker(SharedPtr shared);
 std::unique_ptr<Checker> on_disk_checker(SharedPtr shared);
 std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
+std::unique_ptr<Checker> views_go_on_checker(SharedPtr shared);
+std::unique_ptr<Checker> nobody_stranded_checker(SharedPtr shared);
 std::unique_ptr<Checker> honest_votes_checker(SharedPtr shared);
 std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared);  // with honest_votes_checker
 

@@ -26,7 +26,8 @@ struct AskedSwarm {
 
 std::string words_of(const SwarmOptions& options) {
   const bool is_default = options.nodes_most == SwarmOptions{}.nodes_most;
-  return (is_default ? "" : " --nodes-most " + std::to_string(options.nodes_most)) + (options.views ? " --views" : "");
+  return (is_default ? "" : " --nodes-most " + std::to_string(options.nodes_most)) + (options.views ? " --views" : "") +
+         (options.operations ? " --operations" : "");
 }
 
 // What a person needs to see it again.
@@ -107,7 +108,12 @@ void add_swarm_command(CLI::App& app, Chosen& chosen) {
       ->check(CLI::Range(std::uint64_t{0}, kSeedMost));
   command->add_option("--nodes-most", asked->options.nodes_most, "The largest cluster drawn")
       ->check(CLI::Range(4, 200));
-  command->add_flag("--views", asked->options.views, "Give every seed agreed views, and attack them");
+  CLI::Option* views =
+      command->add_flag("--views", asked->options.views, "Give every seed agreed views, and attack them");
+  command
+      ->add_flag("--operations", asked->options.operations,
+                 "Let an operator roll, replace, scale, stop and restore machines")
+      ->excludes(views);
   command->add_flag("--first-failure", asked->first_only, "Stop at the first seed that does not pass");
   command
       ->add_option("--trace", asked->trace,

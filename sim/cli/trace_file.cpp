@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kSwarm = "swarm nodes-most ";
 constexpr std::string_view kWithViews = " views";
+constexpr std::string_view kWithOperations = " operations";
 
 }  // namespace
 
@@ -65,7 +66,8 @@ TraceHeader header_of(std::uint64_t seed, const std::string& scenario_text, cons
 }
 
 std::string swarm_text(const SwarmOptions& options) {
-  return std::string(kSwarm) + std::to_string(options.nodes_most) + std::string(options.views ? kWithViews : "");
+  return std::string(kSwarm) + std::to_string(options.nodes_most) + std::string(options.views ? kWithViews : "") +
+         std::string(options.operations ? kWithOperations : "");
 }
 
 Fallible<Scenario> scenario_of(const TraceHeader& header, const std::string& trace_name) {
@@ -73,6 +75,7 @@ Fallible<Scenario> scenario_of(const TraceHeader& header, const std::string& tra
     SwarmOptions options;
     options.nodes_most = std::strtoul(header.scenario.c_str() + kSwarm.size(), nullptr, 10);
     options.views = header.scenario.ends_with(kWithViews);
+    options.operations = header.scenario.ends_with(kWithOperations);
     if (options.nodes_most < 4 || options.nodes_most > 200)
       return fail(trace_name + ": names a swarm that this program cannot draw");
     return swarm_scenario(header.seed, options);

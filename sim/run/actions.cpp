@@ -3,6 +3,7 @@
 #include "sim/world/authority.h"
 
 #include <algorithm>
+#include <array>
 
 namespace quorumor::sim {
 
@@ -11,6 +12,13 @@ using What = Action::What;
 namespace {
 
 constexpr const char* kClockBack = "clock back";  // to the right time
+
+// All but an application's data, and the commands that change no member's place.
+bool ends_calm(What what) {
+  constexpr std::array kHarmless{What::event,  What::message, What::state, What::rotate,
+                                 What::retire, What::renew,   What::reach, What::mend};
+  return std::ranges::count(kHarmless, what) == 0;
+}
 
 }  // namespace
 
@@ -30,6 +38,7 @@ void Run::schedule(const Action& action) {
 }
 
 void Run::perform(const Action& action) {
+  if (ends_calm(action.what)) operator_.on_fault(action.lasts ? world_.now() + *action.lasts : Instant::max());
   switch (action.what) {
     case What::crash: on_crash(action); break;
     case What::restart: on_restart(action); break;
@@ -57,6 +66,7 @@ void Run::perform(const Action& action) {
     case What::message: on_message_sent(action); break;
     case What::state: on_state_changed(action); break;
     case What::order_views: on_order_views(action); break;
+    default: QUORUMOR_ASSERT(!is_operation(action.what));
   }
   // The end of the measured time is no part of it.
   const Duration next = world_.now() - stage_.began + action.every.value_or(scenario_.duration);
@@ -173,6 +183,22 @@ void Run::on_links(const Action& action) {
   later(*action.lasts, [this, &action, links, rule] {
     world_.network().undo(rule);
     disturb(action, *links);
+    mark("mended");
+  });
+}
+
+void Run::isolate(Index i, Duration lasts) {
+  NetworkModel::Links links;
+  links.both_ways = true;
+  links.from = {i};
+  for (Index other = 0; other < world_.size(); ++other) {
+    if (other != i) links.to.push_back(other);
+  }
+  cast_.note_at_fault(i);
+  disturb(i);
+  note("cut", i);
+  later(lasts, [this, rule = world_.network().cut(links)] {
+    world_.network().undo(rule);
     mark("mended");
   });
 }

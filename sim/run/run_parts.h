@@ -5,6 +5,7 @@
 #include "sim/cast/audience.h"
 #include "sim/measure/measures.h"
 #include "sim/run/casting.h"
+#include "sim/run/operator.h"
 #include "sim/run/placement.h"
 #include "sim/run/runner.h"
 
@@ -23,6 +24,8 @@ class Run : private Watcher {
   RunResult go();
 
  private:
+  friend class Operator;
+
   // runner.cpp: the phases
   void form();
   void measure();
@@ -61,6 +64,7 @@ class Run : private Watcher {
   void on_join(const Action& action);
   void on_churn(const Action& action);
   void on_links(const Action& action);
+  void isolate(Index i, Duration lasts);
   void on_mend();
   void on_skew(const Action& action);
   void on_epochs(const Action& action);
@@ -113,6 +117,8 @@ class Run : private Watcher {
   Cast cast_;
   Stage stage_{scenario_, world_, cast_, world_.now()};
   Audience audience_{stage_};
+  Operator operator_{*this};
+  const bool has_operations_ = scenario_.has_operations();
   Phase phase_ = Phase::warm_up;
   std::vector<std::unique_ptr<Checker>> checkers_;
   std::unique_ptr<Checker> liveness_;

@@ -68,6 +68,7 @@ void Run::enter(Phase phase) {
 
 void Run::on_event(const Stage&, const Recorded& r) {
   if (options_.trace != nullptr) options_.trace->event(r);
+  operator_.on_event(r);
   if (r.event.kind != Event::Kind::left) return;
   // The process ends, but not in the middle of its own call.
   world_.call_at(r.at, [this, node = r.node] {
@@ -95,7 +96,10 @@ void Run::measure() {
   enter(Phase::measured);
   hire();
   if (options_.visit) options_.visit(world_);
-  for (const Action& action : scenario_.actions) schedule(action);
+  for (const Action& action : scenario_.actions) {
+    if (!is_operation(action.what)) schedule(action);
+  }
+  operator_.work();
   run_for(end_ - world_.now());
 }
 
@@ -115,6 +119,7 @@ void Run::heal() {
     if (cast_[i].paused) set_pause(i, false);
     if (cast_[i].blocked) set_block(i, false);
   }
+  if (has_operations_) operator_.start_remaining();
   reconnect();
   help_joiners();
   repeat_orders();

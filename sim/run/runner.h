@@ -2,8 +2,9 @@
 // and reports. The same scenario and seed give the same run, to the byte, on every compiler; watchers do not change it.
 //
 // Phases: warm-up (forming included) | measured | healed (if check.liveness): faults undone, losses gone, paused and
-// blocked members go on, liars silent; crashed members stay crashed | over. Time and memory: those of the world
-// (world.h). Runs share nothing, so several may go on in separate threads.
+// blocked members go on, liars silent; crashed members stay crashed | over. In a scenario with operations, the measured
+// time lasts until they have ended, and healing starts every machine that still has its disk. Time and memory: those of
+// the world (world.h). Runs share nothing, so several may go on in separate threads.
 #pragma once
 
 #include "sim/measure/result.h"

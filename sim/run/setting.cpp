@@ -18,6 +18,7 @@ Run::Index Run::add_member(bool is_first) {
   const Index n = world_.size();
   spec.name = "n" + std::to_string(n);
   if (n < scenario_.cluster.keymasters) spec.roles = {std::string(kKeymasterRole)};
+  if (n < scenario_.cluster.voters) spec.roles.emplace_back(kVoterRole);
   spec.config = scenario_.cluster.config;
   spec.zone = static_cast<std::uint32_t>(n % scenario_.cluster.zones);
   for (Index seed = 0; seed < scenario_.cluster.joins_by && spec.seeds.size() < scenario_.cluster.joins_by; ++seed) {
@@ -79,8 +80,13 @@ void Run::repeat_orders() {
 }
 
 void Run::start_member(Index i, bool bootstrap) {
-  // The first of a cluster has nobody to join by, but if its disk is gone when it starts again it needs somebody.
-  if (cast_[i].boots > 0 && world_.spec(i).seeds.empty()) give_seeds(i);
+  if (cast_[i].is_discarded) return;
+  if (has_operations_ && phase_ != Phase::warm_up) {
+    world_.set_seeds(i, operator_.seeds_for(i));
+  } else if (cast_[i].boots > 0 && world_.spec(i).seeds.empty()) {
+    // The first of a cluster has nobody to join by, but if its disk is gone when it starts again it needs somebody.
+    give_seeds(i);
+  }
   // The daemon refuses to start when its generation cannot be written; its service manager tries again.
   if (world_.disk(i).fault() == Disk::Fault::fail) {
     note("refuses to start", i);
@@ -97,6 +103,7 @@ void Run::start_member(Index i, bool bootstrap) {
 void Run::stop_member(Index i, Fault why) {
   world_.crash(i);
   cast_.note_stopped(i, world_.now(), why);
+  if (why == Fault::crash) operator_.on_fault(world_.now());
   note(why == Fault::leave ? "left" : "crash", i);
 }
 
@@ -149,7 +156,9 @@ void Run::form() {
     parameters.path_attacker = false;
   }
   const bool is_formed = c.start == Start::formed && scenario_.nats.empty() && scenario_.ports.empty();
-  if (c.views && !is_formed) parameters.features |= kViews;  // a formed cluster gets them by an order
+  const bool has_views = c.views && !scenario_.enables(Action::Feature::views);
+  // A formed cluster gets them by an order.
+  if (has_views && !is_formed) parameters.features |= c.voters > 0 ? kViews | kVoters : kViews;
   world_.set_parameters(parameters);
   world_.set_reserved_kinds(c.reserved_kinds);
   world_.set_shared_secret(c.shared_secret);
@@ -165,13 +174,13 @@ void Run::form() {
   for (std::size_t i = 0; i < c.nodes; ++i) cast_.add();
   if (is_formed) {
     for (Index i = 0; i < c.nodes; ++i) cast_.note_started(i, world_.now());
-    start_formed(world_, c.nodes, c.config, static_cast<std::uint32_t>(c.zones), c.keymasters);
+    start_formed(world_, c.nodes, c.config, static_cast<std::uint32_t>(c.zones), c.keymasters, c.voters);
     for (Index i = 0; i < c.nodes; ++i) {
       world_.network().set_zone(i, static_cast<std::uint32_t>(i % c.zones));
       ablate(i);
       note("start", i);
     }
-    if (c.views) begin_views();
+    if (has_views) begin_views();
     return;
   }
   for (Index i = 0; i < c.nodes; ++i) add_member(i == 0);

@@ -12,36 +12,12 @@ namespace {
 
 using What = Action::What;
 
-Picks random_members(std::size_t count) {
-  Picks out;
-  out.kind = Picks::Kind::number;
-  out.count = count;
-  out.text = std::to_string(count) + " random";
-  return out;
-}
-
 Picks one(std::size_t i) {
   Picks out;
   out.kind = Picks::Kind::listed;
   out.ranges = {{i, i}};
   out.text = "n" + std::to_string(i);
   return out;
-}
-
-LinkProfile draw_network(Draws& draw) {
-  LinkProfile p;
-  Latency latency;
-  latency.shape = static_cast<Latency::Shape>(draw.below(3));
-  latency.least = draw.between(100us, 5ms);
-  latency.most = latency.least + draw.between(1ms, draw.chance(20) ? 80ms : 15ms);
-  p.latency = latency;
-  if (draw.chance(50)) p.loss_ppm = static_cast<std::uint32_t>(draw.between(1'000, 200'000));
-  if (draw.chance(30)) p.duplication_ppm = static_cast<std::uint32_t>(draw.between(1'000, 100'000));
-  if (draw.chance(30)) {
-    p.reorder_ppm = static_cast<std::uint32_t>(draw.between(1'000, 100'000));
-    p.reorder_delay = draw.between(1ms, 50ms);
-  }
-  return p;
 }
 
 Action draw_action(Draws& draw, const Scenario& s) {
@@ -281,11 +257,39 @@ void draw_backlog(std::uint64_t seed, Scenario& s) {
 
 }  // namespace
 
+Picks random_members(std::size_t count) {
+  Picks out;
+  out.kind = Picks::Kind::number;
+  out.count = count;
+  out.text = std::to_string(count) + " random";
+  return out;
+}
+
+LinkProfile draw_network(Draws& draw) {
+  LinkProfile p;
+  Latency latency;
+  latency.shape = static_cast<Latency::Shape>(draw.below(3));
+  latency.least = draw.between(100us, 5ms);
+  latency.most = latency.least + draw.between(1ms, draw.chance(20) ? 80ms : 15ms);
+  p.latency = latency;
+  if (draw.chance(50)) p.loss_ppm = static_cast<std::uint32_t>(draw.between(1'000, 200'000));
+  if (draw.chance(30)) p.duplication_ppm = static_cast<std::uint32_t>(draw.between(1'000, 100'000));
+  if (draw.chance(30)) {
+    p.reorder_ppm = static_cast<std::uint32_t>(draw.between(1'000, 100'000));
+    p.reorder_delay = draw.between(1ms, 50ms);
+  }
+  return p;
+}
+
 Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   Draws draw(seed, "swarm");
   Scenario s;
   s.name = "swarm-" + std::to_string(seed);
   s.seed = seed;
+  if (options.operations) {
+    draw_operations(seed, options.nodes_most, s);
+    return s;
+  }
   ClusterPart& c = s.cluster;
   c.nodes = draw.chance(70) ? draw.between(4, std::min<std::size_t>(12, options.nodes_most))
                             : draw.between(4, options.nodes_most);
@@ -323,12 +327,15 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_application_data(seed, s);
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
+  if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
   return s;
 }
 
 std::string describe(const Scenario& s) {
   std::string out = "n=" + std::to_string(s.cluster.nodes);
   if (s.cluster.views) out += ", views";
+  if (s.cluster.voters > 0) out += ", " + std::to_string(s.cluster.voters) + " named voters";
+  if (has_all(s.cluster.parameters.features, kProtocol3)) out += ", protocol 3";
   if (s.cluster.signed_zones) out += ", " + std::to_string(s.cluster.zones) + " signed zones";
   if (s.cluster.config.reap_after < 1min) out += ", forgets";
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";

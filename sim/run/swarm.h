@@ -8,10 +8,13 @@
 
 namespace quorumor::sim {
 
+inline constexpr std::size_t kSwarmNodesDefault = 24;
+
 struct SwarmOptions {
-  std::size_t nodes_most = 24;  // at least 4
+  std::size_t nodes_most = kSwarmNodesDefault;  // at least 4
   Duration duration_most = std::chrono::seconds(120);
-  bool views = false;  // every seed has protocol 2, agreed views, and attacks on them
+  bool views = false;       // every seed has protocol 2, agreed views, and attacks on them
+  bool operations = false;  // an operator changes the fleet; `views` and `duration_most` do not apply
 };
 Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options = {});
 // A short description for a line of a list: "n=9 lan, 12% loss, 1 liar (victim-accuser), crash x2, pause".

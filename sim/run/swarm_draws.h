@@ -2,10 +2,17 @@
 // that a change of one part moves nothing in the others.
 #pragma once
 
+#include "sim/run/draws.h"
+#include "sim/run/swarm.h"
 #include "sim/scenario/scenario.h"
 
 namespace quorumor::sim {
 
+Picks random_members(std::size_t count);
+LinkProfile draw_network(Draws& draw);
+// A whole scenario: a cluster of at most `nodes_most` members, operations, and passing faults. With the default limit
+// or more, one seed in 250 has enough members for drawn voters instead.
+void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& scenario);
 // Several keymasters, some of which lie.
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);
 // In a tenth of the scenarios one keymaster, the only liar, begins an epoch by a draw that is not due.

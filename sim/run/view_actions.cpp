@@ -25,7 +25,8 @@ void Run::order_views(const std::vector<Index>& told) {
   rng_.fill(seed);
   const ClusterPart& cluster = scenario_.cluster;
   const std::uint32_t beta_ppm = cluster.protocol == Protocol::quorumor ? cluster.parameters.beta_ppm : 0;
-  const ViewPtr view = first_view(++era_, beta_ppm, seed, std::move(members));
+  const Voting voting = cluster.voters > 0 ? Voting::named : Voting::everybody;
+  const ViewPtr view = first_view(++era_, beta_ppm, seed, std::move(members), voting);
   if (!view) return;
   const ByteVector order = encode_view_order(sign_view_order(world_.authority(), world_.cluster(), view));
   for (const Index i : told) {

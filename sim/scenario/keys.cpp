@@ -18,12 +18,13 @@ constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "stag
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 26> kActions = {"crash",      "restart", "leave", "pause",     "block",
-                                                       "join",       "churn",   "cut",   "flip-flop", "degrade",
-                                                       "mend",       "skew",    "event", "rotate",    "retire",
-                                                       "revoke",     "renew",   "fall",  "disk",      "roam",
-                                                       "renumber",   "close",   "reach", "message",   "state",
-                                                       "order-views"};
+constexpr std::array<std::string_view, 40> kActions = {
+    "crash",     "restart", "leave",    "pause",  "block",  "join",    "churn",  "cut",         "flip-flop",
+    "degrade",   "mend",    "skew",     "event",  "rotate", "retire",  "revoke", "renew",       "fall",
+    "disk",      "roam",    "renumber", "close",  "reach",  "message", "state",  "order-views", "roll",
+    "replace",   "grow",    "shrink",   "stop",   "start",  "lose",    "invite", "reinstall",   "close-invitations",
+    "renew-all", "enable",  "backup",   "restore"};
+constexpr std::array<std::string_view, 2> kFeatures = {"protocol-3", "views"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
 constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
@@ -208,8 +209,12 @@ constexpr ScenarioKey kCluster[] = {
      "Whether credentials name the zones, as z0, z1, ... Only then does traffic prefer the zone.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.signed_zones); }},
     {"cluster", "views", "true or false",
-     "Whether the cluster has agreed views from its start. Needs wire_protocol = 2.",
+     "Whether the cluster has agreed views: from its start, or from an action that enables them. Needs "
+     "wire_protocol = 2 or 3.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.views); }},
+    {"cluster", "voters", "a number",
+     "How many members have the role voter, from n0 on. Only they vote on views. Needs protocol 3. 0: everybody votes.",
+     [](Scenario& s, unsigned, V v) { return number(v, 0, 100, s.cluster.voters); }},
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
@@ -315,7 +320,10 @@ constexpr ScenarioKey kActionKeys[] = {
      "\"retire\", \"revoke\", \"renew\" (newer credentials), \"fall\" (it crashes in the middle of a call), \"disk\" "
      "(a disk fails), \"roam\" (a new address), \"renumber\" (a new address of the member's router), \"close\" (ports "
      "close), \"reach\" (measures reached_s), \"message\" (a direct message), \"state\" (a change of member state) or "
-     "\"order-views\" (the authority begins an era of views with the running members).",
+     "\"order-views\" (the authority begins an era of views with the running members). Operations follow one another, "
+     "and wait as the manual says: \"roll\" (a rolling restart), \"replace\", \"grow\", \"shrink\", \"stop\", "
+     "\"start\", \"lose\" (a machine is destroyed), \"invite\", \"reinstall\" (a machine loses its disk and returns "
+     "under its name), \"close-invitations\", \"renew-all\", \"enable\", \"backup\" and \"restore\".",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",
      [](Scenario& s, unsigned i, V v) { return read_duration(v, kNoTime, kLong, action(s, i).at); }},
@@ -335,14 +343,26 @@ constexpr ScenarioKey kActionKeys[] = {
      "How long a pause, block, cut, flip-flop, degradation, skew (default: for ever), disk fault or closed port lasts, "
      "or a churned "
      "or fallen member stays away. For a renewal with `peers`: when the owners' operators install it (default: never). "
-     "For an event: its TTL (default: 60 s; at most 1 h). For a message: its timeout (default: 10 s; at most 1 h).",
+     "For an event: its TTL (default: 60 s; at most 1 h). For a message: its timeout (default: 10 s; at most 1 h). "
+     "For `roll` and `reinstall`: the downtime. For `stop` and `start`: the time between two machines. For `grow`: "
+     "when the rollout is cancelled (default: never). For `lose`: the time until the operator goes on. For `restore`: "
+     "how long the machine is cut off after its start.",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).one_way); }},
-    {"action", "wipe", "true or false", "Restart without keyring, snapshot and generation.",
+    {"action", "wipe", "true or false",
+     "Restart without keyring, snapshot and generation. For `restore`: restore the file of votes too.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).wipe); }},
+    {"action", "overlap", "true or false",
+     "Whether `replace` starts the successors before it stops their predecessors (true).",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).overlaps); }},
+    {"action", "power_cut", "true or false", "`stop` and `reinstall` end the processes without a leave.",
+     [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).cuts_power); }},
+    {"action", "feature", "a word", "What `enable` switches on: \"protocol-3\" or \"views\".",
+     [](Scenario& s, unsigned i, V v) { return word(v, kFeatures, action(s, i).feature.emplace()); }},
     {"action", "count", "a number",
-     "How many new members join. For `state`: the number of keys, of which each change draws one (1).",
+     "How many new members join. For `state`: the number of keys, of which each change draws one (1). For `roll` (1), "
+     "`replace` and `shrink` (all): how many machines at a time.",
      [](Scenario& s, unsigned i, V v) { return number(v, 1, 10'000, action(s, i).count); }},
     {"action", "size", "a number",
      "Bytes of an event's or a message's payload, or of a value of `state` (16). At most 16 MiB; an event of more than "

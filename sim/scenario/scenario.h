@@ -9,6 +9,7 @@
 #include "sim/net/network_model.h"
 #include "sim/net/router.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -88,7 +89,8 @@ struct ClusterPart {
   std::size_t keymasters = 1;                 // how many have that role, from n0 on; n0 bootstraps
   std::size_t zones = 1;                      // members are assigned to them in turn; each has a /16 of its own
   bool signed_zones = false;                  // credentials name the zones: "z0", "z1", ...
-  bool views = false;                         // the cluster has agreed views from its start
+  bool views = false;                         // the cluster has agreed views, from its start or from an `enable`
+  std::size_t voters = 0;                     // named voters, from n0 on; 0: everybody votes
   bool shared_secret = false;                 // members admit themselves by a passphrase: identities are free
   bool reserved_kinds = false;                // members add reserved kinds to some messages, which the others must skip
   std::size_t links_active = 0;               // how many peers' keys each holds at once; 0: as many as there are
@@ -136,31 +138,47 @@ struct Action {
     crash,    // without a leave; the disk stays
     restart,  // starts the crashed ones of `who`, with their disks; with `wipe`, without
     leave,
-    pause,       // for `lasts`
-    block,       // for `lasts`: messages wait, timers run on
-    join,        // new members: `count` of them, by `peers`, else by `joins_by` honest members that run then
-    churn,       // each `every`, one of `who` crashes; it starts again `lasts` later
-    cut,         // between `who` and `peers` (default: all others), for `lasts` or to the end; one_way: from `who`
-    flip_flop,   // the same links, open and shut by turns
-    degrade,     // links between `who` and `peers` get `profile`; one_way: from `who` only
-    mend,        // undoes every cut, flip-flop, degradation and `close`
-    skew,        // wall clocks of `who`, by `offset`
-    event,       // each of `who` broadcasts one user event
-    rotate,      // a keymaster begins the next epoch
-    retire,      // a keymaster retires all epochs older than its newest
-    revoke,      // the authority revokes `who`, through some other running member
-    renew,       // the authority issues them newer credentials; `peers` hand these out first, if given: then the
-                 // operator of each installs its own `lasts` later, or never
-    fall,        // crashes in the middle of a call: its remaining outputs do not happen; starts again after `lasts`
-    disk,        // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
-    roam,        // `who` get new addresses: behind new routers of kind `nat`, or else where they are
-    renumber,    // the routers of `who` get new public addresses
-    close,       // `ports` of `who` close, for `lasts` or to the end
-    reach,       // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
-    message,     // each of `who` sends a direct message to each of `peers` (default: one random member)
-    state,       // each of `who` sets or deletes one of `count` keys of its state
-    order_views  // the authority begins the next era of views with the running members, and tells `who`
+    pause,        // for `lasts`
+    block,        // for `lasts`: messages wait, timers run on
+    join,         // new members: `count` of them, by `peers`, else by `joins_by` honest members that run then
+    churn,        // each `every`, one of `who` crashes; it starts again `lasts` later
+    cut,          // between `who` and `peers` (default: all others), for `lasts` or to the end; one_way: from `who`
+    flip_flop,    // the same links, open and shut by turns
+    degrade,      // links between `who` and `peers` get `profile`; one_way: from `who` only
+    mend,         // undoes every cut, flip-flop, degradation and `close`
+    skew,         // wall clocks of `who`, by `offset`
+    event,        // each of `who` broadcasts one user event
+    rotate,       // a keymaster begins the next epoch
+    retire,       // a keymaster retires all epochs older than its newest
+    revoke,       // the authority revokes `who`, through some other running member
+    renew,        // the authority issues them newer credentials; `peers` hand these out first, if given: then the
+                  // operator of each installs its own `lasts` later, or never
+    fall,         // crashes in the middle of a call: its remaining outputs do not happen; starts again after `lasts`
+    disk,         // disks of `who` fail, or lose writes that the node does not wait for, for `lasts` or to the end
+    roam,         // `who` get new addresses: behind new routers of kind `nat`, or else where they are
+    renumber,     // the routers of `who` get new public addresses
+    close,        // `ports` of `who` close, for `lasts` or to the end
+    reach,        // each of `peers` (default: all others) pings `who` until a datagram of its own arrives there
+    message,      // each of `who` sends a direct message to each of `peers` (default: one random member)
+    state,        // each of `who` sets or deletes one of `count` keys of its state
+    order_views,  // the authority begins the next era of views with the running members, and tells `who`
+    // Operations (sim/run/operator.h). `count` machines at a time, where it applies.
+    roll,               // `who` leave, and start again `lasts` later
+    replace,            // new machines take over from `who`, which are discarded
+    grow,               // `count` new machines; with `lasts`, they are discarded again after that time
+    shrink,             // `who` leave and are discarded
+    stop,               // `who` leave, `lasts` apart, and keep their disks
+    start,              // the stopped ones of `who` start, `lasts` apart
+    lose,               // `who` crash and are discarded; the operator reacts `lasts` later
+    invite,             // `count` new machines join by an invitation
+    reinstall,          // `who` are discarded, and return `lasts` later under their names, by an invitation
+    close_invitations,  // all that are open
+    renew_all,          // one file with the renewals of all members, given to one member
+    enable,             // `feature`
+    backup,             // of the disks of `who`
+    restore             // `who` start from their backups; with `lasts`, cut off for that long
   };
+  enum class Feature : std::uint8_t { protocol_3, views };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
   std::optional<Duration> every;  // again and again, until `until`
@@ -170,17 +188,21 @@ struct Action {
   std::optional<Duration> offset;                                             // skew; zero: the right time again
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
   bool one_way = false, wipe = false, behind = false, deletes = false;
-  std::size_t count = 0;  // join: members; state: keys
-  std::size_t size = 16;  // event, message, state: bytes of the payload or value
-  bool agrees = false;    // event: `who` sign one that needs a quorum as well; for the swarm
-  LinkProfile profile;    // degrade
-  Fall fall;              // fall; its `outputs` is drawn
+  bool overlaps = true;            // replace: the successors start first
+  bool cuts_power = false;         // stop, reinstall: a crash instead of a leave
+  std::optional<Feature> feature;  // enable
+  std::size_t count = 0;           // join: members; state: keys
+  std::size_t size = 16;           // event, message, state: bytes of the payload or value
+  bool agrees = false;             // event: `who` sign one that needs a quorum as well; for the swarm
+  LinkProfile profile;             // degrade
+  Fall fall;                       // fall; its `outputs` is drawn
   Disk::Fault disk = Disk::Fault::none;
   std::optional<NatChoice> nat;  // roam
   Ports ports;                   // close
   unsigned line = 0;             // in the file, for messages
 };
 const char* to_string(Action::What what) noexcept;
+constexpr bool is_operation(Action::What what) noexcept { return what >= Action::What::roll; }
 
 // One behaviour of one group of liars or of outsiders; sim/adversary has the list.
 struct AdversaryPart {
@@ -231,6 +253,11 @@ struct Scenario {
   CheckPart check;
   std::vector<Expectation> expect;             // if cluster.is_defended()
   std::vector<Expectation> expect_undefended;  // otherwise
+
+  bool has_operations() const { return std::ranges::any_of(actions, is_operation, &Action::what); }
+  bool enables(Action::Feature feature) const {
+    return std::ranges::any_of(actions, [feature](const Action& action) { return action.feature == feature; });
+  }
 };
 
 }  // namespace quorumor::sim

@@ -14,10 +14,18 @@ std::string line_of(const char* table, unsigned line) {
   return "[[" + std::string(table) + "]]" + (line == 0 ? "" : " of line " + std::to_string(line));
 }
 
+constexpr std::size_t kMachinesMax = 1'000'000;
+
+bool adds_members(What what) { return what == What::join || what == What::grow || what == What::invite; }
+
+// At most: an operation may give each machine a successor.
 std::size_t members_of(const Scenario& s) {
   std::size_t out = s.cluster.nodes;
   for (const Action& a : s.actions) {
-    if (a.what == What::join) out += a.count;
+    if (adds_members(a.what)) out += a.count;
+    if (a.what == What::replace || a.what == What::reinstall || a.what == What::lose) {
+      out = std::min(2 * out, kMachinesMax);
+    }
   }
   return out;
 }
@@ -47,7 +55,37 @@ void check_picks(const Scenario& s, const Picks& picks, const std::string& where
 
 bool takes_links(What what) { return what == What::cut || what == What::flip_flop || what == What::degrade; }
 bool takes_members(What what) {
-  return what != What::join && what != What::mend && what != What::rotate && what != What::retire;
+  return !adds_members(what) && what != What::mend && what != What::rotate && what != What::retire &&
+         what != What::close_invitations && what != What::renew_all && what != What::enable;
+}
+
+void check_operation(const Scenario& s, const Action& a, const std::string& where, Problems& out) {
+  if (!a.overlaps && a.what != What::replace) out.push_back(where + ": `overlap` belongs to replace");
+  if (a.cuts_power && a.what != What::stop && a.what != What::reinstall) {
+    out.push_back(where + ": `power_cut` belongs to stop and reinstall");
+  }
+  if (a.feature.has_value() != (a.what == What::enable)) {
+    out.push_back(where + (a.feature ? ": `feature` belongs to enable" : ": `feature` is missing"));
+  }
+  if (a.feature == Action::Feature::views && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
+  if (!is_operation(a.what)) return;
+  if (a.every) out.push_back(where + ": an operation does not repeat, so remove `every`");
+  if (!takes_members(a.what) && a.who.kind != Picks::Kind::none) out.push_back(where + ": it takes no `who`");
+  if ((a.what == What::invite || a.what == What::reinstall) &&
+      (!has_all(s.cluster.parameters.features, kProtocol2) || s.cluster.shared_secret)) {
+    out.push_back(where + ": invitations need wire_protocol = 2 or 3 in [cluster], and no shared secret");
+  }
+}
+
+void check_voters(const Scenario& s, Problems& out) {
+  const ClusterPart& c = s.cluster;
+  if (c.voters == 0) return;
+  if (c.voters > c.nodes) out.push_back("[cluster] more voters than nodes");
+  if (!c.views) out.push_back("[cluster] voters need views = true");
+  const bool gets_protocol_3 = s.enables(Action::Feature::protocol_3) && s.enables(Action::Feature::views);
+  if (!has_all(c.parameters.features, kProtocol3) && !gets_protocol_3) {
+    out.push_back("[cluster] voters need protocol 3; set wire_protocol = 3");
+  }
 }
 
 // Each says what the action lacks or has too much.
@@ -58,6 +96,7 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
   }
   check_picks(s, a.who, where, out);
   check_picks(s, a.peers, where, out);
+  check_operation(s, a, where, out);
   const bool takes_peers =
       a.what == What::join || a.what == What::renew || a.what == What::reach || a.what == What::message;
   if (!takes_links(a.what) && ((a.peers.kind != Picks::Kind::none && !takes_peers) || a.one_way)) {
@@ -72,7 +111,7 @@ void check_action(const Scenario& s, const Action& a, Problems& out) {
     out.push_back(where + ": `every` is not longer than `for`, so the member would never " +
                   (a.what == What::pause ? "run" : "be free"));
   }
-  if (a.what == What::join && a.count == 0) out.push_back(where + ": `count` is missing");
+  if (adds_members(a.what) && a.count == 0) out.push_back(where + ": `count` is missing");
   if (a.what == What::disk && a.disk == Disk::Fault::none) out.push_back(where + ": `fault` is missing");
   if (a.what != What::disk && a.disk != Disk::Fault::none) out.push_back(where + ": `fault` belongs to disk");
   if (a.what != What::fall && !(a.fall == Fall{})) out.push_back(where + ": `during` and `where` belong to fall");
@@ -209,6 +248,7 @@ Problems find_problems(const Scenario& s) {
     check_action(s, a, out);
     check_profile(a.profile, line_of("action", a.line), out);
   }
+  check_voters(s, out);
   check_networks(s, out);
   check_adversaries(s, out);
   return out;

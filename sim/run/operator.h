@@ -1,0 +1,131 @@
+// The operator of a run: performs the scenario's operations, one after another, as the manual describes them. Faults
+// and attacks go on meanwhile. An operation advances the world while it waits, and every wait has a limit.
+//
+// The operator keeps these rules, so a run that breaks a promise shows a fault of the product:
+//  * Predecessors stop only after `wait` has passed on their successors.
+//  * A named voter is discarded only after it has retired. A voter is lost only if a quorum remains.
+//  * Where everybody votes, a leaver's disk is discarded if the leaver ended early and without a vote, or if the
+//    cluster was calm. Otherwise the machine returns when the run heals.
+//  * One member that others can dial stays, and so do enough members to tolerate the liars.
+//  * Seeds behave like a DNS name: they name machines that still exist.
+//
+// The cluster is calm from the moment at which all members agree on the view and no fault is in force, until the next
+// fault. A run with liars, routers or a bad network is never calm. In a calm cluster, a wait that reaches its limit is
+// noted as overdue, which the checker `nobody-stranded` reports.
+#pragma once
+
+#include "services/views/chain/view.h"
+#include "sim/cast/cast.h"
+#include "sim/scenario/scenario.h"
+#include "sim/world/invitations.h"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace quorumor::sim {
+
+class Run;
+
+class Operator {
+ public:
+  using Index = World::Index;
+  using Machines = std::vector<Index>;
+
+  explicit Operator(Run& run);
+
+  // Performs all operations, none before its time.
+  void work();
+  // For the healing: starts every machine that still has its disk.
+  void start_remaining();
+  void on_event(const Recorded& r);
+  // A fault is in force until then.
+  void on_fault(Instant until);
+  Machines seeds_for(Index machine);
+
+ private:
+  struct Backup {
+    Disk disk;
+    SignedCredential credential;
+  };
+  struct Invitation {
+    InvitationToken token;
+    Machines keymasters;
+    std::size_t applicants = 0;
+    std::map<Index, InvitedNode> admitted{};
+    bool is_closed = false;
+  };
+  struct Enrolment;
+
+  // operator.cpp: steps that operations share
+  void perform(const Action& action);
+  bool wait_until(const std::function<bool()>& done, Duration limit);
+  void sleep(Duration duration);
+  bool expect(const char* what, const Machines& machines, const std::function<bool(Index)>& done);
+  bool wait_ready(const Machines& machines);
+  Machines choose(const Action& action);
+  Machines members() const;
+  Machines dialable_members() const;
+  std::optional<Index> any_of(const Machines& machines);
+  bool is_ready(Index machine) const;
+  bool has_role(Index machine, std::string_view role) const;
+  bool is_named_voter(Index machine) const;
+  bool is_agreed() const;
+  bool is_clean_run() const;
+  bool is_calm_since(Instant since) const { return calm_since_ && *calm_since_ <= since; }
+  void look_for_calm();
+  Machines spare(const Machines& machines) const;
+  Machines stop(const Machines& machines, Duration gap = {});
+  void decommission(const Machines& machines);
+  void discard(Index machine);
+  void refresh_seeds();
+
+  // operator_fleet.cpp
+  void roll(const Action& action);
+  void replace(const Action& action);
+  void replace_batch(const Machines& batch, bool overlaps);
+  void retire(Index voter);
+  void grow(const Action& action);
+  void shrink(const Action& action);
+  void stop_some(const Action& action);
+  void start_some(const Action& action);
+  void lose(const Action& action);
+  bool can_lose(Index machine) const;
+  Index add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited = std::nullopt);
+
+  // operator_authority.cpp
+  Invitation* open_invitation(std::size_t applicants);
+  void enrol_all(Invitation& invitation, const std::vector<std::string>& names);
+  void advance(Enrolment& enrolment, const Machines& introducers);
+  void invite_some(const Action& action);
+  void reinstall(const Action& action);
+  bool learn_admissions(const Invitation& invitation, Index from);
+  bool close_invitations();
+  void renew_all();
+  void enable(const Action& action);
+  void back_up(const Action& action);
+  void restore(const Action& action);
+  bool apply_with_closed_invitation(Index keymaster, Duration limit);
+
+  Run& run_;
+  World& world_;
+  Cast& cast_;
+  const Scenario& scenario_;
+  const Duration period_;
+  ViewPtr newest_view_;  // that any honest member has held
+  Instant faults_until_;
+  std::optional<Instant> calm_since_;
+  std::map<Index, Instant> leaving_since_;
+  std::set<Index> left_without_vote_;
+  std::map<Index, Backup> backups_;
+  std::deque<Invitation> invitations_;
+  std::set<Index> learnt_;  // invited machines that are in the authority's ledger
+  std::size_t applicants_ = 0;
+  bool has_protocol_3_ = false;
+};
+
+}  // namespace quorumor::sim

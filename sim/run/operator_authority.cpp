@@ -1,0 +1,271 @@
+// The operations that need the authority: invitations, renewals and features; and backups, which depend on them.
+#include "services/views/views.h"
+#include "sim/cast/inspect.h"
+#include "sim/run/operator.h"
+#include "sim/run/run_parts.h"
+#include "sim/world/authority.h"
+
+#include <algorithm>
+#include <memory>
+
+namespace quorumor::sim {
+namespace {
+
+// Fewer applicants than uses, because one whose answer was lost may be admitted by two keymasters.
+constexpr std::uint16_t kUsesPerKeymaster = 48;
+constexpr std::size_t kApplicantsMax = 32;  // of one invitation
+constexpr Duration kAttemptMax = 6s;
+constexpr Duration kEnrolmentMax = 60s;
+constexpr int kAgreedWaitPeriods = 30;
+
+}  // namespace
+
+// A machine that waits for its admission, as an agent with `--invitation` does.
+struct Operator::Enrolment {
+  struct Attempt {
+    StreamId stream = 0;
+    std::optional<ByteArray<32>> exporter;
+    ByteVector answer;
+    bool has_applied = false, is_closed = false;
+  };
+
+  Enrolment(const InvitationToken& token, std::size_t number, const std::string& name)
+      : key(machine_key("applicant " + std::to_string(number))),
+        applicant(token, key.public_key(), name),
+        address(Endpoint::v4(192, 0, 2, static_cast<std::uint8_t>(1 + number % 250), 1000)) {}
+
+  SigningKey key;
+  Applicant applicant;
+  Endpoint address;
+  std::shared_ptr<Attempt> attempt;
+  Instant due;  // of the next attempt, or of this one's end
+  bool has_started = false;
+};
+
+// --- invitations ---
+
+// Null if no keymaster runs.
+Operator::Invitation* Operator::open_invitation(std::size_t applicants) {
+  Machines keymasters = members();
+  std::erase_if(keymasters, [this](Index i) { return !has_role(i, kKeymasterRole); });
+  if (keymasters.empty()) return nullptr;
+  const auto serves = [&](const Invitation& held) {
+    return !held.is_closed && held.applicants + applicants <= kApplicantsMax && held.keymasters == keymasters;
+  };
+  if (invitations_.empty() || !serves(invitations_.back())) {
+    const std::string label = std::to_string(invitations_.size());
+    invitations_.push_back({invite(world_, label, keymasters, kUsesPerKeymaster), keymasters});
+  }
+  invitations_.back().applicants += applicants;
+  return &invitations_.back();
+}
+
+void Operator::advance(Enrolment& enrolment, const Machines& introducers) {
+  const auto attempt = enrolment.attempt;
+  if (!attempt) {
+    if (enrolment.applicant.is_over() || world_.now() < enrolment.due) return;
+    const auto via = any_of(introducers);
+    if (!via) return;
+    const auto next = enrolment.attempt = std::make_shared<Enrolment::Attempt>();
+    enrolment.due = world_.now() + kAttemptMax;
+    next->stream = world_.open_stream(*via, enrolment.address, [next](const StreamEvent& event) {
+      if (event.kind == StreamEvent::Kind::connected) next->exporter = event.exporter;
+      if (event.kind == StreamEvent::Kind::closed) next->is_closed = true;
+      next->answer.insert(next->answer.end(), event.data.begin(), event.data.end());
+    });
+  } else if (attempt->is_closed || world_.now() >= enrolment.due) {
+    if (!attempt->is_closed) world_.close_stream(attempt->stream);
+    if (attempt->has_applied) enrolment.applicant.on_data(attempt->answer);
+    enrolment.attempt.reset();
+    enrolment.due = world_.now() + 1s;
+  } else if (attempt->exporter && !std::exchange(attempt->has_applied, true)) {
+    world_.feed_stream(attempt->stream, enrolment.applicant.on_connected(*attempt->exporter));
+  }
+}
+
+// All apply at once, and each starts as soon as it is admitted.
+void Operator::enrol_all(Invitation& invitation, const std::vector<std::string>& names) {
+  std::deque<Enrolment> enrolments;
+  for (const std::string& name : names) enrolments.emplace_back(invitation.token, applicants_++, name);
+  Machines newcomers;
+  const auto have_started = [&] {
+    const Machines introducers = dialable_members();
+    for (Enrolment& enrolment : enrolments) {
+      advance(enrolment, introducers);
+      const auto& bundle = enrolment.applicant.bundle();
+      if (!bundle || std::exchange(enrolment.has_started, true)) continue;
+      InvitedNode node{{}, bundle->credential};
+      const auto& seed = enrolment.key.seed();
+      std::ranges::copy(seed.bytes(), node.identity_seed.begin());
+      newcomers.push_back(add_machine(std::nullopt, node));
+      invitation.admitted[newcomers.back()] = node;
+    }
+    return newcomers.size() == names.size();
+  };
+  const Instant began = world_.now();
+  if (!wait_until(have_started, kEnrolmentMax) && !run_.is_stopped()) {
+    run_.mark(std::string(is_calm_since(began) ? kOverdue : "gave up on ") + "an admission");
+  }
+  wait_ready(newcomers);
+}
+
+void Operator::invite_some(const Action& action) {
+  for (std::size_t done = 0; done < action.count; done += kApplicantsMax) {
+    std::vector<std::string> names;
+    while (names.size() < std::min(kApplicantsMax, action.count - done)) {
+      names.push_back("invited-" + std::to_string(applicants_ + names.size()));
+    }
+    if (Invitation* const invitation = open_invitation(names.size())) enrol_all(*invitation, names);
+  }
+}
+
+// The name of a member with a role is never given away.
+void Operator::reinstall(const Action& action) {
+  Machines chosen = choose(action);
+  std::erase_if(chosen, [this](Index i) { return !world_.spec(i).roles.empty(); });
+  chosen = spare(chosen);
+  chosen.resize(std::min(chosen.size(), kApplicantsMax));
+  Invitation* const invitation = open_invitation(chosen.size());
+  if (invitation == nullptr) return;
+  if (!action.cuts_power) decommission(chosen);
+  std::vector<std::string> names;
+  for (const Index i : chosen) {
+    if (action.cuts_power && can_lose(i)) {
+      run_.stop_member(i, Fault::crash);
+      discard(i);
+    }
+    if (cast_[i].is_discarded) names.push_back(world_.credential(i).credential.name);
+  }
+  sleep(action.lasts.value_or(Duration{}));
+  enrol_all(*invitation, names);
+}
+
+// The authority's `--from`. Returns false if its command would stop, because it cannot account for every admission.
+bool Operator::learn_admissions(const Invitation& invitation, Index from) {
+  std::string listed;
+  bring(world_, from, [&](NodeCore& core) { return core.command(world_.now(), "admissions", "", listed); });
+  for (const auto& [machine, node] : invitation.admitted) {
+    const ByteVector record = join_record(node.credential.content, node.credential.signature);
+    if (listed.find(to_hex(record)) != std::string::npos) learnt_.insert(machine);
+  }
+  return true;
+}
+
+// Returns false if an invitation is still open.
+bool Operator::close_invitations() {
+  const auto by = any_of(members());
+  for (Invitation& invitation : invitations_) {
+    if (invitation.is_closed || !by || !learn_admissions(invitation, *by)) continue;
+    std::vector<InvitedNode> kept;
+    for (const auto& [machine, node] : invitation.admitted) {
+      if (learnt_.contains(machine)) kept.push_back(node);
+    }
+    run_.note("close-invitation", *by);
+    invitation.is_closed = !close_invitation(world_, *by, invitation.token, kept);
+  }
+  return std::ranges::all_of(invitations_, &Invitation::is_closed);
+}
+
+// --- renewals and features ---
+
+void Operator::renew_all() {
+  const auto by = any_of(members());
+  if (!by) return;
+  for (const Invitation& invitation : invitations_) learn_admissions(invitation, *by);
+  std::vector<ByteVector> records;
+  Machines running;
+  for (Index i = 0; i < cast_.size(); ++i) {
+    Credential next = world_.credential(i).credential;
+    if (cast_[i].revoked || cast_[i].is_twin || (next.admitted && !learnt_.contains(i))) continue;
+    next.serial = run_.issued_[i] = Serial{run_.newest_serial_of(i).value + 1};
+    next.admitted.reset();
+    const SignedCredential issued = issue_credential(world_.authority(), world_.cluster(), next);
+    records.push_back(join_record(issued.content, issued.signature));
+    if (cast_.is_reader(i)) running.push_back(i);
+  }
+  const std::vector<Bytes> credentials(records.begin(), records.end());
+  run_.note("renew", *by);
+  world_.act(*by, [&](NodeCore& core) { return core.take_renewals(world_.now(), credentials); });
+  expect("the renewal", running, [this](Index i) { return world_.credential(i).credential.serial >= run_.issued_[i]; });
+}
+
+// An order for views lists the live members, so the operator first waits until the list is right.
+void Operator::enable(const Action& action) {
+  const bool is_views = action.feature == Action::Feature::views;
+  if (is_views) wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_);
+  const ByteVector content = encode_feature_order({initial_features(3), world_.wall_of(0)});
+  const ByteVector order =
+      join_record(content, world_.authority().sign(SignDomain::features, world_.cluster(), content));
+  const auto has_it = [&](Index i) {
+    if (!cast_.is_reader(i)) return true;
+    const NodeParts& state = look_into(world_, i);
+    return is_views ? state.services.get<quorumor::Views>().view() != nullptr
+                    : has_all(cluster_features(state), kProtocol3);
+  };
+  const Machines all = members();
+  const auto by = any_of(all);
+  if (!by) return;
+  if (is_views) {
+    run_.order_views({*by});
+  } else {
+    run_.note("enable", *by);
+    bring(world_, *by, [&](NodeCore& core) { return core.enable(world_.now(), order); });
+  }
+  if (expect("the order", all, has_it) && !is_views) has_protocol_3_ = true;
+}
+
+// --- backups ---
+
+void Operator::back_up(const Action& action) {
+  for (const Index i : choose(action)) backups_[i] = {world_.disk(i), world_.credential(i)};
+}
+
+// As docs/RECOVERY.md says: invitations are closed first, and `votes` is not restored, unless `wipe` says so.
+void Operator::restore(const Action& action) {
+  for (const Index i : choose(action)) {
+    const auto backup = backups_.find(i);
+    const bool is_keymaster = has_role(i, kKeymasterRole);
+    if (backup == backups_.end() || (is_keymaster && !close_invitations())) continue;
+    // Other members must hold what the backup lacks.
+    if (!wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_) || spare({i}).empty()) continue;
+    sleep(2 * period_);
+    if (stop({i}).empty()) continue;
+    const Persist::What votes = Votes::kDeclaration.file->slot;
+    world_.restore_disk(i, backup->second.disk, action.wipe ? std::nullopt : std::optional(votes));
+    world_.set_credential(i, backup->second.credential);
+    run_.note("restore", i);
+    const Duration isolation = action.lasts.value_or(Duration{});
+    on_fault(world_.now() + isolation);
+    if (action.lasts) run_.isolate(i, isolation);
+    run_.start_member(i);
+    // Without protocol 3, a repeated admission convicts the keymaster (docs/LIMITS.md).
+    const bool has_repeated = is_keymaster && has_protocol_3_ && apply_with_closed_invitation(i, isolation);
+    wait_ready({i});
+    if (has_repeated) renew_all();
+  }
+}
+
+// A machine with an old invitation reaches a restored keymaster first. If it is admitted, it shows its void credential
+// to that keymaster, and later to the other members. Returns true if another machine has the same id.
+bool Operator::apply_with_closed_invitation(Index keymaster, Duration limit) {
+  const auto has_share = [&](const Invitation& held) { return std::ranges::count(held.keymasters, keymaster) > 0; };
+  const auto invitation = std::ranges::find_if(invitations_, has_share);
+  if (invitation == invitations_.end()) return false;
+  const Instant end = world_.now() + limit;
+  Enrolment enrolment(invitation->token, applicants_, "invited-" + std::to_string(applicants_));
+  ++applicants_;
+  const auto is_answered = [&] {
+    advance(enrolment, {keymaster});
+    return enrolment.applicant.is_over();
+  };
+  wait_until(is_answered, limit + kAttemptMax);
+  const auto& bundle = enrolment.applicant.bundle();
+  if (!bundle) return false;
+  run_.note("admits with a closed invitation", keymaster);
+  if (cast_.is_reader(keymaster)) hand_out(world_, keymaster, bundle->credential);
+  sleep(end - world_.now());
+  for (const Index i : members()) hand_out(world_, i, bundle->credential);
+  return world_.find(bundle->credential.credential.id).has_value();
+}
+
+}  // namespace quorumor::sim

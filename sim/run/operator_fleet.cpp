@@ -1,0 +1,161 @@
+// The operations that start, stop, add and remove machines.
+#include "node/core/view_calls.h"
+#include "sim/cast/inspect.h"
+#include "sim/run/operator.h"
+#include "sim/run/run_parts.h"
+#include "sim/world/authority.h"
+
+#include <algorithm>
+
+namespace quorumor::sim {
+namespace {
+
+constexpr int kCalmWaitPeriods = 30;
+
+// `size` 0 gives one batch.
+std::vector<Operator::Machines> batches_of(const Operator::Machines& machines, std::size_t size) {
+  std::vector<Operator::Machines> out;
+  for (const Operator::Index machine : machines) {
+    if (out.empty() || out.back().size() == size) out.emplace_back();
+    out.back().push_back(machine);
+  }
+  return out;
+}
+
+}  // namespace
+
+// A successor has the roles and the zone of its predecessor, and a public address if that had one.
+Operator::Index Operator::add_machine(std::optional<Index> predecessor, std::optional<InvitedNode> invited) {
+  const Index machine = world_.size();
+  NodeSpec spec;
+  spec.name = "n" + std::to_string(machine);
+  spec.config = scenario_.cluster.config;
+  spec.zone = static_cast<std::uint32_t>(machine % scenario_.cluster.zones);
+  spec.invited = std::move(invited);
+  if (predecessor) {
+    spec.roles = world_.spec(*predecessor).roles;
+    spec.zone = world_.spec(*predecessor).zone;
+  }
+  const bool stays_public = predecessor && is_public(world_, *predecessor);
+  if (!stays_public) spec.router = run_.placement_.router_for(world_, machine);
+  world_.add(std::move(spec));
+  cast_.add();
+  if (!stays_public && !scenario_.ports.empty()) run_.set_ports(machine);
+  run_.start_member(machine);
+  return machine;
+}
+
+// As a deployment tool does, it stops at the first batch that does not become ready.
+void Operator::roll(const Action& action) {
+  for (const Machines& batch : batches_of(choose(action), std::max<std::size_t>(action.count, 1))) {
+    const Machines stopped = stop(batch);
+    sleep(action.lasts.value_or(Duration{}));
+    for (const Index i : stopped) {
+      if (!world_.is_running(i)) run_.start_member(i);
+    }
+    if (!wait_ready(stopped)) return;
+  }
+}
+
+void Operator::replace(const Action& action) {
+  Machines voters, others;
+  for (const Index i : choose(action)) (is_named_voter(i) ? voters : others).push_back(i);
+  for (const Machines& batch : batches_of(others, action.count)) replace_batch(batch, action.overlaps);
+  for (const Index voter : voters) {
+    if (wait_ready({add_machine(voter)})) retire(voter);
+    refresh_seeds();
+  }
+}
+
+void Operator::replace_batch(const Machines& batch, bool overlaps) {
+  const Machines predecessors = overlaps ? batch : spare(batch);
+  if (!overlaps) decommission(predecessors);
+  Machines successors;
+  for (const Index i : predecessors) successors.push_back(add_machine(i));
+  if (wait_ready(successors) && overlaps) decommission(predecessors);
+  refresh_seeds();
+}
+
+void Operator::retire(Index voter) {
+  if (!newest_view_) return decommission({voter});
+}
+
+// With `for`, the rollout is cancelled after that time, wherever the newcomers have got to.
+void Operator::grow(const Action& action) {
+  Machines newcomers;
+  for (std::size_t n = 0; n < action.count; ++n) newcomers.push_back(add_machine(std::nullopt));
+  if (!action.lasts) {
+    wait_ready(newcomers);
+    return;
+  }
+  sleep(*action.lasts);
+  decommission(spare(newcomers));
+}
+
+void Operator::shrink(const Action& action) {
+  Machines chosen = choose(action);
+  std::erase_if(chosen, [this](Index i) { return is_named_voter(i); });
+  for (const Machines& batch : batches_of(chosen, action.count)) decommission(spare(batch));
+}
+
+void Operator::stop_some(const Action& action) {
+  const Machines chosen = choose(action);
+  on_fault(world_.now());
+  if (action.cuts_power) {
+    for (const Index i : chosen) run_.stop_member(i, Fault::crash);
+  } else {
+    stop(chosen, action.lasts.value_or(Duration{}));
+  }
+  on_fault(world_.now());
+}
+
+// Once all machines run again, or a quorum of the named voters does, the views must go on.
+void Operator::start_some(const Action& action) {
+  const auto is_startable = [this](Index i) {
+    return !cast_[i].running && !cast_[i].is_discarded && !cast_[i].revoked && cast_.is_honest(i);
+  };
+  Machines all, chosen = pick(action.who, world_, cast_, Eligible::stopped, run_.rng_);
+  run_.rng_.shuffle(std::span(chosen));
+  for (const Index i : chosen) {
+    if (!is_startable(i)) continue;
+    run_.start_member(i);
+    sleep(action.lasts.value_or(Duration{}));
+  }
+  refresh_seeds();
+  std::size_t voters = 0;
+  for (Index i = 0; i < cast_.size(); ++i) {
+    all.push_back(i);
+    if (newest_view_ && cast_[i].running && newest_view_->voter_index(world_.id(i))) ++voters;
+  }
+  const bool has_quorum = newest_view_ && newest_view_->voting == Voting::named && voters >= newest_view_->quorum();
+  const Instant began = world_.now();
+  if (!is_clean_run() || faults_until_ > began || (!has_quorum && std::ranges::any_of(all, is_startable))) return;
+  const auto is_over = [&] { return faults_until_ > began || is_agreed(); };
+  if (!wait_until(is_over, liveness_limit(run_.stage_)) && !run_.is_stopped()) {
+    run_.mark(std::string(kOverdue) + "one view of all running members");
+  }
+}
+
+// No change of the view is under way in a calm cluster that agrees, so the present voters decide the next one.
+bool Operator::can_lose(Index machine) const {
+  if (!newest_view_ || (newest_view_->voting == Voting::named && !is_named_voter(machine))) return true;
+  return calm_since_ && is_agreed() && newest_view_->voters.size() > newest_view_->quorum();
+}
+
+// A named voter is then replaced: a forced leave ends its vote, and a new machine gets its roles.
+void Operator::lose(const Action& action) {
+  for (const Index i : choose(action)) {
+    if (!wait_until([&] { return can_lose(i); }, kCalmWaitPeriods * period_)) continue;
+    if (!cast_[i].running || spare({i}).empty()) continue;
+    run_.stop_member(i, Fault::crash);
+    discard(i);
+    sleep(action.lasts.value_or(Duration{}));
+    const auto by = any_of(members());
+    if (!is_named_voter(i) || !by) continue;
+    run_.note("force-leave", i);
+    force_leave(world_, i, *by);
+    wait_ready({add_machine(i)});
+  }
+}
+
+}  // namespace quorumor::sim
