@@ -1,4 +1,5 @@
 // The operations that need the authority: invitations, renewals and features; and backups, which depend on them.
+#include "membership/parts/cluster_features.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
