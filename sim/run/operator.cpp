@@ -11,6 +11,8 @@
 namespace quorumor::sim {
 namespace {
 
+using What = Action::What;
+
 constexpr int kLooksPerPeriod = 20;
 constexpr int kCalmAfterPeriods = 3;
 constexpr std::uint32_t kCalmLossPpmMax = 20'000;
@@ -43,7 +45,6 @@ void Operator::work() {
 }
 
 void Operator::perform(const Action& action) {
-  using What = Action::What;
   switch (action.what) {
     case What::roll: return roll(action);
     case What::replace: return replace(action);

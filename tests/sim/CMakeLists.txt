@@ -13,6 +13,7 @@ quorumor_test(sim_adversary MEMO
 quorumor_test(sim_networks MEMO SOURCES networks_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_data MEMO SOURCES data_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_views_zones MEMO SOURCES views_test.cpp zones_test.cpp LINKS quorumor_sim_run)
+quorumor_test(sim_operations MEMO SOURCES operations_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_memo SOURCES memo_test.cpp LINKS quorumor_sim_world quorumor_sim_memo LABELS slow)
 
 # The program itself, as people call it. What runs for long under a sanitizer carries the label `release`.
@@ -36,6 +37,7 @@ endforeach()
 set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION "members, [1-9][0-9]* declared dead")
 quorumor_sim_test(sim_swarm 900 "slow;release" ${sim} swarm --seeds 200 --fast-crypto)
 quorumor_sim_test(sim_swarm_views 900 "slow;release" ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
+quorumor_sim_test(sim_swarm_operations 900 "slow;release" ${sim} swarm --operations --seeds 60 --fast-crypto)
 set_tests_properties(sim_scenarios PROPERTIES COST 100)  # seconds: ctest begins with the longest
 set_tests_properties(sim_swarm PROPERTIES COST 45)
 quorumor_test(sim_embed SOURCES embed_test.cpp LINKS quorumor_sim_embed)
