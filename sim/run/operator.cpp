@@ -149,7 +149,9 @@ std::optional<Operator::Index> Operator::any_of(const Machines& machines) {
   return machines[static_cast<std::size_t>(run_.rng_.below(machines.size()))];
 }
 
-bool Operator::is_ready(Index machine) const { return cast_.is_reader(machine) && look_into(world_, machine).joined; }
+bool Operator::is_ready(Index machine) const {
+  return cast_.is_reader(machine) && look_into(world_, machine).joined && view_status(world_.peek(machine)).is_ready;
+}
 
 bool Operator::has_role(Index machine, std::string_view role) const {
   return world_.credential(machine).credential.has_role(role);
@@ -229,7 +231,7 @@ Operator::Machines Operator::stop(const Machines& machines, Duration gap) {
   return out;
 }
 
-// Requires: none is a named voter.
+// Requires: the named voters among them have retired.
 void Operator::decommission(const Machines& machines) {
   const Instant began = world_.now();
   for (const Index i : stop(machines)) {

@@ -7,6 +7,7 @@
 #include "sim/world/authority.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 
 namespace quorumor::sim {
@@ -141,15 +142,30 @@ void Operator::reinstall(const Action& action) {
   enrol_all(*invitation, names);
 }
 
-// The authority's `--from`. Returns false if its command would stop, because it cannot account for every admission.
+// The authority's `--from`, with this member and, as the manual advises, with the invitation's keymasters. Returns
+// false if the authority would report that it may not know every admission: a later number of the same keymaster shows
+// a gap, or a keymaster cannot be asked and has not announced its admissions.
 bool Operator::learn_admissions(const Invitation& invitation, Index from) {
+  Machines asked{from};
+  std::ranges::copy_if(invitation.keymasters, std::back_inserter(asked),
+                       [this](Index i) { return cast_.is_reader(i); });
   std::string listed;
-  bring(world_, from, [&](NodeCore& core) { return core.command(world_.now(), "admissions", "", listed); });
+  for (const Index i : asked) {
+    std::string answer;
+    bring(world_, i, [&](NodeCore& core) { return core.command(world_.now(), "admissions", "", answer); });
+    listed += answer;
+  }
+  std::map<std::uint16_t, bool> is_known;  // by number
   for (const auto& [machine, node] : invitation.admitted) {
     const ByteVector record = join_record(node.credential.content, node.credential.signature);
     if (listed.find(to_hex(record)) != std::string::npos) learnt_.insert(machine);
+    is_known[node.credential.credential.admitted.value_or(Admitted{}).number] = learnt_.contains(machine);
   }
-  return true;
+  const auto shows_gap = [](const auto& first, const auto& next) {
+    return !first.second && next.second && first.first / kUsesPerKeymaster == next.first / kUsesPerKeymaster;
+  };
+  return std::ranges::adjacent_find(is_known, shows_gap) == is_known.end() &&
+         (has_protocol_3_ || asked.size() > invitation.keymasters.size());
 }
 
 // Returns false if an invitation is still open.

@@ -76,8 +76,21 @@ void Operator::replace_batch(const Machines& batch, bool overlaps) {
   refresh_seeds();
 }
 
+// `leave --retire`. A voter that refuses, or whose process ends meanwhile, stays in the fleet.
 void Operator::retire(Index voter) {
-  if (!newest_view_) return decommission({voter});
+  if (!cast_.is_reader(voter)) return;
+  const Instant began = world_.now();
+  const std::uint64_t boot = world_.boot(voter);
+  run_.note("retire-voter", voter);
+  if (bring(world_, voter, [this](NodeCore& core) { return retire_voter(core, world_.now(), false); })) {
+    return run_.note(std::string(is_calm_since(began) ? kOverdue : "gave up on ") + "`leave --retire`", voter);
+  }
+  const bool is_over = expect("the retirement", {voter}, [&](Index i) {
+    return world_.boot(i) != boot || view_status(world_.peek(i)).is_relieved;
+  });
+  if (world_.boot(voter) != boot) return;
+  if (is_over) return decommission({voter});
+  if (!stop({voter}).empty()) run_.start_member(voter);
 }
 
 // With `for`, the rollout is cancelled after that time, wherever the newcomers have got to.

@@ -21,7 +21,7 @@ Run::Index Run::add_member(bool is_first) {
   if (n < scenario_.cluster.voters) spec.roles.emplace_back(kVoterRole);
   spec.config = scenario_.cluster.config;
   spec.zone = static_cast<std::uint32_t>(n % scenario_.cluster.zones);
-  for (Index seed = 0; seed < scenario_.cluster.joins_by && spec.seeds.size() < scenario_.cluster.joins_by; ++seed) {
+  for (Index seed = 0; seed < std::min(scenario_.cluster.joins_by, scenario_.cluster.nodes); ++seed) {
     if (seed != n) spec.seeds.push_back(seed);
   }
   if (is_first) spec.seeds.clear();
