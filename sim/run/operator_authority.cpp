@@ -210,9 +210,6 @@ void Operator::renew_all() {
 void Operator::enable(const Action& action) {
   const bool is_views = action.feature == Action::Feature::views;
   if (is_views) wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_);
-  const ByteVector content = encode_feature_order({initial_features(3), world_.wall_of(0)});
-  const ByteVector order =
-      join_record(content, world_.authority().sign(SignDomain::features, world_.cluster(), content));
   const auto has_it = [&](Index i) {
     if (!cast_.is_reader(i)) return true;
     const NodeParts& state = look_into(world_, i);
@@ -226,7 +223,7 @@ void Operator::enable(const Action& action) {
     run_.order_views({*by});
   } else {
     run_.note("enable", *by);
-    bring(world_, *by, [&](NodeCore& core) { return core.enable(world_.now(), order); });
+    run_.enable_features(*by, initial_features(3));
   }
   if (expect("the order", all, has_it) && !is_views) has_protocol_3_ = true;
 }

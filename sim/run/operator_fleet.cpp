@@ -89,8 +89,17 @@ void Operator::retire(Index voter) {
     return world_.boot(i) != boot || view_status(world_.peek(i)).is_relieved;
   });
   if (world_.boot(voter) != boot) return;
-  if (is_over) return decommission({voter});
-  if (!stop({voter}).empty()) run_.start_member(voter);
+  if (!is_over) {
+    if (!stop({voter}).empty()) run_.start_member(voter);
+    return;
+  }
+  decommission({voter});
+  // The manual advises a revocation too, but the views must not depend on it.
+  const auto by = any_of(members());
+  if (!cast_[voter].is_discarded || !by || run_.rng_.below(2) == 0) return;
+  cast_.revoke(voter);
+  run_.note("revoke", voter);
+  revoke(world_, voter, *by, {}, run_.newest_serial_of(voter));
 }
 
 // With `for`, the rollout is cancelled after that time, wherever the newcomers have got to.

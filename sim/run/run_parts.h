@@ -91,6 +91,7 @@ class Run : private Watcher {
   // view_actions.cpp
   void begin_views();
   void on_order_views(const Action& action);
+  void enable_features(Index by, Features features);
   void order_views(const std::vector<Index>& told);
 
   // network_actions.cpp

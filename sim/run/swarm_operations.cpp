@@ -14,8 +14,8 @@ namespace {
 
 using What = Action::What;
 
-constexpr std::size_t kDrawnVotersNodes = 104;  // a few more than kVotersLeast
-constexpr std::uint64_t kDrawnVotersOdds = 250;
+constexpr std::size_t kDrawnVotersNodes = 104;    // a few more than kVotersLeast
+constexpr std::uint64_t kDrawnVotersEvery = 250;  // seeds
 
 Picks all_members() {
   Picks out;
@@ -260,7 +260,7 @@ void draw_large_fleet(Draws& draw, Scenario& s) {
 
 void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   Draws draw(seed, "swarm operations");
-  if (draw.below(kDrawnVotersOdds) == 0 && nodes_most >= kSwarmNodesDefault) return draw_large_fleet(draw, s);
+  if (seed % kDrawnVotersEvery == 0 && nodes_most >= kSwarmNodesDefault) return draw_large_fleet(draw, s);
   ClusterPart& c = s.cluster;
   const bool is_tenfold = draw.chance(5);
   c.nodes = is_tenfold ? draw.between(2, 3) : std::min(draw_fleet_size(draw), nodes_most);

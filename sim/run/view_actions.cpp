@@ -1,7 +1,8 @@
-// The authority's orders for agreed views.
+// The authority's orders for agreed views and other features.
 #include "node/core/view_calls.h"
 #include "services/views/chain/view_order.h"
 #include "sim/run/run_parts.h"
+#include "sim/world/authority.h"
 
 #include <numeric>
 
@@ -14,6 +15,13 @@ void Run::begin_views() {
 }
 
 void Run::on_order_views(const Action& action) { order_views(pick_senders(action)); }
+
+void Run::enable_features(Index by, Features features) {
+  const ByteVector content = encode_feature_order({features, world_.wall_of(0)});
+  const ByteVector order =
+      join_record(content, world_.authority().sign(SignDomain::features, world_.cluster(), content));
+  bring(world_, by, [&](NodeCore& core) { return core.enable(world_.now(), order); });
+}
 
 // The operator lists the members that run, and cannot know which of them lie.
 void Run::order_views(const std::vector<Index>& told) {
@@ -31,6 +39,7 @@ void Run::order_views(const std::vector<Index>& told) {
   const ByteVector order = encode_view_order(sign_view_order(world_.authority(), world_.cluster(), view));
   for (const Index i : told) {
     note("order-views", i);
+    enable_features(i, kViews);
     world_.act(i, [&](NodeCore& core) {
       const auto taken = take_view_order(core, world_.now(), order);
       return taken ? taken.value() : std::span<const Output>();
