@@ -7,6 +7,8 @@ namespace quorumor {
 
 bool holds_vote(const Member& member) {
   if (!member.credential->credential.has_role || member.state == MemberState::evicted) return false;
+  // Nobody asks for the body of a member that has left, so it may have retired. Syncs omit such members anyway.
+  if (member.state == MemberState::left && !member.body) return false;
   return !is_revoked(member) && !is_force_left(member) && !has_retired(member) &&
          member.credential->whole().has_role(kVoterRole);
 }
