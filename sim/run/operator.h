@@ -100,6 +100,7 @@ class Operator {
   // operator_authority.cpp
   Invitation* open_invitation(std::size_t applicants);
   void enrol_all(Invitation& invitation, const std::vector<std::string>& names);
+  Index start_admitted(Invitation& invitation, const Enrolment& enrolment);
   void advance(Enrolment& enrolment, const Machines& introducers);
   void invite_some(const Action& action);
   void reinstall(const Action& action);
@@ -109,7 +110,7 @@ class Operator {
   void enable(const Action& action);
   void back_up(const Action& action);
   void restore(const Action& action);
-  bool apply_with_closed_invitation(Index keymaster, Duration limit);
+  bool apply_to_restored(Index keymaster, Duration isolation);
 
   Run& run_;
   World& world_;

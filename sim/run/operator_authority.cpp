@@ -85,6 +85,17 @@ void Operator::advance(Enrolment& enrolment, const Machines& introducers) {
   }
 }
 
+Operator::Index Operator::start_admitted(Invitation& invitation, const Enrolment& enrolment) {
+  const auto& bundle = enrolment.applicant.bundle();
+  QUORUMOR_ASSERT(bundle.has_value());
+  InvitedNode node{{}, bundle->credential};
+  const Secret<32> seed = enrolment.key.seed();
+  std::ranges::copy(seed.bytes(), node.identity_seed.begin());
+  const Index machine = add_machine(std::nullopt, node);
+  invitation.admitted[machine] = node;
+  return machine;
+}
+
 // All apply at once, and each starts as soon as it is admitted.
 void Operator::enrol_all(Invitation& invitation, const std::vector<std::string>& names) {
   std::deque<Enrolment> enrolments;
@@ -94,13 +105,9 @@ void Operator::enrol_all(Invitation& invitation, const std::vector<std::string>&
     const Machines introducers = dialable_members();
     for (Enrolment& enrolment : enrolments) {
       advance(enrolment, introducers);
-      const auto& bundle = enrolment.applicant.bundle();
-      if (!bundle || std::exchange(enrolment.has_started, true)) continue;
-      InvitedNode node{{}, bundle->credential};
-      const auto& seed = enrolment.key.seed();
-      std::ranges::copy(seed.bytes(), node.identity_seed.begin());
-      newcomers.push_back(add_machine(std::nullopt, node));
-      invitation.admitted[newcomers.back()] = node;
+      if (enrolment.applicant.bundle() && !std::exchange(enrolment.has_started, true)) {
+        newcomers.push_back(start_admitted(invitation, enrolment));
+      }
     }
     return newcomers.size() == names.size();
   };
@@ -234,12 +241,14 @@ void Operator::back_up(const Action& action) {
   for (const Index i : choose(action)) backups_[i] = {world_.disk(i), world_.credential(i)};
 }
 
-// As docs/RECOVERY.md says: invitations are closed first, and `votes` is not restored, unless `wipe` says so.
+// As docs/RECOVERY.md says: without protocol 3 invitations are closed first, and `votes` is not restored, unless `wipe`
+// says so.
 void Operator::restore(const Action& action) {
   for (const Index i : choose(action)) {
     const auto backup = backups_.find(i);
     const bool is_keymaster = has_role(i, kKeymasterRole);
-    if (backup == backups_.end() || (is_keymaster && !close_invitations())) continue;
+    const bool closes = is_keymaster && (!has_protocol_3_ || run_.rng_.below(3) == 0);
+    if (backup == backups_.end() || (closes && !close_invitations())) continue;
     // Other members must hold what the backup lacks.
     if (!wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_) || spare({i}).empty()) continue;
     sleep(2 * period_);
@@ -252,34 +261,42 @@ void Operator::restore(const Action& action) {
     on_fault(world_.now() + isolation);
     if (action.lasts) run_.isolate(i, isolation);
     run_.start_member(i);
-    // Without protocol 3, a repeated admission convicts the keymaster (docs/LIMITS.md).
-    const bool has_repeated = is_keymaster && has_protocol_3_ && apply_with_closed_invitation(i, isolation);
+    const bool has_repeated = is_keymaster && apply_to_restored(i, isolation);
     wait_ready({i});
     if (has_repeated) renew_all();
   }
 }
 
-// A machine with an old invitation reaches a restored keymaster first. If it is admitted, it shows its void credential
-// to that keymaster, and later to the other members. Returns true if another machine has the same id.
-bool Operator::apply_with_closed_invitation(Index keymaster, Duration limit) {
+// A machine with an earlier invitation reaches a restored keymaster first. If its credential is void, or has the id of
+// another machine, it only shows it: to that keymaster, and later to the other members. Returns true if the id is
+// another machine's.
+bool Operator::apply_to_restored(Index keymaster, Duration isolation) {
   const auto has_share = [&](const Invitation& held) { return std::ranges::count(held.keymasters, keymaster) > 0; };
   const auto invitation = std::ranges::find_if(invitations_, has_share);
   if (invitation == invitations_.end()) return false;
-  const Instant end = world_.now() + limit;
+  const Instant end = world_.now() + isolation;
   Enrolment enrolment(invitation->token, applicants_, "invited-" + std::to_string(applicants_));
   ++applicants_;
   const auto is_answered = [&] {
     advance(enrolment, {keymaster});
     return enrolment.applicant.is_over();
   };
-  wait_until(is_answered, limit + kAttemptMax);
+  wait_until(is_answered, isolation + kAttemptMax);
   const auto& bundle = enrolment.applicant.bundle();
   if (!bundle) return false;
-  run_.note("admits with a closed invitation", keymaster);
+  const auto first_holder = world_.find(bundle->credential.credential.id);
+  if (!first_holder && !invitation->is_closed) {
+    sleep(end - world_.now());
+    wait_ready({start_admitted(*invitation, enrolment)});
+    return false;
+  }
+  run_.note(first_holder ? "repeats an admission" : "admits with a closed invitation", keymaster);
   if (cast_.is_reader(keymaster)) hand_out(world_, keymaster, bundle->credential);
   sleep(end - world_.now());
   for (const Index i : members()) hand_out(world_, i, bundle->credential);
-  return world_.find(bundle->credential.credential.id).has_value();
+  invitation->applicants = kApplicantsMax;  // the alarm closes this keymaster's share
+  if (first_holder) learnt_.insert(*first_holder);
+  return first_holder.has_value();
 }
 
 }  // namespace quorumor::sim
