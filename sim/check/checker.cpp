@@ -63,6 +63,14 @@ std::optional<World::Index> subject_of(const Stage& stage, const Event& event) {
   }
 }
 
+std::optional<World::Index> evicted_by(const Stage& stage, const Event& event) {
+  if (event.kind != Event::Kind::member_evicted && event.kind != Event::Kind::revoked) return std::nullopt;
+  const auto machine = stage.world.find(event.id);
+  const bool is_second_holder =
+      machine && stage.world.spec(*machine).invited && stage.world.credential(*machine).credential.name != event.name;
+  return is_second_holder ? std::nullopt : machine;
+}
+
 std::string name_of(const Stage& stage, World::Index node) {
   return node < stage.world.size() ? stage.world.spec(node).name : std::string("nobody");
 }

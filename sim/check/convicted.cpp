@@ -14,9 +14,8 @@ class Convicted final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     look_for_pardon(stage, r);
-    const bool is_eviction = r.event.kind == Event::Kind::member_evicted || r.event.kind == Event::Kind::revoked;
-    const auto subject = stage.world.find(r.event.id);
-    if (!is_eviction || !subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;
+    const auto subject = evicted_by(stage, r.event);
+    if (!subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;
     const Rumor verdict = look_into(stage.world, r.node).verdicts.eviction_of(r.event.id);
     if (verdict.record.empty()) return report(stage, r.node, *subject, "without a verdict");
     const bool is_wronged = verdict.kind == RumorKind::proof && stage.cast.is_honest(*subject);

@@ -78,8 +78,7 @@ class NobodyStranded final : public Checker {
   std::string_view promise() const noexcept override { return "nobody-stranded"; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::member_evicted && r.event.kind != Event::Kind::revoked) return;
-    const auto subject = stage.world.find(r.event.id);
+    const auto subject = evicted_by(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node)) return;
     const Cast::Role& role = stage.cast[*subject];
     if (role.byzantine || role.revoked || role.is_discarded || !evicted_.insert(*subject).second) return;

@@ -45,6 +45,9 @@ std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared);  /
 
 // The member that an event is about, if it is one of those that tell a member's state or claim.
 std::optional<World::Index> subject_of(const Stage& stage, const Event& event);
+// The machine that an event of an eviction is about. Empty for other events, and for a second holder of a machine's id,
+// which a restored keymaster has admitted under another name.
+std::optional<World::Index> evicted_by(const Stage& stage, const Event& event);
 // "n3", "n3 of n5": for sentences.
 std::string name_of(const Stage& stage, World::Index node);
 

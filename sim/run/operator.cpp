@@ -113,7 +113,11 @@ bool Operator::expect(const char* what, const Machines& machines, const std::fun
   return false;
 }
 
+// A member that remembers others has not joined until one answers, so `wait` is of no use on the only running machine.
 bool Operator::wait_ready(const Machines& machines) {
+  std::size_t running = 0;
+  for (Index i = 0; i < cast_.size(); ++i) running += cast_[i].running ? 1 : 0;
+  if (running == 1 && machines.size() == 1 && cast_[machines.front()].running) return true;
   return expect("`wait`", machines, [this](Index i) { return is_ready(i); });
 }
 
