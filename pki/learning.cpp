@@ -266,7 +266,8 @@ class Learner {
     const bool was_invited = invited != invited_.end(), is_revoked = ledger_.is_revoked(one);
     const bool is_invited = was_invited && one.serial == kInvitedSerial;
     const auto seen = evidence_.presence.find(one.id);
-    const auto presence = by_date || seen == evidence_.presence.end() ? NodeEvidence::Presence{} : seen->second;
+    static const NodeEvidence::Presence kUnseen{};
+    const NodeEvidence::Presence& presence = by_date || seen == evidence_.presence.end() ? kUnseen : seen->second;
     const bool answers = presence.answers && !is_revoked;
     const bool has_joined = joined_.contains(one.id) || !only_issued_.contains(one.id) || one.serial != kInvitedSerial;
     // The authority uses the time as the serial, so a renewal changes this date.
