@@ -141,6 +141,9 @@ def stop_all(f):
     f.finish(f"a full stop, then {' and '.join(first)}", ended_at)
     refused = f.call("leave", "--retire", "--dir", f.path(first[0]))
     assert refused.returncode == 1 and "--force" in refused.stderr, refused
+    refused = f.call("evict", first[1], "--authority", f.path("authority"), "--reason", "a test",
+                     "--dir", f.path(first[0]))
+    assert refused.returncode == 1 and "the views would stop" in refused.stderr, refused
     f.launch([last, *numbered(9)])
     f.finish("the others are back")
 
@@ -201,7 +204,7 @@ def main():
         check_history(f)
     except Exception:
         for name in f.voters:
-            print(f"--- {name}: {(f.ask(name, 'status') or {}).get('views')}", *f.log(name).splitlines()[-25:], sep="\n")
+            print(f"--- {name}:", (f.ask(name, "status") or {}).get("views"), *f.log(name).splitlines()[-25:], sep="\n")
         print(f"seed {options.seed}; {watchdog.verdict()}")
         raise
 

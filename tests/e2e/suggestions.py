@@ -3,8 +3,8 @@
 
     suggestions.py PATH_TO_QUORUMOR [unittest's arguments]
 
-The commands are taken from the string literals of the sources, and are run on paths that cannot exist. So each must fail
-for that reason, and none with a usage error. A command without arguments that only says where something comes from
+The commands are taken from the string literals of the sources, and are run on paths that cannot exist. So each must
+fail for that reason, and none with a usage error. A command without arguments that only says where something comes from
 ("the file that `quorumor audit` wrote") must merely exist.
 """
 import json

@@ -133,6 +133,15 @@ TEST_CASE("only the authority switches a feature on") {
   CHECK_FALSE(has_protocol_2(world, 1));
 }
 
+TEST_CASE("one order takes a cluster of protocol 1 to protocol 3") {
+  World world(1);
+  form_cluster(world, 4);
+  REQUIRE_FALSE(enable(world, 1, signed_order(world, initial_features(3))));
+  world.run_for(30s);
+  CHECK(world.all_alive());
+  for (World::Index i = 0; i < 4; ++i) CHECK(world.peek(i).stats().features == initial_features(3));
+}
+
 TEST_CASE("a member that states protocol 1 does not hold an order back, and is not sent it by gossip") {
   World world(5);
   form_cluster(world, 5);

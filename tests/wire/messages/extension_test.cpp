@@ -20,6 +20,7 @@ ByteVector fields_from(std::string_view hex) { return from_hex(hex).value(); }
 Body extended_body() {
   Body body;
   body.id = test::filled<16>(0x10);
+  body.protocol_max = 2;
   body.endpoints = {Endpoint::v4(192, 0, 2, 7, 7947)};
   body.metadata = to_vector(as_bytes("role=web"));
   body.fields = encode_body_fields(0x80000001, "1.2.3+abc");
@@ -202,6 +203,15 @@ TEST_CASE("names of features") {
   CHECK_FALSE(parse_feature("bit-31"));
   CHECK(supported_features(1, 0xff) == 0);
   CHECK(supported_features(2, 0) == kProtocol2);
+  CHECK(supported_features(3, 0) == (kProtocol2 | kProtocol3));
+}
+
+TEST_CASE("a retirement is a field without a value") {
+  CHECK_FALSE(decode_body_fields(encode_body_fields(kProtocol2, "1")).value().is_retired);
+  CHECK(decode_body_fields(encode_body_fields(kProtocol2, "1", {}, true)).value().is_retired);
+  ByteVector fields;
+  append_field(fields, 4, as_bytes("x"));
+  CHECK_FALSE(decode_body_fields(fields).has_value());
 }
 
 }  // namespace
