@@ -434,7 +434,7 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
   if (!members.empty() && std::ranges::none_of(members, may_vote)) {
     return fail(
         "none of these members has the role voter; grant it with `quorumor authority admit --authority DIR "
-        "--renew NAME --role voter --out FILE`, and repeat --role for each role that the member has");
+        "--renew NAME --role keymaster --role voter --out FILE`; --role replaces all of a member's roles");
   }
   BOOST_OUTCOME_TRY(const auto stored, read_file(path_ / kEra, kSmallFileMax, Privacy::secret));
   const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");

@@ -215,7 +215,7 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
          "revoke the wrong one by its id, not by the name");
   }
   if (!learned.displaced.empty()) {
-    warn("these members are not renewed, because their names have newer holders: " + some_of(learned.displaced) +
+    warn("the ledger leaves out these members, because their names have newer holders: " + some_of(learned.displaced) +
          "; if one is still needed, admit it under another name");
   }
   for (const Learned::Repeated& repeat : learned.repeats) warn_of_repeat(repeat);

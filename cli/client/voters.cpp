@@ -16,21 +16,27 @@ Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeI
   const auto answer = ask_for<api::WholeView>(dir, "/v1/view");
   if (!answer) return success();
   const api::WholeView& view = answer.value();
+  if (view.named_voters.empty()) return success();
+  // A voter that has just left counts as reachable, because it may still be voting on its own removal.
+  BOOST_OUTCOME_TRY(const api::Members listed, ask_members(dir));
+  const auto has_left = [&listed](const api::NamedVoter& voter) {
+    return std::ranges::any_of(listed, [&](const api::Member& m) { return m.id == voter.id && m.state == "left"; });
+  };
   api::Texts going;
   std::size_t able = 0;
   for (const api::NamedVoter& voter : view.named_voters) {
     const bool is_going = std::ranges::any_of(members, [&voter](const NodeId& id) { return to_hex(id) == voter.id; });
     if (is_going) going.push_back(voter.name);
-    able += !is_going && voter.reachable ? 1 : 0;
+    able += !is_going && voter.reachable && !has_left(voter) ? 1 : 0;
   }
   if (going.empty()) return success();
   BOOST_OUTCOME_TRY(const std::uint32_t beta_ppm, parse_beta(view.beta, "the agent's beta"));
   const std::size_t needed =
       std::max(named_quorum(view.voters - going.size(), beta_ppm), ending == VoteEnding::at_once ? view.quorum : 0);
   if (able >= needed) return success();
-  return fail(printable("the views would stop without the vote of " + comma_list(going) + ": they need " +
-                        std::to_string(needed) + " other voters, and " + std::to_string(able) +
-                        " can vote; start or add a voter first, or give --force"));
+  return fail(printable("the views would stop without the vote of " + comma_list(going) + ": the quorum is " +
+                        std::to_string(needed) + ", and " + std::to_string(able) +
+                        " would be left to vote; start or add a voter first, or give --force"));
 }
 
 Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
@@ -44,8 +50,9 @@ Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
     if (std::chrono::steady_clock::now() >= until) break;
   }
   if (is_forced) return false;
-  return fail("no view has taken this node's vote yet, so it keeps running; `quorumor view --dir " + shell_word(dir) +
-              "` shows the missing voters. Bring them back and try again, or give --force");
+  return fail("this node keeps running and voting, because voters are missing; see `quorumor view --dir " +
+              shell_word(dir) +
+              "`. It loses its vote when they return, unless you restart it. Then run this command again");
 }
 
 }  // namespace quorumor
