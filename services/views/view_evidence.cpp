@@ -232,13 +232,22 @@ std::optional<RemovalReason> ViewEvidence::departure_of(const NodeId& id, const 
   return has_left ? std::optional(RemovalReason::left) : std::nullopt;
 }
 
+// A former holder that the view has dropped for silence keeps the name until the detector marks it as failed. Its heir
+// must not be removed meanwhile.
+bool ViewEvidence::is_displaced(const Member& member) const {
+  return is_superseded(s_, member) && std::ranges::any_of(s_.table.namesakes(member), [this](const Member* other) {
+           return !is_superseded(s_, *other) &&
+                  (view_->find(other->id()) != nullptr || record_of(other->id()).has_view);
+         });
+}
+
 std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, const Member& member,
                                                       Standard standard) const {
   const bool is_strict = standard == Standard::to_propose;
   const int silent = is_strict ? kSilentToPropose : kSilentToAccept;
   if (view_->voting == Voting::named && std::countr_one(record.lost) >= silent) return RemovalReason::silent;
   // Older voters would refuse to remove a member that answers.
-  if (is_superseded(s_, member) && may_answer(member) && has_all(cluster_features(s_), kProtocol3)) {
+  if (is_displaced(member) && may_answer(member) && has_all(cluster_features(s_), kProtocol3)) {
     return RemovalReason::silent;
   }
   if ((record.lost & kLastTwo) == kLastTwo) {

@@ -89,6 +89,7 @@ class ViewEvidence {
   void age(const NodeId& id, Record& record, const Member& member) const;
   bool is_doubted(const Member& member) const;
   void watch_leaders();
+  bool is_displaced(const Member& member) const;  // its name's holder is in the view, or ready to enter
   bool waits_for_name(const Member& member) const;
   bool needs_check(const Record& record, const Member& member) const;
   bool is_open(const NodeId& id, const Record& record, const Member* member) const;
