@@ -66,8 +66,9 @@ std::optional<World::Index> subject_of(const Stage& stage, const Event& event) {
 std::optional<World::Index> evicted_by(const Stage& stage, const Event& event) {
   if (event.kind != Event::Kind::member_evicted && event.kind != Event::Kind::revoked) return std::nullopt;
   const auto machine = stage.world.find(event.id);
-  const bool is_second_holder =
-      machine && stage.world.spec(*machine).invited && stage.world.credential(*machine).credential.name != event.name;
+  const bool is_second_holder = machine && stage.world.spec(*machine).invited &&
+                                stage.world.credential(*machine).credential.name != event.name &&
+                                event.name != to_hex(event.id);
   return is_second_holder ? std::nullopt : machine;
 }
 
