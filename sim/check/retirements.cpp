@@ -36,7 +36,7 @@ class Retirements final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind == Event::Kind::member_updated && r.event.reason == kRestarted) restart_seen_ = {r.node, r.at};
+    if (r.event.kind == Event::Kind::member_updated && r.event.reason == kRestarted) note_restart(stage, r);
     if (r.event.kind != Event::Kind::epoch_retired || !stage.cast.is_honest(r.node)) return;
     const NodeParts& state = look_into(stage.world, r.node);
     note_wrapped(stage, r.node);
@@ -81,6 +81,15 @@ class Retirements final : public Checker {
       if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
     }
   }
+  // An ack that brings its sender's restart erases the note of its own frame, so only the note of the ack shows it.
+  void note_restart(const Stage& stage, const Recorded& r) {
+    restart_seen_ = {r.node, r.at};
+    const Member* const member = held_by(stage.world, r.node, r.event.id);
+    const auto speaker = stage.world.find(r.event.id);
+    if (!stage.world.is_routed() || member == nullptr || !speaker) return;
+    note(stage, r.node, *speaker, CoreAccess::impl(stage.world.peek(r.node)).epochs.acked_by(*member));
+  }
+
   static World::Index sealed_by(const Stage& stage, World::Index to, const ShortFrame& frame) {
     const auto prefix = unmask_short(frame.bytes, stage.world.id(to), frame.under->secrets).sender_prefix;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
