@@ -29,7 +29,8 @@ struct EraOptions {
 // The ids of the members that the agent holds for alive. Those of its view keep their order, so a live leader stays.
 Fallible<std::vector<std::string>> live_members_by_rank(const std::string& dir, const api::WholeView& view) {
   BOOST_OUTCOME_TRY(auto members, ask_members(dir));
-  std::erase_if(members, [](const api::Member& m) { return m.state != "alive" || m.failed || m.lapsed; });
+  std::erase_if(members,
+                [](const api::Member& m) { return m.state != "alive" || m.failed || m.lapsed || m.superseded; });
   std::map<std::string, std::uint64_t> ranks;
   for (const api::ViewEntry& member : view.members) ranks[member.id] = member.rank;
   const auto order = [&ranks](const api::Member& m) {
@@ -53,6 +54,7 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
     BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(dir, "/v1/keys"));
     const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
     view.beta = newest == keys.epochs.end() ? beta_text(request.beta_ppm) : newest->beta;
+    if (status.protocol && std::ranges::count(status.protocol->features, "voters") != 0) view.voting = "named";
   }
   BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(view.beta, "the agent's beta"));
   if (view.voting == "named") request.voting = Voting::named;

@@ -31,7 +31,7 @@ std::string Views::missing_voters() const {
   std::vector<std::string> names;
   for (const ViewVoter& voter : view()->voters) {
     if (is_reachable(voter)) continue;
-    names.push_back(name_of(voter) + (evidence_.is_reachable(voter) ? ", which runs but cannot vote" : ""));
+    names.push_back(name_of(voter) + (evidence_.is_reachable(voter) ? " [runs, but cannot vote]" : ""));
   }
   std::ranges::sort(names);
   if (names.size() > kNamed) names[kNamed] = "...";
@@ -56,7 +56,8 @@ std::string Views::trouble() const {
   }
   if (out_of_touch_since_ && poll_.has_newer_answer()) {
     return "members hold newer views than " + to_string(view()->number) +
-           ", which this node cannot verify yet; if this lasts, stop it and remove the file `views` from its directory";
+           ", which this node cannot verify yet; bring voters back (" + missing_voters() +
+           "), or if other nodes have a quorum, stop this one and remove the file `views` from its directory";
   }
   if (const std::size_t reachable = voters_reachable(); reachable < view()->quorum()) {
     return "views have stopped at " + to_string(view()->number) + ": this node reaches " + std::to_string(reachable) +

@@ -70,8 +70,9 @@ bool ViewPoll::have_all_answered() const {
 }
 
 bool ViewPoll::has_newer_answer() const {
-  return std::ranges::any_of(answers_,
-                             [this](const auto& entry) { return view_ && entry.second.number > view_->number; });
+  return std::ranges::any_of(answers_, [this](const auto& entry) {
+    return view_ && entry.second.number > view_->number && may_witness(*s_.table.find(entry.first));
+  });
 }
 
 bool ViewPoll::has_own_voters(const Answer& answer) const {

@@ -141,7 +141,7 @@ TEST_CASE("operations: a voter with a full disk does not count for the quorum") 
   lab.world.set_disk_fault(2, sim::Disk::Fault::fail);
   lab.world.crash(0);
   REQUIRE(lab.within(30s, [&] { return !lab.status(1).in_touch; }));
-  CHECK(lab.status(1).reason.find("n2, which runs but cannot vote") != std::string::npos);
+  CHECK(lab.status(1).reason.find("n2 [runs, but cannot vote]") != std::string::npos);
   lab.world.set_disk_fault(2, sim::Disk::Fault::none);
   CHECK(lab.settle(15s));
 }
