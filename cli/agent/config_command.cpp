@@ -7,6 +7,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/suggestions.h"
 
 #include <memory>
 
@@ -42,8 +43,14 @@ int convert_from_serf(const ConfigOptions& o) {
   if (!files) return report(misuse(files.error().message));
   const auto converted = convert_serf_config(files.value());
   if (!converted) return report(converted.error());
-  for (const std::string& note : converted.value().notes) warn(note);
-  return print_answer(false, converted.value().toml, {});
+  // The file repeats each note as a comment. Only those are completed, because a handler's text must stay as it is.
+  std::string toml = converted.value().toml;
+  for (const std::string& note : converted.value().notes) {
+    warn(note);
+    const std::size_t at = toml.find("# " + note + "\n");
+    if (at != std::string::npos) toml.replace(at + 2, note.size(), complete_suggestions(note));
+  }
+  return print_answer(false, toml, {});
 }
 
 }  // namespace
