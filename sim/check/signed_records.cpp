@@ -1,6 +1,7 @@
 #include "sim/check/signed_records.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor::sim {
 void SignedRecords::read(const Stage& stage, World::Index owner) {
@@ -18,7 +19,11 @@ void SignedRecords::read(const Stage& stage, World::Index owner) {
 
 std::optional<Coordinate> SignedRecords::greatest(World::Index owner) const {
   if (owner >= owners_.size() || owners_[owner].cores.empty()) return std::nullopt;
-  return owners_[owner].cores.back().core.at;
+  // A restored machine has an earlier serial and a later generation.
+  const auto recency = [](const HeldCore& held) {
+    return std::pair(held.core.at.generation, held.core.at.incarnation);
+  };
+  return std::ranges::max_element(owners_[owner].cores, {}, recency)->core.at;
 }
 
 const HeldCore* SignedRecords::published(World::Index owner, const Coordinate& at) const {
