@@ -364,9 +364,16 @@ TEST_CASE("members are found by name or id; who left, or was never there") {
   REQUIRE(world.run_until([&] { return world.state_of(2, 0) == MemberState::left; }, 10s));
   CHECK(why(world, 0, "n2").missing == Strings{"it has left the cluster, so it is not declared dead"});
   // A new machine with an old one's name.
-  rename(member(world, 0, 3), "n2");
+  const auto give_name = [&world](sim::World::Index subject, const char* name) {
+    Member& renamed = member(world, 0, subject);
+    MemberTable& table = CoreAccess::impl(world.core(0)).state.table;
+    table.unlist_name(renamed);
+    rename(renamed, name);
+    table.list_name(renamed);
+  };
+  give_name(3, "n2");
   CHECK(why(world, 0, "n2").id == world.id(3));
   CHECK(why(world, 0, to_hex(world.id(2))).id == world.id(2));
-  rename(member(world, 0, 2), "n4");  // before it in the table
+  give_name(2, "n4");  // before it in the table
   CHECK(why(world, 0, "n4").id == world.id(4));
 }
