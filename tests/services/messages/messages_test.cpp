@@ -225,7 +225,6 @@ TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
 
   CHECK(mentions(lab.post(0, "n9", {}), "no member 'n9'"));
   CHECK(mentions(lab.post(0, "n\n", {}), "name or id"));
-  CHECK(mentions(lab.post(0, "n1", {}), "give the id"));
   CHECK(mentions(lab.post(0, "n2", {}), "upgrade"));
   CHECK(mentions(lab.post(0, "n3", {}), "not running"));
   CHECK(mentions(lab.post(0, "n0", {}, "a b"), "letters"));
@@ -234,6 +233,7 @@ TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
   CHECK(mentions(lab.post(0, "n0", sample_payload(limits::kLargePayload + 1)), "16 MiB"));
   CHECK(lab.tickets == 0);
   CHECK(lab.results.empty());
+  CHECK(lab.post(0, "n1", {}) == "");  // one of the two members holds the name
 }
 
 TEST_CASE("a cluster of protocol 1 is told how to switch messages on") {
