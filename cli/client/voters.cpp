@@ -4,6 +4,7 @@
 #include "cli/common/table.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/view_objects.h"
+#include "pki/files/file.h"
 #include "services/views/chain/view.h"
 
 #include <algorithm>
