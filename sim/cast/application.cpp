@@ -8,6 +8,7 @@ namespace quorumor::sim {
 namespace {
 
 constexpr std::string_view kDataPrefix = "data-";
+constexpr std::string_view kQueryPrefix = "query-";
 
 }  // namespace
 
@@ -33,6 +34,21 @@ std::string TestData::bytes() const {
   return out;
 }
 
+std::optional<TestQuery> TestQuery::parse(std::string_view name) {
+  const auto data = name.starts_with(kQueryPrefix) ? TestData::parse(name.substr(kQueryPrefix.size())) : std::nullopt;
+  return data ? std::optional(TestQuery{data->serial, data->size}) : std::nullopt;
+}
+
+std::string TestQuery::name() const { return std::string(kQueryPrefix) + TestData{serial, answer_size}.name(); }
+
+std::string TestQuery::answer_of(World::Index member) const {
+  return TestData{serial % 2 == 1 ? serial : serial + (std::uint64_t{member} << 32), answer_size}.bytes();
+}
+
+bool is_in_zone(const World& world, World::Index member, std::string_view zone) {
+  return zone.empty() || world.credential(member).credential.zone == zone;
+}
+
 bool is_corrupt(const Event& event) {
   const auto data = TestData::parse(event.topic);
   return data && as_text(event.data()) != data->bytes();
@@ -48,6 +64,11 @@ HeldState held_state(const World& world, World::Index reader, World::Index owner
   return {views.front().generation, views.front().version, event_payload_digest(as_bytes(all))};
 }
 
+bool shows_state_of(const World& world, World::Index reader, World::Index owner) {
+  const Member* const member = held_by(world, reader, world.id(owner));
+  return member != nullptr && member->state != MemberState::evicted && !member->superseded;
+}
+
 std::optional<std::pair<World::Index, World::Index>> find_split_state(const Stage& stage, World::Index owner) {
   const World& world = stage.world;
   const auto is_joined = [&](World::Index i) { return world.is_running(i) && look_into(world, i).joined; };
@@ -56,8 +77,8 @@ std::optional<std::pair<World::Index, World::Index>> find_split_state(const Stag
   for (World::Index step = 0; step < stage.cast.size(); ++step) {
     const World::Index reader = (owner + step) % stage.cast.size();
     if (!stage.cast.is_reader(reader) || !is_joined(reader) || (is_gone && reader == owner)) continue;
+    if (!shows_state_of(world, reader, owner)) continue;
     const HeldState held = held_state(world, reader, owner);
-    if (is_gone && held.is_empty()) continue;
     if (!first) first = {reader, held.content};
     if (held.content != first->second) return std::pair{first->first, reader};
   }

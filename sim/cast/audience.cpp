@@ -50,6 +50,18 @@ void Audience::tell_message(const SentMessage& message) {
   each([&](Watcher& w) { w.on_message(stage_, message); });
 }
 
+void Audience::tell_event(const SentEvent& event) {
+  each([&](Watcher& w) { w.on_broadcast(stage_, event); });
+}
+
+void Audience::tell_query(const SentQuery& query) {
+  each([&](Watcher& w) { w.on_query(stage_, query); });
+}
+
+void Audience::tell_answer(const QueryNews& news) {
+  each([&](Watcher& w) { w.on_answer(stage_, news); });
+}
+
 void Audience::run_for(Duration duration) {
   World& world = stage_.world;
   const Instant end = world.now() + duration;

@@ -32,6 +32,25 @@ struct SentMessage {
   Duration timeout{};
 };
 
+// An event that a core has taken.
+struct SentEvent {
+  World::Index from = 0;
+  Generation generation;
+  Sequence sequence;
+  std::chrono::milliseconds ttl{};
+  std::size_t size = 0;
+  std::string zone{};  // empty: for all members
+};
+
+// A query that a core has taken.
+struct SentQuery {
+  World::Index from = 0;
+  std::uint64_t ticket = 0;  // unique in the run
+  Duration timeout{};
+  std::size_t answer_size = 0;
+  std::string zone{};  // empty: for all members
+};
+
 class Watcher {
  public:
   virtual ~Watcher() = default;
@@ -44,6 +63,9 @@ class Watcher {
   virtual void on_stream_data(const Stage&, World::Index /*to*/, Bytes) {}  // before the core has it
   virtual void on_message(const Stage&, const SentMessage&) {}              // before any output of that call
   virtual void on_message_end(const Stage&, const MessageNews&) {}
+  virtual void on_broadcast(const Stage&, const SentEvent&) {}  // before any output of that call
+  virtual void on_query(const Stage&, const SentQuery&) {}      // likewise
+  virtual void on_answer(const Stage&, const QueryNews&) {}     // or the query's end
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

@@ -1,17 +1,28 @@
 // Each event is delivered exactly once, also at newcomers and restarted members. The checker knows only what nodes tell
 // their applications and what the runner did; it reads neither the event store nor the record of deliveries.
 //
-// At most once: a node repeats an event only if its process ended within kWrittenAfter of the delivery, or if its disk
-// was wiped or faulty. A quorum event may be repeated only by statements that were signed after the earlier ones ended.
+// At most once: a node repeats an event only if it crashed within kWrittenAfter of the delivery, or if its disk was
+// wiped or faulty. A quorum event may be repeated only by statements that were signed after the earlier ones ended.
+// A zone's event is delivered only in that zone.
 //
-// At least once: after the heal, when membership has settled, every honest member gets a due event within `patience`.
-// An event is due while its TTL runs by every member's clock, its origin is honest and not revoked, and a holder runs.
-// A holder is a process that has delivered the event, or its origin with an intact disk. A large payload is not on
-// disk.
+// At least once, whatever the size:
+//  * A member that stays in touch with the origin (in_touch.h) gets the event within `patience`, and within its TTL
+//    unless that is too short for the transfer.
+//  * After the heal, when membership has settled, every honest member gets a due event within `patience`. An event is
+//    due while its TTL runs by every member's clock, its origin is honest and not evicted, and the cluster holds it.
+//
+// The cluster holds an event while a process runs that has sent or delivered it. When the last such process leaves, its
+// heirs hold the event, unless `leave_linger` is too short for the transfer. The checker cannot tell which heir, so
+// from then on any crash, and any leave without heirs, may lose the event. An origin with an intact disk also holds the
+// events that the manual says it stores.
+#include "sim/cast/application.h"
+#include "sim/cast/inspect.h"
+#include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace quorumor::sim {
 namespace {
@@ -23,8 +34,25 @@ class DeliveredOnce final : public Checker {
 
   void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
 
+  void on_broadcast(const Stage& stage, const SentEvent& event) override {
+    if (!stage.cast.is_honest(event.from) || sent_.size() == kEventsMost) return;
+    const Key key{event.from, event.generation, event.sequence};
+    Sent& sent = sent_[key];
+    sent.at = stage.world.wall_of(event.from);
+    sent.ends = sent.at + event.ttl;
+    sent.size = event.size;
+    sent.zone = event.zone;
+    sent.holders[event.from] = stage.world.now() + event.ttl;
+    const Duration transfer = transfer_time(stage, event.size);
+    if (event.ttl < kExchangeTime + transfer) return;
+    const Instant due = stage.world.now() + std::min<Duration>(event.ttl, patience(stage) + transfer);
+    deadlines_.emplace(due, std::pair{key, InTouch(stage, event.from)});
+  }
+
   void on_event(const Stage& stage, const Recorded& r) override {
     const Event& event = r.event;
+    if (event.kind == Event::Kind::left) on_process_end(stage, r.node, !leaves_.heirs_of(stage, r.node).empty());
+    if (const auto evicted = evicted_by(stage, event)) evicted_.insert(*evicted);
     if (event.kind != Event::Kind::user_event || !stage.cast.is_honest(r.node)) return;
     const Delivery now = delivery_at(stage, r);
     if (event.needs_quorum) {
@@ -39,19 +67,29 @@ class DeliveredOnce final : public Checker {
     if (sent_.size() == kEventsMost && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
     sent.at = event.sent_at;
-    sent.is_large = event.large != nullptr;
+    sent.ends = now.ends;
+    sent.size = event.data().size();
+    sent.holders[r.node] = now.held_until;
+    if (!is_in_zone(stage.world, r.node, sent.zone)) report(stage, r.node, "is outside the zone, but delivers", key);
     const auto [first, is_new] = sent.deliveries.try_emplace(r.node, now);
     if (!is_new) check_repeat(stage, r, first->second);
     first->second = now;
   }
 
-  void on_action(const Stage& stage, const std::string&, World::Index) override { note_disks(stage); }
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    note_disks(stage);
+    if (!sent_.empty()) leaves_.on_action(stage, what, node);
+    if (what == "left") nodes_[node].left_boots.insert(stage.world.boot(node) - 1);
+    if (what == "crash") on_process_end(stage, node, false);
+    if (what == "skew" || (what == "revoke" && stage.cast[node].running)) on_process_end(stage, World::kNobody, false);
+  }
 
   void on_second(const Stage& stage) override {
     note_disks(stage);
     for (World::Index i = 0; i < nodes_.size(); ++i) {
       if (stage.cast.is_reader(i)) ++nodes_[i].seconds_run[stage.world.boot(i)];
     }
+    check_deadlines(stage);
     if (phase_ != Phase::healed || has_given_up_) return;
     const auto missing = find_missing(stage);
     if (!missing || !is_settled(stage)) {
@@ -61,9 +99,7 @@ class DeliveredOnce final : public Checker {
     waited_ += 1s;
     if (waited_ < patience(stage)) return;
     has_given_up_ = true;
-    const auto& [reader, key] = *missing;
-    violated(stage, name_of(stage, reader) + " never gets " + describe(stage, key),
-             shared_->trace.window(stage, reader, std::get<0>(key)));
+    report(stage, missing->first, "never gets", missing->second);
   }
 
   bool is_waiting(const Stage& stage) const override { return !has_given_up_ && find_missing(stage).has_value(); }
@@ -80,12 +116,16 @@ class DeliveredOnce final : public Checker {
     Instant held_until;  // the TTL's end by this node's clock at the delivery
   };
   struct Sent {
-    WallTime at;
-    bool is_large = false;
+    WallTime at, ends;
+    std::size_t size = 0;
+    std::string zone;
+    std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
+    std::optional<Instant> inherited_until;       // some heir of a leaver holds it
     std::map<World::Index, Delivery> deliveries;  // the last at each node
   };
   struct Node {
     std::map<std::uint64_t, unsigned> seconds_run;  // by boot; not while paused
+    std::set<std::uint64_t> left_boots;             // the processes that ended by a leave
     bool has_bad_disk = false;
   };
 
@@ -96,6 +136,42 @@ class DeliveredOnce final : public Checker {
 
   static std::string describe(const Stage& stage, const Key& key) {
     return "event " + std::to_string(std::get<2>(key).value) + " of " + name_of(stage, std::get<0>(key));
+  }
+
+  void report(const Stage& stage, World::Index reader, const std::string& what, const Key& key) {
+    const Sent& sent = sent_.at(key);
+    violated(stage,
+             name_of(stage, reader) + " " + what + " " + describe(stage, key) + " (" + std::to_string(sent.size) +
+                 " bytes" + (sent.zone.empty() ? "" : " for " + sent.zone) + ", sent " +
+                 std::to_string((stage.world.wall_of(reader) - sent.at).count()) + " ms ago)",
+             shared_->trace.window(stage, reader, std::get<0>(key)));
+  }
+
+  void on_process_end(const Stage& stage, World::Index node, bool has_heirs) {
+    for (auto& [key, sent] : sent_) {
+      const auto holder = sent.holders.extract(node);
+      if (!has_heirs || transfer_time(stage, sent.size) >= stage.scenario.cluster.config.leave_linger) {
+        sent.inherited_until.reset();
+      } else if (holder) {
+        sent.inherited_until = holder.mapped();
+      }
+    }
+  }
+
+  void check_deadlines(const Stage& stage) {
+    while (!deadlines_.empty() && deadlines_.begin()->first <= stage.world.now()) {
+      const auto due = deadlines_.extract(deadlines_.begin());
+      const auto& [key, in_touch] = due.mapped();
+      for (const World::Index reader : in_touch.remaining(stage)) {
+        if (lacks(stage, reader, key, sent_.at(key))) report(stage, reader, "is in touch, but does not get", key);
+      }
+    }
+  }
+
+  // An origin that crashes while it sends may never tell its own application.
+  static bool lacks(const Stage& stage, World::Index reader, const Key& key, const Sent& sent) {
+    return reader != std::get<0>(key) && is_in_zone(stage.world, reader, sent.zone) &&
+           !sent.deliveries.contains(reader);
   }
 
   void note_disks(const Stage& stage) {
@@ -119,8 +195,10 @@ class DeliveredOnce final : public Checker {
   }
 
   bool is_on_disk(const Stage& stage, World::Index node, const Delivery& delivery) const {
-    return !nodes_[node].has_bad_disk && stage.world.disk(node).wipes() == delivery.wipes &&
-           nodes_[node].seconds_run.at(delivery.boot) >= delivery.seconds_run + kWrittenAfter;
+    const Node& held = nodes_[node];
+    if (held.has_bad_disk || stage.world.disk(node).wipes() != delivery.wipes) return false;
+    return held.left_boots.contains(delivery.boot) ||
+           held.seconds_run.at(delivery.boot) >= delivery.seconds_run + kWrittenAfter;
   }
 
   void check_repeat(const Stage& stage, const Recorded& r, const Delivery& first) {
@@ -132,14 +210,17 @@ class DeliveredOnce final : public Checker {
              shared_->trace.window(stage, r.node, origin));
   }
 
-  bool has_holder(const Stage& stage, World::Index origin, const Sent& sent) const {
-    return std::any_of(sent.deliveries.begin(), sent.deliveries.end(), [&](const auto& entry) {
-      const auto& [node, delivery] = entry;
-      if (!is_member(stage, node) || delivery.held_until <= stage.world.now()) return false;
-      return delivery.boot == stage.world.boot(node) ||
-             (node == origin && !sent.is_large && is_on_disk(stage, node, delivery));
-    });
+  bool is_held(const Stage& stage, World::Index origin, const Sent& sent) const {
+    const Instant now = stage.world.now();
+    const auto holds = [&](const auto& holder) { return is_member(stage, holder.first) && holder.second > now; };
+    if (sent.inherited_until > now || std::ranges::any_of(sent.holders, holds)) return true;
+    const auto own = sent.deliveries.find(origin);
+    return own != sent.deliveries.end() && is_stored(sent) && is_member(stage, origin) &&
+           own->second.held_until > now && is_on_disk(stage, origin, own->second);
   }
+
+  // An origin's snapshot has the payloads that travel with their events.
+  static bool is_stored(const Sent& sent) { return sent.zone.empty() && sent.size <= limits::kEventPayload; }
 
   static bool is_member(const Stage& stage, World::Index node) {
     return stage.cast.is_reader(node) && stage.world.is_running(node) && look_into(stage.world, node).joined;
@@ -156,11 +237,11 @@ class DeliveredOnce final : public Checker {
     }
     for (const auto& [key, sent] : sent_) {
       const World::Index origin = std::get<0>(key);
-      const bool is_in_time = sent.at <= earliest && latest < sent.deliveries.begin()->second.ends;
-      if (!is_in_time || stage.cast[origin].revoked || !has_holder(stage, origin, sent)) continue;
+      const bool is_in_time = sent.at <= earliest && latest < sent.ends;
+      if (!is_in_time || stage.cast[origin].revoked || evicted_.contains(origin)) continue;
+      if (!is_held(stage, origin, sent)) continue;
       for (const World::Index member : members) {
-        // An origin that crashes while it sends may never tell its own application.
-        if (member != origin && !sent.deliveries.contains(member)) return std::pair{member, key};
+        if (lacks(stage, member, key, sent)) return std::pair{member, key};
       }
     }
     return std::nullopt;
@@ -170,6 +251,9 @@ class DeliveredOnce final : public Checker {
   Phase phase_ = Phase::warm_up;
   std::vector<Node> nodes_;
   std::map<Key, Sent> sent_;
+  std::multimap<Instant, std::pair<Key, InTouch>> deadlines_;
+  Leaves leaves_;
+  std::set<World::Index> evicted_;
   std::map<std::tuple<World::Index, std::string, ByteVector>, Delivery> agreed_;
   Duration waited_{};
   bool has_given_up_ = false;

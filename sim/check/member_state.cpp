@@ -4,10 +4,14 @@
 // within one process it never goes back to an older version, unless it has forgotten or evicted the owner in between.
 //
 // states-agree: after the heal, when membership has settled, honest members hold the same state of each member within
-// `patience`, even if that member lies (find_split_state).
+// `patience`, even if that member lies or is gone (find_split_state). They also hold the tags of each running member.
+// And the last state of a member that leaves is at another member afterwards, if the leaver had heirs (in_touch.h).
 #include "sim/cast/application.h"
+#include "sim/cast/inspect.h"
+#include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -59,11 +63,24 @@ class StatesAgree final : public Checker {
   void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind == Event::Kind::left && owners_.contains(r.node) && shows_state_of(stage.world, r.node, r.node)) {
+      bequests_.push_back(
+          {r.node, r.at, held_state(stage.world, r.node, r.node).content, leaves_.heirs_of(stage, r.node)});
+    }
     if (r.event.kind != Event::Kind::state_changed) return;
     if (const auto owner = stage.world.find(r.event.id)) owners_.insert(*owner);
   }
 
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    if (owners_.contains(node)) leaves_.on_action(stage, what, node);
+  }
+
   void on_second(const Stage& stage) override {
+    std::erase_if(bequests_, [&](const Bequest& bequest) {
+      const bool is_due = stage.world.now() >= bequest.left_at + kInFlightTime;
+      if (is_due) check(stage, bequest);
+      return is_due;
+    });
     if (phase_ != Phase::healed || has_given_up_) return;
     const auto split = find_split(stage);
     waited_ = split && is_settled(stage) ? waited_ + 1s : Duration{};
@@ -71,17 +88,64 @@ class StatesAgree final : public Checker {
     has_given_up_ = true;
     violated(stage,
              name_of(stage, split->readers.first) + " and " + name_of(stage, split->readers.second) +
-                 " hold different states of " + name_of(stage, split->owner),
+                 " hold different " + split->what + " of " + name_of(stage, split->owner),
              shared_->trace.window(stage, split->readers.second, split->owner));
   }
 
-  bool is_waiting(const Stage& stage) const override { return !has_given_up_ && find_split(stage).has_value(); }
+  bool is_waiting(const Stage& stage) const override {
+    return !bequests_.empty() || (!has_given_up_ && find_split(stage).has_value());
+  }
 
  private:
   struct Split {
     World::Index owner = 0;
     std::pair<World::Index, World::Index> readers{};
+    const char* what = "states";
   };
+  // The state that a leaver had at its end.
+  struct Bequest {
+    World::Index owner = 0;
+    Instant left_at;
+    Digest content{};
+    std::vector<World::Index> heirs;
+  };
+
+  static constexpr Duration kInFlightTime = 1s;
+
+  void check(const Stage& stage, const Bequest& bequest) {
+    const World& world = stage.world;
+    const auto is_there = [&](World::Index i) {
+      return stage.cast.is_reader(i) && stage.cast[i].started_at <= bequest.left_at &&
+             shows_state_of(world, i, bequest.owner);
+    };
+    if (bequest.heirs.empty() || !std::ranges::all_of(bequest.heirs, is_there)) return;
+    if (stage.cast[bequest.owner].started_at >= bequest.left_at) return;
+    for (World::Index i = 0; i < stage.cast.size(); ++i) {
+      if (is_there(i) && held_state(world, i, bequest.owner).content == bequest.content) return;
+    }
+    violated(stage, name_of(stage, bequest.owner) + " has left, and no member has its last state",
+             shared_->trace.window(stage, bequest.heirs.front(), bequest.owner));
+  }
+
+  static Bytes tags_at(const World& world, World::Index reader, World::Index owner) {
+    const Member* const member = held_by(world, reader, world.id(owner));
+    return member != nullptr && member->body ? Bytes(member->body->metadata()) : Bytes{};
+  }
+
+  static std::optional<Split> find_split_tags(const Stage& stage) {
+    const World& world = stage.world;
+    const auto is_member = [&](World::Index i) {
+      return stage.cast.is_reader(i) && world.is_running(i) && look_into(world, i).joined;
+    };
+    for (World::Index owner = 0; owner < stage.cast.size(); ++owner) {
+      if (!is_member(owner) || tags_at(world, owner, owner).empty()) continue;
+      for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
+        if (!is_member(reader) || equal(tags_at(world, reader, owner), tags_at(world, owner, owner))) continue;
+        return Split{owner, {owner, reader}, "tags"};
+      }
+    }
+    return std::nullopt;
+  }
 
   static Duration patience(const Stage& stage) { return 75s + 15 * stage.scenario.cluster.config.probe_interval; }
 
@@ -89,12 +153,14 @@ class StatesAgree final : public Checker {
     for (const World::Index owner : owners_) {
       if (const auto readers = find_split_state(stage, owner)) return Split{owner, *readers};
     }
-    return std::nullopt;
+    return find_split_tags(stage);
   }
 
   SharedPtr shared_;
   Phase phase_ = Phase::warm_up;
   std::set<World::Index> owners_;
+  Leaves leaves_;
+  std::vector<Bequest> bequests_;
   Duration waited_{};
   bool has_given_up_ = false;
 };

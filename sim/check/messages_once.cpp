@@ -1,7 +1,8 @@
 // A direct message between honest members is delivered at most once, only at its recipient, and under its sender's id.
 // If the sender is told that it was delivered, it was. The sender is told of its end exactly once, unless its process
-// ends first.
+// ends first. A message to a member that stays in touch (in_touch.h) is delivered, whatever its size.
 #include "sim/cast/application.h"
+#include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -20,7 +21,8 @@ class MessagesOnce final : public Checker {
   }
 
   void on_message(const Stage& stage, const SentMessage& message) override {
-    if (stage.cast.is_honest(message.from)) followed_[message.ticket] = {message, stage.world.boot(message.from)};
+    if (!stage.cast.is_honest(message.from)) return;
+    followed_[message.ticket] = {message, stage.world.boot(message.from), InTouch(stage, message.from)};
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
@@ -40,6 +42,10 @@ class MessagesOnce final : public Checker {
     if (std::exchange(f.has_ended, true)) report(stage, f, "ends a second time");
     if (news.result == MessageNews::Result::delivered && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
       report(stage, f, "is acknowledged, but was not delivered");
+    }
+    if (news.result != MessageNews::Result::delivered && f.sent.timeout >= kExchangeTime &&
+        std::ranges::count(f.in_touch.remaining(stage), f.sent.to) > 0) {
+      report(stage, f, "fails without any fault");
     }
   }
 
@@ -62,6 +68,7 @@ class MessagesOnce final : public Checker {
   struct Followed {
     SentMessage sent{};
     std::uint64_t boot = 0;  // of the sender
+    InTouch in_touch{};
     bool is_delivered = false, has_ended = false;
   };
 

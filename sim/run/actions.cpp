@@ -99,8 +99,7 @@ void Run::on_restart(const Action& action) {
 void Run::on_leave(const Action& action) {
   for (const Index i : pick(action.who, world_, cast_, Eligible::running, rng_)) {
     if (!world_.is_running(i) || cast_[i].paused) continue;
-    note("leave", i);
-    world_.leave(i);
+    leave_member(i);
   }
 }
 

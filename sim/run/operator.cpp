@@ -224,8 +224,7 @@ Operator::Machines Operator::stop(const Machines& machines, Duration gap) {
     boots[i] = world_.boot(i);
     leaving_since_[i] = world_.now();
     left_without_vote_.erase(i);
-    run_.note("leave", i);
-    world_.leave(i);
+    run_.leave_member(i);
     sleep(gap);
   }
   const auto has_ended = [this](const auto& process) { return world_.boot(process.first) != process.second; };

@@ -4,6 +4,7 @@
 #include "sim/adversary/adversary.h"
 #include "sim/cast/audience.h"
 #include "sim/measure/measures.h"
+#include "sim/run/applications.h"
 #include "sim/run/casting.h"
 #include "sim/run/operator.h"
 #include "sim/run/placement.h"
@@ -32,6 +33,7 @@ class Run : private Watcher {
   void heal();
   void enter(Phase phase);
   void on_event(const Stage& stage, const Recorded& r) override;
+  void on_broadcast(const Stage& stage, const SentEvent& event) override;
   void on_second(const Stage& stage) override;
   bool is_stopped() const { return options_.stop != nullptr && options_.stop->load(std::memory_order_relaxed); }
   void run_for(Duration duration);
@@ -43,6 +45,7 @@ class Run : private Watcher {
   void help_joiners();
   void repeat_orders();
   void start_member(Index i, bool bootstrap = false);
+  void leave_member(Index i);
   void stop_member(Index i, Fault why);
   bool wait_for_the_interval(const NodeCore& keymaster);
   void prove_rotation();
@@ -118,6 +121,7 @@ class Run : private Watcher {
   Cast cast_;
   Stage stage_{scenario_, world_, cast_, world_.now()};
   Audience audience_{stage_};
+  Applications applications_;
   Operator operator_{*this};
   const bool has_operations_ = scenario_.has_operations();
   Phase phase_ = Phase::warm_up;
@@ -140,7 +144,6 @@ class Run : private Watcher {
   std::map<Index, Duration> falls_last_;        // how long each fallen member stays down
   std::set<Index> links_touched_;               // whose links an action has cut or degraded
   std::multimap<Index, const Action*> closed_;  // the actions `close` that are in force
-  std::uint64_t data_serial_ = 0;               // of the last TestData
   std::uint32_t era_ = 1;                       // of the authority's last order for views
   std::size_t reach_pairs_ = 0;
   std::vector<double> reached_, first_reached_;  // seconds

@@ -34,7 +34,8 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
       options_(options),
       world_(seed, options.chain_links),
       rng_(seed_bytes(seed), "run"),
-      placement_(scenario, seed) {
+      placement_(scenario, seed),
+      applications_(stage_, audience_, seed) {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
   world_.set_on_fall([this](Index i) { on_fallen(i); });
@@ -53,6 +54,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
+  audience_.add(applications_);
   for (const auto& m : measures_) audience_.add(*m);
   for (const auto& c : checkers_) audience_.add(*c);
   if (liveness_) audience_.add(*liveness_);
@@ -74,6 +76,14 @@ void Run::on_event(const Stage&, const Recorded& r) {
   world_.call_at(r.at, [this, node = r.node] {
     if (world_.is_running(node)) stop_member(node, Fault::leave);
   });
+}
+
+void Run::on_broadcast(const Stage&, const SentEvent& event) {
+  if (options_.trace == nullptr) return;
+  options_.trace->action(world_.now(),
+                         "sends event " + std::to_string(event.sequence.value) + " of " + std::to_string(event.size) +
+                             " bytes to " + (event.zone.empty() ? "all" : event.zone),
+                         event.from);
 }
 
 void Run::on_second(const Stage&) {

@@ -100,6 +100,12 @@ void Run::start_member(Index i, bool bootstrap) {
   note("start", i);
 }
 
+void Run::leave_member(Index i) {
+  applications_.before_leave(i);
+  note("leave", i);
+  world_.leave(i);
+}
+
 void Run::stop_member(Index i, Fault why) {
   world_.crash(i);
   cast_.note_stopped(i, world_.now(), why);

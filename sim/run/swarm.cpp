@@ -288,6 +288,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   s.seed = seed;
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
+    draw_workload(seed, s);
     return s;
   }
   ClusterPart& c = s.cluster;
@@ -341,6 +342,7 @@ std::string describe(const Scenario& s) {
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
+  if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";
   for (const PortsPart& part : s.ports) {
     const char* const what = part.ports.is_udp_blocked  ? ", no UDP at "

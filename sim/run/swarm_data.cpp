@@ -66,7 +66,34 @@ void draw_data_liar(Draws& draw, Scenario& s) {
   s.adversaries.push_back(std::move(part));
 }
 
+// It outlasts the time for which the protocol treats a leave or a change as recent.
+void draw_long_cut(Draws& draw, Scenario& s) {
+  Action& cut = s.actions.emplace_back();
+  cut.what = Action::What::cut;
+  cut.who = random_members(1);
+  cut.at = draw.between(Duration{}, s.duration / 2);
+  s.duration += 6min;
+  cut.lasts = s.duration;
+}
+
 }  // namespace
+
+void draw_workload(std::uint64_t seed, Scenario& s) {
+  using Kind = Workload::Kind;
+  constexpr std::size_t kSmallFleetMax = 12, kLongCutFleetMax = 5;
+  Draws draw(seed, "swarm workload");
+  Workload& workload = s.workload.emplace();
+  for (const Kind kind : {Kind::event, Kind::event, Kind::state, Kind::message, Kind::query, Kind::tags}) {
+    workload.kinds.insert(workload.kinds.end(), draw.below(3), kind);
+  }
+  if (workload.kinds.empty()) workload.kinds = {Kind::event};
+  const auto adds_many = [](const Action& a) { return is_operation(a.what) && a.count > kSmallFleetMax; };
+  const bool is_small = s.cluster.nodes <= kSmallFleetMax && std::ranges::none_of(s.actions, adds_many);
+  const Duration period = s.cluster.config.probe_interval;
+  workload.pause = is_small ? draw.between(period / 2, 3 * period) : 5 * period;
+  workload.has_bursts = is_small && draw.chance(25);
+  if (is_small && s.cluster.nodes <= kLongCutFleetMax && period >= 1s && draw.chance(4)) draw_long_cut(draw, s);
+}
 
 void draw_application_data(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm application data");

@@ -26,6 +26,8 @@ void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
 void draw_networks(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
+// A workload for a scenario of operations. A few small clusters also get a cut of more than five minutes.
+void draw_workload(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios with several zones: signed zones, distances between them, a lost zone, and a zone blocker.
 void draw_zones(std::uint64_t seed, Scenario& scenario);
 // Agreed views, with joins and leaves, and with twins, lying voters, split votes or crashes of voters. Requires:

@@ -218,6 +218,14 @@ struct AdversaryPart {
   unsigned line = 0;
 };
 
+// Random data from random members, until the healing (run/applications.h). Only the swarm draws one.
+struct Workload {
+  enum class Kind : std::uint8_t { event, message, query, state, tags };
+  std::vector<Kind> kinds;                   // each step draws one; not empty
+  Duration pause = std::chrono::seconds(1);  // the mean time between two steps
+  bool has_bursts = false;                   // some steps send as much as a core accepts at once
+};
+
 struct CheckPart {
   bool safety = true;
   bool liveness = true;            // heal at the end, and wait
@@ -249,6 +257,7 @@ struct Scenario {
   std::vector<NatPart> nats;
   std::vector<PortsPart> ports;
   std::vector<Action> actions;
+  std::optional<Workload> workload;
   std::vector<AdversaryPart> adversaries;
   CheckPart check;
   std::vector<Expectation> expect;             // if cluster.is_defended()

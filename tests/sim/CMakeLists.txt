@@ -11,7 +11,7 @@ quorumor_test(sim_adversary MEMO
     keymaster_adversary_test.cpp lying_seed_test.cpp outsider_test.cpp quiet_adversary_test.cpp
   LINKS quorumor_sim_adversary)
 quorumor_test(sim_networks MEMO SOURCES networks_test.cpp LINKS quorumor_sim_run)
-quorumor_test(sim_data MEMO SOURCES data_test.cpp LINKS quorumor_sim_run)
+quorumor_test(sim_data MEMO SOURCES data_promises_test.cpp data_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_views_zones MEMO SOURCES views_test.cpp zones_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_operations MEMO SOURCES operations_test.cpp LINKS quorumor_sim_run)
 quorumor_test(sim_memo SOURCES memo_test.cpp LINKS quorumor_sim_world quorumor_sim_memo LABELS slow)

@@ -1,0 +1,115 @@
+#include "sim/check/in_touch.h"
+
+#include "sim/cast/inspect.h"
+
+#include <algorithm>
+
+namespace quorumor::sim {
+namespace {
+
+constexpr int kRecoveryPeriods = 10;
+constexpr std::uint32_t kTouchLossPpmMax = 50'000;
+
+Duration recovery_time(const Stage& stage) { return kRecoveryPeriods * stage.scenario.cluster.config.probe_interval; }
+
+bool is_undisturbed(const Stage& stage, World::Index node, Instant since) {
+  const Cast::Role& role = stage.cast[node];
+  return !role.paused && !role.blocked && (!role.disturbed_at || *role.disturbed_at + recovery_time(stage) <= since);
+}
+
+bool has_run_since(const Stage& stage, World::Index node, Instant since) {
+  if (!stage.cast.is_reader(node) || !stage.world.is_running(node) || stage.cast[node].started_at > since) return false;
+  const NodeParts& state = look_into(stage.world, node);
+  return state.joined && !state.silent;
+}
+
+bool is_good_link(const Stage& stage, World::Index from, World::Index to) {
+  const NetworkModel& network = stage.world.network();
+  const NetworkModel::Link link = network.link(from, to);
+  return network.is_open(stage.world.now(), from, to) && network.is_listening(to) &&
+         std::max(link.loss_ppm, link.stream_loss_ppm) <= kTouchLossPpmMax && link.datagram_max >= limits::kDatagram &&
+         2 * link.latency.most < stage.scenario.cluster.config.probe_timeout;
+}
+
+bool are_linked(const Stage& stage, World::Index a, World::Index b) {
+  return is_good_link(stage, a, b) && is_good_link(stage, b, a);
+}
+
+bool needs_no_relay(const World& world, World::Index node) {
+  return !world.router_of(node) && world.ports(node) == Ports{} && world.spec(node).advertise.empty();
+}
+
+bool has_stable_relays(const Stage& stage, World::Index a, World::Index b, Instant since) {
+  const Instant before = since - recovery_time(stage);
+  bool has_relay = false;
+  for (World::Index i = 0; i < stage.cast.size(); ++i) {
+    const Cast::Role& role = stage.cast[i];
+    const bool is_relay = needs_no_relay(stage.world, i);
+    if (!role.running) {
+      if (role.stopped_at > before - (role.left ? Duration{} : 3 * recovery_time(stage))) return false;
+      continue;
+    }
+    if (!is_relay && i != a && i != b) continue;
+    if (!has_run_since(stage, i, before) || !is_undisturbed(stage, i, since)) return false;
+    if (i != a && look_into(stage.world, i).leaving) return false;
+    if ((i != a && !are_linked(stage, i, a)) || (i != b && !are_linked(stage, i, b))) return false;
+    has_relay = has_relay || is_relay;
+  }
+  return has_relay;
+}
+
+// `member` may be leaving.
+bool is_steady_pair(const Stage& stage, World::Index member, World::Index peer, Instant since) {
+  const World& world = stage.world;
+  for (const World::Index node : {member, peer}) {
+    if (!has_run_since(stage, node, since) || !is_undisturbed(stage, node, since)) return false;
+  }
+  if (look_into(world, peer).leaving || !are_linked(stage, member, peer)) return false;
+  if (std::chrono::abs(world.wall_of(member) - world.wall_of(peer)) >= 1s) return false;
+  return (needs_no_relay(world, member) && needs_no_relay(world, peer)) ||
+         has_stable_relays(stage, member, peer, since);
+}
+
+bool lists_process(const World& world, World::Index reader, World::Index subject) {
+  const Member* const member = held_by(world, reader, world.id(subject));
+  return member != nullptr && member->state == MemberState::alive && !member->is_failed() && member->core &&
+         member->body && member->core->core.at.generation == look_into(world, subject).generation;
+}
+
+}  // namespace
+
+Duration transfer_time(const Stage& stage, std::size_t size) {
+  return static_cast<std::int64_t>(size / limits::kChunk) * stage.scenario.cluster.config.probe_timeout;
+}
+
+InTouch::InTouch(const Stage& stage, World::Index member) : member_(member), since_(stage.world.now()) {
+  const Scenario& scenario = stage.scenario;
+  if (!scenario.adversaries.empty() || stage.cast.byzantine() > 0 || scenario.uplink_kbit) return;
+  if (!scenario.cluster.is_defended() || scenario.latency_matrix) return;
+  for (World::Index peer = 0; peer < stage.cast.size(); ++peer) {
+    if (peer == member || !is_steady_pair(stage, member, peer, since_)) continue;
+    if (lists_process(stage.world, member, peer) && lists_process(stage.world, peer, member)) peers_.push_back(peer);
+  }
+}
+
+std::vector<World::Index> InTouch::remaining(const Stage& stage) const {
+  if (peers_.empty() || !stage.world.is_running(member_) || look_into(stage.world, member_).leaving) return {};
+  return staying(stage);
+}
+
+std::vector<World::Index> InTouch::staying(const Stage& stage) const {
+  std::vector<World::Index> out = peers_;
+  std::erase_if(out, [&](World::Index peer) { return !is_steady_pair(stage, member_, peer, since_); });
+  return out;
+}
+
+void Leaves::on_action(const Stage& stage, const std::string& what, World::Index node) {
+  if (what == "leave") begun_.insert_or_assign(node, InTouch(stage, node));
+}
+
+std::vector<World::Index> Leaves::heirs_of(const Stage& stage, World::Index leaver) const {
+  const auto leave = begun_.find(leaver);
+  return leave == begun_.end() ? std::vector<World::Index>() : leave->second.staying(stage);
+}
+
+}  // namespace quorumor::sim

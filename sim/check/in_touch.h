@@ -1,0 +1,49 @@
+// Decides when the manual promises that data moves between two members without delay.
+//
+// Two members are in touch if both are honest and joined, each lists the other's process as alive, their clocks agree,
+// and their link has had no fault for ten probe periods. If either needs a relay, all possible relays must have been
+// stable for that time too. Liars and a limited uplink can delay any transfer, so in such a run no pair is in touch.
+#pragma once
+
+#include "sim/cast/watcher.h"
+
+#include <map>
+#include <vector>
+
+namespace quorumor::sim {
+
+// Between members in touch, this covers the repeats of lost datagrams and the opening of a stream.
+inline constexpr Duration kExchangeTime = std::chrono::seconds(8);
+// An upper bound for the transfer of so many bytes between members in touch: one round trip for each whole chunk.
+Duration transfer_time(const Stage& stage, std::size_t size);
+
+// The members that are in touch with one member at one moment.
+class InTouch {
+ public:
+  InTouch() = default;
+  InTouch(const Stage& stage, World::Index member);
+
+  Instant since() const noexcept { return since_; }
+  // The peers that have stayed in touch until now. Empty if the member has begun to leave.
+  std::vector<World::Index> remaining(const Stage& stage) const;
+  // The same for a member that leaves. Requires: its process still runs.
+  std::vector<World::Index> staying(const Stage& stage) const;
+
+ private:
+  World::Index member_ = World::kNobody;
+  Instant since_;
+  std::vector<World::Index> peers_;
+};
+
+// Follows the leaves of a run. A leaver must hand its data to a member that stays in touch with it until it ends.
+class Leaves {
+ public:
+  void on_action(const Stage& stage, const std::string& what, World::Index node);
+  // Call it at the leaver's Event::left.
+  std::vector<World::Index> heirs_of(const Stage& stage, World::Index leaver) const;
+
+ private:
+  std::map<World::Index, InTouch> begun_;
+};
+
+}  // namespace quorumor::sim

@@ -1,0 +1,116 @@
+// A query reaches each process at most once, and only in its zone. Its asker gets at most one answer of each member,
+// with that member's bytes, and then one end. It gets the whole answer of each member that stays in touch (in_touch.h),
+// whatever the size, unless the timeout is too short for the transfer.
+#include "sim/cast/application.h"
+#include "sim/check/in_touch.h"
+#include "sim/check/parts.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace quorumor::sim {
+namespace {
+
+class QueriesAnswered final : public Checker {
+ public:
+  explicit QueriesAnswered(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "queries-answered"; }
+
+  void on_query(const Stage& stage, const SentQuery& query) override {
+    if (!stage.cast.is_honest(query.from)) return;
+    asked_.insert_or_assign(query.ticket, Asked{query, stage.world.boot(query.from), InTouch(stage, query.from)});
+  }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    if (r.event.kind != Event::Kind::query || !stage.cast.is_honest(r.node)) return;
+    const auto found = asked_.find(TestQuery::parse(r.event.topic).value_or(TestQuery{}).serial);
+    if (found == asked_.end()) return;
+    Asked& asked = found->second;
+    if (!is_in_zone(stage.world, r.node, asked.sent.zone)) report(stage, asked, r.node, "reaches another zone at");
+    if (!asked.heard.emplace(r.node, stage.world.boot(r.node)).second) report(stage, asked, r.node, "is repeated at");
+  }
+
+  void on_answer(const Stage& stage, const QueryNews& news) override {
+    const auto found = asked_.find(news.ticket);
+    if (found == asked_.end()) return;
+    Asked& asked = found->second;
+    if (asked.has_ended) return report(stage, asked, asked.sent.from, "goes on after its end at");
+    if (news.is_over) return end(stage, asked);
+    const auto member = answerer_of(stage, asked, news.member);
+    if (!member || news.status != AnswerStatus::answered) return;
+    const std::string whole = TestQuery{asked.sent.ticket, asked.sent.answer_size}.answer_of(*member);
+    const std::string_view got = as_text(news.data());
+    if (news.is_truncated ? !whole.starts_with(got) : whole != got) report(stage, asked, *member, "has wrong bytes of");
+    if (!asked.is_whole.emplace(*member, !news.is_truncated).second)
+      report(stage, asked, *member, "has two answers of");
+  }
+
+  void on_second(const Stage& stage) override {
+    for (auto& [ticket, asked] : asked_) {
+      if (!is_open(stage, asked) || stage.world.now() < asked.in_touch.since() + asked.sent.timeout + 1s) continue;
+      if (stage.cast[asked.sent.from].resumed_at == stage.world.now()) continue;
+      asked.has_ended = true;
+      report(stage, asked, asked.sent.from, "never ends at");
+    }
+  }
+
+  bool is_waiting(const Stage& stage) const override {
+    return std::ranges::any_of(asked_, [&](const auto& entry) { return is_open(stage, entry.second); });
+  }
+
+ private:
+  struct Asked {
+    SentQuery sent;
+    std::uint64_t boot = 0;  // of the asker
+    InTouch in_touch;
+    std::set<std::pair<World::Index, std::uint64_t>> heard{};  // machines and their boots
+    std::map<World::Index, bool> is_whole{};                   // by the member that has answered
+    bool has_ended = false;
+  };
+
+  static bool is_open(const Stage& stage, const Asked& asked) {
+    const World::Index asker = asked.sent.from;
+    return !asked.has_ended && stage.cast.is_reader(asker) && stage.world.boot(asker) == asked.boot;
+  }
+
+  // An answer names a superseded member by its id.
+  static std::optional<World::Index> answerer_of(const Stage& stage, const Asked& asked, const std::string& name) {
+    for (const auto& [node, boot] : asked.heard) {
+      if (stage.world.credential(node).credential.name == name || to_hex(stage.world.id(node)) == name) return node;
+    }
+    return std::nullopt;
+  }
+
+  void end(const Stage& stage, Asked& asked) {
+    asked.has_ended = true;
+    if (asked.sent.timeout < kAnswerDelayMax + kExchangeTime + transfer_time(stage, asked.sent.answer_size)) return;
+    for (const World::Index member : asked.in_touch.remaining(stage)) {
+      if (!is_in_zone(stage.world, member, asked.sent.zone)) continue;
+      const auto answer = asked.is_whole.find(member);
+      if (answer == asked.is_whole.end()) {
+        report(stage, asked, member, "gets no answer of");
+      } else if (!answer->second) {
+        report(stage, asked, member, "gets only a cut answer of");
+      }
+    }
+  }
+
+  void report(const Stage& stage, const Asked& asked, World::Index member, const std::string& what) {
+    violated(stage,
+             TestQuery{asked.sent.ticket, asked.sent.answer_size}.name() + " of " + name_of(stage, asked.sent.from) +
+                 " " + what + " " + name_of(stage, member),
+             shared_->trace.window(stage, asked.sent.from, member));
+  }
+
+  SharedPtr shared_;
+  std::map<std::uint64_t, Asked> asked_;  // by ticket
+};
+
+}  // namespace
+
+std::unique_ptr<Checker> queries_answered_checker(SharedPtr shared) {
+  return std::make_unique<QueriesAnswered>(std::move(shared));
+}
+
+}  // namespace quorumor::sim

@@ -1,0 +1,291 @@
+// Each promise about arrival, order and rate limits can fail, for small and for large data, and its excuses apply.
+#include "sim/broken.h"
+#include "sim/cast/application.h"
+#include "sim/cast/inspect.h"
+#include "sim/run/applications.h"
+#include "sim/run/runner.h"
+#include "sim/run/swarm.h"
+#include "sim/world/trace.h"
+#include "wire/tags.h"
+
+#include <string>
+#include <vector>
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+constexpr std::size_t kBothSizes[] = {10, 20'000};
+
+struct DataLab : Watched {
+  DataLab() : Watched(1, 3, parameters()) {
+    audience.add(applications);
+    run(2s);
+  }
+
+  static ClusterParameters parameters() {
+    ClusterParameters out;
+    out.features = initial_features(3);
+    return out;
+  }
+
+  void make_up(std::size_t node, const Output& made_up) {
+    world.act(node, [&](NodeCore&) { return std::span(&made_up, 1); });
+  }
+
+  // An event of n0 that only the checkers know of. Returns it as an application would get it.
+  Event announce(std::uint64_t sequence, std::size_t size, std::chrono::milliseconds ttl,
+                 const std::string& zone = {}) {
+    const sim::TestData data{sequence, size};
+    Event event;
+    event.kind = Event::Kind::user_event;
+    event.id = world.id(0);
+    event.generation = sim::look_into(world, 0).generation;
+    event.sequence = Sequence{sequence};
+    event.sent_at = world.wall_of(0);
+    event.ttl = ttl;
+    event.topic = data.name();
+    event.large = make_payload(data.bytes());
+    audience.tell_event({0, event.generation, event.sequence, ttl, size, zone});
+    return event;
+  }
+
+  void leave(std::size_t node) {
+    const std::size_t before = world.count(Event::Kind::left);
+    audience.tell_action("leave", node);
+    world.leave(node);
+    REQUIRE(world.run_until([&] { return world.count(Event::Kind::left) > before; }, 10s));
+    world.crash(node);
+    cast.note_stopped(node, world.now(), sim::Fault::leave);
+    audience.tell_action("left", node);
+  }
+
+  void drop_streams(std::size_t node) {
+    world.add_meddler(node, [kept = std::vector<Output>()](NodeCore&, std::span<const Output> outputs) mutable {
+      kept.assign(outputs.begin(), outputs.end());
+      std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+      return std::span<const Output>(kept);
+    });
+  }
+
+  void wait_for(std::string_view promise) {
+    REQUIRE(settle());
+    while (checker(*this, promise).is_waiting(stage)) run(1s);
+  }
+
+  bool says(std::string_view promise, std::string_view words) {
+    return first(*this, promise).what.find(words) != std::string::npos;
+  }
+
+  sim::Applications applications{stage, audience, 1};
+};
+
+}  // namespace
+
+TEST_CASE("events-once: a member in touch must get an event within its TTL") {
+  for (const std::size_t size : kBothSizes) {
+    DataLab lab;
+    lab.announce(1, size, 10s);
+    lab.announce(2, size, 2s);  // too short for a promise
+    lab.cut(2, 1, true);
+    lab.cut(2, 1, false);
+    lab.run(11s);
+    CHECK(lab.count("events-once") == 0);
+    lab.make_up(1, lab.announce(3, size, 10s));
+    lab.run(11s);
+    CHECK(lab.count("events-once") == 1);
+    CHECK(lab.says("events-once", "n2 is in touch, but does not get event 3"));
+  }
+}
+
+TEST_CASE("events-once: an event must outlast its sender's leave, but not its crash") {
+  for (const std::size_t size : kBothSizes) {
+    for (const bool leaves : {true, false}) {
+      DataLab lab;
+      lab.announce(1, size, 1h);
+      leaves ? lab.leave(0) : lab.crash(0);
+      lab.wait_for("events-once");
+      CHECK(lab.count("events-once") == (leaves ? 1 : 0));
+    }
+  }
+}
+
+TEST_CASE("events-once: a zone's event is delivered in another zone") {
+  DataLab lab;
+  lab.make_up(1, lab.announce(1, 10, 1h, "z1"));
+  CHECK(lab.says("events-once", "n1 is outside the zone"));
+}
+
+TEST_CASE("events-once: a leave just after a delivery does not excuse a repeat") {
+  DataLab lab;
+  const Event event = lab.announce(1, 10, 1h);
+  lab.make_up(1, event);
+  lab.leave(1);
+  lab.start(1);
+  lab.make_up(1, event);
+  CHECK(lab.says("events-once", "a second time"));
+}
+
+TEST_CASE("events-in-order: only an event that is seconds late may be overtaken") {
+  for (const std::size_t size : kBothSizes) {
+    for (const bool is_late : {false, true}) {
+      DataLab lab;
+      const Event earlier = lab.announce(1, size, 1h);
+      lab.make_up(1, lab.announce(2, 10, 1h));
+      lab.run(is_late ? 3s : 1s);
+      lab.make_up(1, earlier);
+      CHECK(lab.count("events-in-order") == (is_late ? 0 : 1));
+    }
+  }
+}
+
+TEST_CASE("events-in-order: a returning member gets its backlog in order, but gossip may overtake it") {
+  for (const bool is_gossip : {false, true}) {
+    DataLab lab;
+    lab.crash(1);
+    const Event earlier = lab.announce(1, 1'000, 1h), later = lab.announce(2, 1'000, 1h);
+    lab.run(is_gossip ? 1s : 10s);
+    lab.start(1);
+    lab.make_up(1, later);
+    lab.make_up(1, earlier);
+    CHECK(lab.count("events-in-order") == (is_gossip ? 0 : 1));
+  }
+}
+
+TEST_CASE("messages-once: a message may fail only with a fault") {
+  for (const bool has_fault : {false, true}) {
+    DataLab lab;
+    lab.audience.tell_message({0, 1, 1, 10s});
+    if (has_fault) lab.cut(1, 0, true);
+    lab.make_up(0, MessageNews{1, MessageNews::Result::timed_out});
+    CHECK(lab.count("messages-once") == (has_fault ? 0 : 1));
+  }
+}
+
+TEST_CASE("queries-answered reports each way to break it") {
+  DataLab lab;
+  const sim::TestQuery query{2, 2'000};
+  lab.audience.tell_query({0, query.serial, 10s, query.answer_size});
+  Event heard;
+  heard.kind = Event::Kind::query;
+  heard.topic = query.name();
+  const auto hear = [&](std::size_t node) {
+    checker(lab, "queries-answered").on_event(lab.stage, {lab.world.now(), node, heard});
+  };
+  const auto answer = [&](std::size_t node, const std::string& bytes, bool is_truncated = false) {
+    lab.audience.tell_answer({.ticket = query.serial,
+                              .member = "n" + std::to_string(node),
+                              .status = AnswerStatus::answered,
+                              .payload = to_vector(as_bytes(bytes)),
+                              .is_truncated = is_truncated,
+                              .missing = {}});
+  };
+  const auto end = [&] {
+    QueryNews news;
+    news.ticket = query.serial;
+    news.is_over = true;
+    lab.audience.tell_answer(news);
+  };
+  hear(1);
+  hear(2);
+  answer(1, query.answer_of(1));
+  std::string expected;
+  SUBCASE("twice") {
+    hear(1);
+    expected = "is repeated at n1";
+  }
+  SUBCASE("two answers") {
+    answer(1, query.answer_of(1));
+    expected = "has two answers of n1";
+  }
+  SUBCASE("another member's answer") {
+    answer(2, query.answer_of(1));
+    expected = "has wrong bytes of n2";
+  }
+  SUBCASE("a missing answer") {
+    end();
+    expected = "gets no answer of n2";
+  }
+  SUBCASE("a cut answer") {
+    answer(2, query.answer_of(2).substr(0, limits::kAnswer), true);
+    end();
+    expected = "gets only a cut answer of n2";
+  }
+  SUBCASE("two ends") {
+    answer(2, query.answer_of(2));
+    end();
+    end();
+    expected = "goes on after its end";
+  }
+  SUBCASE("no end") {
+    lab.run(12s);
+    expected = "never ends";
+  }
+  CHECK(lab.count("queries-answered") == 1);
+  CHECK(lab.says("queries-answered", expected));
+}
+
+TEST_CASE("states-agree: the last state of a leaver must be at another member") {
+  for (const bool is_lost : {false, true}) {
+    DataLab lab;
+    if (is_lost) lab.drop_streams(0);
+    lab.applications.change_state(0, "key", 2'000);
+    lab.run(1s);
+    lab.leave(0);
+    lab.run(3s);
+    CHECK(lab.count("states-agree") == (is_lost ? 1 : 0));
+  }
+}
+
+TEST_CASE("states-agree: a member lacks the state of an owner that is gone") {
+  DataLab lab;
+  lab.drop_streams(2);
+  lab.applications.change_state(0, "key", 2'000);
+  lab.run(1s);
+  lab.crash(0);
+  lab.wait_for("states-agree");
+  CHECK(lab.says("states-agree", "n1 and n2 hold different states of n0"));
+}
+
+TEST_CASE("states-agree: a member holds old tags") {
+  DataLab lab;
+  const auto old_body = held(lab, 1, 0).body;
+  REQUIRE(lab.world.core(0).set_metadata(lab.world.now(), *encode_tags({{"role", "web"}})));
+  lab.run(2s);
+  CHECK_FALSE(checker(lab, "states-agree").is_waiting(lab.stage));
+  held(lab, 1, 0).body = old_body;
+  lab.wait_for("states-agree");
+  CHECK(lab.says("states-agree", "n0 and n1 hold different tags of n0"));
+}
+
+TEST_CASE("within-rate-limits: a refusal is reported with its channel") {
+  DataLab lab;
+  lab.scenario.workload.emplace();
+  lab.run(1s);
+  CHECK(lab.count("within-rate-limits") == 0);
+  for (int i = 0; i < 100; ++i) inside(lab, 1).state.quotas.take(lab.world.now(), held(lab, 1, 0), Channel::syncs);
+  lab.run(1s);
+  CHECK(lab.says("within-rate-limits", "n0 exceeds the rate limit \"syncs\" of n1"));
+}
+
+TEST_CASE("a workload sends every kind of data, small and large, and keeps all promises") {
+  using Kind = sim::Workload::Kind;
+  sim::Scenario scenario;
+  scenario.cluster.nodes = 3;
+  scenario.cluster.parameters = DataLab::parameters();
+  scenario.duration = 15s;
+  scenario.workload = {{Kind::event, Kind::message, Kind::query, Kind::state, Kind::tags}, 200ms};
+  std::string trace;
+  sim::TraceWriter writer([&](std::string_view lines) { trace += lines; }, {});
+  sim::RunOptions options;
+  options.trace = &writer;
+  const sim::RunResult result = sim::run_scenario(scenario, 1, options);
+  CHECK(result.passed());
+  CHECK(result.figures.at("payload_delivery_s.count") > 0);
+  CHECK(result.figures.at("event_delivery_s.count") > result.figures.at("payload_delivery_s.count"));
+  for (const auto kind : {Event::Kind::message, Event::Kind::query, Event::Kind::state_changed}) {
+    CHECK(trace.find(std::string(" ") + to_string(kind) + " ") != std::string::npos);
+  }
+  CHECK(sim::swarm_scenario(1, {.operations = true}).workload.has_value());
+}
