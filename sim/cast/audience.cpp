@@ -54,6 +54,10 @@ void Audience::tell_event(const SentEvent& event) {
   each([&](Watcher& w) { w.on_broadcast(stage_, event); });
 }
 
+void Audience::tell_far_delivery(const Event& event) {
+  each([&](Watcher& w) { w.on_far_delivery(stage_, event); });
+}
+
 void Audience::tell_query(const SentQuery& query) {
   each([&](Watcher& w) { w.on_query(stage_, query); });
 }

@@ -37,6 +37,7 @@ class Cast {
     bool left = false;          // by its own leave, this boot
     bool revoked = false;       // by the authority, for ever
     bool is_discarded = false;  // the machine and its disk are gone for good
+    bool is_gateway = false;    // its process is also a member of the far pool
     bool disturbed = false;     // some fault has touched it in this run: not "healthy" in Lifeguard's sense
     // Some fault was aimed at it: it crashed, paused, was blocked, or was a link's smaller side.
     bool at_fault = false;
@@ -66,6 +67,7 @@ class Cast {
   void corrupt(Index i);
   void revoke(Index i) { roles_[i].revoked = true; }
   void discard(Index i) { roles_[i].is_discarded = true; }
+  void make_gateway(Index i) { roles_[i].is_gateway = true; }
   void note_started(Index i, Instant at);
   void note_stopped(Index i, Instant at, Fault why);
   void note_paused(Index i, bool paused, Instant at);

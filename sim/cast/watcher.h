@@ -32,6 +32,9 @@ struct SentMessage {
   Duration timeout{};
 };
 
+// As an event's sender or reader: the ordinary member of the far pool (run/far_pool.h).
+inline constexpr World::Index kFarPool = World::kNobody;
+
 // An event that a core has taken.
 struct SentEvent {
   World::Index from = 0;
@@ -66,6 +69,7 @@ class Watcher {
   virtual void on_broadcast(const Stage&, const SentEvent&) {}  // before any output of that call
   virtual void on_query(const Stage&, const SentQuery&) {}      // likewise
   virtual void on_answer(const Stage&, const QueryNews&) {}     // or the query's end
+  virtual void on_far_delivery(const Stage&, const Event&) {}   // of an event of this pool
   // Before and after each datagram that a running core is handed. Datagrams sent between the two calls answer it.
   // `from`: World::kNobody where no machine has the source's address.
   virtual void on_delivery(const Stage&, World::Index /*from*/, World::Index /*to*/, Bytes) {}

@@ -19,6 +19,10 @@ class DataIntact final : public Checker {
              shared_->trace.window(stage, r.node, origin));
   }
 
+  void on_far_delivery(const Stage& stage, const Event& event) override {
+    if (is_corrupt(event)) violated(stage, "the far pool delivers " + event.topic + " with wrong bytes", {});
+  }
+
  private:
   SharedPtr shared_;
 };

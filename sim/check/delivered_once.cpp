@@ -15,6 +15,8 @@
 // heirs hold the event, unless `leave_linger` is too short for the transfer. The checker cannot tell which heir, so
 // from then on any crash, and any leave without heirs, may lose the event. An origin with an intact disk also holds the
 // events that the manual says it stores.
+//
+// With a far pool, the same holds between the two pools for events without a zone, if a gateway runs in the end.
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
 #include "sim/check/in_touch.h"
@@ -35,13 +37,15 @@ class DeliveredOnce final : public Checker {
   void on_phase(const Stage&, Phase phase) override { phase_ = phase; }
 
   void on_broadcast(const Stage& stage, const SentEvent& event) override {
-    if (!stage.cast.is_honest(event.from) || sent_.size() == kEventsMost) return;
+    const bool is_far = event.from == kFarPool;
+    if ((!is_far && !stage.cast.is_honest(event.from)) || sent_.size() == kEventsMost) return;
     const Key key{event.from, event.generation, event.sequence};
     Sent& sent = sent_[key];
-    sent.at = stage.world.wall_of(event.from);
+    sent.at = stage.world.wall_of(is_far ? 0 : event.from);
     sent.ends = sent.at + event.ttl;
     sent.size = event.size;
     sent.zone = event.zone;
+    if (is_far) return;
     sent.holders[event.from] = stage.world.now() + event.ttl;
     const Duration transfer = transfer_time(stage, event.size);
     if (event.ttl < kExchangeTime + transfer) return;
@@ -61,8 +65,9 @@ class DeliveredOnce final : public Checker {
       first->second = now;
       return;
     }
-    const auto origin = stage.world.find(event.id);
-    if (!origin || !stage.cast.is_honest(*origin)) return;
+    const auto origin = event.origin_pool.empty() ? stage.world.find(event.id) : kFarPool;
+    if (!origin || (origin != kFarPool && !stage.cast.is_honest(*origin))) return;
+    if (origin == kFarPool && !sent_.contains({kFarPool, event.generation, event.sequence})) return;
     const Key key{*origin, event.generation, event.sequence};
     if (sent_.size() == kEventsMost && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
@@ -74,6 +79,13 @@ class DeliveredOnce final : public Checker {
     const auto [first, is_new] = sent.deliveries.try_emplace(r.node, now);
     if (!is_new) check_repeat(stage, r, first->second);
     first->second = now;
+  }
+
+  void on_far_delivery(const Stage& stage, const Event& event) override {
+    const auto found = sent_.find({stage.world.find(event.id).value_or(kFarPool), event.generation, event.sequence});
+    if (found == sent_.end()) return;
+    if (!found->second.zone.empty()) report(stage, kFarPool, "is outside the zone, but delivers", found->first);
+    if (!found->second.deliveries.try_emplace(kFarPool).second) report(stage, kFarPool, "repeats", found->first);
   }
 
   void on_action(const Stage& stage, const std::string& what, World::Index node) override {
@@ -134,23 +146,33 @@ class DeliveredOnce final : public Checker {
     return EventRepair::kPauseMost + 15s + 15 * stage.scenario.cluster.config.probe_interval;
   }
 
+  // The part of `leave_linger` that the manual grants for passing data on.
+  static Duration handover_time(const Stage& stage) {
+    const Duration linger = stage.scenario.cluster.config.leave_linger;
+    return std::max<Duration>(linger - 2s, linger / 2);
+  }
+
+  static std::string party(const Stage& stage, World::Index node) {
+    return node == kFarPool ? "the far pool" : name_of(stage, node);
+  }
+
   static std::string describe(const Stage& stage, const Key& key) {
-    return "event " + std::to_string(std::get<2>(key).value) + " of " + name_of(stage, std::get<0>(key));
+    return "event " + std::to_string(std::get<2>(key).value) + " of " + party(stage, std::get<0>(key));
   }
 
   void report(const Stage& stage, World::Index reader, const std::string& what, const Key& key) {
     const Sent& sent = sent_.at(key);
     violated(stage,
-             name_of(stage, reader) + " " + what + " " + describe(stage, key) + " (" + std::to_string(sent.size) +
+             party(stage, reader) + " " + what + " " + describe(stage, key) + " (" + std::to_string(sent.size) +
                  " bytes" + (sent.zone.empty() ? "" : " for " + sent.zone) + ", sent " +
-                 std::to_string((stage.world.wall_of(reader) - sent.at).count()) + " ms ago)",
+                 std::to_string((stage.world.wall_of(0) - sent.at).count()) + " ms ago)",
              shared_->trace.window(stage, reader, std::get<0>(key)));
   }
 
   void on_process_end(const Stage& stage, World::Index node, bool has_heirs) {
     for (auto& [key, sent] : sent_) {
       const auto holder = sent.holders.extract(node);
-      if (!has_heirs || transfer_time(stage, sent.size) >= stage.scenario.cluster.config.leave_linger) {
+      if (!has_heirs || transfer_time(stage, sent.size) >= handover_time(stage)) {
         sent.inherited_until.reset();
       } else if (holder) {
         sent.inherited_until = holder.mapped();
@@ -211,6 +233,7 @@ class DeliveredOnce final : public Checker {
   }
 
   bool is_held(const Stage& stage, World::Index origin, const Sent& sent) const {
+    if (stage.cast[origin].revoked || evicted_.contains(origin)) return false;
     const Instant now = stage.world.now();
     const auto holds = [&](const auto& holder) { return is_member(stage, holder.first) && holder.second > now; };
     if (sent.inherited_until > now || std::ranges::any_of(sent.holders, holds)) return true;
@@ -235,11 +258,13 @@ class DeliveredOnce final : public Checker {
       earliest = std::min(earliest, stage.world.wall_of(i));
       latest = std::max(latest, stage.world.wall_of(i));
     }
+    const bool has_gateway = std::ranges::any_of(members, [&](World::Index i) { return stage.cast[i].is_gateway; });
     for (const auto& [key, sent] : sent_) {
       const World::Index origin = std::get<0>(key);
       const bool is_in_time = sent.at <= earliest && latest < sent.ends;
-      if (!is_in_time || stage.cast[origin].revoked || evicted_.contains(origin)) continue;
-      if (!is_held(stage, origin, sent)) continue;
+      if (!is_in_time || !(origin == kFarPool ? has_gateway : is_held(stage, origin, sent))) continue;
+      const bool is_forwarded = has_gateway && origin != kFarPool && sent.zone.empty();
+      if (is_forwarded && !sent.deliveries.contains(kFarPool)) return std::pair{kFarPool, key};
       for (const World::Index member : members) {
         if (lacks(stage, member, key, sent)) return std::pair{member, key};
       }

@@ -14,12 +14,12 @@ std::span<const Output> outputs_or_none(const auto& result) {
 
 }  // namespace
 
-Applications::Applications(const Stage& stage, Audience& audience, std::uint64_t seed)
-    : stage_(stage), world_(stage.world), audience_(audience), draw_(seed, "workload") {
-  if (!stage.scenario.workload) return;
-  world_.set_edit_options([this](Index machine, CoreOptions& options) {
-    if (const auto tags = tags_.find(machine); tags != tags_.end()) options.metadata = tags->second;
-  });
+Applications::Applications(const Stage& stage, Audience& audience, std::uint64_t seed, FarPool* far_pool)
+    : stage_(stage), world_(stage.world), audience_(audience), far_pool_(far_pool), draw_(seed, "workload") {}
+
+void Applications::edit_options(Index machine, CoreOptions& options) const {
+  if (const auto tags = tags_.find(machine); tags != tags_.end()) options.metadata = tags->second;
+  if (far_pool_ != nullptr) options.foreign_pools = {far_pool_->as_foreign()};
 }
 
 void Applications::send_event(Index from, const TestData& data, std::chrono::milliseconds ttl,

@@ -9,6 +9,7 @@
 #include "sim/cast/application.h"
 #include "sim/cast/audience.h"
 #include "sim/run/draws.h"
+#include "sim/run/far_pool.h"
 
 #include <map>
 #include <optional>
@@ -22,7 +23,8 @@ class Applications final : public Watcher {
  public:
   using Index = World::Index;
 
-  Applications(const Stage& stage, Audience& audience, std::uint64_t seed);
+  // `far_pool` may be null.
+  Applications(const Stage& stage, Audience& audience, std::uint64_t seed, FarPool* far_pool = nullptr);
 
   // Each of these requires that the sender runs, and does nothing if its core refuses.
   void send_event(Index from, const TestData& data, std::chrono::milliseconds ttl, const std::string& zone = {});
@@ -30,6 +32,7 @@ class Applications final : public Watcher {
   void change_state(Index owner, std::string key, std::optional<std::size_t> size);  // no size: deletes the key
   TestData new_data(std::size_t size) { return {++serial_, size}; }
 
+  void edit_options(Index machine, CoreOptions& options) const;  // for a start
   void before_leave(Index member);
   void on_phase(const Stage& stage, Phase phase) override;
   void on_event(const Stage& stage, const Recorded& r) override;
@@ -52,6 +55,7 @@ class Applications final : public Watcher {
   const Stage& stage_;
   World& world_;
   Audience& audience_;
+  FarPool* far_pool_;
   Draws draw_;
   bool is_working_ = false;
   std::size_t steps_ = 0, bytes_drawn_ = 0;

@@ -41,6 +41,7 @@ class Run : private Watcher {
 
   // setting.cpp: the cluster
   Index add_member(bool is_first);
+  void edit_options(Index i, CoreOptions& options) const;
   void give_seeds(Index i);
   void help_joiners();
   void repeat_orders();
@@ -121,6 +122,7 @@ class Run : private Watcher {
   Cast cast_;
   Stage stage_{scenario_, world_, cast_, world_.now()};
   Audience audience_{stage_};
+  std::unique_ptr<FarPool> far_pool_;  // null in most runs
   Applications applications_;
   Operator operator_{*this};
   const bool has_operations_ = scenario_.has_operations();

@@ -35,9 +35,13 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
       world_(seed, options.chain_links),
       rng_(seed_bytes(seed), "run"),
       placement_(scenario, seed),
-      applications_(stage_, audience_, seed) {
+      far_pool_(scenario.workload && scenario.workload->has_far_pool
+                    ? std::make_unique<FarPool>(world_, cast_, audience_, seed)
+                    : nullptr),
+      applications_(stage_, audience_, seed, far_pool_.get()) {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
+  world_.set_edit_options([this](Index i, CoreOptions& core_options) { edit_options(i, core_options); });
   world_.set_on_fall([this](Index i) { on_fallen(i); });
   if (options_.figures) measures_ = measures(stage_);
   if (scenario_.check.safety) checkers_ = safety_checkers(stage_);
@@ -55,6 +59,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   audience_.add(applications_);
+  if (far_pool_) audience_.add(*far_pool_);
   for (const auto& m : measures_) audience_.add(*m);
   for (const auto& c : checkers_) audience_.add(*c);
   if (liveness_) audience_.add(*liveness_);

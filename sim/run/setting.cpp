@@ -31,6 +31,13 @@ Run::Index Run::add_member(bool is_first) {
   return n;
 }
 
+void Run::edit_options(Index i, CoreOptions& options) const {
+  applications_.edit_options(i, options);
+  if (scenario_.advertise == Advertise::own || !world_.router_of(i)) return;
+  const Endpoint unused = Endpoint::v4(198, 51, 100, static_cast<std::uint8_t>(1 + i % 250), world_.endpoint(i).port);
+  options.advertise = {scenario_.advertise == Advertise::wrong ? unused : world_.public_endpoint(i)};
+}
+
 // Addresses that an operator would give: of members that run, and that this one can dial.
 void Run::give_seeds(Index i) {
   Picks seeds;

@@ -289,6 +289,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
     draw_workload(seed, s);
+    draw_advertise(seed, s);
     return s;
   }
   ClusterPart& c = s.cluster;
@@ -343,7 +344,9 @@ std::string describe(const Scenario& s) {
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
+  if (s.workload && s.workload->has_far_pool) out += ", gateways";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";
+  if (s.advertise != Advertise::own) out += s.advertise == Advertise::wrong ? ", wrong advertise" : ", advertise";
   for (const PortsPart& part : s.ports) {
     const char* const what = part.ports.is_udp_blocked  ? ", no UDP at "
                              : part.ports.is_tcp_closed ? ", no TCP to "

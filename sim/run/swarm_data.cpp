@@ -80,7 +80,7 @@ void draw_long_cut(Draws& draw, Scenario& s) {
 
 void draw_workload(std::uint64_t seed, Scenario& s) {
   using Kind = Workload::Kind;
-  constexpr std::size_t kSmallFleetMax = 12, kLongCutFleetMax = 5;
+  constexpr std::size_t kSmallFleetMax = 12, kTinyFleetMax = 5;
   Draws draw(seed, "swarm workload");
   Workload& workload = s.workload.emplace();
   for (const Kind kind : {Kind::event, Kind::event, Kind::state, Kind::message, Kind::query, Kind::tags}) {
@@ -92,7 +92,10 @@ void draw_workload(std::uint64_t seed, Scenario& s) {
   const Duration period = s.cluster.config.probe_interval;
   workload.pause = is_small ? draw.between(period / 2, 3 * period) : 5 * period;
   workload.has_bursts = is_small && draw.chance(25);
-  if (is_small && s.cluster.nodes <= kLongCutFleetMax && period >= 1s && draw.chance(4)) draw_long_cut(draw, s);
+  workload.has_far_pool =
+      draw.chance(25) && is_small && !workload.has_bursts && s.adversaries.empty() && s.cluster.nodes <= kTinyFleetMax;
+  if (workload.has_far_pool) workload.kinds.push_back(Kind::event);
+  if (is_small && s.cluster.nodes <= kTinyFleetMax && period >= 1s && draw.chance(4)) draw_long_cut(draw, s);
 }
 
 void draw_application_data(std::uint64_t seed, Scenario& s) {

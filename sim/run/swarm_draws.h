@@ -24,6 +24,8 @@ void draw_clock_jumps(std::uint64_t seed, Scenario& scenario);
 void draw_disk_faults(std::uint64_t seed, Scenario& scenario);
 // In a third of the scenarios: NAT, closed ports, a small MTU, and changes of addresses. Only with protocol 2.
 void draw_networks(std::uint64_t seed, Scenario& scenario);
+// In half of the scenarios with NAT: the members behind routers advertise an address that some or all cannot reach.
+void draw_advertise(std::uint64_t seed, Scenario& scenario);
 // In half of the scenarios of protocol 2: large events, direct messages, member state, and liars that attack them.
 void draw_application_data(std::uint64_t seed, Scenario& scenario);
 // A workload for a scenario of operations. A few small clusters also get a cut of more than five minutes.

@@ -71,6 +71,11 @@ Action draw_change(Draws& draw, const Scenario& s) {
 
 }  // namespace
 
+void draw_advertise(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm advertise");
+  if (!s.nats.empty() && draw.chance(50)) s.advertise = draw.chance(50) ? Advertise::router : Advertise::wrong;
+}
+
 void draw_networks(std::uint64_t seed, Scenario& s) {
   Draws draw(seed, "swarm networks");
   if (s.cluster.parameters.features != initial_features(2) || !draw.chance(48)) return;

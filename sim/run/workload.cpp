@@ -49,11 +49,13 @@ void Applications::step(Index member) {
 
 // Most events outlive the run. Some repeat an earlier payload, so two events have one root.
 void Applications::draw_events(Index member) {
-  const Duration ttl = draw_.chance(75) ? draw_.between(20min, 1h) : draw_.between(2s, 60s);
+  const auto ttl = std::chrono::ceil<std::chrono::milliseconds>(draw_.chance(75) ? draw_.between(20min, 1h)
+                                                                                 : draw_.between(2s, 60s));
+  if (far_pool_ != nullptr && draw_.chance(30)) return far_pool_->send_event(new_data(draw_size()), ttl);
   const std::string zone = draw_zone();
   for (std::size_t left = draw_burst(60); left > 0; --left) {
     if (!last_event_ || !draw_.chance(5)) last_event_ = new_data(draw_size());
-    send_event(member, *last_event_, std::chrono::ceil<std::chrono::milliseconds>(ttl), zone);
+    send_event(member, *last_event_, ttl, zone);
   }
 }
 

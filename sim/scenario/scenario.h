@@ -117,6 +117,13 @@ enum class NatChoice : std::uint8_t {
 };
 const char* to_string(NatChoice choice) noexcept;
 
+// What a member behind a router gives as its address.
+enum class Advertise : std::uint8_t {
+  own,     // the setting is not used
+  router,  // the router's public address, which members behind the same router cannot reach
+  wrong    // an address where no machine is
+};
+
 // Members behind routers, from their first start on (run/placement.h).
 struct NatPart {
   Picks who;
@@ -224,6 +231,7 @@ struct Workload {
   std::vector<Kind> kinds;                   // each step draws one; not empty
   Duration pause = std::chrono::seconds(1);  // the mean time between two steps
   bool has_bursts = false;                   // some steps send as much as a core accepts at once
+  bool has_far_pool = false;                 // gateways forward events from and to a second pool (run/far_pool.h)
 };
 
 struct CheckPart {
@@ -255,6 +263,7 @@ struct Scenario {
   std::uint32_t matrix_jitter_ppm = 0;
   std::vector<ZoneLink> zone_links;
   std::vector<NatPart> nats;
+  Advertise advertise = Advertise::own;  // only the swarm draws it
   std::vector<PortsPart> ports;
   std::vector<Action> actions;
   std::optional<Workload> workload;

@@ -127,6 +127,27 @@ TEST_CASE("events-once: a leave just after a delivery does not excuse a repeat")
   CHECK(lab.says("events-once", "a second time"));
 }
 
+TEST_CASE("events-once: a running gateway must forward each event in both directions, once") {
+  DataLab lab;
+  lab.cast.make_gateway(1);
+  const Event event = lab.announce(1, 1'000, 1h);
+  for (const std::size_t node : {1U, 2U}) lab.make_up(node, event);
+  std::string expected = "the far pool never gets event 1 of n0";
+  SUBCASE("lost on the way out") {}
+  SUBCASE("lost on the way in") {
+    lab.audience.tell_far_delivery(event);
+    lab.audience.tell_event({sim::kFarPool, Generation{1}, Sequence{1}, 1h, 1'000});
+    expected = "n0 never gets event 1 of the far pool";
+  }
+  SUBCASE("twice") {
+    for (int i = 0; i < 2; ++i) lab.audience.tell_far_delivery(event);
+    expected = "the far pool repeats";
+  }
+  lab.wait_for("events-once");
+  CHECK(lab.count("events-once") == 1);
+  CHECK(lab.says("events-once", expected));
+}
+
 TEST_CASE("events-in-order: only an event that is seconds late may be overtaken") {
   for (const std::size_t size : kBothSizes) {
     for (const bool is_late : {false, true}) {
