@@ -1,4 +1,5 @@
 // The cluster of a run: its machines, how they start, and who of them lies.
+#include "membership/table/member_log.h"
 #include "node/core/impl.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
@@ -114,6 +115,12 @@ void Run::leave_member(Index i) {
 }
 
 void Run::stop_member(Index i, Fault why) {
+  // The daemon writes its whole snapshot when it ends in order.
+  if (why == Fault::leave) {
+    const Output write =
+        Persist{Persist::What::members, false, encode_members(world_.cluster(), world_.peek(i).snapshot())};
+    world_.act(i, [&](NodeCore&) { return std::span(&write, 1); });
+  }
   world_.crash(i);
   cast_.note_stopped(i, world_.now(), why);
   if (why == Fault::crash) operator_.on_fault(world_.now());
