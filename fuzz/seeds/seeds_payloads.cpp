@@ -22,7 +22,8 @@ void save_channel_seeds(const PayloadContent& content) {
   save_one("chunk", {chunk, manifest, {}, false, 2, content.proof(2), content.chunk(2)});
   save_one("chunk-wrong-proof", {chunk, manifest, {}, false, 2, content.proof(1), content.chunk(2)});
   save_one("chunk-short", {chunk, manifest, {}, false, 1, content.proof(1), content.chunk(2)});
-  save_one("unknown", {PayloadMessage::Type{5}, manifest});
+  save_one("knock", {PayloadMessage::Type::knock, manifest});
+  save_one("unknown", {PayloadMessage::Type{6}, manifest});
 }
 
 void save_letter_seeds(const Manifest& manifest) {

@@ -159,7 +159,7 @@ struct MemberInfo {
 //   renewed            this node adopted a newer credential for itself
 //   epoch_began epoch_retired                       an epoch of the cluster's keys began or retired
 //   eclipsed           this node knows far fewer members than its cluster has (`reason`): perhaps its seeds lie
-//   undeliverable      an event that this node has proposed was not signed by enough others (`reason`)
+//   undeliverable      a proposed event got no quorum, a payload came too late, or a leave cut off data (`reason`)
 //   authority_endorsed foreign_chain chain_adopted address_conflict clock_warning   `reason` is text for an operator
 //   clone_alarm revoked                             this node sends nothing any more: close it
 //   leave_done         the leave is complete

@@ -10,19 +10,28 @@ void OwnLeave::begin() {
   if (s_.leaving) return;
   s_.leaving = true;
   until_ = s_.now + s_.config.leave_linger;
-  self_.leave();
+  claim_by_ = *until_ - std::min(kClaimTimeMax, s_.config.leave_linger / 2);
   on_timer();
 }
 
 void OwnLeave::on_ack(const Member& from) {
-  if (!until_ || acked_.size() == acked_.capacity()) return;
+  if (!until_ || claim_by_ || acked_.size() == acked_.capacity()) return;
   if (std::find(acked_.begin(), acked_.end(), from.id()) == acked_.end()) acked_.push_back(from.id());
 }
 
 void OwnLeave::on_timer() {
   if (!until_) return;
-  const bool is_heard = acked_.size() >= std::min(kAcksEnough, s_.live - 1);
   const auto delays = [](const Services::Entry& entry) { return entry.service->delays_leave(); };
+  if (claim_by_) {
+    if (s_.now < *claim_by_ && std::ranges::any_of(s_.services.all(), delays)) {
+      if (s_.now >= ping_at_) ping_at_ = std::min(s_.now + kPingAgain, *claim_by_);
+      return;
+    }
+    claim_by_.reset();
+    ping_at_ = s_.now;
+    self_.leave();
+  }
+  const bool is_heard = acked_.size() >= std::min(kAcksEnough, s_.live - 1);
   if ((is_heard && std::ranges::none_of(s_.services.all(), delays)) || s_.now >= *until_) {
     until_.reset();
     const char* const outcome = is_heard ? "acknowledged" : "not acknowledged in time";

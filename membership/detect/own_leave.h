@@ -1,6 +1,10 @@
 // This node's own leave: its claim says that it leaves, and its process may end (Event::left) once three members, or
 // all, have acknowledged that claim, or leave_linger is over. Until then some members are pinged with the claim every
-// kPingAgain. Within leave_linger, a service may also delay the end (Service::delays_leave).
+// kPingAgain.
+//
+// Service::delays_leave holds up both steps. Before the claim, services hand over their data, because members close
+// their channels to a node that has left. That may take all of leave_linger but kClaimTimeMax, and at least half. After
+// the claim, a service may delay the end.
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -12,6 +16,7 @@ class OwnLeave {
  public:
   static constexpr std::size_t kAcksEnough = 3;
   static constexpr Duration kPingAgain = 100ms;
+  static constexpr Duration kClaimTimeMax = 2s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, ReadsTable,
                                 ReadsContacts, ReadsJoined, UsesLeaving, ReadsLive, ReadsServices, UsesOutputs>;
@@ -28,7 +33,8 @@ class OwnLeave {
   Needs s_;
   SelfClaim& self_;
   Probes& probes_;
-  std::optional<Instant> until_;  // nullopt: the leave has not begun, or is done
+  std::optional<Instant> until_;     // nullopt: the leave has not begun, or is done
+  std::optional<Instant> claim_by_;  // set until the claim says that this node leaves
   Instant ping_at_;
   boost::container::static_vector<NodeId, kAcksEnough> acked_;
 };

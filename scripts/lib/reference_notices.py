@@ -17,7 +17,7 @@ NOTICES = {
     "query": "A query arrived.",
     "message": "A message to this node arrived.",
     "state": "Keys of a member's state changed.",
-    "undeliverable": "This node signed a quorum event, but too few others did, or it cannot act on a quorum.",
+    "undeliverable": "A quorum event of this node got no quorum, a payload came too late, or a leave cut off data.",
     "view": "This node holds a new agreed view. `member` is its leader.",
     "view_alarm": "Agreed views have stopped at this node, or a voter has contradicted itself.",
     "admission_alarm": "A keymaster has admitted two nodes under one number.",

@@ -4,7 +4,7 @@
 //    second in the long run, so that it does not matter how many of them flood; a member of a small cluster has 10. Its
 //    own node allows less, because jitter on the way makes bursts.
 //  * answers, by the peer that answers a query, or confirms an answer: above it they are dropped, and sent again. An
-//    honest peer answers a query twice, and its own node has 16 queries under way at most.
+//    honest peer answers each of this node's queries twice, and confirms two answers to each of its own.
 //  * knocks, by the member that asks: short answers to an address that it claims and has not proven. A thousand members
 //    that answer a liar's queries send 16 KB a second to an address that is not its own.
 #pragma once
@@ -18,7 +18,6 @@ inline constexpr Channel kAnswerChannel{13};
 
 namespace budgets {
 
-inline constexpr Rate kAnswers{16, 1s, 64};
 inline constexpr Rate kKnocks{1, 10s, 4};
 
 // The figures below are for the default event rate, and grow in proportion to the cluster's.
@@ -34,6 +33,7 @@ constexpr Rate events(const Crowd& c) {
 constexpr Rate own_events(const Crowd& c) {
   return {at_event_rate(40, c), Duration{1s} * sharing(c), at_event_rate(50, c)};
 }
+constexpr Rate answers(const Crowd& c) { return {at_event_rate(32, c), 1s, at_event_rate(200, c)}; }
 // The rate of `events`, with a burst of what that rate allows in the longest TTL. No more can be live at once than an
 // origin has room for in the store (services/events/event_store.h).
 constexpr Rate event_backlog(const Crowd& c) {
@@ -45,6 +45,7 @@ constexpr Rate event_backlog(const Crowd& c) {
 constexpr Rate events_synced(const Crowd& c) { return {256 * backlog_scale(c), 1s, 16'384 * backlog_scale(c)}; }
 
 static_assert(own_events({}).burst() < events({}).burst(), "an honest origin stays below what others take");
+static_assert(4 * own_events({}).burst() <= answers({}).burst(), "two members may both ask at full pace");
 
 }  // namespace budgets
 }  // namespace quorumor

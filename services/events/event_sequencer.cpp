@@ -3,34 +3,55 @@
 #include "services/events/forwarding.h"
 
 #include <algorithm>
-#include <tuple>
+#include <iterator>
+#include <limits>
 #include <utility>
 
 namespace quorumor {
+namespace {
 
-struct EventSequencer::Before {
-  static auto key(const Event& e) noexcept { return std::tie(e.id, e.generation, e.sequence); }
-  bool operator()(const Held& a, const Held& b) const noexcept { return key(a.event) < key(b.event); }
-};
+EventKey key_of_notice(const Event& event) noexcept { return {event.id, {event.generation, event.sequence}}; }
+
+// True if the set has an earlier event of the same origin.
+bool has_earlier(const std::set<EventKey>& events, const EventKey& key) {
+  const auto first = events.lower_bound({key.origin, {}});
+  return first != events.end() && *first < key;
+}
+
+}  // namespace
 
 bool EventSequencer::add(Event event) {
   Duration wait = EventGaps::kGrace * s_.config.gossip_interval + kPatience;
   // A query's answer must arrive before its TTL ends.
   if (event.kind == Event::Kind::query) wait = std::min<Duration>(wait, event.ttl / 2);
-  Held held{std::move(event), s_.now + wait};
-  const auto next = std::upper_bound(held_.begin(), held_.end(), held, Before{});
-  if (next != held_.begin() && !Before{}(*std::prev(next), held)) return false;
+  const EventKey key = key_of_notice(event);
+  if (held_.contains(key)) return false;
+  awaited_.erase(key);
+  const auto at = held_.emplace(key, Held{std::move(event), s_.now + wait, overtaken_.erase(key) > 0}).first;
+  Instant& until = at->second.until;
   // No event waits for longer than a later one of its origin, which would otherwise overtake it.
-  const bool is_followed = next != held_.end() && next->event.id == held.event.id;
-  if (is_followed) held.until = std::min(held.until, next->until);
-  for (auto later = next; later != held_.begin(); --later) {
-    Held& earlier = *std::prev(later);
-    if (earlier.event.id != held.event.id || earlier.until <= held.until) break;
-    earlier.until = held.until;
+  const auto next = std::next(at);
+  if (next != held_.end() && next->first.origin == key.origin) until = std::min(until, next->second.until);
+  for (auto earlier = std::make_reverse_iterator(at); earlier != held_.rend(); ++earlier) {
+    if (earlier->first.origin != key.origin || earlier->second.until <= until) break;
+    earlier->second.until = until;
   }
-  held_.insert(next, std::move(held));
-  if (!std::exchange(has_news_, true)) s_.effects.post(EventsHeld{});
+  note_news();
   return true;
+}
+
+void EventSequencer::await(const EventKey& key) {
+  if (!overtaken_.contains(key)) awaited_.insert(key);
+}
+
+bool EventSequencer::give_up(const EventKey& key) {
+  if (awaited_.erase(key) + overtaken_.erase(key) == 0) return false;
+  note_news();
+  return true;
+}
+
+void EventSequencer::note_news() {
+  if (!std::exchange(has_news_, true)) s_.effects.post(EventsHeld{});
 }
 
 EventsTaken* EventSequencer::taken_of(const Event& event) {
@@ -43,7 +64,8 @@ void EventSequencer::tell(Event& event) {
   if (EventsTaken* const taken = taken_of(event)) {
     taken->told = std::max(taken->told, event.sequence.next().value_or(event.sequence));
   }
-  const EventKey key{event.id, {event.generation, event.sequence}};
+  const EventKey key = key_of_notice(event);
+  while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
   if (event.needs_quorum) return quorum_.take(key);
   deliveries_.add(key.origin, key.at);
   if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});
@@ -55,37 +77,47 @@ void EventSequencer::on_timer() {
   if (due_ && s_.now >= *due_) tell_ready();
 }
 
+EventSequencer::HeldMap::iterator EventSequencer::end_of(const NodeId& origin) {
+  constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
+  return held_.upper_bound({origin, {Generation{kLast}, Sequence{kLast}}});
+}
+
+bool EventSequencer::is_ready(const EventKey& key, const Held& held) {
+  if (held.until <= s_.now) return true;
+  if (has_earlier(awaited_, key) || (held.was_overtaken && has_earlier(overtaken_, key))) return false;
+  const EventsTaken* const taken = taken_of(held.event);
+  return taken == nullptr || held.event.sequence <= taken->told;
+}
+
 void EventSequencer::tell_ready() {
   has_news_ = false;
   due_.reset();
-  auto kept = held_.begin();
-  for (auto at = held_.begin(); at != held_.end(); ++at) {
-    const EventsTaken* const taken = taken_of(at->event);
-    if (taken == nullptr || at->event.sequence <= taken->told || at->until <= s_.now) {
-      tell(at->event);
-      continue;
+  for (auto at = held_.begin(); at != held_.end();) {
+    if (is_ready(at->first, at->second)) {
+      tell(at->second.event);
+      at = held_.erase(at);
+    } else {
+      due_ = std::min(due_.value_or(at->second.until), at->second.until);
+      at = end_of(at->first.origin);
     }
-    due_ = std::min(due_.value_or(at->until), at->until);
-    if (kept != at) *kept = std::move(*at);
-    ++kept;
   }
-  held_.erase(kept, held_.end());
-  const std::size_t most = kMost * (2 * budgets::backlog_scale(s_.quotas.crowd()) - 1);
-  while (held_.size() > most) tell_one_out_of_turn();
+  const std::size_t scale = budgets::backlog_scale(s_.quotas.crowd());
+  const std::size_t backlog = awaited_.empty() && overtaken_.empty() ? 0 : EventStore::kOfOrigin * scale;
+  while (held_.size() > kMost * (2 * scale - 1) + backlog) tell_one_out_of_turn();
 }
 
 void EventSequencer::tell_one_out_of_turn() {
   auto victim = held_.begin();
   std::ptrdiff_t most = 0;
   for (auto first = held_.begin(); first != held_.end();) {
-    const auto last = std::find_if(first, held_.end(), [&](const Held& h) { return h.event.id != first->event.id; });
-    if (last - first > most) {
-      most = last - first;
+    const auto last = end_of(first->first.origin);
+    if (const std::ptrdiff_t count = std::distance(first, last); count > most) {
+      most = count;
       victim = first;
     }
     first = last;
   }
-  tell(victim->event);
+  tell(victim->second.event);
   held_.erase(victim);
 }
 

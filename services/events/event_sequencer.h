@@ -8,15 +8,20 @@
 //   delivered late; its sequence shows that.
 // * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
 //   that a joiner hears may wait in vain for earlier ones that ended long ago. A query waits half its TTL at most.
+// * An event also waits that long for earlier events that were taken and lack their payload, in any generation and
+//   also if they are history. An event that was overtaken delays only other overtaken ones.
 // * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
-// again.
-// * Bound: kMost events, or more at a raised event rate. When more wait, the first event of the origin with the most
-// waiting events is delivered out of
-//   turn: an origin that omits sequences delays and reorders only its own events.
+//   again.
+// * Bound: kMost events, or more at a raised event rate, and one origin's backlog more while payloads are missing. When
+//   more wait, the first event of the origin with the most waiting events is delivered out of turn: an origin that
+//   omits sequences delays and reorders only its own events.
 #pragma once
 
 #include "services/events/event_gaps.h"
 #include "services/events/quorum_events.h"
+
+#include <map>
+#include <set>
 
 namespace quorumor {
 
@@ -32,6 +37,10 @@ class EventSequencer {
 
   // False if the event is waiting already. Requires: it is verified and not delivered yet.
   bool add(Event event);
+  // The event is in the store, and lacks its payload. `add` or `give_up` must follow.
+  void await(const EventKey& key);
+  // The event has ended. False if it was not awaited.
+  bool give_up(const EventKey& key);
   // The origin's waiting events have nothing left to wait for: they are delivered at the end of this call.
   void on_erase(const Member&) { s_.effects.post(EventsHeld{}); }
   // Delivers the events that need not wait any longer. Called once all events of a call are added, and when a waiting
@@ -45,8 +54,12 @@ class EventSequencer {
   struct Held {
     Event event;
     Instant until;
+    bool was_overtaken = false;
   };
-  struct Before;
+  using HeldMap = std::map<EventKey, Held>;
+  HeldMap::iterator end_of(const NodeId& origin);
+  bool is_ready(const EventKey& key, const Held& held);
+  void note_news();
   // The state of the origin's current generation; nullptr if the event is of an earlier one.
   EventsTaken* taken_of(const Event& event);
   void tell(Event& event);
@@ -55,10 +68,11 @@ class EventSequencer {
   Needs s_;
   Deliveries& deliveries_;
   EventGate& gate_;
-  QuorumEvents& quorum_;        // where statements go that need others
-  std::vector<Held> held_;      // by origin, generation and sequence
-  bool has_news_ = false;       // an event was added since the last tell_ready
-  std::optional<Instant> due_;  // when the first of them has waited for long enough
+  QuorumEvents& quorum_;  // where statements go that need others
+  HeldMap held_;
+  std::set<EventKey> awaited_, overtaken_;  // events that lack their payload; the store bounds them
+  bool has_news_ = false;                   // an event was added since the last tell_ready
+  std::optional<Instant> due_;              // when the first of them has waited for long enough
 };
 
 }  // namespace quorumor

@@ -2,6 +2,7 @@
 
 #include "base/duration_text.h"
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/names.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/signed_by.h"
 #include "services/events/budgets.h"
@@ -163,7 +164,8 @@ Events::Events(const ServiceHost& host)
       self_(host.self_claim),
       tree_(host.services.get<Broadcast>()),
       payloads_(host.services.get<Payloads>()),
-      zones_(host.services.get<Zones>()) {}
+      zones_(host.services.get<Zones>()),
+      handover_(host, counters_, store) {}
 
 void Events::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) {
   add(find(item.id, Sequence{item.coordinate}));
@@ -190,10 +192,12 @@ void Events::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, c
 
 void Events::on_awaited_frame(const Member& sender, const Message& message) {
   (zones_.is_near(sender) ? repair_ : far_repair_).on_ack(sender, message.event_summary);
+  handover_.on_ack(message.event_summary);
 }
 
 void Events::on_effect(const Effect& effect) {
   if (std::holds_alternative<EventsHeld>(effect)) order.tell_ready();
+  if (const auto* const ended = std::get_if<StreamEnded>(&effect)) handover_.on_stream_ended(*ended);
 }
 
 void Events::on_timer() {
@@ -203,10 +207,14 @@ void Events::on_timer() {
   large.on_timer();
   quorum.on_timer();
   order.on_timer();
+  handover_.on_timer();
+  if (has_restored_own_ && s_.joined) resume_own();
 }
 
 std::optional<Instant> Events::next_deadline() const {
+  if (has_restored_own_ && s_.joined) return s_.now;
   std::optional<Instant> earliest = gaps.next_deadline();
+  keep_earlier(earliest, handover_.next_deadline());
   keep_earlier(earliest, large.next_deadline());
   keep_earlier(earliest, quorum.next_deadline());
   keep_earlier(earliest, order.next_deadline());
@@ -358,6 +366,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   if (is_delivered(event)) {
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);
     if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
+    if (event.is_large || is_own_name(event.name)) keep_payload(key_in_store(event));
     return;
   }
   if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
@@ -374,19 +383,48 @@ void Events::deliver(const EventHeader& event, Member* origin) {
   hand_over(store.notice_of(key_in_store(event)));
 }
 
+// Gives the notice all payloads that it depends on. False if one is missing: on_payload follows then.
+bool Events::gather(Event& notice) {
+  if (!large.complete(notice)) return false;
+  return notice.needs_quorum || gate.forwarding == nullptr || gate.forwarding->complete_carrier(notice);
+}
+
+// Fetches the payload of a delivered event, for the members that still lack it.
+void Events::keep_payload(const EventKey& key) {
+  if (store.find(key) == nullptr) return;
+  Event notice = store.notice_of(key);
+  gather(notice);
+}
+
 // A statement counts while its payload is on its way. The quorum's delivery waits for that.
 void Events::hand_over(Event notice) {
   const bool is_statement = notice.needs_quorum;
-  if (!large.complete(notice) && !is_statement) return;
-  if (!is_statement && gate.forwarding != nullptr && !gate.forwarding->complete_carrier(notice)) return;
+  if (!gather(notice) && !is_statement) return order.await({notice.id, {notice.generation, notice.sequence}});
   if (order.add(std::move(notice)) && !is_statement) ++counters_["events_delivered"];
 }
 
 void Events::on_payload(const EventKey& key) {
-  if (deliveries.has(key.origin, key.at)) return;
+  const EventStore::Held* const held = store.find(key);
+  if (held == nullptr) return on_payload_lost(key);
+  const bool is_statement = held->policy == EventPolicy::corroborated;
+  if (deliveries.has(key.origin, key.at) || (key.origin == s_.id() && !is_statement)) {
+    order.give_up(key);  // a merged range of deliveries may have covered it meanwhile
+    return keep_payload(key);
+  }
   Event notice = store.notice_of(key);
-  if (!notice.needs_quorum) return hand_over(std::move(notice));
+  if (!is_statement) return hand_over(std::move(notice));
   if (large.complete(notice)) quorum.on_payload(key);
+}
+
+void Events::on_payload_lost(const EventKey& key) {
+  if (!order.give_up(key)) return;
+  ++counters_["events_without_payload"];
+  if (!loss_notices_.take(s_.now, kLossNotices)) return;
+  const Member* const origin = s_.table.find(key.origin);
+  s_.event(Event::Kind::undeliverable, origin != nullptr ? *origin : *s_.self,
+           "an event of " + (origin != nullptr ? reported_name(*origin) : to_hex(key.origin)) +
+               " ended before its payload arrived; the TTL must cover the transfer, a live member must hold the "
+               "payload, and payload_memory must have room for it");
 }
 
 // If the asker of a query tells everybody itself, gossip only serves the members that it does not reach, and must not
@@ -447,7 +485,23 @@ void Events::restore_own(const EventSnapshot::Own& own) {
   const PublicKey& signer = s_.self->credential->credential.identity;
   if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
   store.add(*store.open(s_.self->credential), event, rumor);
+  has_restored_own_ = true;
   if (!is_delivered(event)) quorum.take(key);
+}
+
+// Fetches the payloads of the events that earlier processes sent. Those events also count against this process's rate,
+// because the limits of other members do not start again.
+void Events::resume_own() {
+  has_restored_own_ = false;
+  const EventStore::Origin* const own = store.origin(s_.id());
+  if (own == nullptr) return;
+  Gcra used;
+  for (const auto& [at, event] : own->events) {
+    const Duration age = std::clamp<Duration>(s_.wall_now() - event.at, 0s, kEventTtlMax);
+    used.take(std::max(s_.now - age, Instant{}), own_rate());
+    if (at.generation < s_.generation) keep_payload({s_.id(), at});
+  }
+  own_ = used;
 }
 
 // The writer of such a snapshot accepted no event below the sequence in a member's core, so it had no need to record

@@ -33,6 +33,7 @@
 #include "membership/table/snapshot.h"
 #include "services/broadcast/broadcast.h"
 #include "services/events/counters.h"
+#include "services/events/event_handover.h"
 #include "services/events/event_repair.h"
 #include "services/events/event_sequencer.h"
 
@@ -46,6 +47,7 @@ class Events final : public Service {
   static constexpr Duration kToldFor = 60s;
   static constexpr std::size_t kDirectMost = 128;  // members that an asker tells itself (queries.h)
   static constexpr Duration kWarnAgain = 1h;       // of clocks
+  static constexpr Rate kLossNotices{1, 10s, 4};   // liars can cause any number of losses
 
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
                                 ReadsRing, UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters,
@@ -76,6 +78,8 @@ class Events final : public Service {
   bool needs_all_members() const noexcept override;  // while this node holds an event of its own
   void on_ring() override { quorum.on_ring(); }
   void on_effect(const Effect& effect) override;
+  bool delays_leave() const noexcept override { return handover_.delays_leave(); }
+  void on_call_end() override { handover_.on_call_end(); }
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -105,6 +109,10 @@ class Events final : public Service {
   void send(std::string_view name, Bytes payload, bool is_large, std::chrono::milliseconds ttl, EventPolicy policy);
   void withdraw(const NodeId& origin);
   void on_payload(const EventKey& key);
+  void on_payload_lost(const EventKey& key);
+  bool gather(Event& notice);
+  void keep_payload(const EventKey& key);
+  void resume_own();
   void hand_over(Event notice);
   IntakeResult admit_forgotten(const EventHeader& event, RumorOffer& offer);
   IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
@@ -129,7 +137,10 @@ class Events final : public Service {
   const Zones& zones_;
   EventRepair repair_{s_, store};
   EventRepair far_repair_{s_, store};  // for acks from other zones, so that liars in this zone cannot pause it
-  Gcra own_;                           // this node's own events
+  EventHandover handover_;
+  Gcra loss_notices_;
+  bool has_restored_own_ = false;  // until resume_own
+  Gcra own_;                       // this node's own events
   EventPosition own_newest_, own_written_;
   Instant warn_at_;
 };

@@ -12,8 +12,9 @@ LargeEvents::LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& pa
 
 bool LargeEvents::complete(Event& notice) {
   if (notice.manifest.size == 0) return true;
+  Payload payload = await(notice, notice.manifest);
   if (!notice.zone.empty() && notice.zone != s_.self->credential->credential.zone) return true;
-  notice.large = await(notice, notice.manifest);
+  notice.large = std::move(payload);
   if (!notice.large) return false;
   // The zone's name may have left no room for a small payload.
   if (!notice.zone.empty() && notice.manifest.size <= limits::kEventPayload) {
@@ -28,7 +29,9 @@ Payload LargeEvents::await(const Event& notice, const Manifest& manifest) {
   const EventKey key{notice.id, {notice.generation, notice.sequence}};
   const EventStore::Held* const held = store_.find(key);
   if (held == nullptr) return nullptr;
-  if (Payload payload = payloads_.fetch(manifest, {key.origin, std::nullopt, held->until})) return payload;
+  const bool is_for_own_zone = !notice.zone.empty() && notice.zone == s_.self->credential->credential.zone;
+  if (Payload payload = payloads_.fetch(manifest, {key.origin, std::nullopt, held->until, is_for_own_zone}))
+    return payload;
   if (waiting_.empty()) look_at_ = s_.now + kLookEvery;
   waiting_.emplace(manifest.root, key);
   return nullptr;
@@ -39,17 +42,13 @@ void LargeEvents::on_payload(const Digest& root) {
   for (auto at = waiting_.lower_bound({root, {}}); at != waiting_.end() && at->first == root; at = waiting_.erase(at)) {
     ready.push_back(at->second);
   }
-  for (const EventKey& key : ready) {
-    if (store_.find(key) != nullptr) on_ready_(key);
-  }
+  for (const EventKey& key : ready) on_ready_(key);
 }
 
 void LargeEvents::on_timer() {
   if (waiting_.empty() || s_.now < look_at_) return;
   look_at_ = s_.now + kLookEvery;
-  for (const auto& [root, key] : std::exchange(waiting_, {})) {
-    if (store_.find(key) != nullptr) on_ready_(key);
-  }
+  for (const auto& [root, key] : std::exchange(waiting_, {})) on_ready_(key);
 }
 
 }  // namespace quorumor

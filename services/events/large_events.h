@@ -2,6 +2,9 @@
 // is stored and passed on at once, so all members fetch at the same time. It is recorded as delivered only with its
 // payload: after a restart, a sync brings it again and the fetch starts over.
 //
+// Every member that takes an event fetches its payload, also if it has delivered the event before a restart, or is not
+// in the event's zone. So a payload has as many holders as a small event, and survives the same failures.
+//
 // Only events of the store wait here, so the store's limits apply.
 #pragma once
 
@@ -16,14 +19,15 @@ class LargeEvents {
  public:
   static constexpr Duration kLookEvery = 2s;  // for events that have ended, and fetches that had no room
 
-  // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again.
+  // `on_ready` gets a waiting event when its payload may be there, and calls `complete` again. It also gets a waiting
+  // event that has ended, once.
   LargeEvents(const Needs<ReadsClock, ReadsSelf>& needs, Payloads& payloads, const EventStore& store,
               std::function<void(const EventKey&)> on_ready);
   LargeEvents(const LargeEvents&) = delete;  // the payload service refers to this object
   LargeEvents& operator=(const LargeEvents&) = delete;
 
   // Gives a notice of the store its payload. False if the payload is missing: then it is fetched, and the event waits.
-  // An event for another zone needs no payload.
+  // An event for another zone does not wait for its payload.
   bool complete(Event& notice);
   // The same for any payload that the notice depends on. Null while it is missing.
   Payload await(const Event& notice, const Manifest& manifest);

@@ -24,7 +24,7 @@ void set_whole(QueryNews& news, Payload answer) {
 constexpr Duration kAnswerLease = 3s, kAnswerLeaseAgain = 1s;
 
 constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, kAnswerChannel}};
-constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::always<budgets::kAnswers>}};
+constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::answers}};
 
 }  // namespace
 

@@ -144,9 +144,16 @@ void Messages::on_timer() {
   }
 }
 
-// A silent node runs no timers.
+// A silent node runs no timers. Members close their channels to a node once its claim says that it leaves.
 void Messages::on_call_end() {
-  while (s_.silent && !open_.empty()) finish(open_.begin(), MessageNews::Result::timed_out);
+  if (open_.empty() || (!s_.silent && !s_.self->core->core.leaving)) return;
+  if (!s_.silent) {
+    counters_["direct_messages_abandoned"] += open_.size();
+    s_.event(Event::Kind::undeliverable, *s_.self,
+             "this node leaves with " + std::to_string(open_.size()) +
+                 " messages that their receivers have not acknowledged; raise leave_linger");
+  }
+  while (!open_.empty()) finish(open_.begin(), MessageNews::Result::timed_out);
 }
 
 }  // namespace quorumor

@@ -5,6 +5,8 @@
 //  * A payload of more than limits::kEventPayload bytes travels as a manifest, and the receiver fetches it privately.
 //    Until then its receipts count the chunks that it has, and each increase restarts the timeout of all
 //    large messages to that member, which may wait for each other.
+//  * The sender of a large message also dials the receiver, if no connection exists after two repetitions.
+//  * A leaving node waits for its open messages to end, within leave_linger.
 //  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
 //    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
@@ -42,6 +44,7 @@ class Messages final : public Service {
   static constexpr ServiceCounter kCounters[] = {
       {"direct_messages_sent", "Messages that this node's application has sent to one member."},
       {"direct_messages_failed", "Those of them that were refused or not acknowledged."},
+      {"direct_messages_abandoned", "Messages that were still open when this node left."},
       {"direct_messages_delivered", "Messages to this node that its application has got."},
   };
 
@@ -56,6 +59,7 @@ class Messages final : public Service {
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override { return wake_at_; }
+  bool delays_leave() const noexcept override { return !open_.empty(); }
   void on_call_end() override;
 
  private:

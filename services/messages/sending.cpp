@@ -131,6 +131,8 @@ void Messages::transmit(Member& to, const LetterId& id, Open& message) {
     message.due = outbox.pace.ready_at(kPace);
     return;
   }
+  // The receiver's dial fails while liars hold this node's accepted connections, or the receiver's dialled ones.
+  if (message.manifest && message.pause > 2 * kAgain) payloads_.knock(*message.manifest, to);
   // Receipts report progress, so several must fit in one timeout.
   message.due = s_.now + std::min(message.pause, std::max(message.timeout / 4, kAgain / 4));
   if (send_letter(to, message.letter) || is_proven) {

@@ -15,7 +15,9 @@ void PayloadSwarm::request_from(const Member& member) {
     if (next == downloads_.end()) next = downloads_.begin();
     passed = request_one(member, peer, next->first, *next->second) ? 0 : passed + 1;
   }
-  if (!unconnected.requests.empty()) peers_[member.id()] = std::move(unconnected);
+  if (unconnected.requests.empty()) return;
+  note_addresses(member, unconnected);
+  peers_[member.id()] = std::move(unconnected);
 }
 
 void PayloadSwarm::request_from_all() {
@@ -90,7 +92,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   const bool was_reserved = request.reserves;
   unreserve(request);
   Holding* const holding = holding_of(request.key);
-  if (holding == nullptr) return request_from(from);
+  if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
 
   const bool is_good =
       is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));
@@ -100,12 +102,15 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
     partner.offered = {};
     partner.has_spoken = false;
     partner.is_banned = partner.is_banned || is_chunk;
+    note_source(request.key, *holding);
     if (is_chunk) ++counters_["chunks_wrong"];
     return was_reserved ? request_from_all() : request_from(from);
   }
   (peer.is_far ? far_timeout_ : timeout_).on_response(s_.now - request.at);
   if (message.bytes.size() == limits::kChunk) peer.window.on_response(s_.now - request.at);
+  silences_.own(from) = RequestTimeout::kFactor * (s_.now - request.at);
   if (!holding->content.chunks().has(message.index)) on_chunk(request.key, *holding, message);
+  if (!request.key.sender && holding->content.is_complete()) suppliers_.own(account_of(request.key)) = from.id();
   request_from(from);
 }
 
@@ -117,6 +122,7 @@ void PayloadSwarm::on_chunk(const PayloadKey& key, Holding& holding, const Paylo
   if (!holding.content.is_complete()) return plan_retry(holding, kRetryLeast);
   ++counters_["payloads_fetched"];
   completed_.emplace_back(key, holding.content.whole());
+  wanted_.erase(key);
   downloads_.erase(key);
   memory_.on_arrival(s_.now, key);
 }

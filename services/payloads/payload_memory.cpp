@@ -6,10 +6,20 @@ namespace quorumor {
 
 // --- bookkeeping: a claim is unlinked before it changes, and linked again afterwards ---
 
+PayloadMemory::Lane PayloadMemory::lane_of(const PayloadKey& key) noexcept {
+  constexpr std::size_t kSmallMax = std::size_t{64} << 10, kMediumMax = std::size_t{1} << 20;
+  const Lane size_class = key.manifest.size <= kSmallMax ? 0 : key.manifest.size <= kMediumMax ? 1 : 2;
+  return key.sender ? size_class : kSizeClasses + size_class;
+}
+
+PayloadMemory::Place PayloadMemory::place_of(const PayloadKey& key, const Claim& claim) const {
+  return {entries_.at(key).has_source ? lane_of(key) : kWithoutSource, claim.start_at, claim.number};
+}
+
 void PayloadMemory::link(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
   Account& account = accounts_[owner];
   if (!claim.is_admitted) {
-    account.waiting[{claim.start_at, claim.number}] = key;
+    account.waiting[place_of(key, claim)] = key;
     ++waiting_;
     return;
   }
@@ -29,7 +39,7 @@ void PayloadMemory::link(const PayloadKey& key, const NodeId& owner, const Claim
 void PayloadMemory::unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim) {
   Account& account = accounts_[owner];
   if (!claim.is_admitted) {
-    account.waiting.erase({claim.start_at, claim.number});
+    account.waiting.erase(place_of(key, claim));
     --waiting_;
     return;
   }
@@ -63,7 +73,9 @@ void PayloadMemory::drop(const PayloadKey& key, const NodeId& owner) {
   auto& claims = entries_.at(key).claims;
   unlink(key, owner, claims.at(owner));
   claims.erase(owner);
-  if (claims.empty()) entries_.erase(key);
+  if (!claims.empty()) return;
+  changes_.push_back(key);
+  entries_.erase(key);
 }
 
 // --- claims ---
@@ -79,7 +91,11 @@ bool PayloadMemory::hold(Instant now, const PayloadKey& key, const NodeId& owner
   return true;
 }
 
-void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until) {
+void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool has_source) {
+  if (const auto [entry, is_new] = entries_.try_emplace(key); is_new) {
+    entry->second.has_source = has_source;
+    changes_.push_back(key);
+  }
   Claim& claim = add_claim(now, key, owner);
   claim.until = std::max(claim.until, until);
   if (waiting_ <= kWaitingMost) return;
@@ -87,6 +103,20 @@ void PayloadMemory::want(Instant now, const PayloadKey& key, const NodeId& owner
   const PayloadKey last = most->second.waiting.rbegin()->second;
   drop(last, most->first);
   ++evictions_;
+}
+
+bool PayloadMemory::set_source(const PayloadKey& key, bool has_source) {
+  const auto found = entries_.find(key);
+  if (found == entries_.end() || found->second.has_source == has_source) return false;
+  Entry& entry = found->second;
+  for (const auto& [owner, claim] : entry.claims) {
+    if (!claim.is_admitted) unlink(key, owner, claim);
+  }
+  entry.has_source = has_source;
+  for (const auto& [owner, claim] : entry.claims) {
+    if (!claim.is_admitted) link(key, owner, claim);
+  }
+  return true;
 }
 
 void PayloadMemory::on_arrival(Instant now, const PayloadKey& key) {
@@ -134,10 +164,15 @@ void PayloadMemory::expire(Instant now) {
 void PayloadMemory::admit(Instant now) {
   if (waiting_ == 0) return;
   for (const auto& [owner, account] : accounts_) {
-    while (!account.waiting.empty() && account.waiting.begin()->first.first <= now) {
-      const PayloadKey key = account.waiting.begin()->second;
-      if (!make_slot(now, owner) || !make_room(now, key, owner, false)) break;
-      start(now, key, owner, false);
+    for (Lane lane = 0; lane < kLanes && !account.waiting.empty();) {
+      const auto first = account.waiting.lower_bound({lane, Instant::min(), 0});
+      const bool is_due = first != account.waiting.end() && first->first < Place{lane, now + Duration{1}, 0};
+      const PayloadKey key = is_due ? first->second : PayloadKey{};
+      if (is_due && make_slot(now, owner, lane) && make_room(now, key, owner, false)) {
+        start(now, key, owner, false);
+      } else {
+        ++lane;
+      }
     }
   }
 }
@@ -156,18 +191,22 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   link(key, owner, claim);
 }
 
-bool PayloadMemory::make_slot(Instant now, const NodeId& owner) {
+bool PayloadMemory::make_slot(Instant now, const NodeId& owner, Lane lane) {
   const Claims& downloads = accounts_.at(owner).downloads;
-  const auto is_stalled = [&](const auto& download) { return is_idle(now, download.second); };
+  const auto is_stalled = [&](const auto& download) {
+    return is_idle(now, download.second) || !entries_.at(download.second).has_source;
+  };
   std::size_t running = 0, bytes = 0;
   for (const auto& download : downloads) {
-    if (is_stalled(download)) continue;
+    if (lane_of(download.second) != lane || is_stalled(download)) continue;
     ++running;
     bytes += download.second.manifest.size;
   }
   if (running >= kDownloadsMost || bytes > limits::kLargePayload) return false;
-  static_assert(kIncompleteMost >= kDownloadsMost, "so one of them is stalled");
-  if (downloads.size() >= kIncompleteMost) evict(now, std::ranges::find_if(downloads, is_stalled)->second, owner);
+  if (downloads.size() < kIncompleteMost) return true;
+  // Without a stalled download, the lanes bound the number.
+  const auto stalled = std::ranges::find_if(downloads, is_stalled);
+  if (stalled != downloads.end()) evict(now, stalled->second, owner);
   return true;
 }
 

@@ -11,8 +11,12 @@
 //    download waits.
 //  * A payload that has just arrived is not evicted before its listeners have it. A public one then counts as running
 //    for kSharedFor, so that the neighbours can finish.
-//  * A member has at most kDownloadsMost running downloads, and starts none while they exceed limits::kLargePayload.
-//    Stalled ones keep their chunks, unless the member has kIncompleteMost downloads and another waits.
+//  * A download starts only once it has a source, and holds a slot only while it has one and is not stalled. So
+//    payloads that nobody holds use no memory, and delay no others.
+//  * A member's downloads wait in lanes: three sizes, each private or public. So a small payload does not wait for a
+//    large one, nor a message for an event. A lane has at most kDownloadsMost running downloads, and starts none while
+//    they exceed limits::kLargePayload.
+//  * Stalled downloads keep their chunks, unless the member has kIncompleteMost downloads and another waits.
 //  * An evicted download loses its chunks and waits again, twice as long each time.
 //  * At most kWaitingMost claims wait. Beyond that, the member with the most loses its last one.
 //
@@ -24,6 +28,7 @@
 #include "wire/manifest.h"
 
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -56,8 +61,10 @@ class PayloadMemory {
   bool can_pin(std::size_t size) const noexcept { return pinned_ + cost_of(size) <= limit_ / 2; }
   // Admits a claim of a complete payload at once. Returns false if there is no room.
   bool hold(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool is_pinned);
-  // Adds a claim of a payload that is not complete, or extends it.
-  void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until);
+  // Adds a claim of a payload that is not complete, or extends it. `has_source` applies to a payload without claims.
+  void want(Instant now, const PayloadKey& key, const NodeId& owner, Instant until, bool has_source = true);
+  // Records whether a peer offers chunks of the payload. Returns true if that is a change.
+  bool set_source(const PayloadKey& key, bool has_source);
   void drop(const PayloadKey& key, const NodeId& owner);
   // The next `expire` drops all claims of this member, or only those of incomplete payloads.
   void end_leases(const NodeId& owner, bool keeps_complete = false);
@@ -70,7 +77,7 @@ class PayloadMemory {
   void expire(Instant now);
   // Starts the waiting downloads that have room.
   void admit(Instant now);
-  // The payloads that may have become resident, or ceased to be, since the last call.
+  // The payloads that may have become wanted or resident, or ceased to be, since the last call.
   std::vector<PayloadKey> take_changes() noexcept { return std::exchange(changes_, {}); }
   std::size_t take_evictions() noexcept { return std::exchange(evictions_, 0); }
 
@@ -95,17 +102,22 @@ class PayloadMemory {
     std::map<NodeId, Claim> claims;
     std::size_t admitted = 0;
     Instant idle_at;  // from then on it is complete or stalled
-    bool is_complete = false, is_untold = false;
+    bool is_complete = false, is_untold = false, has_source = true;
   };
   using Claims = std::map<std::uint64_t, PayloadKey>;  // by number
+  using Lane = unsigned;
+  static constexpr Lane kSizeClasses = 3, kLanes = 2 * kSizeClasses, kWithoutSource = kLanes;
+  using Place = std::tuple<Lane, Instant, std::uint64_t>;  // in a lane, by start_at and number
   struct Account {
-    std::size_t used = 0;                                             // by the claims in `admitted`
-    Claims admitted;                                                  // without pinned ones
-    Claims downloads;                                                 // the admitted claims of incomplete payloads
-    std::map<std::pair<Instant, std::uint64_t>, PayloadKey> waiting;  // by start_at
+    std::size_t used = 0;  // by the claims in `admitted`
+    Claims admitted;       // without pinned ones
+    Claims downloads;      // the admitted claims of incomplete payloads
+    std::map<Place, PayloadKey> waiting;
   };
 
   static std::size_t cost_of(std::size_t size) noexcept { return std::max(size, kCostLeast); }
+  static Lane lane_of(const PayloadKey& key) noexcept;
+  Place place_of(const PayloadKey& key, const Claim& claim) const;
   Claim& add_claim(Instant now, const PayloadKey& key, const NodeId& owner);
   void link(const PayloadKey& key, const NodeId& owner, const Claim& claim);
   void unlink(const PayloadKey& key, const NodeId& owner, const Claim& claim);
@@ -113,7 +125,7 @@ class PayloadMemory {
   void complete(const PayloadKey& key, Instant idle_at);
   void evict(Instant now, PayloadKey key, NodeId owner);
   bool is_idle(Instant now, const PayloadKey& key) const;
-  bool make_slot(Instant now, const NodeId& owner);
+  bool make_slot(Instant now, const NodeId& owner, Lane lane);
   bool make_room(Instant now, const PayloadKey& key, const NodeId& owner, bool is_pinned);
 
   std::size_t limit_;

@@ -27,7 +27,7 @@ std::optional<PayloadMessage> decode_payload_message(Bytes bytes) noexcept {
   Reader reader(bytes);
   const Type type{reader.u8()};
   const auto manifest = decode_manifest(reader.raw(Manifest::kEncodedSize));
-  if (!manifest || type < Type::have || type > Type::decline) return std::nullopt;
+  if (!manifest || type < Type::have || type > Type::knock) return std::nullopt;
   PayloadMessage message{type, *manifest};
   const std::size_t count = chunk_count(manifest->size);
   if (type == Type::have) {

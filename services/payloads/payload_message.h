@@ -5,6 +5,7 @@
 //   2 request   index u16
 //   3 chunk     index u16 | proof | bytes
 //   4 decline   index u16
+//   5 knock     index u16 (0)
 #pragma once
 
 #include "services/payloads/content.h"
@@ -16,7 +17,8 @@ struct PayloadMessage {
     have = 1,  // the sender's chunks of a public payload; it also asks for news of the receiver's chunks
     request,   // each gets one `chunk` or `decline`, in order
     chunk,
-    decline
+    decline,
+    knock  // the sender of a private payload has opened this connection for the receiver's requests
   };
   Type type = Type::have;
   Manifest manifest{};

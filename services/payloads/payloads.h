@@ -22,6 +22,8 @@ class Payloads : public Service {
     // Only this member gets the payload from this node, or gives it. Without one, all members exchange it.
     std::optional<NodeId> peer{};
     Instant until{};
+    // For `fetch`: older releases do not fetch this payload, so a stalled download always asks the owner.
+    bool asks_owner = false;
   };
   // Called when a fetched payload is complete, never from within a function of this interface. It may call them.
   using Listener = std::function<void(const Manifest& manifest, const Payload& payload)>;
@@ -36,6 +38,8 @@ class Payloads : public Service {
   // Returns the payload if this node has it. Otherwise fetches it until the lease ends, and tells the listeners.
   // Calling it again extends the lease.
   virtual Payload fetch(const Manifest& manifest, const Lease& lease) = 0;
+  // Opens a connection to the peer of a private payload, if there is none. The peer's own dial may have been refused.
+  virtual void knock(const Manifest& manifest, const Member& peer) = 0;
   // Ends this node's own lease of a payload that it has published for one peer.
   virtual void release(const Digest& root, const NodeId& peer) = 0;
 

@@ -31,6 +31,7 @@ std::optional<Manifest> PayloadSwarm::publish(const Payload& payload, const Leas
   }
   Holding& holding = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
   if (!holding.content.is_complete()) holding.content = std::move(content);
+  wanted_.erase(key);
   downloads_.erase(key);
   if (was_wanted) completed_.emplace_back(key, payload);
   holding.is_own = true;
@@ -58,10 +59,15 @@ Payload PayloadSwarm::fetch(const Manifest& manifest, const Lease& lease) {
     renew(*held);
     memory_.hold(s_.now, key, lease.owner, lease.until, false);
   } else {
-    memory_.want(s_.now, key, lease.owner, lease.until);
+    memory_.want(s_.now, key, lease.owner, lease.until, key.sender.has_value());
   }
   follow_memory();
+  if (Holding* const wanted = lease.asks_owner ? holding_of(key) : nullptr) wanted->asks_owner = true;
   return payload;
+}
+
+void PayloadSwarm::knock(const Manifest& manifest, const Member& peer) {
+  if (s_.services.channels().connection_to(peer.id()) == nullptr) send(peer, {PayloadMessage::Type::knock, manifest});
 }
 
 // Peers may have dropped the payload at the end of an earlier lease or for lack of memory, and need it again.
@@ -87,21 +93,42 @@ void PayloadSwarm::on_member(const Member& member) {
   if (member.state == MemberState::evicted) memory_.end_leases(member.id());
 }
 
-// Starts the downloads that have room, and frees the payloads that have lost it.
+// Starts the downloads that have a source and room, and frees the payloads that have lost their room.
 void PayloadSwarm::follow_memory() {
-  memory_.admit(s_.now);
+  do {
+    has_new_sources_ = false;
+    memory_.admit(s_.now);
+    for (const PayloadKey& key : memory_.take_changes()) follow(key);
+  } while (has_new_sources_);
   counters_["payloads_evicted"] += memory_.take_evictions();
-  for (const PayloadKey& key : memory_.take_changes()) {
-    if (!memory_.is_resident(key)) {
-      forget(key);
-    } else if (!holdings_.contains(key)) {
-      Holding& holding = holdings_.emplace(key, Holding{PayloadContent(key.manifest)}).first->second;
-      downloads_[key] = &holding;
-      holding.progress_at = s_.now;
-      plan_retry(holding, kRetryLeast);
-      begin(key, holding);
-    }
+}
+
+// A public payload has a holding while it waits too, which collects the offers of peers.
+void PayloadSwarm::follow(const PayloadKey& key) {
+  const bool is_resident = memory_.is_resident(key), is_wanted = memory_.is_wanted(key);
+  if (!is_resident && (!is_wanted || downloads_.contains(key))) forget(key);
+  if (!is_wanted || (key.sender && !is_resident)) return;
+  const auto [at, is_new] = holdings_.try_emplace(key, Holding{PayloadContent(key.manifest)});
+  Holding& holding = at->second;
+  const bool starts = is_resident && downloads_.emplace(key, &holding).second;
+  if (!is_new && !starts) return;
+  holding.progress_at = s_.now;
+  plan_retry(holding, kRetryLeast);
+  if (is_new) {
+    wanted_[key] = &holding;
+    note_source(key, holding);
+    return begin(key, holding);
   }
+  plan_crossing(key, holding);
+  for (const auto& [id, partner] : holding.partners) {
+    const Member* const member = partner.offered.empty() ? nullptr : s_.table.find(id);
+    if (member != nullptr) request_from(*member);
+  }
+}
+
+void PayloadSwarm::note_source(const PayloadKey& key, const Holding& holding) {
+  if (key.sender || holding.content.is_complete()) return;
+  if (memory_.set_source(key, holding.is_offered())) has_new_sources_ = true;
 }
 
 void PayloadSwarm::begin(const PayloadKey& key, Holding& holding) {
@@ -128,6 +155,7 @@ void PayloadSwarm::forget(const PayloadKey& key) {
       if (request.key == key) request.reserves = false;
     }
   }
+  wanted_.erase(key);
   downloads_.erase(key);
   holdings_.erase(key);
 }
@@ -172,6 +200,7 @@ PayloadView PayloadSwarm::view_of(const PayloadKey& key, const Holding& holding)
 std::optional<PayloadView> PayloadSwarm::view(const Digest& root) const {
   std::optional<PayloadView> best;
   for (auto it = holdings_.lower_bound({{0, root}}); it != holdings_.end() && it->first.manifest.root == root; ++it) {
+    if (!memory_.is_resident(it->first)) continue;
     PayloadView next = view_of(it->first, it->second);
     if (!best || next.held > best->held) best = std::move(next);
   }
@@ -181,7 +210,9 @@ std::optional<PayloadView> PayloadSwarm::view(const Digest& root) const {
 std::vector<PayloadView> PayloadSwarm::views() const {
   std::vector<PayloadView> all;
   all.reserve(holdings_.size());
-  for (const auto& [key, holding] : holdings_) all.push_back(view_of(key, holding));
+  for (const auto& [key, holding] : holdings_) {
+    if (memory_.is_resident(key)) all.push_back(view_of(key, holding));
+  }
   return all;
 }
 
@@ -189,7 +220,10 @@ std::vector<PayloadView> PayloadSwarm::views() const {
 
 SendResult PayloadSwarm::send(const Member& to, const PayloadMessage& message) {
   const SendResult result = s_.services.channels().send(to, kPayloadChannel, encode_payload_message(message));
-  if (result == SendResult::queued || result == SendResult::full) peers_[to.id()].is_full = result == SendResult::full;
+  if (result != SendResult::queued && result != SendResult::full) return result;
+  Peer& peer = peers_[to.id()];
+  peer.is_full = result == SendResult::full;
+  if (!peer.own_address) note_addresses(to, peer);
   return result;
 }
 
@@ -208,10 +242,14 @@ Reading PayloadSwarm::on_channel_message(const Member& from, Bytes bytes) {
   } else if (message->type == PayloadMessage::Type::request) {
     if (peer.pending.size() < RequestWindow::kMost) peer.pending.push_back(*message);
     serve(from, peer);
+  } else if (message->type == PayloadMessage::Type::knock) {
+    const auto download = downloads_.find({message->manifest, from.id()});
+    if (download != downloads_.end()) invite(download->first, *download->second, from);
   } else {
     on_response(from, *message);
     tell_listeners();
   }
+  if (has_new_sources_) follow_memory();
   return Reading::taken;
 }
 
@@ -240,6 +278,7 @@ void PayloadSwarm::on_channel_closed(const NodeId& id) {
     const bool was_running = s_.now < holding.progress_at + kRetryLeast;
     if (was_running && !(partner.offered - holding.content.chunks()).empty()) plan_retry(holding, kRedialAfter);
     partner = {{}, partner.chunks_left, false, false, partner.is_banned};
+    note_source(key, holding);
   }
 }
 
@@ -253,21 +292,41 @@ void PayloadSwarm::plan_retry(Holding& holding, Duration pause) {
 }
 
 void PayloadSwarm::retry(const PayloadKey& key, Holding& holding) {
-  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, kRetryMost));
+  if (!downloads_.contains(key) && holding.is_offered()) {
+    // It waits for a slot or for memory, so more peers would not help.
+    holding.progress_at = s_.now;
+    holding.timeouts = 0;
+    return plan_retry(holding, kRetryLeast);
+  }
+  const Duration most = std::max(kRetryMost, kRetrySpacing * static_cast<Duration::rep>(wanted_.size()));
+  plan_retry(holding, std::clamp((s_.now - holding.progress_at) / 4, kRetryLeast, most));
   begin(key, holding);
   if (holding.timeouts > 0) has_freed_chunks_ = true;  // more chunks may cross now
+  if (!key.sender) invite_strangers(key, holding);
+}
+
+// The payload's owner. This node stands in for forgotten members.
+const Member& PayloadSwarm::account_of(const PayloadKey& key) const {
   const Member* const owner = s_.table.find(memory_.owner_of(key));
-  // The payloads of forgotten members share this node's own rate.
-  if (key.sender || !strangers_.own(owner != nullptr ? *owner : *s_.self).take(s_.now, kStrangers)) return;
-  const bool may_cross = holding.timeouts > 0 && !holding.may_cross.empty();
-  const auto fits = [&](const Member& m) { return is_peer(s_, m) && (may_cross || zones_.is_near(m)); };
+  return owner != nullptr ? *owner : *s_.self;
+}
+
+void PayloadSwarm::invite_strangers(const PayloadKey& key, Holding& holding) {
+  const Member& owner = account_of(key);
+  const bool may_cross = (holding.timeouts > 0 || holding.asks_owner) && !holding.may_cross.empty();
+  const auto may_ask = [&](const Member& m) { return &m != s_.self && (may_cross || zones_.is_near(m)); };
+  for (const NodeId& id : {owner.id(), suppliers_[owner]}) {
+    const Member* const holder = peers_.contains(id) ? s_.table.find(id) : nullptr;
+    if (holder != nullptr && may_ask(*holder)) invite(key, holding, *holder);
+  }
+  if (!strangers_.own(owner).take(s_.now, kStrangers)) return;
+  const auto fits = [&](const Member& m) { return is_peer(s_, m) && may_ask(m); };
   if (const Member* const member = s_.sampler.draw_one(s_.table.all(), fits)) invite(key, holding, *member);
-  if (owner == nullptr) return;
-  const bool calls_owner = s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
-  if (calls_owner && (may_cross || zones_.is_near(*owner))) invite(key, holding, *owner);
-  if (!may_cross || zones_.is_near(*owner)) return;
-  sources_.erase(zones_.of(*owner));  // it may be the cause
-  if (const Member* const source = source_in(zones_.of(*owner))) invite(key, holding, *source);
+  const bool calls_owner = holding.asks_owner || s_.public_rng.below(s_.live + 1) <= kOwnerCallers;
+  if (calls_owner && may_ask(owner)) invite(key, holding, owner);
+  if (!may_cross || zones_.is_near(owner)) return;
+  sources_.erase(zones_.of(owner));  // it may be the cause
+  if (const Member* const source = source_in(zones_.of(owner))) invite(key, holding, *source);
 }
 
 void PayloadSwarm::tell_listeners() {
@@ -300,12 +359,15 @@ void PayloadSwarm::on_timer() {
     follow_memory();
   }
   for (auto& [id, peer] : peers_) watch(id, peer);
+  if (s_.now >= check_routes_at_) check_routes();
+  if (has_new_sources_) follow_memory();
   if (std::exchange(has_freed_chunks_, false)) request_from_all();
+  if (s_.now >= hand_over_at_ && delays_leave()) hand_over();
   if (retry_at_ && s_.now >= *retry_at_) {
     retry_at_.reset();
-    for (const auto& [key, holding] : downloads_) {
+    for (const auto& [key, holding] : wanted_) {
       if (s_.now >= holding->retry_at) retry(key, *holding);
-      keep_earlier(retry_at_, holding->retry_at);
+      keep_earlier(retry_at_, std::max(holding->retry_at, s_.now + kRetryBatch));
     }
   }
   if (tell_at_ && s_.now >= *tell_at_) {
@@ -319,11 +381,13 @@ void PayloadSwarm::on_timer() {
 }
 
 std::optional<Instant> PayloadSwarm::next_deadline() const {
-  if (has_freed_chunks_ || !completed_.empty()) return s_.now;
+  if (has_freed_chunks_ || has_new_sources_ || !completed_.empty()) return s_.now;
   std::optional<Instant> next = tell_at_;
   keep_earlier(next, retry_at_);
   if (!memory_.empty()) keep_earlier(next, sweep_at_);
+  if (delays_leave()) keep_earlier(next, std::max(hand_over_at_, s_.now));
   for (const auto& [id, peer] : peers_) {
+    if (!peer.requests.empty()) keep_earlier(next, std::max(check_routes_at_, s_.now));
     keep_earlier(next, timeout_at(peer));
     keep_earlier(next, peer.resume_at);
   }

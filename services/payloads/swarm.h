@@ -10,14 +10,21 @@
 //  * A peer that declines or times out is late until it delivers. A late peer has one open request at most, and that
 //    request does not keep this node from asking others. So an offer that is never served costs one timeout.
 //  * A wrong chunk bans its sender for that payload.
-//  * A download without progress invites the neighbours again, one random member, and sometimes the owner. The pause
-//    between such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the
-//    rate kStrangers at most. The chunks stay when a connection breaks.
+//  * A wanted payload gets memory and a slot only once a peer offers a chunk (payload_memory.h).
+//  * A download without progress invites the neighbours again, one random member, and sometimes the owner. It always
+//    invites the owner, and the peer that completed the owner's last payload, if they are connected. The pause between
+//    such retries is a quarter of the time without progress. Each owner's downloads dial strangers at the rate
+//    kStrangers at most. The chunks stay when a connection breaks.
+//  * A leaving node asks its peers until one of them has all of each payload that it holds (handover.cpp).
 //  * Neighbours are in this node's zone. A node requests from other zones only the chunks that fetchers.h gives it, and
 //    invites one member of the owner's zone for them. Timeouts are at least four round trips to that zone.
 //
 // Private payloads are never offered. The receiver requests them from their sender. Any other member gets the same
-// `decline` as for an unknown payload.
+// `decline` as for an unknown payload. Both ends dial, so liars must fill both shares of a node's connections to block
+// its messages.
+//
+// TCP takes ten seconds to notice a lost address. So a connection is replaced when either end has a new address, or
+// when it stays silent with requests open (reconnect.cpp).
 //
 // A peer gets each payload kCopiesMost times at most for each lease and each kRenewAfter. Its offers are read at the
 // rate kOffers. payload_memory.h bounds the memory.
@@ -34,6 +41,7 @@
 #include "services/payloads/payload_message.h"
 #include "services/payloads/payloads.h"
 
+#include <algorithm>
 #include <set>
 
 namespace quorumor {
@@ -42,7 +50,12 @@ class PayloadSwarm final : public Payloads {
  public:
   static constexpr Duration kTellPause = 20ms;
   static constexpr Duration kSweepPause = 1s;  // between checks for ended leases and stalled downloads
-  static constexpr Duration kRetryLeast = 1s, kRetryMost = 60s;
+  static constexpr Duration kRetryLeast = 1s, kRetryMost = 4s;
+  static constexpr Duration kRetrySpacing = 15ms;  // with many stalled downloads, this extends kRetryMost
+  static constexpr Duration kRetryBatch = 50ms;    // between passes over the downloads
+  static constexpr Duration kRouteCheckPause = 250ms;
+  static constexpr Duration kSilenceMin = 2s, kSilenceMax = 60s;
+  static constexpr Duration kHandoverPause = 200ms;
   static constexpr Duration kRedialAfter = 100ms;
   static constexpr std::size_t kEarlyMost = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
@@ -60,6 +73,8 @@ class PayloadSwarm final : public Payloads {
       {"chunks_received", "Chunks of large payloads received, including duplicates and wrong ones."},
       {"chunks_wrong", "Received chunks that failed their proof or were not requested."},
       {"chunks_late", "Requests for chunks that timed out."},
+      {"payload_reconnects", "Connections for payloads that were replaced after an address change or a silence."},
+      {"payloads_not_handed_over", "Large payloads that no other member had confirmed when this node left."},
   };
   static constexpr ConfigKey kSettings[] = {
       {"payload_memory", std::int64_t{128} << 20, std::int64_t{2} * limits::kLargePayload, std::int64_t{1} << 36,
@@ -72,6 +87,7 @@ class PayloadSwarm final : public Payloads {
   bool has_room(std::size_t size) const noexcept override { return memory_.can_pin(size); }
   std::optional<Manifest> publish(const Payload& payload, const Lease& lease) override;
   Payload fetch(const Manifest& manifest, const Lease& lease) override;
+  void knock(const Manifest& manifest, const Member& peer) override;
   void release(const Digest& root, const NodeId& peer) override;
   Payload find(const Digest& root) const override;
   std::size_t fetched(const Manifest& manifest, const NodeId& peer) const override;
@@ -85,12 +101,14 @@ class PayloadSwarm final : public Payloads {
   void on_member(const Member& member) override;
   // An event outlives its origin's entry in the table, so newcomers still need its payload.
   void on_erase(const Member& member) override { memory_.end_leases(member.id(), true); }
+  bool delays_leave() const noexcept override;
+  void on_call_end() override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsContacts, ReadsLive, UsesSampler, UsesPublicRng,
-                                ReadsAblation, UsesServices>;
+                                ReadsAblation, ReadsAddresses, ReadsLeaving, UsesOutputs, UsesServices>;
 
   // One member's part in one payload.
   struct Partner {
@@ -113,8 +131,14 @@ class PayloadSwarm final : public Payloads {
     ChunkSet uploaded{};
     Instant progress_at{}, retry_at{}, renew_at{};
     bool is_own = false;
-    ChunkSet may_cross{};      // may be requested from other zones
-    std::size_t timeouts = 0;  // the longest time without progress, in crossing timeouts
+    bool asks_owner = false;      // see Lease
+    bool is_handed_over = false;  // a peer has shown all chunks since the leave began
+    ChunkSet may_cross{};         // may be requested from other zones
+    std::size_t timeouts = 0;     // the longest time without progress, in crossing timeouts
+
+    bool is_offered() const noexcept {
+      return std::ranges::any_of(partners, [](const auto& entry) { return !entry.second.offered.empty(); });
+    }
   };
   struct Request {
     PayloadKey key;
@@ -130,9 +154,10 @@ class PayloadSwarm final : public Payloads {
     std::set<PayloadKey> untold;
     RequestWindow window;
     Gcra offers;
-    std::optional<Instant> resume_at;  // its channel is paused
-    PayloadKey asked_last;             // downloads take turns
-    Duration round_trip{};             // zero for a near peer
+    std::optional<Instant> resume_at;              // its channel is paused
+    PayloadKey asked_last;                         // downloads take turns
+    Duration round_trip{};                         // zero for a near peer
+    std::optional<Endpoint> own_address, address;  // of the two ends, when the connection was last checked
     bool is_far = false;
     bool is_full = false;  // until on_channel_room
   };
@@ -148,13 +173,27 @@ class PayloadSwarm final : public Payloads {
   PayloadView view_of(const PayloadKey& key, const Holding& holding) const;
   void renew(Holding& holding);
   void follow_memory();
+  void follow(const PayloadKey& key);
+  void note_source(const PayloadKey& key, const Holding& holding);
   void begin(const PayloadKey& key, Holding& holding);
   void forget(const PayloadKey& key);
   void retry(const PayloadKey& key, Holding& holding);
+  void invite_strangers(const PayloadKey& key, Holding& holding);
+  const Member& account_of(const PayloadKey& key) const;
   void plan_retry(Holding& holding, Duration pause);
   void watch(const NodeId& id, Peer& peer);
   void tell_listeners();
   SendResult send(const Member& to, const PayloadMessage& message);
+
+  // handover.cpp
+  bool needs_handover(const PayloadKey& key, const Holding& holding) const noexcept;
+  void hand_over();
+
+  // reconnect.cpp
+  bool note_addresses(const Member& member, Peer& peer) const;
+  bool is_silent(const Member& member, const Peer& peer) const;
+  void check_routes();
+  void reconnect(const Member& member);
 
   // across_zones.cpp
   Duration crossing_timeout() const;
@@ -185,16 +224,21 @@ class PayloadSwarm final : public Payloads {
   const Zones& zones_;
   Broadcast& broadcast_;
   PayloadMemory memory_;
-  std::map<PayloadKey, Holding> holdings_;    // the resident payloads
-  std::map<PayloadKey, Holding*> downloads_;  // the incomplete ones
+  std::map<PayloadKey, Holding> holdings_;    // the resident payloads, and the public ones that wait
+  std::map<PayloadKey, Holding*> wanted_;     // the incomplete holdings
+  std::map<PayloadKey, Holding*> downloads_;  // the incomplete holdings that are resident
   std::map<NodeId, Peer> peers_;              // at most one for each channel connection
   PerMember<bool> is_late_{s_.table};         // outlives the connection
   PerMember<Gcra> strangers_{s_.table};       // of owners
+  PerMember<NodeId> suppliers_{s_.table};     // of owners: the peer that completed the last payload
+  PerMember<Duration> silences_{s_.table};    // how long a slow peer's connection may be silent
   RequestTimeout timeout_, far_timeout_;
   std::map<Zones::Id, NodeId> sources_;  // one for each zone at most
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
-  Instant sweep_at_, told_at_;
+  Instant sweep_at_, told_at_, check_routes_at_, hand_over_at_;
+  bool has_new_sources_ = false;  // waiting downloads may be able to start
+  bool has_reported_leave_ = false;
   std::optional<Instant> tell_at_, retry_at_;
   bool has_freed_chunks_ = false;  // chunks may be requested that could not be before
 };

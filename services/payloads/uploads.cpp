@@ -18,7 +18,8 @@ void PayloadSwarm::invite(const PayloadKey& key, Holding& holding, const Member&
 
 void PayloadSwarm::tell(const PayloadKey& key, Holding& holding, const Member& member) {
   Partner& partner = partner_of(holding, member.id());
-  const bool asks = !partner.has_spoken && (holding.is_own || !holding.content.is_complete());
+  const bool asks =
+      needs_handover(key, holding) || (!partner.has_spoken && (holding.is_own || !holding.content.is_complete()));
   const SendResult result = send(member, {PayloadMessage::Type::have, key.manifest, holding.content.chunks(), asks});
   if (result == SendResult::full) peers_[member.id()].untold.insert(key);
   partner.is_listening = result == SendResult::queued || result == SendResult::full;
@@ -39,7 +40,7 @@ void PayloadSwarm::tell_untold(const Member& member, Peer& peer) {
     const Partner& partner = partner_of(holding, member.id());
     const bool is_news = !partner.has_spoken || !(holding.content.chunks() - partner.offered).empty();
     const bool is_owner = memory_.is_claimed(key, member.id());  // it reports the progress to its user
-    if ((is_news || is_owner) && !partner.is_banned) tell(key, holding, member);
+    if ((is_news || is_owner || needs_handover(key, holding)) && !partner.is_banned) tell(key, holding, member);
   }
 }
 
@@ -60,6 +61,8 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   partner.offered = message.chunks;
   partner.is_listening = partner.has_spoken = true;
   holding->uploaded = holding->uploaded | message.chunks;
+  if (s_.leaving && message.chunks == ChunkSet::first(chunk_count(key.manifest.size))) holding->is_handed_over = true;
+  note_source(key, *holding);
   if (answers) tell(key, *holding, from);
   if (!holding->content.is_complete()) request_from(from);
 }

@@ -267,7 +267,10 @@ void Views::advance_readiness() {
               s_.now >= *joined_at_ + kReadyPeriodsMax * s_.config.probe_interval;
 }
 
-bool Views::delays_leave() const noexcept { return view() && !log_.is_orphaned() && leave_.is_needed(situation()); }
+// The voters act only on the claim that announces the leave, so the views must not delay that claim.
+bool Views::delays_leave() const noexcept {
+  return s_.self->core->core.leaving && view() && !log_.is_orphaned() && leave_.is_needed(situation());
+}
 
 // --- a new view ---
 

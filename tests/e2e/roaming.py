@@ -61,7 +61,7 @@ class Roaming(ClusterTest):
         self.launch("m1", "m2")
         send(b"a", "10s")
         self.check_follows("m1", "m2")
-        send(b"b", "25s")
+        send(b"b", "5s")
         self.check_follows("m1", "m2")
         time.sleep(12)  # keepalives close the idle connection
         send(b"c", "7s")

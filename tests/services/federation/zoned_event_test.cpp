@@ -47,14 +47,14 @@ const std::multiset<Site::Index> kWest{3, 4};
 
 }  // namespace
 
-TEST_CASE("only the zone's members deliver its event, and fetch its payload") {
+TEST_CASE("only the zone's members deliver its event, and all members hold its payload") {
   ZoneLab lab;
   for (const std::size_t size : {0U, 499U, 500U, 512U, 50'000U}) {
     CAPTURE(size);
     lab.send(0, sample_payload(size));
     CHECK(lab.receivers(Event::Kind::user_event, sample_payload(size)) == kWest);
   }
-  CHECK(lab.world.peek(1).payloads().empty());
+  CHECK(lab.world.peek(1).payloads().size() == lab.world.peek(3).payloads().size());
   for (Site::Index i = 0; i < 4; ++i) lab.send(i, sample_payload(2000), EventPolicy::corroborated);
   CHECK(lab.receivers(Event::Kind::user_event, sample_payload(2000)) == kWest);
 }

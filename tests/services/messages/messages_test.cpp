@@ -251,3 +251,39 @@ TEST_CASE("large messages do not time out while they wait for each other") {
   CHECK(lab.ends(Ending::delivered, 10s));
   CHECK(lab.inbox(1).size() == 10);
 }
+
+TEST_CASE("a small message does not wait for the sender's large transfers") {
+  MessageLab lab(2);
+  lab.world.set_uplink(2'000'000);
+  for (char fill = 'a'; fill < 'k'; ++fill) REQUIRE(lab.post(0, "n1", sample_payload(kMiB, fill)) == "");
+  lab.world.run_for(1s);
+  REQUIRE(lab.post(0, "n1", sample_payload(1000)) == "");
+  CHECK(lab.world.run_until([&] { return lab.results.contains(lab.tickets); }, 2s));
+  CHECK(lab.inbox(1).size() == 1);
+}
+
+TEST_CASE("liars that hold all of the sender's accepted connections do not block its message") {
+  constexpr Site::Index kMembers = 18;
+  MessageLab lab(kMembers);
+  const auto occupy = [&] {
+    for (Site::Index liar = 2; liar < kMembers; ++liar) lab.say(liar, 0, {PayloadMessage::Type::have, {1000, {}}});
+    lab.world.run_for(500ms);
+  };
+  occupy();
+  REQUIRE(lab.state(0).services.channels().size() == lab.config.streams_max / 4);
+  REQUIRE(lab.post(0, "n1", sample_payload(100'000)) == "");
+  for (int i = 0; i < 6; ++i) occupy();
+  CHECK(lab.ends(Ending::delivered, 1ms));
+}
+
+TEST_CASE("a leave waits for open messages, and reports those that take too long") {
+  for (const bool fits : {true, false}) {
+    CAPTURE(fits);
+    MessageLab lab(3);
+    lab.world.set_uplink(10'000'000);
+    REQUIRE(lab.post(0, "n1", sample_payload(fits ? kMiB : 12 * kMiB)) == "");
+    lab.world.leave(0);
+    CHECK(lab.ends(fits ? Ending::delivered : Ending::timed_out, 5s));
+    CHECK(lab.world.count(Event::Kind::undeliverable) == (fits ? 0 : 1));
+  }
+}

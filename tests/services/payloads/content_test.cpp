@@ -61,7 +61,7 @@ TEST_CASE("a payload message decodes only with its exact length, and with an ind
   }
   CHECK_FALSE(decode_payload_message(encode_payload_message({Type::have, manifest, ChunkSet::first(4)})));
   CHECK_FALSE(decode_payload_message(encode_payload_message({Type::request, manifest, {}, false, 3})));
-  CHECK_FALSE(decode_payload_message(encode_payload_message({Type{5}, manifest})));
+  CHECK_FALSE(decode_payload_message(encode_payload_message({Type{6}, manifest})));
 }
 
 TEST_CASE("the window of requests opens on a long link, and stays shut on a busy one") {

@@ -104,3 +104,25 @@ TEST_CASE("a payload that has arrived stays until its listeners have it, and its
   CHECK_FALSE(starts(memory, key_of(3, 16 * kMiB), kHonest));
   CHECK(starts(memory, key_of(3, 16 * kMiB), kHonest, kBegin + PayloadMemory::kSharedFor));
 }
+
+TEST_CASE("a download starts once it has a source, and gives up its slot with its source") {
+  PayloadMemory memory(32 * kMiB);
+  constexpr std::uint32_t kSlots = PayloadMemory::kDownloadsMost;
+  for (std::uint32_t i = 0; i < 100; ++i) memory.want(kBegin, key_of(i, 1000), kHonest, kLeaseEnd, false);
+  memory.admit(kBegin);
+  CHECK(memory.used() == 0);
+  for (std::uint32_t i = 50; i <= 50 + kSlots; ++i) CHECK(memory.set_source(key_of(i, 1000), true));
+  memory.admit(kBegin);
+  CHECK(memory.is_resident(key_of(50, 1000)));
+  CHECK_FALSE(memory.is_resident(key_of(50 + kSlots, 1000)));
+  memory.set_source(key_of(50, 1000), false);
+  memory.admit(kBegin);
+  CHECK(memory.is_resident(key_of(50 + kSlots, 1000)));
+}
+
+TEST_CASE("a small download does not wait for large ones, nor a private one for public ones") {
+  PayloadMemory memory(128 * kMiB);
+  for (std::uint32_t i = 0; i < 3; ++i) CHECK(starts(memory, key_of(i, 16 * kMiB), kHonest) == (i < 2));
+  CHECK(starts(memory, key_of(3, 1000), kHonest));
+  CHECK(starts(memory, {key_of(4, 16 * kMiB).manifest, kHonest}, kHonest));
+}

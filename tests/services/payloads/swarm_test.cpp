@@ -72,7 +72,7 @@ TEST_CASE("a transfer resumes with the chunks that it has after a broken connect
     const auto only = [&](Site::Index peer) { return is_private ? std::optional(peer) : std::nullopt; };
     const Manifest manifest = lab.publish(0, sample_payload(kMiB), lab.lease(0, only(1)));
     lab.fetch(1, manifest, lab.lease(0, only(0)));
-    REQUIRE(lab.world.run_until([&] { return lab.swarm(1).views().at(0).held >= kMiB / 2; }, 5s));
+    REQUIRE(lab.world.run_until([&] { return lab.count(1, "chunks_received") >= 32; }, 5s));
     sim::with_core(lab.world, 1, [&](auto& core) { core.connections.drop(lab.world.id(0)); });
     REQUIRE(lab.all_get(manifest, 1500ms));
     CHECK(lab.count(1, "chunks_received") == 64);

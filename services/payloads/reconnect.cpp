@@ -1,0 +1,64 @@
+// Replaces connections that an address change has broken. TCP reports them only after kUnacknowledgedMost.
+//
+// A connection is replaced when either end no longer has the address that it had. Neither end may know of a router's
+// new address, so a connection is also replaced when no bytes move for kSilenceMin while requests are open. For a slow
+// peer, that time grows with its last response time, and doubles with each replacement.
+#include "services/payloads/swarm.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace quorumor {
+
+// Returns true if either end has lost the address that was noted before.
+bool PayloadSwarm::note_addresses(const Member& member, Peer& peer) const {
+  bool has_moved = peer.own_address && std::ranges::count(s_.advertise, *peer.own_address) == 0;
+  if (!s_.advertise.empty()) peer.own_address = s_.advertise.front();
+  const auto& path = s_.contacts[member].proven;
+  if (!path || !path->is_ip()) return has_moved;
+  if (peer.address && peer.address->address != path->address && !claims(member, *peer.address)) has_moved = true;
+  peer.address = path;
+  return has_moved;
+}
+
+bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
+  if (peer.requests.empty() || s_.without.chunk_timeouts) return false;
+  const Connection* const connection = s_.services.channels().connection_to(member.id());
+  if (connection == nullptr || !connection->is_open()) return false;
+  const Instant since = std::max(connection->moved_at, peer.requests.front().at);
+  return s_.now >= since + std::clamp(silences_[member], kSilenceMin, kSilenceMax);
+}
+
+void PayloadSwarm::check_routes() {
+  check_routes_at_ = s_.now + kRouteCheckPause;
+  std::vector<const Member*> broken;
+  for (auto& [id, peer] : peers_) {
+    const Member* const member = s_.table.find(id);
+    if (member == nullptr) continue;
+    if (note_addresses(*member, peer)) {
+      broken.push_back(member);
+    } else if (is_silent(*member, peer)) {
+      silences_.own(*member) = 2 * std::clamp(silences_[*member], kSilenceMin, kSilenceMax);
+      broken.push_back(member);
+    }
+  }
+  for (const Member* const member : broken) reconnect(*member);
+}
+
+// Resumes the transfers in both directions, because the peer may not notice that its connection is broken.
+void PayloadSwarm::reconnect(const Member& member) {
+  std::vector<PayloadKey> unfinished;
+  for (const auto& [key, holding] : holdings_) {
+    const auto partner = holding.partners.find(member.id());
+    if (partner == holding.partners.end() || (!key.sender && !partner->second.is_listening)) continue;
+    const bool peer_lacks = !key.sender && partner->second.offered != holding.content.chunks();
+    if (peer_lacks || !holding.content.is_complete()) unfinished.push_back(key);
+  }
+  ++counters_["payload_reconnects"];
+  s_.services.channels().connections().drop(member.id());
+  for (const PayloadKey& key : unfinished) {
+    if (Holding* const holding = holding_of(key)) invite(key, *holding, member);
+  }
+}
+
+}  // namespace quorumor

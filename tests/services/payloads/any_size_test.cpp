@@ -1,0 +1,179 @@
+// Events with large payloads keep the promises of small ones: arrival, order, and an orderly stop.
+#include "membership/spread/zone_lab.h"
+#include "services/payloads/payload_lab.h"
+
+#include <string>
+#include <vector>
+
+namespace quorumor::test {
+namespace {
+
+struct SizeLab : PayloadLab {
+  using PayloadLab::PayloadLab;
+  std::vector<std::string> sent;
+
+  // The event's name is its number. Waits while the rate limit refuses.
+  void send_event(Index from, std::size_t size, std::chrono::milliseconds ttl = 10min) {
+    const std::string name = std::to_string(sent.size());
+    std::string payload = *sample_payload(size);
+    payload.replace(0, name.size(), name);
+    while (const auto error = world.broadcast(from, name, payload, ttl)) {
+      REQUIRE(error == BroadcastError::too_fast);
+      world.run_for(100ms);
+    }
+    sent.push_back(name);
+  }
+  std::vector<std::string> delivered(Index node) const {
+    std::vector<std::string> names;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.node == node && r.event.kind == Event::Kind::user_event) names.push_back(r.event.topic);
+    }
+    return names;
+  }
+  bool gets(Index node, std::size_t events, Duration limit) {
+    return world.run_until([&] { return delivered(node).size() >= events; }, limit);
+  }
+  void stop(Index node) {
+    const std::size_t before = world.count(Event::Kind::left);
+    world.leave(node);
+    REQUIRE(world.run_until([&] { return world.count(Event::Kind::left) > before; }, 6s));
+    if (world.is_running(node)) world.crash(node);
+  }
+  void start_again(Index node) {
+    const std::size_t before = world.count(Event::Kind::joined);
+    world.start(node);
+    REQUIRE(world.run_until([&] { return world.count(Event::Kind::joined) > before; }, 20s));
+  }
+  std::size_t losses() const { return world.count(Event::Kind::undeliverable); }
+};
+
+TEST_CASE("a payload survives a rolling restart that does not wait for its transfers") {
+  SizeLab lab(4);
+  lab.world.set_uplink(20'000'000);
+  lab.stop(3);
+  lab.send_event(0, 1000);
+  lab.send_event(0, kMiB);
+  for (Site::Index i = 0; i < 3; ++i) REQUIRE(lab.gets(i, 2, 5s));
+  for (Site::Index i = 0; i < 3; ++i) {
+    lab.stop(i);
+    lab.start_again(i);
+  }
+  lab.start_again(3);
+  CHECK(lab.gets(3, 2, 10s));
+  for (Site::Index i = 0; i < 4; ++i) CHECK(lab.delivered(i) == lab.sent);
+  CHECK(lab.world.run_until([&] { return lab.swarm(0).views().size() == 2; }, 5s));
+  CHECK(lab.losses() == 0);
+}
+
+TEST_CASE("large events reach a zone of one member from all senders") {
+  ZoneLab lab({7, 1}, 2ms);
+  const std::string zone(lab.state(7).self->credential->credential.zone);
+  for (Site::Index from = 0; from < 7; ++from) {
+    for (std::size_t i = 0; i < 20; ++i) {
+      const Payload payload = sample_payload(1000 + 20 * from + i);
+      lab.world.act(from, [&](NodeCore& core) {
+        return core.broadcast_payload(lab.world.now(), "news", payload, 30s, EventPolicy::origin_signed, zone).value();
+      });
+    }
+  }
+  CHECK(lab.world.run_until([&] { return lab.delivered() == 140; }, 10s));
+}
+
+TEST_CASE("a late joiner gets a backlog of mixed sizes in order, also from a sender that has restarted") {
+  for (const bool restarts : {false, true}) {
+    CAPTURE(restarts);
+    SizeLab lab(3);
+    lab.world.set_latency(200us, 2ms);
+    for (std::size_t i = 0; i < 600; ++i) lab.send_event(0, i % 100 == 0 ? 100'000 : i % 2 == 0 ? 1000 : 100);
+    if (restarts) {
+      lab.stop(0);
+      lab.start_again(0);
+    }
+    lab.world.run_for(10s);
+    const Site::Index late = lab.add(std::nullopt);
+    lab.world.run_for(10s);
+    CHECK(lab.delivered(late) == lab.sent);
+  }
+}
+
+TEST_CASE("payloads that nobody holds use no memory, delay later events once, and are reported") {
+  SizeLab lab(1);
+  for (int i = 0; i < 150; ++i) lab.send_event(0, 1000, 60s);
+  lab.stop(0);
+  CHECK(lab.losses() == 1);
+  lab.start_again(0);
+  lab.add(std::nullopt);
+  lab.world.run_for(3s);
+  CHECK(lab.swarm(1).memory().used() == 0);
+  lab.send_event(0, 1000);
+  CHECK(lab.gets(1, 1, 5s));
+  lab.send_event(0, 1000);
+  CHECK(lab.gets(1, 2, 500ms));
+  lab.world.run_for(70s);
+  CHECK(lab.count(1, "events_without_payload") == 150);
+  CHECK(lab.losses() > 1);
+  CHECK(lab.losses() < 10);
+}
+
+TEST_CASE("a sender that leaves at once stays until its events are at another member") {
+  for (const std::size_t size : {std::size_t{100}, 2 * kMiB}) {
+    CAPTURE(size);
+    SizeLab lab(2);
+    lab.world.set_uplink(20'000'000);
+    lab.world.set_loss(0, 1, sim::World::kAll);  // the first push
+    lab.send_event(0, size);
+    lab.world.clear_link_losses();
+    lab.stop(0);
+    CHECK(lab.gets(1, 1, 1s));
+    CHECK(lab.losses() == 0);
+  }
+}
+
+TEST_CASE("a handover that takes too long is reported, and the leave is still announced") {
+  SizeLab lab(3);
+  lab.world.set_uplink(10'000'000);
+  lab.send_event(0, 12 * kMiB);
+  lab.stop(0);
+  CHECK(lab.losses() == 1);
+  CHECK(lab.world.run_until([&] { return lab.world.all_see(MemberState::left, 0); }, 1s));
+}
+
+TEST_CASE("a transfer goes on within 5 s after either end has a new address") {
+  enum class Change : std::uint8_t { sender, receiver, router };
+  for (const Change change : {Change::sender, Change::receiver, Change::router}) {
+    for (const bool is_private : {false, true}) {
+      CAPTURE(static_cast<int>(change));
+      CAPTURE(is_private);
+      PayloadLab lab(3);
+      const Site::Index to = change == Change::router ? lab.hide() : 1;
+      lab.settle();
+      lab.world.set_uplink(10'000'000);
+      const auto only = [&](Site::Index peer) { return is_private ? std::optional(peer) : std::nullopt; };
+      const Manifest manifest = lab.publish(0, sample_payload(2 * kMiB), lab.lease(0, only(to)));
+      lab.fetch(to, manifest, lab.lease(0, only(0)));
+      REQUIRE(lab.world.run_until([&] { return lab.count(to, "chunks_received") >= 32; }, 5s));
+      if (change == Change::router) {
+        lab.world.renumber(lab.world.router_of(to).value_or(0));
+      } else {
+        lab.world.roam(change == Change::sender ? 0 : to);
+      }
+      CHECK(lab.world.run_until([&] { return lab.count(to, "chunks_received") >= 48; }, 5s));
+      CHECK(lab.world.run_until([&] { return lab.has(to, manifest); }, 10s));
+    }
+  }
+}
+
+TEST_CASE("a restart does not give a sender a new burst") {
+  SizeLab lab(3);
+  for (int round = 0; round < 4; ++round) {
+    for (int i = 0; i < 50; ++i) lab.send_event(0, 100);
+    lab.stop(0);
+    lab.start_again(0);
+    lab.world.run_for(100ms);
+  }
+  CHECK(lab.gets(1, 200, 10s));
+  CHECK(lab.sum("events_over_quota") == 0);
+}
+
+}  // namespace
+}  // namespace quorumor::test
