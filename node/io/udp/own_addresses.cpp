@@ -39,6 +39,21 @@ void for_each_address(const Visit& visit) {
   }
 }
 
+// An address in the documentation ranges of RFC 5737 and RFC 3849.
+Endpoint foreign_address(Endpoint::Family family) {
+  return Endpoint::parse(family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9").value_or(Endpoint{});
+}
+
+bool is_refused_by_bind(Endpoint at) {
+  at.port = 0;
+  const udp::endpoint local = to_asio<udp>(at);
+  const int probe = ::socket(local.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (probe < 0) return false;
+  const bool is_lost = ::bind(probe, local.data(), static_cast<socklen_t>(local.size())) != 0 && errno == EADDRNOTAVAIL;
+  ::close(probe);
+  return is_lost;
+}
+
 }  // namespace
 
 std::optional<Endpoint> preferred_source(const Endpoint& to) {
@@ -70,22 +85,23 @@ bool interface_has(std::string_view name, const Endpoint& address) {
   return has;
 }
 
+// With the sysctl ip_nonlocal_bind, bind() accepts every address (ip(7)). The interfaces decide then.
 bool is_own_address(Endpoint at) {
-  at.port = 0;
-  const udp::endpoint local = to_asio<udp>(at);
-  const int probe = ::socket(local.protocol().family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (probe < 0) return true;
-  const bool is_lost = ::bind(probe, local.data(), static_cast<socklen_t>(local.size())) != 0 && errno == EADDRNOTAVAIL;
-  ::close(probe);
-  return !is_lost;
+  if (is_refused_by_bind(at)) return false;
+  if (at.is_loopback() || !is_advertisable(to_asio<udp>(at)) || is_refused_by_bind(foreign_address(at.family)))
+    return true;
+  bool is_listed = false, has_any = false;
+  for_each_address([&](std::string_view /*of*/, const Endpoint& own) {
+    has_any = true;
+    is_listed = is_listed || (own.family == at.family && own.address == at.address);
+  });
+  return is_listed || !has_any;  // a sandbox may hide the interfaces
 }
 
 std::optional<Endpoint> own_address(Endpoint::Family family, std::span<const Endpoint> seeds,
                                     std::span<const Endpoint> current) {
-  // Only the default route leads to the documentation ranges of RFC 5737 and RFC 3849.
-  const char* const far = family == Endpoint::Family::v4 ? "203.0.113.1:9" : "[2001:db8::1]:9";
   std::vector<Endpoint> targets(seeds.begin(), seeds.end());
-  targets.push_back(Endpoint::parse(far).value_or(Endpoint{}));
+  targets.push_back(foreign_address(family));  // only the default route leads there
   for (const Endpoint& target : targets) {
     if (target.family != family) continue;
     if (const auto source = preferred_source(target)) return source;
