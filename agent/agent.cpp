@@ -9,6 +9,7 @@
 #include "agent/variables.h"
 #include "agent/wrong_pool.h"
 #include "base/text.h"
+#include "membership/parts/frame_streams.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
 #include "node/io/gateway/gateway.h"
@@ -221,12 +222,14 @@ Fallible<void> Agent::start() {
   Error error;
   signals_.add(SIGHUP, error);  // before all else: one that comes during the start is carried out after it
   std::size_t descriptors = options_.settings.http.empty() ? 0 : kHttpConnectionsMax + 2;
+  std::size_t for_frames = 0;
   for (const AgentSettings& settings : nodes_of(options_.settings)) {
+    for_frames += frame_streams_max(settings.config.streams_max);
     descriptors += settings.config.streams_max + kDescriptorsBeside;
     if (!settings.serf_rpc.empty()) descriptors += serf::kConnectionsMax + 2;
     add_node(settings);
   }
-  BOOST_OUTCOME_TRY(harden_process(descriptors));
+  BOOST_OUTCOME_TRY(harden_process(descriptors, for_frames));
   BOOST_OUTCOME_TRYV(orphans_.start());
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
   for (const auto& node : nodes_) {

@@ -12,7 +12,7 @@ namespace quorumor {
 void ignore_stray_signals() noexcept;
 // Disables core dumps and debuggers (disk/core_dumps.h). Then ensures a limit of at least `descriptors` open files,
 // raising the soft limit if the hard limit allows it: an agent that runs out of descriptors under load could no longer
-// persist its state.
-Fallible<void> harden_process(std::size_t descriptors);
+// persist its state. The soft limit also gets room for `optional` more, as far as the hard limit allows.
+Fallible<void> harden_process(std::size_t descriptors, std::size_t optional);
 
 }  // namespace quorumor

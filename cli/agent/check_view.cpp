@@ -5,6 +5,7 @@
 #include "cli/cluster/paths_view.h"
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
+#include "node/io/runtime/path_advice.h"
 
 #include <algorithm>
 #include <utility>
@@ -98,8 +99,7 @@ CheckResult census_of(const api::Status& status) {
 
 CheckResult reachable_of(const api::Status& status) {
   if (status.network && status.network->hidden && status.network->relays.empty()) {
-    return {"address", false,
-            "this node is hidden and has no relay; a reachable member must have relay_bandwidth above 0"};
+    return {"address", false, std::string(kNoRelayAdvice)};
   }
   if (!status.often_accused) return {"address", true, "this node answers other members' probes"};
   return {"address", false,
@@ -137,6 +137,14 @@ CheckResult views_of(const api::AgreedViews& views) {
   return {"views", true, said};
 }
 
+std::vector<Endpoint> parse_endpoints(const api::Texts& texts) {
+  std::vector<Endpoint> out;
+  for (const std::string& each : texts) {
+    if (const auto at = Endpoint::parse(each)) out.push_back(*at);
+  }
+  return out;
+}
+
 }  // namespace
 
 std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
@@ -164,6 +172,27 @@ CheckResult find_closed_paths(const api::Members& others) {
     return {"network", true, paths_summary(counts)};
   return {"network", false,
           "only " + paths_summary(counts) + ": open its port for UDP, both ways; see `quorumor reachability`"};
+}
+
+std::vector<CheckResult> advise_on_paths(const api::Status& status, const api::Members& others) {
+  constexpr std::size_t kWarningsMax = 3;
+  const std::vector<Endpoint> own = parse_endpoints(status.advertised);
+  const bool has_udp = !status.network || status.network->udp;
+  std::vector<CheckResult> out;
+  for (const api::Member& m : others) {
+    if (m.state == "dead" || !m.path || own.empty() || out.size() == kWarningsMax) continue;
+    const std::vector<Endpoint> claimed = parse_endpoints(m.endpoints);
+    const PathFacts facts{.name = m.name,
+                          .claimed = claimed,
+                          .has_path = m.path != "none",
+                          .has_detour = m.path == "relayed" && !m.hidden && has_udp,
+                          .is_hidden = m.hidden,
+                          .answers_indirectly = m.answers == "relay",
+                          .is_doubted = m.failed || m.state != "alive"};
+    if (std::string advice = advise_on_path(own, facts); !advice.empty())
+      out.push_back(CheckResult::warning("paths", std::move(advice)));
+  }
+  return out;
 }
 
 bool is_all_well(const std::vector<CheckResult>& findings) {

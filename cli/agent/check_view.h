@@ -39,6 +39,8 @@ std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys&
 // Fails if most members have no working path: direct, relayed or TCP. One broken link is not this node's fault, and
 // members that were not probed yet count only in the total. `others`: as for count_paths.
 CheckResult find_closed_paths(const api::Members& others);
+// Warnings that name the setting which would give this node a direct path to a member; three at most.
+std::vector<CheckResult> advise_on_paths(const api::Status& status, const api::Members& others);
 // "ok      quorum  ..." a line each, faults first.
 std::string findings_text(const std::vector<CheckResult>& findings);
 bool is_all_well(const std::vector<CheckResult>& findings);

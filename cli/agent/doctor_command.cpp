@@ -180,6 +180,8 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
     std::ranges::move(judge_seed(report, self), std::back_inserter(findings));
   }
   if (const auto nat = judge_nat(reports, advertised)) findings.push_back(*nat);
+  if (settings.advertise.empty()) return;
+  if (const auto doubt = judge_advertise(reports, advertised)) findings.push_back(*doubt);
 }
 
 Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {

@@ -121,6 +121,19 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
   return out;
 }
 
+std::optional<CheckResult> judge_advertise(std::span<const SeedReport> reports, std::span<const Endpoint> advertised) {
+  const auto confirms = [&](const SeedReport& report) {
+    return has_ticket(report) && std::ranges::count(advertised, seen_address(report).address, &Endpoint::address) > 0;
+  };
+  const auto report = std::ranges::find_if(reports, has_ticket);
+  if (advertised.empty() || report == reports.end() || std::ranges::any_of(reports, confirms)) return std::nullopt;
+  const char* const outcome = has_detours(*report) ? "use relays" : "report this node as failed";
+  return CheckResult::warning("advertise", "this node advertises " + advertised.front().to_string() + ", but '" +
+                                               report->answer.seed + "' sees it at " + seen_text(*report) +
+                                               "; members that cannot reach the advertised address will " + outcome +
+                                               ". If that address is wrong, correct or remove --advertise");
+}
+
 std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::span<const Endpoint> advertised) {
   const auto translated = std::ranges::find_if(reports, is_translated);
   const auto report = translated != reports.end() ? translated : std::ranges::find_if(reports, has_ticket);

@@ -39,5 +39,7 @@ struct SeedReport {
 std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& self);
 // Empty if no seed gave a ticket.
 std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::span<const Endpoint> advertised);
+// A warning if seeds see this node, but none at the host of an address that `advertise` sets.
+std::optional<CheckResult> judge_advertise(std::span<const SeedReport> reports, std::span<const Endpoint> advertised);
 
 }  // namespace quorumor

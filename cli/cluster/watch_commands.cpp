@@ -95,6 +95,7 @@ Fallible<int> check(const CheckOptions& o) {
   auto findings = find_faults(status, keys, free, limits);
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   findings.push_back(find_closed_paths(others));
+  for (CheckResult& advice : advise_on_paths(status, others)) findings.push_back(std::move(advice));
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
   return is_all_well(findings) ? printed : 1;
 }

@@ -37,6 +37,10 @@ struct StreamCaps {
 
   // Requires: streams_max > 0.
   static StreamCaps from(std::size_t streams_max, bool loopback_cluster) noexcept;
+  // The same with room for this many further streams whose peers have authenticated.
+  StreamCaps with_further(std::size_t streams) const noexcept {
+    return {total + streams, inbound + streams, known, strangers, prefix};
+  }
 };
 
 class StreamAdmission {

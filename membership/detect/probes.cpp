@@ -1,5 +1,6 @@
 #include "membership/detect/probes.h"
 
+#include "membership/parts/detour.h"
 #include "membership/parts/sampler.h"
 #include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
@@ -88,6 +89,7 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
   probe.second_sent = kind == ProbeKind::last;
   probes_.push_back(std::move(probe));
+  if (has_detour(s_, target)) try_elsewhere(probes_.back());  // the direct path may work again
   if (kind != ProbeKind::last) return true;
   ask_relays(target, probes_.back(), kLastProbeRelays);
   wait_for_relays(probes_.back());
@@ -136,9 +138,7 @@ bool Probes::may_relay(const Member& relay, const Member& target) const noexcept
   if (&relay == s_.self || &relay == &target || relay.state != MemberState::alive || !s_.contacts[relay].proven)
     return false;
   if (!relay.body || !target.body || has_relays(target)) return true;
-  const auto &from = relay.body->endpoints, &to = target.body->endpoints;
-  const auto are_alike = [](const Endpoint& a, const Endpoint& b) { return a.family == b.family; };
-  return std::find_first_of(from.begin(), from.end(), to.begin(), to.end(), are_alike) != from.end();
+  return shares_ip_version(relay.body->endpoints, target);
 }
 
 // A last probe's request has an accusation beside it, so that the relay counts it among those that may save the target

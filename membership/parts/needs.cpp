@@ -63,7 +63,9 @@ void UsesOutputs::event(Event::Kind kind, const Member& member, std::string reas
 
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
   const auto& proven = own.contacts[member].proven;
-  if (proven && proven->is_ip() && (!member.body || claims(member, *proven))) return proven;
+  // An open member may answer only at the address that it was dialled at as a seed (membership/paths/routes.h).
+  const auto is_open = [&] { return !member.body->reach->is_hidden && member.body->reach->relays.empty(); };
+  if (proven && proven->is_ip() && (!member.body || claims(member, *proven) || is_open())) return proven;
   if (!member.body) return std::nullopt;
   std::optional<Endpoint> of_other_family;
   for (const Endpoint& e : member.body->endpoints) {

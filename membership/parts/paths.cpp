@@ -1,5 +1,7 @@
 #include "membership/parts/paths.h"
 
+#include "membership/parts/detour.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -15,6 +17,14 @@ void add_relays(const PathNeeds& own, const Member& to, std::span<const NodeId> 
     if (relay == nullptr || relay == &to || !relay->is_live() || !has_direct_path(own, *relay)) continue;
     if (!needs_udp || !reach_of(*relay).lacks_udp) out.push_back(by_relay(relay->id()));
   }
+}
+
+// Appends the relay in use, if no other path is known.
+void add_detour(const PathNeeds& own, const Member& to, Paths& out) {
+  const auto& proven = own.contacts[to].proven;
+  if (!out.empty() || !proven || !is_relayed(*proven)) return;
+  const Member* const relay = own.table.find(member_of(*proven));
+  if (relay != nullptr && !relay->is_failed()) add_relays(own, to, std::span(&member_of(*proven), 1), false, out);
 }
 
 bool contains(const Paths& paths, const Endpoint& path) noexcept {
@@ -36,18 +46,32 @@ bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noex
   return proven && !is_relayed(*proven);
 }
 
+bool has_detour(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept {
+  const auto& proven = own.contacts[member].proven;
+  return proven && is_relayed(*proven) && member.body && !own.reach.lacks_udp &&
+         std::ranges::count(reach_of(member).relays, member_of(*proven)) == 0;
+}
+
+bool shares_ip_version(std::span<const Endpoint> addresses, const Member& member) noexcept {
+  if (!member.body) return false;
+  const auto& claimed = member.body->endpoints;
+  return std::ranges::find_first_of(addresses, claimed, {}, &Endpoint::family, &Endpoint::family) != addresses.end();
+}
+
 Paths indirect_paths_to(const PathNeeds& own, const Member& member) {
   Paths out;
   // A new core has removed the body. Until the next one comes, the relay in use is the best guess.
-  if (const auto& proven = own.contacts[member].proven; !member.body && proven && is_relayed(*proven)) {
-    add_relays(own, member, std::span(&member_of(*proven), 1), false, out);
+  const auto& proven = own.contacts[member].proven;
+  if (is_plainly_reached(own, member) || (!member.body && proven && is_relayed(*proven))) {
+    add_detour(own, member, out);
     return out;
   }
-  if (is_plainly_reached(own, member) || &member == own.self) return out;
+  if (&member == own.self) return out;
   const Reach& theirs = reach_of(member);
   // A node without UDP sends through its own relays, so that it needs no connection to each member.
   if (own.reach.lacks_udp) add_relays(own, member, own.reach.relays, true, out);
   if (out.empty()) add_relays(own, member, theirs.relays, false, out);
+  if (has_detour(own, member) && has_relays(member)) add_detour(own, member, out);
   if (!own.reach.lacks_udp && !theirs.lacks_udp) return out;
   const bool share_a_stream =
       std::ranges::count(own.reach.relays, member.id()) != 0 || std::ranges::count(theirs.relays, own.id()) != 0;
@@ -80,13 +104,17 @@ bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& pa
 PathKind kind_of_path(const PathNeeds& own, const Member& member) {
   const auto path = path_to(own, member);
   if (!path || !is_validated(own, member, *path)) return PathKind::none;
-  if (path->is_ip()) return claims(member, *path) ? PathKind::direct : PathKind::punched;
+  if (path->is_ip()) return endpoint_of(own, member) == path ? PathKind::direct : PathKind::punched;
   return is_relayed(*path) ? PathKind::relayed : PathKind::stream;
 }
 
 std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own,
                                         const Member& member) noexcept {
-  return has_relays(member) && reach_of(member).is_hidden ? by_stream(member.id()) : endpoint_of(own, member);
+  if (has_relays(member) && reach_of(member).is_hidden) return by_stream(member.id());
+  const auto address = endpoint_of(own, member);
+  // A dial to an address that this node claims too would reach this node.
+  const bool is_own = has_detour(own, member) && std::ranges::count(own.advertise, address) != 0;
+  return is_own ? by_stream(member.id()) : address;
 }
 
 }  // namespace quorumor

@@ -1,5 +1,7 @@
 #include "membership/paths/exposure.h"
 
+#include "membership/parts/detour.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -80,23 +82,28 @@ void Exposure::draw_witnesses() {
       if (&m == s_.self || m.state != MemberState::alive || reach.is_hidden || !address || is_old(m)) return false;
       if (entry_with(witnesses_, m.id()) != nullptr) return false;
       if (reach.lacks_udp || found_.lacks_udp) return choice == (reach.lacks_udp ? Choice::any : Choice::with_udp);
+      // An address that only this node dials may be in a network that the others cannot reach.
+      if (choice != Choice::any && !claims(m, *address)) return false;
       return s_.contacts[m].proven == address && (choice != Choice::elsewhere || !is_neighbor(s_, *address));
     };
     if (witnesses_.size() == wanted || (choice == Choice::any && !witnesses_.empty() && !found_.lacks_udp)) return;
     for (const Member* const m : s_.sampler.draw_spread(s_.table.all(), wanted - witnesses_.size(), fits)) {
       witnesses_.push_back({m->id(), *endpoint_of(s_, *m), reach_of(*m).is_narrow});
+      witnesses_.back().is_neighbor = is_neighbor(s_, witnesses_.back().address);
     }
   }
 }
 
-// The members that this node has not sent to for the longest time: a filter has forgotten them first.
+// The members that this node has not sent to for the longest time: a filter has forgotten them first. A member that
+// this node cannot reach either shows only that the pair has no direct path.
 void Exposure::draw_knocks() {
   while (knocks_.size() < knocks_.capacity()) {
     const Member* stalest = nullptr;
     Instant oldest = s_.now;
     for (const Member* const m : s_.table.all()) {
       const bool fits = m != s_.self && m->state == MemberState::alive && m->met && !reach_of(*m).lacks_udp &&
-                        entry_with(witnesses_, m->id()) == nullptr && entry_with(knocks_, m->id()) == nullptr;
+                        entry_with(witnesses_, m->id()) == nullptr && entry_with(knocks_, m->id()) == nullptr &&
+                        shares_ip_version(s_.advertise, *m) && !has_detour(s_, *m);
       if (!fits || s_.contacts[*m].sent_at >= oldest || is_neighbor(s_, endpoint_of(s_, *m).value_or(Endpoint{})))
         continue;
       stalest = m;
@@ -116,7 +123,9 @@ void Exposure::challenge(const Member& member, const Endpoint& path, std::size_t
 
 void Exposure::ask(const Witness& witness) {
   const Member* const member = s_.table.find(witness.id);
-  if (member == nullptr || witness.has_passed_full_size) return;
+  if (member == nullptr) return;
+  test_neighbor(*member, witness);
+  if (witness.has_passed_full_size) return;
   challenge(*member, witness.address, 0);
   if (witness.by_udp > 0) challenge(*member, witness.address, limits::kPlain);
   const bool has_udp = count_where(witnesses_, [](const Witness& w) { return w.by_udp > 0; }) > 0;
@@ -139,8 +148,13 @@ void Exposure::on_response(const Member& member, const Endpoint& from, const pat
     return;
   }
   Witness* const witness = entry_with(witnesses_, member.id());
-  if (witness == nullptr || is_relayed(from) || !tokens_.proves(member.id(), from, response.token)) return;
+  if (witness == nullptr || is_relayed(from)) return;
+  if (witness->is_tested && tokens_.proves(member.id(), std::nullopt, response.token))
+    return on_tested(member, *witness, response);
+  if (!tokens_.proves(member.id(), from, response.token)) return;
+  const bool was_tested = witness->is_tested;
   note_observed(*witness, from, response);
+  if (!was_tested) test_neighbor(member, *witness);
   judge_address();
   if (is_stream(from)) return static_cast<void>(++witness->by_stream);
   routes_.on_proven(member, from);
@@ -153,12 +167,35 @@ void Exposure::on_response(const Member& member, const Endpoint& from, const pat
 
 // A connection has a port of its own. Without an address, the witness has dialled this node.
 void Exposure::note_observed(Witness& witness, const Endpoint& from, const path::Response& response) {
-  if (is_neighbor(s_, witness.address) || is_reached()) return;
+  if (is_reached()) return;
   const auto is_observed = [&](const Endpoint& own) {
     return own == *response.observed || (is_stream(from) && own.address == response.observed->address);
   };
-  witness.sees_other = response.observed && std::ranges::none_of(s_.advertise, is_observed);
+  const bool sees_other = response.observed && std::ranges::none_of(s_.advertise, is_observed);
   witness.observed = response.observed.value_or(Endpoint{});
+  if (!witness.is_neighbor) witness.sees_other = sees_other;
+  if (witness.is_neighbor && sees_other && from.is_ip()) witness.is_tested = true;
+}
+
+void Exposure::test_neighbor(const Member& member, const Witness& witness) {
+  if (!witness.is_tested || witness.has_reached || witness.at_source >= kEnough) return;
+  const path::Challenge message{tokens_.next(member.id(), std::nullopt),
+                                path::Challenge::Route::claimed,
+                                {},
+                                kTestSize};
+  sender_.send(member, message, witness.address);
+}
+
+void Exposure::on_tested(const Member& member, Witness& witness, const path::Response& response) {
+  if (response.size != kTestSize) {
+    witness.has_reached = true;
+    witness.sees_other = false;
+  } else if (++witness.at_source < kEnough) {
+    test_neighbor(member, witness);
+  } else if (!witness.has_reached && !is_reached()) {
+    witness.sees_other = true;
+    judge_address();
+  }
 }
 
 // A translation is believed at once, and its end only when the check is over.
@@ -210,8 +247,11 @@ void Exposure::judge_alone() {
 }
 
 bool Exposure::is_complete() const noexcept {
+  const auto is_pending = [](const Witness& w) {
+    return !w.has_passed_full_size || (w.is_tested && !w.has_reached && w.at_source < kEnough);
+  };
   return count_where(knocks_, [](const Knock& k) { return !k.has_arrived; }) < 2 &&
-         count_where(witnesses_, [](const Witness& w) { return !w.has_passed_full_size; }) == 0;
+         count_where(witnesses_, is_pending) == 0;
 }
 
 void Exposure::on_timer() {

@@ -2,8 +2,9 @@
 // regularly while it has a restriction. A check challenges up to kWitnesses members in different networks, in rounds of
 // one probe timeout.
 //
-//   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in this node's
-//                own network abstain, because no router stands between them.
+//   translated   two witnesses, or most of them, see an address that this node does not claim. A witness in the network
+//   of a
+//                claimed address counts only if it also fails to reach that address: no router may stand between them.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
 //                Tested after an accusation or an indirect probe. Without UDP: nobody has dialled this node by then.
 //   narrow       a witness responds to short challenges, but not to one of full size.
@@ -25,7 +26,8 @@ class Exposure {
  public:
   static constexpr std::size_t kWitnesses = 3;
   static constexpr unsigned kRounds = 10;
-  static constexpr unsigned kEnough = 4;  // responses on one path that convict the silent other path
+  static constexpr unsigned kEnough = 4;        // responses on one path that convict the silent other path
+  static constexpr std::size_t kTestSize = 64;  // of a padded challenge; the response at a claimed address is shorter
   static constexpr Duration kMappingLife = 30s;
   static constexpr Duration kDoubtInterval = 30s;  // between checks because of doubts, and while UDP is missing
   static constexpr Duration kRecheck = 5min;
@@ -67,6 +69,10 @@ class Exposure {
     bool has_passed_full_size = false;
     std::optional<bool> sees_other{};  // than a claimed address; empty: it has not said, or abstains
     Endpoint observed{};
+    bool is_neighbor = false;
+    bool is_tested = false;  // a neighbor that sees another address is asked to respond at the claimed one too
+    unsigned at_source = 0;  // responses to those challenges
+    bool has_reached = false;
   };
   struct Knock {
     NodeId id{};
@@ -82,6 +88,8 @@ class Exposure {
   void challenge(const Member& member, const Endpoint& path, std::size_t size);
   void knock(const Knock& knock);
   void note_observed(Witness& witness, const Endpoint& from, const path::Response& response);
+  void test_neighbor(const Member& member, const Witness& witness);
+  void on_tested(const Member& member, Witness& witness, const path::Response& response);
   void judge_address();
   void judge_transport(bool is_final);
   void judge_filter();

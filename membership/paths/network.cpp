@@ -21,6 +21,8 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
     if (is_relayed(from)) return std::nullopt;  // relays pass a frame on, and never nest it
     if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
     carrier_.on_carry(sender, from, *carry);
+    const Member* const target = s_.table.find(carry->to);
+    if (target != nullptr && s_.config.relay_bandwidth != 0) finder_.on_traffic(*target);
   } else if (const auto* const part = std::get_if<path::Part>(&message)) {
     if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), from, *part) : std::nullopt)
       return Inner{from, *whole};
@@ -32,6 +34,7 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
     exposure_.on_response(sender, from, *response);
     relays_.on_response(sender, from, response->token);
     puncher_.on_response(sender, from, response->token);
+    finder_.on_response(sender, from, response->token);
   } else if (const auto* const held = std::get_if<path::Held>(&message)) {
     relays_.on_held(sender, *held);
   } else {
@@ -45,7 +48,10 @@ void Network::on_request(const Member& sender, const Endpoint& from, const path:
     ++s_.counters.dropped[static_cast<std::size_t>(DropReason::over_limit)];
   } else if (const auto* const challenge = std::get_if<path::Challenge>(&message)) {
     respond(sender, from, *challenge);
+    if (is_relayed(from) && challenge->route == path::Challenge::Route::source)
+      finder_.on_carried(sender, member_of(from));
   } else if (const auto* const segment = std::get_if<path::Segment>(&message)) {
+    if (is_relayed(from)) finder_.on_carried(sender, member_of(from));
     tunnels.on_segment(sender, from, *segment);
   } else if (const auto* const offer = std::get_if<path::Offer>(&message)) {
     puncher_.on_offer(sender, from, *offer);
@@ -72,23 +78,56 @@ void Network::respond(const Member& asker, const Endpoint& from, const path::Cha
 }
 
 // A hidden member keeps its own connection open. Dialling it would need a tunnel, and that needs frames.
+// A tunnel runs in frames, so it carries none.
 void Network::send_in_stream(const Member& to, Bytes datagram) {
-  const bool may_dial = dial_address_of(s_, to) != by_stream(to.id());
-  if (may_dial || channels_.connection_to(to.id()) != nullptr) channels_.send(to, kFrameChannel, datagram);
+  const Connection* const connection = channels_.connection_to(to.id());
+  if (connection != nullptr && tunnels.runs(connection->id)) {
+    if (path_to(s_, to) == by_stream(to.id())) channels_.close_soon(to.id());
+    return;
+  }
+  if (connection == nullptr && dial_address_of(s_, to) == by_stream(to.id())) return;
+  channels_.send(to, kFrameChannel, datagram);
+  channels_.on_frames(to.id());
 }
 
 Reading Network::on_channel_message(const Member& peer, Bytes datagram) {
-  if (is_enabled()) receive_(by_stream(peer.id()), datagram);
+  const Connection* const connection = channels_.connection_to(peer.id());
+  if (!is_enabled() || connection == nullptr || tunnels.runs(connection->id)) return Reading::taken;
+  channels_.on_frames(peer.id());
+  receive_(by_stream(peer.id()), datagram);
   return Reading::taken;
 }
 
-void Network::on_frame(Member&, const std::optional<Endpoint>& from, const Message& message) {
+void Network::on_sent_to_hidden(const Member& to) {
+  if (!is_enabled()) return;
+  finder_.on_traffic(to);
+  if (has_relays(to) && kind_of_path(s_, to) != PathKind::none) puncher_.on_sent(to);
+}
+
+// A frame without `from` was inside the `relayed` message before it.
+void Network::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
+  if (message.kind == MessageKind::relayed) probe_relay_ = sender.id();
+  if (from && is_relayed(*from)) finder_.on_carried(sender, member_of(*from));
+  if (!from && is_enabled()) {
+    const bool is_only_answer = message.kind == MessageKind::ack && !s_.contacts[sender].answered_last_ping;
+    if (is_only_answer || kind_of_path(s_, sender) == PathKind::none) finder_.on_doubt(sender, probe_relay_);
+  }
   if (message.kind != MessageKind::ping) return;
   if (from && is_relayed(*from)) relays_.on_probed_through(member_of(*from));
   if (!from && is_active() && reach_.relays.empty()) exposure_.on_probed_indirectly();
 }
 
+// The address of a seed may be the only one at which this node can reach that member.
+void Network::on_stream_ended(const StreamEnded& ended) {
+  const Member* const peer = ended.succeeded && !ended.inbound ? s_.table.find(ended.peer) : nullptr;
+  if (peer == nullptr || !peer->body || !ended.endpoint.is_ip() || claims(*peer, ended.endpoint)) return;
+  if (ended.purpose != StreamPurpose::join || !may_send_to(s_, ended.endpoint)) return;
+  routes.on_dialled(*peer, ended.endpoint);
+  if (is_enabled()) finder_.on_doubt(*peer);
+}
+
 void Network::on_effect(const Effect& effect) {
+  if (const auto* const ended = std::get_if<StreamEnded>(&effect)) on_stream_ended(*ended);
   if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
     if (const Member* const member = s_.table.find(changed->member)) routes.route(*member);
     relays_.on_changed(changed->member);
@@ -106,6 +145,9 @@ void Network::on_effect(const Effect& effect) {
 
 bool Network::on_stream(StreamId id, const StreamEvent& event) {
   if (event.kind == StreamEvent::Kind::connected && (id & kInboundStream) != 0) exposure_.on_dialled();
+  // A tunnel is about to replace a dial that has failed, and needs a path that works.
+  const bool has_failed = event.kind == StreamEvent::Kind::closed;
+  if (const Member* const peer = has_failed ? tunnels.peer_of_race(id) : nullptr) finder_.on_doubt(*peer);
   return tunnels.hides(id, event);
 }
 
@@ -117,6 +159,7 @@ void Network::on_moved() {
 void Network::on_erase(const Member& member) {
   routes.on_erase(member);
   puncher_.on_erase(member);
+  finder_.on_erase(member);
 }
 
 bool Network::is_claim_outdated() const {
@@ -142,6 +185,7 @@ void Network::on_timer() {
   routes.on_timer();
   tunnels.on_timer();
   puncher_.on_timer();
+  finder_.on_timer();
   if (!is_active()) return;
   exposure_.on_timer();
   relays_.on_timer();
@@ -157,6 +201,7 @@ std::optional<Instant> Network::next_deadline() const {
   std::optional<Instant> next = routes.next_deadline();
   keep_earlier(next, tunnels.next_deadline());
   keep_earlier(next, puncher_.next_deadline());
+  keep_earlier(next, finder_.next_deadline());
   if (!is_active()) return next;
   keep_earlier(next, exposure_.next_deadline());
   keep_earlier(next, relays_.next_deadline());

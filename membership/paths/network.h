@@ -7,6 +7,7 @@
 
 #include "membership/paths/assembler.h"
 #include "membership/paths/carrier.h"
+#include "membership/paths/path_finder.h"
 #include "membership/paths/puncher.h"
 #include "membership/paths/tunnels.h"
 #include "membership/state/self_claim.h"
@@ -18,7 +19,7 @@ namespace quorumor {
 
 class Network final : public Service, private PathKeeper {
  public:
-  static constexpr ChannelId kFrameChannel = 250;
+  static constexpr ChannelId kFrameChannel = Channels::kFrameChannel;
   static constexpr ServiceDeclaration kDeclaration{.name = "paths", .stream_channel = kFrameChannel};
   // Challenges, holds, offers and new tunnels of one member. A check sends it four a second.
   static constexpr Rate kRequests{10, 1s, 40};
@@ -66,7 +67,8 @@ class Network final : public Service, private PathKeeper {
     Gcra requests, knocks;
   };
   void send_in_stream(const Member& to, Bytes datagram) override;
-  void on_sent_to_hidden(const Member& to) override { puncher_.on_sent(to); }
+  void on_sent_to_hidden(const Member& to) override;
+  void on_stream_ended(const StreamEnded& ended);
   void on_request(const Member& sender, const Endpoint& from, const path::Message& message);
   void respond(const Member& asker, const Endpoint& from, const path::Challenge& challenge);
   bool is_active() const noexcept { return s_.joined && !s_.leaving && is_enabled(); }
@@ -88,9 +90,11 @@ class Network final : public Service, private PathKeeper {
   Exposure exposure_{s_, sender_, routes};
   OwnRelays relays_{s_, sender_, exposure_.found()};
   Puncher puncher_{s_, sender_, routes, relays_};
+  PathFinder finder_{s_, sender_, routes};
   Assembler assembler_;
   PerMember<Budgets> budgets_{s_.table};
   std::function<void(const Endpoint&, Bytes)> receive_;
+  NodeId probe_relay_{};  // the sender of the last `relayed` message
   std::optional<Instant> claim_at_;
   Instant claimed_at_ = Instant::min();
 };

@@ -19,7 +19,12 @@ void Routes::route(const Member& member) {
       lease != nullptr && (lease->is_client ? std::ranges::count(theirs.relays, s_.id()) != 0 : has_relays(member));
   if (proven && keeps_lease && (has_udp || is_stream(*proven))) return;
   leases_.erase(member.id());
-  if (is_plainly_reached(s_, member)) return use(member, proven && claims(member, *proven) ? proven : std::nullopt);
+  if (is_plainly_reached(s_, member)) {
+    const OwnPaths& own = own_paths_[member];
+    const bool is_kept = proven && (claims(member, *proven) || proven == own.dialled || proven == own.detour);
+    return use(member, is_kept ? proven : std::nullopt);
+  }
+  if (proven != own_paths_[member].detour) use(member, std::nullopt);  // a former relay is no detour
   const Paths indirect = indirect_paths_to(s_, member);
   // A full list starts with a temporary relay: the others may have caused an accusation.
   const bool stays = theirs.relays.size() < Reach::kRelaysMax && std::ranges::count(indirect, proven) != 0;
@@ -41,7 +46,7 @@ void Routes::on_proven(const Member& member, const Endpoint& address) {
   if (has_relays(member)) {
     Lease& lease = leases_[member.id()];
     lease.until = std::max(lease.until, s_.now + confirm_interval() * 5 / 2);
-  } else if (!claims(member, address)) {
+  } else if (!claims(member, address) && own_paths_[member].dialled != address) {
     return;
   }
   use(member, address);
@@ -53,6 +58,12 @@ void Routes::on_ack(const Member& member, const Endpoint& from, FunctionRef<bool
   for (const Endpoint& path : indirect_paths_to(s_, member)) {
     if (was_sent_on(path)) return use(member, path);
   }
+}
+
+void Routes::use_detour(const Member& member, const NodeId& relay) {
+  if (lease_of(member) != nullptr) return;
+  own_paths_.own(member).detour = by_relay(relay);
+  use(member, by_relay(relay));
 }
 
 void Routes::lease_to_client(const Member& member, const Endpoint& path, Duration duration) {

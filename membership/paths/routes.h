@@ -4,6 +4,7 @@
 //  * A direct path to a hidden member is a lease, because the router forgets the mapping without notice. When the lease
 //    ends, frames go through one of the member's relays again.
 //  * An indirect path is in use as soon as the member's body names it.
+//  * A path that only this pair uses (path_finder.h) stays in use until a claimed address answers.
 //
 // Bound: one lease for each member.
 #pragma once
@@ -37,6 +38,11 @@ class Routes {
   void on_proven(const Member& member, const Endpoint& address);
   // The member has answered a ping. `was_sent_on` tells whether the ping went on a given path.
   void on_ack(const Member& member, const Endpoint& from, FunctionRef<bool(const Endpoint&)> was_sent_on);
+  // The member has authenticated in a connection that this node dialled at an address which it does not claim.
+  void on_dialled(const Member& member, const Endpoint& address) { own_paths_.own(member).dialled = address; }
+  std::optional<Endpoint> dialled_address_of(const Member& member) const { return own_paths_[member].dialled; }
+  // A challenge through this relay has reached the member, and no better path works.
+  void use_detour(const Member& member, const NodeId& relay);
   // Makes the member a client of this relay, or renews that.
   void lease_to_client(const Member& member, const Endpoint& path, Duration duration);
   void end_lease(const Member& member);
@@ -51,10 +57,14 @@ class Routes {
   std::optional<Instant> next_deadline() const { return leases_.empty() ? std::nullopt : std::optional(sweep_at_); }
 
  private:
+  struct OwnPaths {
+    std::optional<Endpoint> dialled, detour;
+  };
   void use(const Member& member, const std::optional<Endpoint>& path);
 
   Needs s_;
   std::map<NodeId, Lease> leases_;
+  PerMember<OwnPaths> own_paths_{s_.table};
   Instant sweep_at_;
 };
 

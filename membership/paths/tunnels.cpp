@@ -67,6 +67,16 @@ bool Tunnels::hides(StreamId id, const StreamEvent& event) {
   return true;
 }
 
+bool Tunnels::runs(StreamId id) const noexcept {
+  const auto found = tunnels_.find(id);
+  return found != tunnels_.end() && !found->second.races_tcp;
+}
+
+const Member* Tunnels::peer_of_race(StreamId id) const noexcept {
+  const auto found = tunnels_.find(id);
+  return found != tunnels_.end() && found->second.races_tcp ? s_.table.find(found->second.peer) : nullptr;
+}
+
 bool Tunnels::make_room_for(const NodeId& peer) {
   std::size_t inbound = 0, of_peer = 0;
   auto oldest = tunnels_.end();

@@ -29,6 +29,10 @@ class Tunnels final : private Tunneller {
 
   // Returns true if a tunnel has replaced this stream of the driver, so that the event must be ignored.
   bool hides(StreamId id, const StreamEvent& event);
+  // True if this connection runs in a tunnel.
+  bool runs(StreamId id) const noexcept;
+  // The member that a tunnel would lead to if this dial failed; nullptr if no tunnel stands by.
+  const Member* peer_of_race(StreamId id) const noexcept;
   // Connections hears of it at the next timer. The segment may have come in a channel, which must not change meanwhile.
   void on_segment(const Member& peer, const Endpoint& from, const path::Segment& segment);
   static bool opens(const path::Segment& segment) noexcept {

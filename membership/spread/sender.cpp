@@ -170,6 +170,8 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   if (is_service_kind(message.kind) && !(to.body && has_all(to.body->features, kProtocol2))) return false;
   if (s_.silent || !address || entry == nullptr || !s_.out.room()) return false;
   const bool is_valid = is_validated(s_, to, *address);
+  const bool is_data = is_service_kind(message.kind) || message.kind == MessageKind::answer;
+  if (is_data && !has_direct_path(s_, to) && (!is_valid || !has_relays(to))) keeper_->on_sent_to_hidden(to);
   // None of the member's relays is in reach. Only probes try its claimed address then.
   if (!is_valid && !options.to && s_.contacts[to].proven && message.kind != MessageKind::ping) return false;
   const Links::Handle link = link_to(s_, to);
@@ -218,7 +220,7 @@ bool Sender::send(const Member& to, const path::Message& message, const Endpoint
   if (plain.size() + limits::kShortOverhead > std::max(allowance, most_to(to, path, false))) return false;
   const Bytes sealed = s_.links.seal(link, *entry, plain, s_.out.datagram_space());
   const bool is_segment = std::holds_alternative<path::Segment>(message);
-  if (is_segment && has_relays(to)) keeper_->on_sent_to_hidden(to);
+  if (is_segment && (has_relays(to) || !has_direct_path(s_, to))) keeper_->on_sent_to_hidden(to);
   const bool is_data = is_segment || std::holds_alternative<path::Carry>(message);
   return !sealed.empty() && emit(to, path, sealed.size(), is_data && is_validated(s_, to, path));
 }

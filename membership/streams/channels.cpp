@@ -1,5 +1,7 @@
 #include "membership/streams/channels.h"
 
+#include "membership/parts/frame_streams.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -31,12 +33,14 @@ SendResult Channels::send(const Member& to, ChannelId channel, Bytes message) {
     const auto endpoint = dial_address_of(s_, to);
     if (!endpoint || !to.body) return SendResult::unreachable;
     if (!has_all(to.body->features, kProtocol2)) return SendResult::unsupported;
-    const bool may_dial = make_room(true) && dials_.own(to).take(s_.now, kDials);
-    // Without UDP the connection carries frames, so it cannot run in them.
-    const bool may_tunnel = !s_.reach.lacks_udp && !reach_of(to).lacks_udp;
+    const Share share = channel == kFrameChannel ? Share::frames : Share::dialled;
+    const bool may_dial = make_room(share) && dials_.own(to).take(s_.now, kDials);
+    // A connection that carries frames cannot run in them.
+    const bool may_tunnel = share != Share::frames;
     Connection* const connection = may_dial ? connections_.dial(*endpoint, *this, may_tunnel) : nullptr;
     if (connection == nullptr) return SendResult::no_connection;
-    found = links_.emplace(to.id(), Link{connection, true}).first;
+    connection->carries_frames = share == Share::frames;
+    found = links_.emplace(to.id(), Link{connection, share}).first;
   }
   if (!found->second.multiplexer.send(channel, message)) return SendResult::full;
   flush(found->second);
@@ -48,6 +52,17 @@ const Connection* Channels::connection_to(const NodeId& peer) const {
   return found != links_.end() ? found->second.connection : nullptr;
 }
 
+void Channels::on_frames(const NodeId& peer) {
+  const auto found = links_.find(peer);
+  if (found == links_.end() || found->second.share == Share::frames || !make_room(Share::frames)) return;
+  found->second.share = Share::frames;
+  found->second.connection->carries_frames = true;
+}
+
+void Channels::close_soon(const NodeId& peer) {
+  if (const auto found = links_.find(peer); found != links_.end()) found->second.connection->deadline = s_.now;
+}
+
 void Channels::resume(const NodeId& from, ChannelId channel) {
   const auto found = links_.find(from);
   if (found == links_.end() || !found->second.paused[channel]) return;
@@ -57,24 +72,33 @@ void Channels::resume(const NodeId& from, ChannelId channel) {
 
 // True if the share has room for one more link. Otherwise its longest idle connection gets an early deadline, which
 // any traffic cancels.
-bool Channels::make_room(bool is_dialled) {
+bool Channels::make_room(Share share) {
   std::size_t used = 0;
   Connection* idlest = nullptr;
   for (const auto& [id, link] : links_) {
-    if (link.is_dialled != is_dialled) continue;
+    if (link.share != share) continue;
     ++used;
     Connection* const candidate = link.connection;
     if (candidate->is_open() && (idlest == nullptr || candidate->moved_at < idlest->moved_at)) idlest = candidate;
   }
-  if (used < std::max<std::size_t>(1, s_.config.streams_max / 4)) return true;
+  const std::size_t most = s_.config.streams_max;
+  if (used < (share == Share::frames ? frame_streams_max(most) : std::max<std::size_t>(1, most / 4))) return true;
   if (idlest != nullptr)
     idlest->deadline = std::min(idlest->deadline, std::max(s_.now, idlest->moved_at + kIdleCrowded));
   return false;
 }
 
+// A client that has only begun to miss UDP does not state that yet. Its first frame moves the connection.
+std::optional<Channels::Share> Channels::share_for_client(const Member& client, bool is_tcp) {
+  if (make_room(Share::accepted)) return Share::accepted;
+  const bool needs_stream = is_tcp && (s_.reach.lacks_udp || reach_of(client).lacks_udp);
+  return needs_stream && make_room(Share::frames) ? std::optional(Share::frames) : std::nullopt;
+}
+
 bool Channels::admits(const Credential& peer, const Hello&) {
   const Member* const member = s_.table.find(peer.id);
-  if (member == nullptr || !may_have_channels(*member) || (!links_.contains(peer.id) && !make_room(false)))
+  if (member == nullptr || !may_have_channels(*member) ||
+      (!links_.contains(peer.id) && !share_for_client(*member, true)))
     return false;
   connections_.make_room_for(peer.id);
   return true;
@@ -103,6 +127,7 @@ void Channels::open(Link& link, const Member& peer) {
   link.generation = peer.core->core.at.generation;
   link.opened_at = s_.now;
   link.connection->is_lasting = true;
+  link.connection->carries_frames = link.share == Share::frames;
 }
 
 // True if the peer will get this node's hello, and give up its own dial for it. The peer's hello may be delayed until
@@ -115,13 +140,18 @@ bool Channels::is_own_dial_preferred(const NodeId& peer, const Link& link) const
 
 void Channels::accept(Connection& connection, const Member& member) {
   const NodeId peer = member.id();
+  if (!links_.contains(peer)) {
+    const auto share = share_for_client(member, connection.endpoint.is_ip());
+    if (!share) return connections_.refuse(connection, Refusal::busy);
+    links_[peer].share = *share;
+  }
   Link& link = links_[peer];
   // The losing dial gets no answer. A refusal could overtake this node's hello, and the peer would drop its queue.
   if (link.connection != nullptr && is_own_dial_preferred(peer, link)) return;
   Connection* const previous = std::exchange(link.connection, &connection);
   const bool was_open = previous != nullptr && previous->is_open();
   if (previous != nullptr) connections_.close(*previous);
-  if (was_open) link = Link{&connection, link.is_dialled};
+  if (was_open) link = Link{&connection, link.share};
   open(link, member);
   connections_.append_hello(connection, channel_wishes());
   flush(link);

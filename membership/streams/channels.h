@@ -11,6 +11,7 @@
 //  * Dialled connections use a quarter of `streams_max` at most, and so do accepted ones. So joins, syncs and probes
 //    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
 //    longest idle connection closes after kIdleCrowded.
+//  * Connections that carry frames for members without UDP have a third share, in addition to `streams_max`.
 //
 // An attacker can still: keep one accepted connection busy for each identity that it has, and send on it as fast as
 // services take the messages. A service must limit the work that its messages cause.
@@ -37,6 +38,7 @@ enum class SendResult : std::uint8_t {
 
 class Channels final : private ConnectionUser {
  public:
+  static constexpr ChannelId kFrameChannel = 250;
   static constexpr Duration kIdle = 60s;
   static constexpr Duration kIdleCrowded = 2s;
   static constexpr Duration kCheckInterval = 1s;  // between checks that each peer is still entitled
@@ -56,16 +58,21 @@ class Channels final : private ConnectionUser {
   Connections& connections() const noexcept { return connections_; }
   // nullptr if there is none, open or being dialled.
   const Connection* connection_to(const NodeId& peer) const;
+  // The connection to this member carries frames. It moves to their share if that has room.
+  void on_frames(const NodeId& peer);
+  // Closes the connection to this member at the next timer.
+  void close_soon(const NodeId& peer);
 
   void on_timer();
   std::optional<Instant> next_deadline() const { return links_.empty() ? std::nullopt : std::optional(check_at_); }
   std::size_t size() const noexcept { return links_.size(); }
 
  private:
+  enum class Share : std::uint8_t { accepted, dialled, frames };
   struct Link {
     Connection* connection = nullptr;
-    bool is_dialled = false;  // which share it uses; it keeps its share when the peer's connection replaces this one
-    Generation generation{};  // of the peer when the connection opened
+    Share share = Share::accepted;  // it stays when the peer's connection replaces this one
+    Generation generation{};        // of the peer when the connection opened
     Instant opened_at{};
     Multiplexer multiplexer{};
     std::bitset<256> paused{};  // by channel
@@ -80,7 +87,8 @@ class Channels final : private ConnectionUser {
   void on_drained(Connection& connection) override;
   void on_closed(Connection& connection) override;
 
-  bool make_room(bool is_dialled);
+  bool make_room(Share share);
+  std::optional<Share> share_for_client(const Member& client, bool is_tcp);
   bool is_own_dial_preferred(const NodeId& peer, const Link& link) const;
   void accept(Connection& connection, const Member& member);
   void open(Link& link, const Member& peer);

@@ -4,6 +4,7 @@
 #include "membership/spread/zones.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 
@@ -15,6 +16,11 @@ Connection& Connections::add(StreamId id, const Endpoint& endpoint) {
   connection.deadline = s_.now + s_.config.stream_deadline;
   ++(connection.is_inbound() ? s_.counters.streams_in : s_.counters.streams_out);
   return connection;
+}
+
+std::size_t Connections::size() const noexcept {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(connections_, [](const auto& entry) { return !entry.second->carries_frames; }));
 }
 
 Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel) {
@@ -66,7 +72,12 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   connection.stage = Connection::Stage::greeting;
   connection.exporter = event.exporter;
   if (!connection.is_inbound()) return connection.user->on_connected(connection);
-  if (s_.silent || size() > s_.config.streams_max) refuse(connection, Refusal::busy);
+  // The driver cannot tell which connections carry frames, so the room for this node's own dials is kept here.
+  const std::size_t most = s_.config.streams_max;
+  const auto accepted = std::ranges::count_if(connections_, [](const auto& entry) {
+    return entry.second->is_inbound() && entry.second->endpoint.is_ip() && !entry.second->carries_frames;
+  });
+  if (s_.silent || size() > most || std::cmp_greater(accepted, most - most / 4)) refuse(connection, Refusal::busy);
 }
 
 void Connections::on_data(Connection& connection, Bytes data) {

@@ -4,9 +4,9 @@
 // answers with the server's hello. Nothing from a peer that has not authenticated is believed: its refusal ends the
 // connection and has no other effect.
 //
-// Bounds: `streams_max` connections; 4 KiB for a frame and `stream_deadline` until the peer has authenticated; then
-// 64 KiB for a frame, and the deadline that the user sets. A connection has one batch of bytes in flight: the user
-// builds the next one when the driver has drained it.
+// Bounds: `streams_max` connections, and those that carry frames (channels.h); 4 KiB for a frame and `stream_deadline`
+// until the peer has authenticated; then 64 KiB for a frame, and the deadline that the user sets. A connection has one
+// batch of bytes in flight: the user builds the next one when the driver has drained it.
 #pragma once
 
 #include "membership/intake/intake.h"
@@ -37,6 +37,8 @@ struct Connection {
   Instant deadline;         // the connection is closed then
   ByteVector out;           // the next batch; it must not change while `is_draining`
   bool is_lasting = false;  // from the next batch on, the driver does not limit the connection's lifetime
+
+  bool carries_frames = false;  // it has a budget of its own, and does not count against `streams_max`
 
   StreamId id = 0;
   Stage stage = Stage::dialling;
@@ -145,7 +147,7 @@ class Connections {
   void on_erase(const Member& peer) { drop(peer.id()); }
   void on_timer();
   std::optional<Instant> next_deadline() const;
-  std::size_t size() const noexcept { return connections_.size(); }  // at most streams_max
+  std::size_t size() const noexcept;  // without those that carry frames; at most streams_max
 
  private:
   Connection& add(StreamId id, const Endpoint& endpoint);

@@ -1,6 +1,7 @@
 #include "node/core/receiver.h"
 
 #include "membership/parts/cluster_features.h"
+#include "membership/parts/detour.h"
 
 #include <algorithm>
 
@@ -263,7 +264,8 @@ void Receiver::ask_for_body(Member& member, const Endpoint& from) {
 
 // A hidden member asks from an address that may get only short answers. The others go through its relay.
 void Receiver::on_want(Member& member, const Endpoint& from, const Message& message) {
-  if (answer_want(member, from, message) || is_plainly_reached(s_, member) || is_validated(s_, member, from)) return;
+  if (answer_want(member, from, message) || is_validated(s_, member, from)) return;
+  if (is_plainly_reached(s_, member) && !has_detour(s_, member)) return;
   if (const auto path = path_to(s_, member); path && is_validated(s_, member, *path))
     answer_want(member, *path, message);
 }

@@ -1,5 +1,6 @@
 #include "sim/world/streams.h"
 
+#include "membership/parts/frame_streams.h"
 #include "sim/world/process.h"
 #include "sim/world/world_parts.h"
 
@@ -97,7 +98,8 @@ bool World::Streams::admit(const Key& inbound, const Endpoint& from) {
   const NodeCore& core = *w.nodes_[inbound.first]->core;
   // Without the defense only the core's own limit holds: first come, first served.
   if (sim::state_of(w, inbound.first).quotas.is_lifted()) return true;
-  const StreamCaps caps = StreamCaps::from(w.nodes_[inbound.first]->spec.config.streams_max, false);
+  const std::size_t most = w.nodes_[inbound.first]->spec.config.streams_max;
+  const StreamCaps caps = StreamCaps::from(most, false).with_further(frame_streams_max(most));
   const auto is_known = [&core](const Endpoint& peer) {
     bool out = false;
     core.for_each_member([&](const MemberView& m) {

@@ -49,6 +49,30 @@ class Internet(networks.Namespaces):
             self.ip(name, f"neigh replace {NOWHERE} lladdr 02:00:00:00:00:fe dev eth0",
                     f"route add default via {NOWHERE}")
 
+    def run(self, name, *words):
+        """Runs a command on this host, and returns its output."""
+        return self._run(name, *words)
+
+    def address6(self, name):
+        return f"[2001:db8:{self.numbers[name]}::1]:{self.PORT}"
+
+    def add_ipv6(self, name):
+        self.add(name)
+        self.ip(name, f"addr add 2001:db8:{self.numbers[name]}::1/32 dev eth0 nodad")
+
+    def remove_ipv4(self, name):
+        self.ip(name, f"addr del {self.host(name)}/8 dev eth0")
+
+    def allow_nonlocal_bind(self, name):
+        self._run(name, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind")
+
+    def forward(self, name, port):
+        """Forwards a port of the host's router to its agent, without hairpinning. Returns the public address."""
+        router = self.routers[name]
+        self._nft(router, f"add rule ip router inbound iifname eth0 meta l4proto {{ tcp, udp }} th dport {port} "
+                          f"dnat to {self.address(name)}")
+        return f"{self.host(router)}:{port}"
+
     def add_router(self, name, kind, timeout=30):
         """UDP mappings expire after `timeout` seconds. The first two kinds forward to the first host only."""
         self.add(name)
@@ -153,7 +177,7 @@ class Cluster(agents.Place):
     def address(self, name):
         return self.network.address(name)
 
-    def launch(self, name, *flags, before=None, settings=None):
+    def launch(self, name, *flags, before=None, settings=None, seed_address=None):
         """`settings` is the text of a configuration file that replaces the common one."""
         self.network.add(name)
         config = self.path("agent.toml" if settings is None else f"{name}.toml")
@@ -164,7 +188,9 @@ class Cluster(agents.Place):
         if not os.path.exists(self.path(name)):
             self.node(name, roles=["keymaster"] if name == seed else [])
         enter = self.network.enter(name)
-        self.start(name, join=[] if name == seed else [seed], bootstrap=name == seed,
+        if seed_address:
+            flags = (*flags, "--join", seed_address)
+        self.start(name, join=[] if name == seed or seed_address else [seed], bootstrap=name == seed,
                    more=("--config", config, *flags), preexec=lambda: (enter(), before and before()))
         agents.wait(lambda: self.ask(name, "status"), 20)
         self.events[name] = agents.Followed(os.path.join(self.path(name), "agent.sock")).events

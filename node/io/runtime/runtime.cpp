@@ -1,6 +1,7 @@
 #include "node/io/runtime/runtime.h"
 
 #include "base/assert.h"
+#include "membership/parts/frame_streams.h"
 #include "node/core/reported_files.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/given_renewals.h"
@@ -76,6 +77,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
 
   StreamsOptions with;
   with.streams_max = booted.config->streams_max;
+  with.frame_streams_max = frame_streams_max(with.streams_max);
   with.loopback_cluster = advertised_.front().is_loopback();
   with.times.handshake = booted.config->stream_deadline;
   // The core has deadlines of its own for both parts; this one is for a core that forgot.
@@ -298,6 +300,8 @@ void Runtime::on_timer() {
     wall_due_ = now + kWallInterval;
     core_->set_wall_clock(now, Clock::wall_now());
     floods_.look(now, *core_, [this](const std::string& line) { note(line); });
+    if (closed_) return;
+    paths_.look(now, *core_, [this](const std::string& line) { note(line); });
     if (closed_) return;
   }
   const auto deadline = core_->next_deadline();

@@ -13,6 +13,7 @@
 #include "node/io/runtime/driver.h"
 #include "node/io/runtime/flood_watch.h"
 #include "node/io/runtime/member_addresses.h"
+#include "node/io/runtime/path_watch.h"
 #include "node/io/runtime/persister.h"
 #include "node/io/runtime/tag_writer.h"
 #include "node/io/udp/udp_sockets.h"
@@ -205,6 +206,7 @@ class Runtime final : public Driver {
   Instant wall_due_{};
   Features features_told_ = 0;  // of the orders held
   FloodWatch floods_;
+  PathWatch paths_;
   ResumeWatch resumes_;
   bool started_ = false;  // until then, events wait for the loop
   // Handlers that may run after this object is destroyed hold a weak pointer to this.

@@ -23,6 +23,7 @@ namespace quorumor {
 
 struct StreamsOptions {
   std::size_t streams_max = 64;
+  std::size_t frame_streams_max = 0;  // further connections, which the core uses only for frames
   bool loopback_cluster = false;
   StreamTimes times;
 };

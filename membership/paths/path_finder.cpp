@@ -1,0 +1,144 @@
+#include "membership/paths/path_finder.h"
+
+#include "membership/parts/detour.h"
+#include "membership/parts/service.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+bool PathFinder::has_path(const Member& member) const {
+  const auto path = path_to(s_, member);
+  return path && is_validated(s_, member, *path);
+}
+
+// The member tests and replaces such relays itself, and probes try each of them.
+bool PathFinder::is_served_by_named_relay(const Member& member) const {
+  if (is_plainly_reached(s_, member)) return false;
+  const auto path = path_to(s_, member);
+  const bool is_detour = has_detour(s_, member) && path == s_.contacts[member].proven;
+  return path && is_validated(s_, member, *path) && !is_detour;
+}
+
+// A node without UDP sends everything through its own relays, which search for it.
+void PathFinder::on_doubt(const Member& member, const std::optional<NodeId>& relay) {
+  if (s_.reach.lacks_udp || &member == s_.self || !member.is_live() || is_old(member)) return;
+  if (const auto found = searches_.find(member.id()); found != searches_.end()) {
+    if (!found->second.hint) found->second.hint = relay;
+    return;
+  }
+  if (searches_.size() == kSearchesMax || is_served_by_named_relay(member)) return;
+  if (paces_.own(member).searches.take(s_.now, kSearches)) searches_.emplace(member.id(), Search{s_.now, relay});
+}
+
+// All frames for a node with relays come that way.
+void PathFinder::on_carried(const Member& member, const NodeId& relay) {
+  const bool is_needless = s_.reach.relays.empty() && is_plainly_reached(s_, member) && has_direct_path(s_, member);
+  if (is_needless || !has_path(member)) on_doubt(member, relay);
+}
+
+void PathFinder::on_traffic(const Member& member) {
+  if (has_direct_path(s_, member)) return;
+  if (!has_path(member)) return on_doubt(member);
+  if (has_detour(s_, member) && paces_.own(member).reviews.take(s_.now, kReviews))
+    on_doubt(member, member_of(*s_.contacts[member].proven));
+}
+
+void PathFinder::challenge(const Member& member, const Endpoint& path) {
+  sender_.send(member, path::Challenge{tokens_.next(member.id(), path)}, path);
+}
+
+// The claimed addresses have a head start over the dialled one.
+void PathFinder::try_addresses(const Member& member, Search& search) {
+  if (!is_plainly_reached(s_, member)) return;
+  const auto proven = s_.contacts[member].proven;
+  if (proven && proven->is_ip()) challenge(member, *proven);
+  const auto dialled = routes_.dialled_address_of(member);
+  if (dialled && dialled != proven && search.round > 0) challenge(member, *dialled);
+
+  Endpoints others = endpoints_of(s_, member);
+  const auto is_skipped = [&](const Endpoint& at) { return at == proven || std::ranges::count(s_.advertise, at) != 0; };
+  others.erase(std::remove_if(others.begin(), others.end(), is_skipped), others.end());
+  if (others.empty() || search.round >= kPatience || (search.round == 0 && has_direct_path(s_, member))) return;
+  if (!search.may_knock) search.may_knock = paces_.own(member).knocks.take(s_.now, kKnocks);
+  if (*search.may_knock) challenge(member, others[search.round % others.size()]);
+}
+
+void PathFinder::try_relay(const Member& member, Search& search, const NodeId& relay) {
+  if (std::ranges::count(search.asked, relay) == 0) search.asked.push_back(relay);
+  challenge(member, by_relay(relay));
+}
+
+// A relay may have an IP version that it does not claim, so the last rounds draw from all members.
+void PathFinder::try_relays(const Member& member, Search& search) {
+  const unsigned first_round = has_direct_path(s_, member) ? 1 : 0;
+  if (search.is_found_both_ways || search.round < first_round) return;
+  if (search.hint) try_relay(member, search, *search.hint);
+  if (search.round == first_round) return;
+  const auto fits = [&](const Member& m) {
+    if (&m == s_.self || &m == &member || m.state != MemberState::alive || m.is_failed() || !m.body) return false;
+    if (is_old(m) || !is_plainly_reached(s_, m) || !has_direct_path(s_, m)) return false;
+    return search.round >= kPatience ||
+           (shares_ip_version(m.body->endpoints, member) && std::ranges::count(search.asked, m.id()) == 0);
+  };
+  for (const Member* const relay : s_.sampler.draw_spread(s_.table.all(), kRelaysOfRound, fits)) {
+    try_relay(member, search, relay->id());
+  }
+}
+
+// A relay that has a detour of its own uses up the hops that others may need, so it is the last resort.
+void PathFinder::adopt(const Member& member, const Search& search) {
+  if (!search.found || is_served_by_named_relay(member)) return;
+  // Answers go back through this node's own relays, which needs a direct path. A relay without one is replaced.
+  if (std::ranges::count(s_.reach.relays, member.id()) != 0) return;
+  const bool is_best = search.is_found_both_ways || has_relays(member);
+  if (search.round <= kPatience && (has_direct_path(s_, member) || !is_best)) return;
+  routes_.use_detour(member, *search.found);
+  paces_.own(member).reviews.take(s_.now, kReviews);
+}
+
+void PathFinder::on_response(const Member& member, const Endpoint& from, Sequence token) {
+  const auto entry = searches_.find(member.id());
+  if (entry == searches_.end()) return;
+  if (from.is_ip() && tokens_.proves(member.id(), from, token)) {
+    searches_.erase(entry);
+    return routes_.on_proven(member, from);
+  }
+  Search& search = entry->second;
+  const auto asked = std::ranges::find_if(search.asked, [&](const NodeId& relay) {
+    return tokens_.proves(member.id(), by_relay(relay), token);
+  });
+  if (asked == search.asked.end() || search.is_found_both_ways) return;
+  search.is_found_both_ways = from == by_relay(*asked);
+  if (search.is_found_both_ways || !search.found) search.found = *asked;
+  if (is_relayed(from)) search.hint = member_of(from);
+  // A member that was paused answers on all paths at once.
+  if (!has_direct_path(s_, member)) adopt(member, search);
+}
+
+// Returns false when the search is over.
+bool PathFinder::proceed(const Member& member, Search& search) {
+  if (!member.is_live() || s_.reach.lacks_udp || is_served_by_named_relay(member)) return false;
+  adopt(member, search);
+  if (search.round == kRounds) return false;
+  try_addresses(member, search);
+  try_relays(member, search);
+  // The last responses get more time.
+  search.due = s_.now + s_.config.probe_timeout / (++search.round == kRounds ? 1 : 2);
+  return true;
+}
+
+void PathFinder::on_timer() {
+  for (auto it = searches_.begin(); it != searches_.end();) {
+    const bool goes_on = s_.now < it->second.due || proceed(*s_.table.find(it->first), it->second);
+    it = goes_on ? std::next(it) : searches_.erase(it);
+  }
+}
+
+std::optional<Instant> PathFinder::next_deadline() const noexcept {
+  std::optional<Instant> next;
+  for (const auto& [id, search] : searches_) keep_earlier(next, search.due);
+  return next;
+}
+
+}  // namespace quorumor

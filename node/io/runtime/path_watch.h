@@ -1,0 +1,69 @@
+// Logs the members to which this node has no direct path, with advice (path_advice.h). A fault is logged once, when two
+// looks in a row have found it.
+#pragma once
+
+#include "node/core/core.h"
+#include "node/io/runtime/path_advice.h"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorumor {
+
+class PathWatch {
+ public:
+  static constexpr Duration kEvery = 1min;
+  static constexpr unsigned kFirstLooks = 4;   // these are not kEvery apart: most faults exist from the start
+  static constexpr std::size_t kLinesMax = 3;  // of one look
+
+  // Called every few seconds.
+  void look(Instant now, const NodeCore& core, const std::function<void(const std::string& line)>& tell) {
+    if (now < next_) return;
+    std::map<std::string, bool> found;
+    std::vector<std::string> lines;
+    bool is_new = false;
+    for (std::string& advice : gather(core)) {
+      const auto before = told_.find(advice);
+      const bool is_due = before != told_.end() && !before->second && lines.size() < kLinesMax;
+      is_new = is_new || before == told_.end();
+      if (is_due) lines.push_back(advice);
+      found.emplace(std::move(advice), is_due || (before != told_.end() && before->second));
+    }
+    told_ = std::move(found);
+    looks_ = std::min(looks_ + 1, kFirstLooks);
+    next_ = is_new || looks_ < kFirstLooks ? now : now + kEvery;
+    for (const std::string& line : lines) tell(line);
+  }
+
+ private:
+  static std::vector<std::string> gather(const NodeCore& core) {
+    std::vector<std::string> out;
+    const NetworkView network = core.stats().network;
+    if (network.is_hidden && network.relays.empty()) out.emplace_back(kNoRelayAdvice);
+    std::vector<Endpoint> own;
+    core.for_each_member([&](const MemberView& m) {
+      if (m.endpoints == nullptr) return;
+      if (m.self) own = *m.endpoints;
+      const bool is_doubted = m.state == MemberState::suspect || m.state == MemberState::unreachable;
+      if (m.self || m.path == PathKind::direct || (m.state != MemberState::alive && !is_doubted)) return;
+      const PathFacts facts{.name = m.name,
+                            .claimed = *m.endpoints,
+                            .has_path = m.path != PathKind::none,
+                            .has_detour = m.path == PathKind::relayed && !m.is_hidden && network.has_udp,
+                            .is_hidden = m.is_hidden,
+                            .answers_indirectly = m.answers == AnswerPath::relay,
+                            .is_doubted = is_doubted || m.failed};
+      if (std::string advice = advise_on_path(own, facts); !advice.empty()) out.push_back(std::move(advice));
+    });
+    return out;
+  }
+
+  std::map<std::string, bool> told_;  // the last look's advice, and whether it was logged; one for each member at most
+  unsigned looks_ = 0;
+  Instant next_;
+};
+
+}  // namespace quorumor
