@@ -1,6 +1,7 @@
 #include "agent/log.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/logger.h>
@@ -120,6 +121,7 @@ void Log::put(LogLevel level, std::string_view key, std::string_view message, st
     if (!member.empty()) line += ",\"member\":" + json_quoted(one_line(std::string(member)));
     if (!pool_.empty()) line += ",\"pool\":" + json_quoted(pool_);
   }
+  repair_utf8(line);
   backend_->logger.log(to_spdlog(level), spdlog::string_view_t(line.data(), line.size()));
 }
 

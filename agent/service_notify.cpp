@@ -1,5 +1,7 @@
 #include "agent/service_notify.h"
 
+#include "base/utf8.h"
+
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -48,7 +50,7 @@ ServiceNotify::ServiceNotify() : socket_(connect_to(take_variable("NOTIFY_SOCKET
 void ServiceNotify::status(const std::string& line) {
   if (line == told_) return;
   told_ = line;
-  send("STATUS=" + line);
+  send("STATUS=" + valid_utf8(line));
 }
 
 void ServiceNotify::send(const std::string& text) {

@@ -138,7 +138,7 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
   app.footer(kExamples);  // last, so that the commands do not inherit it
   if (const auto mistake = find_mistake(app, argc, argv)) return refusal(*mistake);
   try {
-    app.parse(argc, argv);
+    parse_as_typed(app, {words.begin() + std::min(argc, 1), words.end()});
   } catch (const CLI::Success& success) {
     std::ostringstream out;
     const int code = app.exit(success, out, out);

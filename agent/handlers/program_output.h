@@ -1,6 +1,7 @@
 // Collects a program's output in bounded memory: the end for the log, and the beginning as the answer to a query.
 #pragma once
 
+#include "base/utf8.h"
 #include "wire/limits.h"
 
 #include <unistd.h>
@@ -28,7 +29,7 @@ class ProgramOutput {
       const std::string_view news(buffer.data(), static_cast<std::size_t>(got));
       head_ += news.substr(0, head_most_ - head_.size());
       tail_ += news;
-      if (tail_.size() > kTailKept) tail_.erase(0, tail_.size() - kTailKept);
+      tail_.erase(0, tail_.size() - utf8_end(tail_, kTailKept).size());
     }
   }
   bool is_closed() const noexcept { return is_closed_; }  // no process can write to the pipe any more

@@ -1,5 +1,6 @@
 #include "agent/serf/connection.h"
 
+#include "base/utf8.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/close_on_exec.h"
 
@@ -72,7 +73,8 @@ void Connection::send(std::uint64_t seq, const std::string& error, const Payload
     report("is disconnected, because it does not read its streams");
     return close();
   }
-  const Payload header = make_payload(pack_map({{"Seq", pack_number(seq)}, {"Error", pack_text(error)}}).bytes);
+  const Payload header =
+      make_payload(pack_map({{"Seq", pack_number(seq)}, {"Error", pack_text(valid_utf8(std::string(error)))}}).bytes);
   for (const Payload& piece : {header, body}) {
     if (!piece) continue;
     backlog_ += piece->size() + kPieceOverhead;

@@ -1,5 +1,6 @@
 #include "bindings/c/errors.h"
 
+#include "base/utf8.h"
 #include "quorumor/version.h"
 #include "wire/limits.h"
 
@@ -23,6 +24,7 @@ quorumor_status report(quorumor_status status, std::string_view text) noexcept {
     text.remove_prefix(at + kField.size());
   }
   append(text);
+  repair_utf8({last_error, size});
   last_error[size] = '\0';
   return status;
 }

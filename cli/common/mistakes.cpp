@@ -2,6 +2,7 @@
 
 #include "base/suggest.h"
 #include "cli/common/cli11.h"
+#include "cli/common/value_options.h"
 
 #include <algorithm>
 #include <cctype>
@@ -111,7 +112,7 @@ std::optional<Failure> check_value(const std::string& word, const std::string* n
 
 // CLI11's words, where they are a program's rather than a person's: "--dir: 1 required TEXT missing".
 std::string plain_words(const CLI::ParseError& error) {
-  std::string message = error.what();
+  std::string message = without_guards(error.what());
   while (!message.empty() && (message.back() == '\n' || message.back() == '.')) message.pop_back();
   const auto after = [&](std::string_view mark) { return message.substr(message.find(mark) + mark.size()); };
   const std::string subject = message.substr(0, message.find(": "));

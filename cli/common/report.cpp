@@ -1,4 +1,5 @@
 #include "base/text.h"
+#include "base/utf8.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/suggestions.h"
@@ -11,16 +12,16 @@
 namespace quorumor {
 
 int report(const Failure& failure) {
-  std::fprintf(stderr, "quorumor: %s\n", one_line(complete_suggestions(failure.message)).c_str());
+  std::fprintf(stderr, "quorumor: %s\n", valid_utf8(one_line(complete_suggestions(failure.message))).c_str());
   return failure.usage ? 2 : 1;
 }
 
 void warn(const std::string& message) {
-  std::fprintf(stderr, "quorumor: warning: %s\n", one_line(complete_suggestions(message)).c_str());
+  std::fprintf(stderr, "quorumor: warning: %s\n", valid_utf8(one_line(complete_suggestions(message))).c_str());
 }
 
 int print_answer(bool as_json, const std::string& text, const boost::json::object& json) {
-  const std::string out = as_json ? boost::json::serialize(json) + "\n" : text;
+  const std::string out = as_json ? valid_utf8(boost::json::serialize(json)) + "\n" : text;
   const bool written = std::fwrite(out.data(), 1, out.size(), stdout) == out.size();
   if (std::fflush(stdout) != 0 || !written) {
     if (errno == EPIPE) return 0;  // `| head` has seen enough

@@ -2,6 +2,7 @@
 
 #include "base/names.h"
 #include "base/typed_text.h"
+#include "base/utf8.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
@@ -45,6 +46,21 @@ CLI::Validator listed_word(std::string type) {
       "");
 }
 
+// CLI11 reads "[a,b]" as a list, and newer releases give a meaning to "{}" and "%%". With a guard at its end, such a
+// word is an ordinary one.
+constexpr char kGuard = '\x01';
+
+bool needs_guard(char last) noexcept { return last == ']' || last == '}' || last == '%' || last == kGuard; }
+
+CLI::Validator without_guard() {
+  return CLI::Validator(
+      [](std::string& text) {
+        if (text.ends_with(kGuard)) text.pop_back();
+        return std::string();
+      },
+      "");
+}
+
 }  // namespace
 
 CLI::Option* add_duration(CLI::App* command, const std::string& name, Duration& into, const std::string& help,
@@ -72,7 +88,7 @@ CLI::Option* add_carried_out(CLI::App* command, CarriedOut& into, const std::str
 
 int print_answer_beside(const CarriedOut& out, bool as_json, const std::string& text, const boost::json::object& json) {
   if (!out.is_standard()) return print_answer(as_json, text, json);
-  std::fputs((as_json ? boost::json::serialize(json) + "\n" : text).c_str(), stderr);
+  std::fputs((as_json ? valid_utf8(boost::json::serialize(json)) + "\n" : text).c_str(), stderr);
   return 0;
 }
 
@@ -82,8 +98,22 @@ void read_values_as_typed(CLI::App& app) {
     const std::string type = option->get_type_name();
     if (type.starts_with("INT") || type.starts_with("UINT")) option->transform(decimal_number(type.starts_with("INT")));
     if (type.starts_with("TEXT:{")) option->transform(listed_word(type));
+    option->transform(without_guard());  // the last one runs first
   }
   for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; })) read_values_as_typed(*command);
+}
+
+void parse_as_typed(CLI::App& app, std::vector<std::string> arguments) {
+  for (std::string& word : arguments) {
+    if (!word.empty() && needs_guard(word.back())) word += kGuard;
+  }
+  std::ranges::reverse(arguments);  // CLI11 takes them from the end
+  app.parse(arguments);
+}
+
+std::string without_guards(std::string message) {
+  std::erase(message, kGuard);
+  return message;
 }
 
 }  // namespace quorumor

@@ -9,6 +9,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -33,5 +34,10 @@ int print_answer_beside(const CarriedOut& out, bool as_json, const std::string& 
 // Call it once, after all commands are added. Integer options become decimal (CLI11 reads 030 as 24, and -1 as
 // 2^64 - 1), and options with a list of words ignore case. Both ignore surrounding blanks.
 void read_values_as_typed(CLI::App& app);
+// As CLI::App::parse, but no value is split or loses its brackets. `arguments` are the words after the program's name.
+// Requires: read_values_as_typed was called.
+void parse_as_typed(CLI::App& app, std::vector<std::string> arguments);
+// For the message of an error that parse_as_typed has thrown.
+std::string without_guards(std::string message);
 
 }  // namespace quorumor

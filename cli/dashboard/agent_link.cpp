@@ -1,5 +1,6 @@
 #include "cli/dashboard/agent_link.h"
 
+#include "base/utf8.h"
 #include "cli/client/http_response.h"
 
 #include <boost/asio/local/stream_protocol.hpp>
@@ -39,7 +40,7 @@ std::optional<std::string> without_payload(std::string_view line) {
 JsonAnswer error_answer(unsigned status, std::string_view message) {
   boost::json::object body;
   body["error"] = message;
-  return {status, std::make_shared<const std::string>(boost::json::serialize(body) + "\n")};
+  return {status, std::make_shared<const std::string>(valid_utf8(boost::json::serialize(body)) + "\n")};
 }
 
 // One GET on a connection of its own.

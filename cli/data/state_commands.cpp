@@ -77,7 +77,7 @@ Fallible<AdminClient> open_state_stream(const StateFlags& o, bool is_watch) {
 std::string value_summary(const api::StateLine& line) {
   constexpr std::size_t kShown = 120;
   const std::string value = (line.value_encoding == "base64" ? "base64:" : "") + line.value.value_or("");
-  return value.size() <= kShown ? value : value.substr(0, kShown) + "...";
+  return value.size() <= kShown ? value : std::string(utf8_start(value, kShown)) + "...";
 }
 
 Fallible<int> list_state(const StateFlags& o) {

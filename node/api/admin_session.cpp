@@ -1,5 +1,6 @@
 #include "node/api/admin_session.h"
 
+#include "base/utf8.h"
 #include "node/api/json/answers.h"
 
 #include <boost/asio/buffer.hpp>
@@ -51,6 +52,7 @@ std::string render(const AdminAnswer& answer, bool keep_alive) {
   if (!keep_alive) out += "Connection: close\r\n";
   out += "\r\n";
   if (!answer.raw) out.append(answer.body).append("\n");
+  repair_utf8(out);
   return out;
 }
 

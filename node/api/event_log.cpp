@@ -1,6 +1,7 @@
 #include "node/api/event_log.h"
 
 #include "base/duration_text.h"
+#include "base/utf8.h"
 #include "node/api/json/objects.h"
 #include "node/api/json/requests.h"
 #include "node/api/json/view_json.h"
@@ -72,7 +73,7 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
   if (event.kind == Event::Kind::message) out.message = user_event_of(event);
   if (event.kind == Event::Kind::state_changed) out.state = changed_keys_of(event);
   if (event.view) out.view = view_news_of(*event.view, event.view_before.get());
-  return api::json_text(out);
+  return valid_utf8(api::json_text(out));
 }
 
 std::string changed_keys_text(const api::ChangedKeys& keys) {

@@ -41,6 +41,8 @@ void LineQueue::add(std::string line, std::string_view field, Payload payload, s
 
 void LineQueue::push(Line line) {
   if (is_over_) return;
+  repair_utf8(line.head);
+  repair_utf8(line.tail);
   if (waiting_ + line.size() > limit_) {
     lines_.resize(taken_ > 0 ? 1 : 0);  // a line that has begun is completed
     waiting_ = lines_.empty() ? 0 : lines_.front().size();

@@ -1,6 +1,7 @@
 #include "node/api/log_ring.h"
 
 #include "base/duration_text.h"
+#include "base/utf8.h"
 #include "node/api/json/objects.h"
 
 namespace quorumor {
@@ -17,8 +18,10 @@ const char* to_string(LogLevel level) noexcept {
 
 void LogRing::add(WallTime at, LogLevel level, std::string_view key, std::string_view message,
                   std::string_view member) {
-  put(at, api::json_text(api::LogLine{api::U64(newest() + 1), to_text_ms(at), to_string(level), std::string(key),
-                                      std::string(message), api::only_if(!member.empty(), std::string(member))}));
+  const api::LogLine line{api::U64(newest() + 1), to_text_ms(at),
+                          to_string(level),       std::string(key),
+                          std::string(message),   api::only_if(!member.empty(), std::string(member))};
+  put(at, valid_utf8(api::json_text(line)));
 }
 
 }  // namespace quorumor

@@ -1,6 +1,7 @@
 #include "node/embed/node_log.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "node/api/event_log.h"
 #include "node/embed/library_words.h"
 
@@ -36,7 +37,7 @@ void NodeLog::write(LogEntry entry, Instant now) {
            std::to_string(window.suppressed) + " more lines of the kind " + window.key + " were left out"});
   }
   if (entry.level < least_ || !limiter_.admit(entry.kind, now)) return;
-  entry.message = one_line(in_library_words(std::move(entry.message)));
+  entry.message = valid_utf8(one_line(in_library_words(std::move(entry.message))));
   sink_(entry);
 }
 

@@ -6,6 +6,25 @@
 
 using namespace quorumor;
 
+TEST_CASE("valid_utf8 replaces only the bytes that are not part of a character") {
+  CHECK(valid_utf8("a\x01\xc3\xa9\xc2\x85\xf0\x9f\x98\x80") == "a\x01\xc3\xa9\xc2\x85\xf0\x9f\x98\x80");
+  CHECK(valid_utf8("\xa9x\xff") == "?x?");
+  CHECK(valid_utf8("\"\xe2\x82\"") == "\"??\"");
+  CHECK(valid_utf8("\xed\xa0\x80 \xc0\xaf \xf4\x90\x80\x80 \xc3") == "??? ?? ???? ?");
+}
+
+TEST_CASE("a cut at a byte count splits no character") {
+  const std::string_view text = "a\xf0\x9f\x98\x80z";
+  for (std::size_t bytes = 1; bytes < 5; ++bytes) {
+    CHECK(utf8_start(text, bytes) == "a");
+    CHECK(utf8_end(text, bytes) == "z");
+  }
+  CHECK(utf8_start(text, 5) == text.substr(0, 5));
+  CHECK(utf8_end(text, 5) == text.substr(1));
+  CHECK(utf8_start(text, 6) == text);
+  CHECK(utf8_end("\x80\x80\x80\x80\x80\x80", 5).size() == 2);
+}
+
 TEST_CASE("printable UTF-8: what a JSON reader and a person can both take") {
   struct Case {
     std::string_view text;
