@@ -2,6 +2,7 @@
 
 #include "agent/enrolment.h"
 #include "agent/harden.h"
+#include "agent/heap_trimmer.h"
 #include "agent/init_duties.h"
 #include "agent/pool_list.h"
 #include "agent/pool_node.h"
@@ -9,6 +10,7 @@
 #include "agent/variables.h"
 #include "agent/wrong_pool.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "membership/parts/frame_streams.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
@@ -16,8 +18,6 @@
 
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
-
-#include <malloc.h>
 
 #include <algorithm>
 #include <csignal>
@@ -98,6 +98,7 @@ class Agent {
   OrphanReaper orphans_;
   asio::steady_timer expiry_timer_;
   asio::steady_timer trim_timer_;
+  HeapTrimmer heap_;
   ServiceNotify service_;
   asio::steady_timer service_timer_;
   std::optional<std::uint64_t> streams_at_trim_;
@@ -384,7 +385,7 @@ void Agent::arm_expiry_timer() {
   });
 }
 
-// Returns free heap pages to the system: after the start, during a burst of joins, and once after that burst.
+// Returns free heap pages to the system: after the start, during and after a burst of joins, and when many are free.
 void Agent::trim_after(Duration pause) {
   trim_timer_.expires_after(pause);
   trim_timer_.async_wait([this](Error cancelled) {
@@ -393,8 +394,8 @@ void Agent::trim_after(Duration pause) {
     for (const auto& node : nodes_) streams += node->has_started() ? node->runtime().counters().streams_accepted : 0;
     const bool are_many = !streams_at_trim_ || streams - *streams_at_trim_ >= kManyStreams;
     const bool is_over = had_many_streams_ && streams == streams_before_;
-    if (are_many || is_over) {
-      malloc_trim(0);
+    if (are_many || is_over || heap_.is_due()) {
+      heap_.trim();
       streams_at_trim_ = streams;
       had_many_streams_ = are_many;
     }
@@ -413,7 +414,7 @@ int exit_code_of(const Failure& failure) noexcept {
 int run_agent(const AgentOptions& options) {
   Agent agent(options);
   if (const auto started = agent.start(); !started) {
-    std::fprintf(stderr, "quorumor: %s\n", started.error().message.c_str());
+    std::fprintf(stderr, "quorumor: %s\n", valid_utf8(started.error().message).c_str());
     return exit_code_of(started.error());
   }
   return agent.run();
