@@ -17,7 +17,9 @@ void check_head(Bytes input) {
 
 void check_summary(Bytes input) {
   const auto summary = decode_state_summary(input);
-  if (summary) QUORUMOR_ASSERT(equal(encode_state_summary(*summary), input.first(StateSummary::kEncodedSize)));
+  if (!summary) return;
+  const EncodedStateSummary encoded = encode_state_summary(*summary);
+  QUORUMOR_ASSERT(encoded.size <= input.size() && equal(encoded.bytes(), input.first(encoded.size)));
 }
 
 void check_channel_message(Bytes input) {

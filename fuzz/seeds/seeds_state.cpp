@@ -16,7 +16,7 @@ void make_state_seeds() {
 
   StateSummary summary{7};
   summary.add(head.owner, rank_of(head));
-  save_chosen("state/summary", 1, encode_state_summary(summary));
+  save_chosen("state/summary", 1, encode_state_summary(summary).bytes());
 
   using Type = StateMessage::Type;
   const ByteVector delta = image.delta(2);

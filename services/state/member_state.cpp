@@ -31,7 +31,9 @@ MemberStates::MemberStates(const ServiceHost& host)
       server_(host, store_),
       requests_(host),
       pulls_(host, store_, requests_),
-      repair_(host, store_, requests_) {}
+      departed_(host, store_, requests_),
+      handover_(host, store_, own_, requests_),
+      repair_(host, store_, requests_, departed_, handover_) {}
 
 // --- the application ---
 
@@ -159,17 +161,19 @@ Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
   if (!message) return Reading::taken;
   if (message->type == StateMessage::Type::request) {
     server_.on_request(peer, message->request);
+    handover_.on_request(peer, message->request);
     return Reading::taken;
   }
   const StateRequests::Step step = requests_.on_answer(peer.id(), *message);
   if (step.kind == StateRequests::Step::Kind::state) take_answer(peer, step);
-  if (step.kind == StateRequests::Step::Kind::end) end_answer(peer.id());
+  if (step.kind == StateRequests::Step::Kind::end) end_answer(peer.id(), message->type == StateMessage::Type::done);
   return Reading::taken;
 }
 
 void MemberStates::take_answer(const Member& peer, const StateRequests::Step& step) {
   const NodeId source = peer.id();
   const NodeId& owner = step.head.owner;
+  if (owner == s_.id()) handover_.on_held(peer, rank_of(step.head));
   WantItem missing;
   if (store_.screen(step.head, rank_of(step.head), missing) != IntakeResult::accepted) return;
   SignedHead head;
@@ -187,8 +191,9 @@ void MemberStates::take_answer(const Member& peer, const StateRequests::Step& st
   if (applied == StateStore::Applied::mismatch) pulls_.on_mismatch(owner, source);
 }
 
-void MemberStates::end_answer(const NodeId& peer) {
+void MemberStates::end_answer(const NodeId& peer, bool is_complete) {
   requests_.close(peer);
+  if (const Member* const member = s_.table.find(peer)) departed_.on_answer_end(*member, is_complete);
   pulls_.on_answer_end(peer);
   repair_.on_answer_end(peer);
 }
@@ -208,7 +213,10 @@ void MemberStates::on_frame(Member& sender, const std::optional<Endpoint>& /*fro
   repair_.on_frame(sender);
 }
 
-void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) { repair_.on_probe_acked(member); }
+void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) {
+  repair_.on_probe_acked(member);
+  handover_.on_probe_acked(member);
+}
 
 // --- members ---
 
@@ -221,7 +229,16 @@ void MemberStates::check_owner(const Member& owner) {
 
 void MemberStates::on_member(const Member& member) {
   check_owner(member);
-  if (member.state == MemberState::alive && !member.is_failed()) repair_.on_returned(member);
+  if (!member.is_live() || member.is_failed()) handover_.on_lost(member);
+  if (member.state != MemberState::alive || member.is_failed()) return;
+  repair_.on_returned(member);
+  departed_.on_returned(member);
+}
+
+void MemberStates::on_restart(const Member& member) {
+  handover_.on_lost(member);
+  repair_.on_returned(member);
+  departed_.on_returned(member);
 }
 
 void MemberStates::on_credential(Member& member, bool /*is_restored*/) { check_owner(member); }
@@ -230,6 +247,7 @@ void MemberStates::on_erase(const Member& member) {
   store_.drop(member);
   pulls_.drop(member.id());
   repair_.on_erase(member.id());
+  departed_.on_erase(member.id());
 }
 
 void MemberStates::on_name(const Member& member) {
@@ -255,12 +273,16 @@ void MemberStates::on_timer() {
   publish();
   pulls_.on_timer();
   repair_.on_timer();
+  departed_.on_timer();
+  handover_.on_timer();
 }
 
 std::optional<Instant> MemberStates::next_deadline() const {
   std::optional<Instant> earliest = own_.next_deadline();
   keep_earlier(earliest, pulls_.next_deadline());
   keep_earlier(earliest, repair_.next_deadline());
+  keep_earlier(earliest, departed_.next_deadline());
+  keep_earlier(earliest, handover_.next_deadline());
   return earliest;
 }
 

@@ -2,7 +2,8 @@
 //
 // The owner signs a head, which commits to all its entries (own_state.h). The head travels along the broadcast tree,
 // with its delta if that fits. A node applies and forwards a head only after its copy matches the signed root
-// (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h).
+// (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h,
+// departed_states.h). A leave waits until another member holds the newest state (state_handover.h).
 //
 // The rate limit of an owner applies to rumors. It is charged after the signature check, so a forger cannot use it up.
 // It does not apply to answers, because this node sets their pace. So the newest head always arrives.
@@ -39,7 +40,7 @@ class MemberStates final : public Service {
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_member(const Member& member) override;
   void on_credential(Member& member, bool is_restored) override;
-  void on_restart(const Member& member) override { repair_.on_returned(member); }
+  void on_restart(const Member& member) override;
   void on_erase(const Member& member) override;
   void on_name(const Member& member) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
@@ -48,6 +49,8 @@ class MemberStates final : public Service {
   void on_channel_room(const Member& peer) override { server_.resume(peer); }
   void on_channel_closed(const NodeId& peer) override;
   void on_start() override;
+  bool delays_leave() const noexcept override { return handover_.delays_leave(); }
+  void on_call_end() override { handover_.on_call_end(); }
   void on_effect(const Effect& effect) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
@@ -60,7 +63,7 @@ class MemberStates final : public Service {
   bool spread(const NodeId& owner, const NodeId* from);
   void publish();
   void check_owner(const Member& owner);
-  void end_answer(const NodeId& peer);
+  void end_answer(const NodeId& peer, bool is_complete = false);
 
   Needs<ReadsClock, ReadsSelf, ReadsTable, UsesQuotas> s_;
   Broadcast& broadcast_;
@@ -69,6 +72,8 @@ class MemberStates final : public Service {
   StateServer server_;
   StateRequests requests_;
   StatePulls pulls_;
+  DepartedStates departed_;
+  StateHandover handover_;
   StateRepair repair_;
   bool has_started_ = false;  // this node's own keys have been reported
 };

@@ -33,6 +33,7 @@ class OwnState {
   // Members hold a head of this node. If this node has lost its file, an empty state must replace that head.
   void on_own_head() noexcept { has_state_ = true; }
 
+  bool needs_head() const noexcept;
   // Signs a head and puts it into the store, if one is due.
   bool sign_if_due();
   std::optional<Instant> next_deadline() const;
@@ -43,7 +44,6 @@ class OwnState {
                       ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
   void write(StateImage image);
-  bool needs_head() const noexcept;
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 
   Needs s_;

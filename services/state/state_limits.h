@@ -42,6 +42,7 @@ inline constexpr ServiceCounter kStateCounters[] = {
     {"state_reconciliations", "Requests for missed changes of state, after a summary differed."},
     {"state_mismatches", "Deltas of state that did not lead to the root that the owner signed."},
     {"state_too_large", "Versions of other members' states that were refused because they exceed state_max."},
+    {"state_not_handed_over", "Leaves that ended before another member had confirmed this node's newest state."},
 };
 using StateCounters = OwnCounters<kStateCounters>;
 

@@ -19,9 +19,11 @@ StateSummary StateRepair::summary(std::uint64_t salt) const {
 void StateRepair::send_summary(const NodeId& to) {
   Member* const member = store_.all().empty() ? nullptr : s_.table.find(to);
   if (member == nullptr || member == s_.self) return;
-  const auto payload = encode_state_summary(summary(s_.public_rng.next_u64()));
+  StateSummary own = summary(s_.public_rng.next_u64());
+  own.departed = departed_.digest();
+  const EncodedStateSummary payload = encode_state_summary(own);
   Message& message = sender_.blank(kStateMessage);
-  message.payload = payload;
+  message.payload = payload.bytes();
   sender_.send(*member, message, Sender::bare());
 }
 
@@ -44,6 +46,11 @@ MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
   if (!theirs) return MessageResult::unexpected;
   if (!peers_.own(sender).summaries.take(s_.now, kSummaries)) return MessageResult::taken;
   const StateSummary own = summary(theirs->salt);
+  departed_.on_digest(sender, theirs->departed);
+  const std::size_t own_bucket = state_bucket_of(s_.id());
+  if (theirs->hashes[own_bucket] == own.hashes[own_bucket] && store_.is_compared(s_.id())) {
+    handover_.on_held(sender, store_.rank(s_.id()));
+  }
   StateBuckets differing = 0;
   for (std::size_t i = 0; i < kStateBuckets; ++i) {
     // The sender has nothing to give in an empty bucket.

@@ -11,6 +11,8 @@
 // Bound: a member causes one pass over the held heads at the rate kSummaries, and is one candidate.
 #pragma once
 
+#include "services/state/departed_states.h"
+#include "services/state/state_handover.h"
 #include "services/state/state_requests.h"
 #include "services/state/state_store.h"
 
@@ -26,8 +28,15 @@ class StateRepair {
   static constexpr Duration kTurn = 4s;
   static constexpr Duration kPauseMin = 500ms, kPauseMax = 32s;
 
-  StateRepair(const ServiceHost& host, const StateStore& store, StateRequests& requests)
-      : s_(host), counters_(host.own_counters), sender_(host.sender), store_(store), requests_(requests) {}
+  StateRepair(const ServiceHost& host, const StateStore& store, StateRequests& requests, DepartedStates& departed,
+              StateHandover& handover)
+      : s_(host),
+        counters_(host.own_counters),
+        sender_(host.sender),
+        store_(store),
+        requests_(requests),
+        departed_(departed),
+        handover_(handover) {}
 
   // The member may have missed changes. It gets a summary after its next frame.
   void on_returned(const Member& member);
@@ -63,6 +72,8 @@ class StateRepair {
   Sender& sender_;
   const StateStore& store_;
   StateRequests& requests_;
+  DepartedStates& departed_;
+  StateHandover& handover_;
   PerMember<Peer> peers_{s_.table};
   std::map<NodeId, Candidate> candidates_;
   Gcra greetings_;

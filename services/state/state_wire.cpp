@@ -87,11 +87,13 @@ void StateSummary::add(const NodeId& owner, const StateRank& rank) noexcept {
   sum = static_cast<std::uint16_t>(sum + siphash(key, tag));
 }
 
-ByteArray<StateSummary::kEncodedSize> encode_state_summary(const StateSummary& summary) noexcept {
-  ByteArray<StateSummary::kEncodedSize> out{};
-  Writer writer(out);
+EncodedStateSummary encode_state_summary(const StateSummary& summary) noexcept {
+  EncodedStateSummary out;
+  Writer writer(out.buffer);
   writer.u64(summary.salt);
   for (const std::uint16_t sum : summary.hashes) writer.u16(sum);
+  if (summary.departed != 0) writer.u64(summary.departed);
+  out.size = writer.finish().size();
   return out;
 }
 
@@ -101,6 +103,7 @@ std::optional<StateSummary> decode_state_summary(Bytes bytes) noexcept {
   summary.salt = reader.u64();
   for (std::uint16_t& sum : summary.hashes) sum = reader.u16();
   if (reader.failed()) return std::nullopt;
+  if (reader.left() >= 8) summary.departed = reader.u64();
   return summary;
 }
 

@@ -61,11 +61,18 @@ struct StateSummary {
 
   std::uint64_t salt = 0;
   std::array<std::uint16_t, kStateBuckets> hashes{};
+  std::uint64_t departed = 0;  // DepartedStates::digest; it follows the hashes unless it is 0
 
   void add(const NodeId& owner, const StateRank& rank) noexcept;
 };
 
-ByteArray<StateSummary::kEncodedSize> encode_state_summary(const StateSummary& summary) noexcept;
+struct EncodedStateSummary {
+  ByteArray<StateSummary::kEncodedSize + 8> buffer{};
+  std::size_t size = 0;
+
+  Bytes bytes() const noexcept { return Bytes(buffer).first(size); }
+};
+EncodedStateSummary encode_state_summary(const StateSummary& summary) noexcept;
 // Ignores trailing bytes, which a later release may add.
 std::optional<StateSummary> decode_state_summary(Bytes bytes) noexcept;
 

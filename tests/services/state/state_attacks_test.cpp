@@ -185,7 +185,7 @@ TEST_CASE("false summaries cause ever fewer reconciliations") {
       auto& impl = CoreAccess::impl(core);
       impl.begin(lab.world.now());
       Message& message = impl.sender.blank(kStateMessage);
-      message.payload = payload;
+      message.payload = payload.bytes();
       impl.sender.send(*impl.state.table.find(lab.world.id(1)), message, Sender::bare());
       return impl.end();
     });
@@ -193,4 +193,22 @@ TEST_CASE("false summaries cause ever fewer reconciliations") {
   }
   CHECK(lab.count(1, "state_reconciliations") >= 3);
   CHECK(lab.count(1, "state_reconciliations") <= 8);
+}
+
+TEST_CASE("liars that occupy the owner's accepted connections do not block its large state") {
+  Config config;
+  config.streams_max = 16;
+  StateLab lab(8, config);
+  const Values values{{"k", "genuine" + std::string(3000, 'x')}};
+  const auto keep_busy = [&] {
+    for (std::size_t liar = 4; liar < 8; ++liar) lab.say(liar, 0, {});
+  };
+  for (std::size_t liar = 4; liar < 8; ++liar) tamper(lab, liar, "genuine", false);
+  keep_busy();
+  lab.world.run_for(500ms);
+  lab.set(0, "k", values.at("k"));
+  CHECK(lab.within(20s, [&] {
+    keep_busy();
+    return lab.all_see(0, values);
+  }));
 }

@@ -92,7 +92,7 @@ TEST_CASE("an inline delta fits a relayed datagram, and a summary an unproven ad
   message.payload = tree_header;
   const std::size_t rumor = kRumorListOverhead + rumor_size({kStateRumor, record, delta});
   CHECK(limits::kShortOverhead + message_size(message) + rumor <= path::kCarriedMax);
-  const auto summary = encode_state_summary({});
-  message.payload = summary;
+  const auto summary = encode_state_summary({.departed = 1});
+  message.payload = summary.bytes();
   CHECK(limits::kShortOverhead + message_size(message) <= limits::kUnprovenPing);
 }

@@ -1,0 +1,79 @@
+#include "services/state/state_handover.h"
+
+#include "membership/parts/sampler.h"
+#include "membership/streams/channels.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+
+void StateHandover::on_held(const Member& holder, const StateRank& rank) {
+  if (peers_[holder].held_tag != rank.tag_low) peers_.own(holder).held_tag = rank.tag_low;
+}
+
+void StateHandover::on_lost(const Member& member) { on_held(member, {}); }
+
+void StateHandover::offer(const Member& peer) {
+  requests_.send(peer, 0, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
+}
+
+void StateHandover::on_request(const Member& peer, const StateRequest& request) {
+  const bool is_offer = request.buckets == 0 && request.holdings.size() == 1 && request.holdings[0].owner == peer.id();
+  if (!is_offer || !peer.core) return;
+  const StateRank held = store_.rank(peer.id());
+  if (held.generation == peer.core->core.at.generation && held.version >= request.holdings[0].after) return;
+  if (!peers_[peer].offers.allows(s_.now, kOffers)) return;
+  if (requests_.send(peer, 0, {store_.holding(peer.id())}) != StateRequests::Sent::yes) return;
+  peers_.own(peer).offers.take(s_.now, kOffers);
+  ++counters_["state_pulls"];
+}
+
+bool StateHandover::is_crowded() const {
+  const Channels& channels = s_.services.channels();
+  const std::size_t share = std::max<std::size_t>(1, s_.config.streams_max / 4);
+  const auto has_dialled = [&channels](const Member* member) {
+    const Connection* const connection = channels.connection_to(member->id());
+    return connection != nullptr && connection->is_inbound();
+  };
+  return channels.size() >= share && std::cmp_greater_equal(std::ranges::count_if(s_.table.all(), has_dialled), share);
+}
+
+void StateHandover::on_probe_acked(const Member& member) {
+  if (store_.find(s_.id()) != nullptr && !holds_newest(member) && is_crowded()) offer(member);
+}
+
+// A node that is alone has nobody to wait for, and its state is on its disk.
+bool StateHandover::is_unconfirmed() const noexcept {
+  const bool is_unsigned = own_.needs_head();
+  if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
+  bool has_others = false;
+  for (const Member* const member : s_.table.all()) {
+    if (member == s_.self || !member->is_live()) continue;
+    if (!is_unsigned && holds_newest(*member)) return false;
+    has_others = true;
+  }
+  return has_others;
+}
+
+void StateHandover::on_call_end() {
+  if (!s_.leaving || !s_.self->core->core.leaving || std::exchange(has_left_, true) || !is_unconfirmed()) return;
+  ++counters_["state_not_handed_over"];
+  s_.event(Event::Kind::undeliverable, *s_.self,
+           "this node leaves with a state that no other member has confirmed; raise leave_linger, or start it again");
+}
+
+void StateHandover::on_timer() {
+  if (s_.now < ask_at_ || !delays_leave()) return;
+  ask_at_ = s_.now + kAskEvery;
+  if (s_.now >= widen_at_ && asked_.size() < kAskedMax) {
+    widen_at_ = s_.now + kWidenEvery;
+    const auto fits = [this](const Member& m) { return stays(m) && std::ranges::count(asked_, m.id()) == 0; };
+    if (const Member* const drawn = s_.sampler.draw_one(s_.table.all(), fits)) asked_.push_back(drawn->id());
+  }
+  for (const NodeId& id : asked_) {
+    if (const Member* const peer = s_.table.find(id)) offer(*peer);
+  }
+}
+
+}  // namespace quorumor
