@@ -367,6 +367,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);
     if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
     if (event.is_large || is_own_name(event.name)) keep_payload(key_in_store(event));
+    if (gate.forwarding != nullptr) gate.forwarding->on_held_again(event);
     return;
   }
   if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));

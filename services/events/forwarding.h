@@ -17,6 +17,8 @@ class Forwarding {
   virtual void on_local_event(const Event& event, std::span<const EventKey> statements) = 0;
   // A further statement of a quorum event that was delivered.
   virtual void on_late_statement(const EventKey& statement) = 0;
+  // The store holds an event again that an earlier process of this node has delivered.
+  virtual void on_held_again(const EventHeader& event) = 0;
   // As LargeEvents::complete, for the payload of an event that this one carries.
   virtual bool complete_carrier(Event& notice) = 0;
   // One member's event with a reserved name.

@@ -70,6 +70,10 @@ bool QuorumEvents::is_absorbed(const Digest& content, WallTime signed_at) const 
   return std::any_of(done_.begin(), done_.end(), absorbs);
 }
 
+bool QuorumEvents::has_delivered(const EventStore::Held& statement) const {
+  return is_absorbed(content_digest(statement), statement.at);
+}
+
 void QuorumEvents::note_delivered(const Digest& content, WallTime ends) {
   note_done({content, ends});
   unwritten_ = std::min(unwritten_ + 1, done_.size());

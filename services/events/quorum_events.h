@@ -58,6 +58,7 @@ class QuorumEvents {
   // The record of delivered contents, which also serves quorum events of other pools. `is_absorbed`: a statement that
   // was signed at this time belongs to a delivered event.
   bool is_absorbed(const Digest& content, WallTime signed_at) const noexcept;
+  bool has_delivered(const EventStore::Held& statement) const;  // the event that the statement is about
   void note_delivered(const Digest& content, WallTime ends);
 
   void note_returning() noexcept { member_since_ = Instant::min(); }  // this node was a member before it started

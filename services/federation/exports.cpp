@@ -3,6 +3,8 @@
 #include "services/federation/federation.h"
 
 #include <algorithm>
+#include <iterator>
+#include <tuple>
 #include <utility>
 
 namespace quorumor {
@@ -36,19 +38,34 @@ static_assert(Federation::kSignersMost * (4 + kCredentialContentMax + kEventCont
 void Federation::begin_exports(std::vector<std::string> names, std::function<void()> wake) {
   exported_names_ = std::move(names);
   wake_ = std::move(wake);
+  begin_catch_up();
 }
 
-std::vector<Export> Federation::take_exports() noexcept {
+std::vector<Export> Federation::take_exports() {
+  if (is_catching_up()) {
+    const auto is_event = [](const Export& item) { return item.kind == Export::Kind::event; };
+    const auto others = std::stable_partition(exports_.begin(), exports_.end(), is_event);
+    std::vector<Export> taken(std::make_move_iterator(others), std::make_move_iterator(exports_.end()));
+    exports_.erase(others, exports_.end());
+    for (const Export& item : taken) export_bytes_ -= item.bytes();
+    return taken;
+  }
+  std::ranges::stable_sort(exports_, {}, [](const Export& item) { return std::tie(item.origin, item.at); });
   export_bytes_ = 0;
   return std::exchange(exports_, {});
 }
 
+void Federation::note_lost() noexcept {
+  note_dropped();
+  has_loss_ = true;
+}
+
 void Federation::add_export(Export item) {
   if (!wake_) return;
-  if (item.bytes() > kExportBytesMost - export_bytes_) return note_dropped();
+  if (item.bytes() > kExportBytesMost - export_bytes_) return note_lost();
   export_bytes_ += item.bytes();
   exports_.push_back(std::move(item));
-  if (exports_.size() == 1) wake_();
+  if (exports_.size() == 1 || is_catching_up()) wake_();
 }
 
 void Federation::add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const {
@@ -60,7 +77,7 @@ void Federation::on_local_event(const Event& event, std::span<const EventKey> st
   if (!event.zone.empty() || is_own_name(event.topic) || !matches_any_pattern(exported_names_, event.topic)) return;
   const EventKey key{event.id, {event.generation, event.sequence}};
   const EventStore::Held* const held = events_.store.find(key);
-  if (held == nullptr) return note_dropped();
+  if (held == nullptr) return note_lost();
   if (event.needs_quorum) {
     Agreed agreed{.large = event.large};
     for (const EventKey& statement : statements) add_statement(agreed, statement);
@@ -104,8 +121,20 @@ void Federation::export_agreed(Agreed& agreed) {
   if (!envelope.records.empty()) export_event(std::move(envelope), agreed.large);
 }
 
+// The statements of a quorum event return one by one, and are exported together at the next look.
+void Federation::export_statement(const EventKey& statement, const Payload& large) {
+  const EventStore::Held& held = *events_.store.find(statement);
+  if (!events_.quorum.has_delivered(held)) return;
+  const Digest content = content_of_statement(held);
+  if (agreed_.size() >= kAgreedMost && !agreed_.contains(content)) return note_lost();
+  Agreed& agreed = agreed_[content];
+  agreed.large = large;
+  if (add_statement(agreed, statement)) agreed.has_news = true;
+}
+
 void Federation::on_timer() {
   routes_.on_timer();
+  catch_up();
   if (agreed_.empty() || s_.now < agreed_at_) return;
   agreed_at_ = s_.now + kLateSignersEvery;
   std::erase_if(agreed_, [this](const auto& entry) { return entry.second.until <= s_.now; });
@@ -117,6 +146,7 @@ void Federation::on_timer() {
 std::optional<Instant> Federation::next_deadline() const {
   std::optional<Instant> next = routes_.next_deadline();
   if (!agreed_.empty()) keep_earlier(next, agreed_at_);
+  if (!backlog_.empty()) keep_earlier(next, backlog_at_);
   return next;
 }
 
@@ -124,7 +154,7 @@ std::optional<Instant> Federation::next_deadline() const {
 void Federation::export_event(Envelope envelope, const Payload& large) {
   const EventHeader first = decode_event(content_of(envelope.records.front().record)).value();
   if (!matches_any_pattern(exported_names_, first.name)) return;
-  Export item{.name = first.name, .origin = first.origin, .attached = large};
+  Export item{.name = first.name, .origin = first.origin, .at = key_in_store(first).at, .attached = large};
   WallTime first_end = WallTime::max();
   for (const Envelope::Signed& each : envelope.records) {
     const EventHeader statement = decode_event(content_of(each.record)).value();
@@ -153,12 +183,18 @@ std::optional<BroadcastError> Federation::check(std::size_t size, std::chrono::m
 std::optional<BroadcastError> Federation::carry(const Export& item) {
   const auto ttl = std::clamp(item.ends - s_.wall_now(), kEventTtlMin, kEventTtlMax);
   const ByteVector envelope = encode_envelope(item.envelope);
-  if (const auto error = check(envelope.size(), ttl)) return error;
-  if (item.attached) {
-    const bool has_room = payloads_.has_room(item.attached->size()) &&
-                          payloads_.publish(item.attached, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
-    if (!has_room || check(envelope.size(), ttl)) return BroadcastError::payloads_full;
+  const auto offer = [&](const Payload& payload) {
+    return payloads_.has_room(payload->size()) &&
+           payloads_.publish(payload, {s_.id(), std::nullopt, s_.now + ttl + Events::kSkew});
+  };
+  if (item.kind == Export::Kind::event && has_carried(envelope)) {
+    const bool is_inline = envelope.size() <= limits::kEventPayload;
+    const bool has_room =
+        (!item.attached || offer(item.attached)) && (is_inline || offer(make_payload(Bytes(envelope))));
+    return has_room ? std::nullopt : std::optional(BroadcastError::payloads_full);
   }
+  if (const auto error = check(envelope.size(), ttl)) return error;
+  if (item.attached && (!offer(item.attached) || check(envelope.size(), ttl))) return BroadcastError::payloads_full;
   // This node need not accept the origin's pool here, so it may ignore its own carrier.
   if (item.kind == Export::Kind::query) routes_.open(item.id, instant_of(item.ends + Events::kSkew), s_.id());
   events_.broadcast(kCarrierName, envelope, ttl);

@@ -12,11 +12,15 @@
 //   statements, and again when more members sign.
 // * Answers are signed, and return to each gateway that has brought the query (answer_routes.h).
 // * Events and queries for one zone stay in their pool.
+// * A gateway cannot know what its earlier process has forwarded, so it exports all live events again. It holds new
+//   exports back for kCatchUpMax at most, so that they do not overtake those. If the earlier carrier is still in its
+//   store, it only offers that carrier's payloads again, which costs no event.
 //
 // An attacker can still: drop or delay what it should forward; bring genuine events that no rule names; and, if all
 // gateways on the way lie, hide a revocation until the credential expires.
 //
-// federation.cpp receives events, replies.cpp handles answers, and exports.cpp serves a gateway (forwarder.h).
+// federation.cpp receives events, replies.cpp handles answers, exports.cpp serves a gateway (forwarder.h), and
+// catch_up.cpp takes up the events of an earlier process.
 #pragma once
 
 #include "services/events/forwarding.h"
@@ -24,6 +28,9 @@
 #include "services/federation/answer_routes.h"
 #include "services/federation/forwarded_event.h"
 #include "services/federation/site_table.h"
+
+#include <set>
+#include <utility>
 
 namespace quorumor {
 
@@ -33,6 +40,7 @@ struct Export {
   Digest id{};  // the same for all copies; of a reply, that of its query
   std::string name{};
   NodeId origin{};
+  EventPosition at{};
   Envelope envelope{};  // empty for a reply
   Payload attached{};   // a large event's payload, or the encoded reply
   WallTime ends{};
@@ -48,6 +56,8 @@ class Federation final : public Service, private Forwarding {
   static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope
   static constexpr std::size_t kSignersMost = 128, kAgreedMost = 256;
   static constexpr Duration kLateSignersEvery = 2s;
+  static constexpr Duration kCatchUpMax = 5s;
+  static constexpr std::size_t kBacklogStepMax = 256;  // events in one call, because each may cost a signature check
   static constexpr std::size_t kExportBytesMost = std::size_t{128} << 20;
   static constexpr Duration kBulletinEvery = 60s, kRevocationsEvery = 30min;
   static constexpr ServiceCounter kCounters[] = {
@@ -70,6 +80,7 @@ class Federation final : public Service, private Forwarding {
   std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
 
   void on_restart(const Member&) override { ++restarts_; }
+  void on_effect(const Effect& effect) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -77,7 +88,9 @@ class Federation final : public Service, private Forwarding {
   // From now on, events and queries with these names become exports. `wake` is called inside the core when there is a
   // first one, and must only plan a later call.
   void begin_exports(std::vector<std::string> names, std::function<void()> wake);
-  std::vector<Export> take_exports() noexcept;
+  std::vector<Export> take_exports();
+  // True if an event could not become an export since the last call. It is counted as dropped.
+  bool take_loss() noexcept { return std::exchange(has_loss_, false); }
   NodeId id() const noexcept { return s_.id(); }
   PoolTag tag() const noexcept { return pools_.own(); }
   // Sends an event or a query of another pool in this one. On error nothing is sent.
@@ -108,6 +121,8 @@ class Federation final : public Service, private Forwarding {
     bool has_news = false;
   };
 
+  enum class Again : std::uint8_t { done, waits, lost };
+
   // federation.cpp
   bool complete_carrier(Event& notice) override;
   void on_reserved_event(const Event& event) override;
@@ -127,11 +142,22 @@ class Federation final : public Service, private Forwarding {
   void on_late_statement(const EventKey& statement) override;
   bool add_statement(Agreed& agreed, const EventKey& statement);
   void export_agreed(Agreed& agreed);
+  void export_statement(const EventKey& statement, const Payload& large);
   void add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const;
   void export_event(Envelope envelope, const Payload& large);
   void add_export(Export item);
+  void note_lost() noexcept;
   Envelope sign(Bytes content) const;
   std::optional<BroadcastError> check(std::size_t size, std::chrono::milliseconds ttl) const;
+
+  // catch_up.cpp
+  void on_held_again(const EventHeader& event) override;
+  void begin_catch_up();
+  bool is_catching_up() const noexcept;
+  void catch_up();
+  Again take_again(const EventKey& key);
+  void export_carried(const Event& carrier);
+  bool has_carried(const ByteVector& envelope) const;
 
   Needs s_;
   OwnCounters<kCounters> counters_;
@@ -152,6 +178,12 @@ class Federation final : public Service, private Forwarding {
   Digest announced_{};
   Instant announce_at_;
   Gcra bulletin_pace_;
+
+  std::set<EventKey> backlog_;  // held again, and not yet complete; at most the store's capacity
+  std::set<Digest> carried_;    // payload digests of this node's carriers that the store had when exports began
+  Instant backlog_at_;          // of the next look at the backlog
+  Instant hold_until_;
+  bool has_synced_ = false, has_loss_ = false;
 };
 
 }  // namespace quorumor

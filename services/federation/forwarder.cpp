@@ -36,7 +36,16 @@ Forwarder::Forwarder(std::vector<Pool> pools, const std::vector<ForwardRule>& ru
 void Forwarder::forward(WallTime now) {
   for (std::size_t from = 0; from < sides_.size(); ++from) {
     std::vector<Export> exports;
-    sides_[from].call([&](Federation& pool) { exports = pool.take_exports(); });
+    bool has_loss = false;
+    sides_[from].call([&](Federation& pool) {
+      exports = pool.take_exports();
+      has_loss = pool.take_loss();
+    });
+    if (has_loss) {
+      note_("events of the pool " + sides_[from].name +
+            " were not forwarded, because this gateway lacked their payloads or the room; use longer TTLs, or raise "
+            "payload_memory");
+    }
     for (const Export& item : exports) route(from, item);
   }
   for (Side& to : sides_) {

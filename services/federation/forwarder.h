@@ -9,7 +9,7 @@
 //   drops from the origin with the most bytes. So one flooding origin does not block the others.
 // * Each rule also carries site reports and revocations.
 //
-// Queues are in memory. What a gateway had not sent before a crash is left to the other gateways.
+// Queues are in memory. After a start, the pools export their live events again (federation.h).
 #pragma once
 
 #include "services/federation/federation.h"

@@ -43,6 +43,27 @@ Asked ask(PoolLab& lab, Site::Index asker, const Question& question, const std::
 
 Question load(std::chrono::milliseconds timeout = 30s) { return {1, "load", {}, timeout, {}, true}; }
 
+// Sends one event of each size class from a's member 3, and adds its payload to `sent`.
+void send_all_sizes(PoolLab& lab, std::vector<std::string>& sent) {
+  for (const std::size_t size : {40'000U, 4U, 400U, 2000U, 5U}) {
+    sent.emplace_back(size, static_cast<char>('a' + sent.size()));
+    REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", sent.back(), 10min));
+  }
+}
+
+// Each payload as its size and first letter, which keeps a failure readable.
+std::string outline(const std::vector<std::string>& payloads) {
+  std::string out;
+  for (const std::string& payload : payloads) out += std::to_string(payload.size()) + payload.front() + ' ';
+  return out;
+}
+
+std::string outline_heard(const LabPool& pool, Site::Index node) {
+  std::vector<std::string> payloads;
+  for (const Event& event : pool.heard(node)) payloads.emplace_back(as_text(event.data()));
+  return outline(payloads);
+}
+
 }  // namespace
 
 TEST_CASE("named events reach each member of each pool once, in order and with their origin") {
@@ -173,4 +194,79 @@ TEST_CASE("a revocation crosses with the gateways") {
     REQUIRE(federation.revocation_versions().contains(pool_tag(lab.a.world.cluster())));
     CHECK(federation.revocations_of(pool_tag(lab.a.world.cluster())).records.at(0).record == record);
   });
+}
+
+TEST_CASE("events of all sizes cross once and in order while the gateways restart in turn") {
+  PoolLab lab;
+  std::vector<std::string> sent;
+  for (Site::Index gateway = 0; gateway < 4; ++gateway) {
+    send_all_sizes(lab, sent);
+    lab.run(200ms);
+    lab.stop_gateway(gateway);
+    lab.run(1s);
+    lab.start_gateway(gateway);
+    lab.run(4s);
+  }
+  lab.run(10s);
+  for (const Site::Index node : {2U, 3U}) CHECK(outline_heard(lab.b, node) == outline(sent));
+  CHECK(lab.notes.empty());
+}
+
+TEST_CASE("restarted gateways bring live events to a site that was away, and send no second carrier") {
+  PoolLab lab;
+  std::vector<std::string> sent;
+  for (const Site::Index gateway : {2U, 3U}) lab.stop_gateway(gateway);
+  send_all_sizes(lab, sent);
+  lab.run(3s);
+  for (const Site::Index gateway : {0U, 1U}) lab.stop_gateway(gateway);
+  for (const Site::Index gateway : {0U, 1U}) lab.start_gateway(gateway);
+  lab.run(10s);
+  CHECK(lab.wan.count(0, "forwarded_sent") == 0);
+  for (const Site::Index gateway : {2U, 3U}) lab.start_gateway(gateway);
+  lab.run(20s);
+  CHECK(outline_heard(lab.b, 3) == outline(sent));
+}
+
+TEST_CASE("a gateway forwards what its earlier process has delivered and not forwarded, before newer events") {
+  for (const Site::Index gateway : {0U, 2U}) {
+    CAPTURE(gateway);
+    PoolLab lab;
+    lab.stop_gateway(gateway + 1);
+    gateway == 0 ? lab.wan.world.crash(0) : lab.b.world.crash(0);
+    std::vector<std::string> sent;
+    send_all_sizes(lab, sent);
+    lab.run(5s);
+    REQUIRE(lab.b.heard(3).empty());
+    lab.stop_gateway(gateway);
+    lab.start_gateway(gateway);
+    send_all_sizes(lab, sent);
+    lab.run(15s);
+    CHECK(outline_heard(lab.b, 3) == outline(sent));
+  }
+}
+
+TEST_CASE("a restarted gateway forwards a quorum event") {
+  PoolLab lab;
+  lab.stop_gateway(1);
+  lab.wan.world.crash(0);
+  for (const Site::Index i : {0U, 2U, 3U}) REQUIRE_FALSE(lab.a.world.broadcast(i, "deploy", "v2", 60s, true));
+  lab.run(5s);
+  REQUIRE(lab.a.heard(0).size() == 1);
+  lab.stop_gateway(0);
+  lab.start_gateway(0);
+  lab.run(15s);
+  CHECK(lab.b.heard(3).size() == 1);
+}
+
+TEST_CASE("a gateway logs and counts an event whose payload it does not get again") {
+  PoolLab lab;
+  REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", std::string(2000, 'x'), 20s));
+  lab.run(3s);
+  for (const Site::Index gateway : {0U, 1U}) lab.stop_gateway(gateway);
+  lab.a.world.crash(2);
+  lab.a.restart(3);
+  lab.start_gateway(0);
+  lab.run(30s);
+  CHECK(lab.a.count(0, "forwarded_dropped") == 1);
+  CHECK(lab.notes.size() == 1);
 }

@@ -5,6 +5,7 @@
 #include "services/federation/forwarder.h"
 #include "services/payloads/payload_lab.h"
 
+#include <array>
 #include <list>
 
 namespace quorumor::test {
@@ -58,16 +59,33 @@ struct PoolLab {
   std::vector<std::string> notes;
 
   explicit PoolLab(std::size_t liars = 1) {
-    const std::vector<std::string> events = {"deploy*"};
     a.accept({b.as_foreign()});
     b.accept({a.as_foreign(liars)});
-    for (Index i = 0; i < 4; ++i) {
-      LabPool& lan = i < 2 ? a : b;
-      wan.with(i, [&](Federation& federation) { federation.accept(lan.accepted); });
-      connect({side(lan, i % 2), side(wan, i)},
-              {{lan.name, "wan", events, {"load"}}, {"wan", lan.name, events, {"load"}}});
-    }
+    for (Index i = 0; i < 4; ++i) connect_gateway(i);
     run(4s);
+  }
+
+  // Gateways have their numbers in wan.
+  void connect_gateway(Index i) {
+    const std::vector<std::string> events = {"deploy*"};
+    LabPool& lan = i < 2 ? a : b;
+    wan.with(i, [&](Federation& federation) { federation.accept(lan.accepted); });
+    connect({side(lan, i % 2), side(wan, i)},
+            {{lan.name, "wan", events, {"load"}}, {"wan", lan.name, events, {"load"}}});
+    own_[i] = std::prev(gateways.end());
+  }
+  void stop_gateway(Index i) {
+    gateways.erase(own_[i]);
+    sim::World& lan = (i < 2 ? a : b).world;
+    if (lan.is_running(i % 2)) lan.crash(i % 2);
+    if (wan.world.is_running(i)) wan.world.crash(i);
+  }
+  void start_gateway(Index i) {
+    LabPool& lan = i < 2 ? a : b;
+    lan.world.start(i % 2);
+    lan.with(i % 2, [&](Federation& federation) { federation.accept(lan.accepted); });
+    wan.world.start(i);
+    connect_gateway(i);
   }
 
   static Forwarder::Pool side(LabPool& pool, Index node) {
@@ -98,6 +116,7 @@ struct PoolLab {
   }
 
  private:
+  std::array<std::list<Forwarder>::iterator, 4> own_{};
   unsigned steps_ = 0;
 };
 

@@ -1,0 +1,85 @@
+// Events that an earlier process of this node has delivered, and that this one holds again.
+#include "services/federation/federation.h"
+#include "services/payloads/content.h"
+
+#include <iterator>
+#include <utility>
+
+namespace quorumor {
+
+void Federation::on_held_again(const EventHeader& event) {
+  if (event.policy == EventPolicy::question) return;
+  const bool is_exported = is_own_name(event.name) ? event.name == kCarrierName && !exported_names_.empty()
+                                                   : matches_any_pattern(exported_names_, event.name);
+  if (!is_exported || backlog_.size() >= events_.store.capacity()) return;
+  backlog_.insert(key_in_store(event));
+  backlog_at_ = s_.now;
+  if (!has_synced_) hold_until_ = s_.now + kCatchUpMax;
+}
+
+// The store is restored, and may have synced, before a gateway begins.
+void Federation::begin_catch_up() {
+  if (events_.deliveries.origins() == 0) return;
+  hold_until_ = s_.now + kCatchUpMax;
+  for (const EventKey& key : events_.store.keys()) {
+    const EventHeader event = decode_event(events_.store.find(key)->rumor().content()).value();
+    if (events_.deliveries.has(key.origin, key.at)) on_held_again(event);
+    if (key.origin == s_.id() && event.name == kCarrierName) carried_.insert(event.payload_digest);
+  }
+}
+
+void Federation::on_effect(const Effect& effect) {
+  const auto* const ended = has_synced_ ? nullptr : std::get_if<StreamEnded>(&effect);
+  if (ended == nullptr || !ended->succeeded || ended->purpose == StreamPurpose::probe) return;
+  has_synced_ = true;
+  if (!exports_.empty()) wake_();
+}
+
+bool Federation::is_catching_up() const noexcept { return s_.now < hold_until_ && (!has_synced_ || !backlog_.empty()); }
+
+void Federation::catch_up() {
+  if (backlog_.empty() || s_.now < backlog_at_) return;
+  std::size_t taken = 0;
+  for (auto at = backlog_.begin(); at != backlog_.end() && taken < kBacklogStepMax;) {
+    const Again again = take_again(*at);
+    if (again == Again::lost && at->origin != s_.id()) note_lost();
+    taken += again == Again::done ? 1 : 0;
+    at = again == Again::waits ? std::next(at) : backlog_.erase(at);
+  }
+  backlog_at_ = s_.now + (taken == kBacklogStepMax ? Duration{10ms}
+                          : is_catching_up()       ? Duration{200ms}
+                                                   : Duration{2s});
+  if (backlog_.empty() && !exports_.empty()) wake_();
+}
+
+Federation::Again Federation::take_again(const EventKey& key) {
+  if (events_.store.find(key) == nullptr) return Again::lost;
+  Event notice = events_.store.notice_of(key);
+  if (!events_.large.complete(notice) || !complete_carrier(notice)) return Again::waits;
+  if (notice.topic == kCarrierName) {
+    export_carried(notice);
+  } else if (notice.needs_quorum) {
+    export_statement(key, notice.large);
+  } else {
+    on_local_event(notice, {&key, 1});
+  }
+  return Again::done;
+}
+
+void Federation::export_carried(const Event& carrier) {
+  auto envelope = decode_envelope(carrier.payload);
+  if (!envelope) return;
+  const auto opened = open_envelope(pools_, *envelope, s_.wall_now(), s_.without.forwarded_proofs);
+  if (!opened || opened.value().header().policy == EventPolicy::question) return;
+  export_event(std::move(*envelope), carrier.large);
+}
+
+// True if an earlier process of this node has sent a carrier with this envelope.
+bool Federation::has_carried(const ByteVector& envelope) const {
+  if (carried_.empty()) return false;
+  if (envelope.size() <= limits::kEventPayload) return carried_.contains(event_payload_digest(envelope));
+  const PayloadContent content(make_payload(Bytes(envelope)));
+  return carried_.contains(event_payload_digest(encode_manifest(content.manifest())));
+}
+
+}  // namespace quorumor
