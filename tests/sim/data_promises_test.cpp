@@ -1,4 +1,5 @@
 // Each promise about arrival, order and rate limits can fail, for small and for large data, and its excuses apply.
+#include "services/state/member_state.h"
 #include "sim/broken.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
@@ -9,7 +10,6 @@
 #include "wire/tags.h"
 
 #include <string>
-#include <vector>
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -61,13 +61,7 @@ struct DataLab : Watched {
     audience.tell_action("left", node);
   }
 
-  void drop_streams(std::size_t node) {
-    world.add_meddler(node, [kept = std::vector<Output>()](NodeCore&, std::span<const Output> outputs) mutable {
-      kept.assign(outputs.begin(), outputs.end());
-      std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
-      return std::span<const Output>(kept);
-    });
-  }
+  void refuse_large_states(std::size_t node) { kStateSettings[0].write(inside(*this, node).state.config, 1024); }
 
   void wait_for(std::string_view promise) {
     REQUIRE(settle());
@@ -250,7 +244,9 @@ TEST_CASE("queries-answered reports each way to break it") {
 TEST_CASE("states-agree: the last state of a leaver must be at another member") {
   for (const bool is_lost : {false, true}) {
     DataLab lab;
-    if (is_lost) lab.drop_streams(0);
+    for (const std::size_t node : {1U, 2U}) {
+      if (is_lost) lab.refuse_large_states(node);
+    }
     lab.applications.change_state(0, "key", 2'000);
     lab.run(1s);
     lab.leave(0);
@@ -261,7 +257,7 @@ TEST_CASE("states-agree: the last state of a leaver must be at another member") 
 
 TEST_CASE("states-agree: a member lacks the state of an owner that is gone") {
   DataLab lab;
-  lab.drop_streams(2);
+  lab.refuse_large_states(2);
   lab.applications.change_state(0, "key", 2'000);
   lab.run(1s);
   lab.crash(0);
