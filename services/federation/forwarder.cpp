@@ -43,13 +43,24 @@ void Forwarder::forward(WallTime now) {
     });
     if (has_loss) {
       note_("events of the pool " + sides_[from].name +
-            " were not forwarded, because this gateway lacked their payloads or the room; use longer TTLs, or raise "
+            " may not have been forwarded, because this gateway lacked their payloads or the room; use longer TTLs, or "
+            "raise "
             "payload_memory");
     }
     for (const Export& item : exports) route(from, item);
   }
   for (Side& to : sides_) {
     if (!to.queues.empty()) to.call([&](Federation& pool) { drain(to, pool, now); });
+  }
+}
+
+void Forwarder::report_unsent() const {
+  for (const Side& to : sides_) {
+    std::size_t count = 0;
+    for (const auto& [origin, queue] : to.queues) count += queue.items.size();
+    if (count == 0) continue;
+    note_("this gateway stops before it has sent " + std::to_string(count) + " events in the pool " + to.name +
+          "; start it again within their TTL, unless another gateway has forwarded them");
   }
 }
 

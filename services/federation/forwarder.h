@@ -39,6 +39,8 @@ class Forwarder {
   void forward(WallTime now);
   // Sends site reports and revocations if they are due. Call it about once a second.
   void announce(WallTime now);
+  // Logs the events that still wait. Call it when the gateway stops.
+  void report_unsent() const;
 
  private:
   struct Rule {

@@ -35,14 +35,14 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
   store_le(digests.data(), own);
   store_le(digests.data() + 8, theirs);
   const std::uint64_t comparison = listed + siphash(digests, {});
-  if (listed == 0 || comparison == peers_[sender].answered) return;
+  if (listed == 0 || comparison == peers_[sender].settled) return;
   if (candidates_.empty()) settled_at_ = s_.now + kSettle;
   candidates_.emplace(sender.id(), comparison);
 }
 
 void DepartedStates::on_answer_end(const Member& peer, bool is_complete) {
   const std::uint64_t asked = peers_[peer].asked;
-  if (asked != 0) peers_.own(peer) = {0, is_complete ? asked : 0};
+  if (asked != 0) peers_.own(peer) = is_complete ? Peer{0, asked, peers_[peer].answered} : Peer{};
 }
 
 void DepartedStates::on_returned(const Member& member) {

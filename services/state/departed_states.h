@@ -6,7 +6,8 @@
 //
 //  * A member whose digest differs becomes a candidate. At the rate kAsks, this node asks a random candidate for the
 //    newer states of the departed members that it lists.
-//  * A member that has answered is asked again only when one of the two digests changes, or when it returns.
+//  * A member that has answered twice is asked again only when one of the two digests changes, or when it returns. One
+//    answer is not enough, because the member's rate limit may have emptied it.
 //  * A release without protocol 3 sends no digest, and counts as differing.
 //
 // Bound: a member is one candidate, and causes one pass over the member table for each summary that is read.
@@ -22,7 +23,7 @@ namespace quorumor {
 
 class DepartedStates {
  public:
-  static constexpr Rate kAsks{1, 15s, 3};
+  static constexpr Rate kAsks{1, 60s, 4};
   static constexpr Duration kSettle = 250ms;
 
   DepartedStates(const ServiceHost& host, const StateStore& store, StateRequests& requests)
@@ -41,9 +42,9 @@ class DepartedStates {
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsJoined, UsesSecretRng>;
-  // Both are comparisons: hashes of the two digests, and of the departed members that this node lists.
+  // These are comparisons: hashes of the two digests, and of the departed members that this node lists.
   struct Peer {
-    std::uint64_t asked = 0, answered = 0;
+    std::uint64_t asked = 0, answered = 0, settled = 0;
   };
 
   bool is_departed(const Member& member) const noexcept;

@@ -45,7 +45,7 @@ void StateHandover::on_probe_acked(const Member& member) {
 
 // A node that is alone has nobody to wait for, and its state is on its disk.
 bool StateHandover::is_unconfirmed() const noexcept {
-  const bool is_unsigned = own_.needs_head();
+  const bool is_unsigned = own_.needs_head() || own_.accepted().last() != own_.image().last();
   if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
   bool has_others = false;
   for (const Member* const member : s_.table.all()) {

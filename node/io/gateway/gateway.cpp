@@ -69,6 +69,9 @@ Gateway::Gateway(boost::asio::io_context& loop, std::vector<Pool> pools, const s
 
 Gateway::~Gateway() { close(); }
 
-void Gateway::close() { state_.reset(); }
+void Gateway::close() {
+  if (state_) state_->forwarder->report_unsent();
+  state_.reset();
+}
 
 }  // namespace quorumor

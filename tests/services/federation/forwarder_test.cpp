@@ -153,6 +153,8 @@ TEST_CASE("above the gateway's event rate, events wait and origins take turns") 
     for (int i = 0; i < 45; ++i) REQUIRE_FALSE(lab.a.world.broadcast(flooder, "deploy", "flood"));
   }
   lab.run(500ms);
+  for (const Forwarder& gateway : lab.gateways) gateway.report_unsent();
+  CHECK_FALSE(lab.notes.empty());
   REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "quiet"));
   lab.run(12s);
   REQUIRE(lab.b.all_heard(91));

@@ -48,6 +48,26 @@ TEST_CASE("a leaving node hands over a change whose head was lost") {
   CHECK(lab.within(20s, [&] { return lab.all_see(2, {{"k", "v"}}); }));
 }
 
+TEST_CASE("a leave waits for a change that is still being written") {
+  StateLab lab(3);
+  std::vector<Output> others;
+  lab.world.add_meddler(2, [&](NodeCore&, std::span<const Output> outputs) {
+    others.assign(outputs.begin(), outputs.end());
+    std::erase_if(others, [](const Output& output) {
+      const auto* const persist = std::get_if<Persist>(&output);
+      return persist != nullptr && persist->what == OwnState::kFile.slot;
+    });
+    return std::span<const Output>(others);
+  });
+  const Values values{{"k", std::string(2000, 'x')}};
+  lab.set(2, "k", values.at("k"));
+  lab.world.leave(2);
+  lab.world.run_for(1s);
+  CHECK(lab.world.count(Event::Kind::left) == 0);
+  lab.world.act(2, [&](NodeCore& core) { return core.on_written(lab.world.now(), OwnState::kFile.slot, true); });
+  CHECK(lab.within(5s, [&] { return lab.all_see(2, values); }));
+}
+
 TEST_CASE("a leave that cannot hand over the state says so") {
   StateLab lab(3);
   lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 2 && b != 2; });
