@@ -1,5 +1,6 @@
 // Events with large payloads keep the promises of small ones: arrival, order, and an orderly stop.
 #include "membership/spread/zone_lab.h"
+#include "membership/table/member_log.h"
 #include "services/payloads/payload_lab.h"
 
 #include <string>
@@ -37,7 +38,11 @@ struct SizeLab : PayloadLab {
     const std::size_t before = world.count(Event::Kind::left);
     world.leave(node);
     REQUIRE(world.run_until([&] { return world.count(Event::Kind::left) > before; }, 6s));
-    if (world.is_running(node)) world.crash(node);
+    // The daemon writes its whole snapshot when it ends in order.
+    const Output write =
+        Persist{Persist::What::members, false, encode_members(world.cluster(), world.peek(node).snapshot())};
+    world.act(node, [&](NodeCore&) { return std::span(&write, 1); });
+    world.crash(node);
   }
   void start_again(Index node) {
     const std::size_t before = world.count(Event::Kind::joined);
