@@ -10,7 +10,7 @@ void OwnLeave::begin() {
   if (s_.leaving) return;
   s_.leaving = true;
   until_ = s_.now + s_.config.leave_linger;
-  claim_by_ = *until_ - std::min(kClaimTimeMax, s_.config.leave_linger / 2);
+  claim_by_ = s_.now + s_.config.leave_linger * 3 / 5;
   on_timer();
 }
 

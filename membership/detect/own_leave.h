@@ -3,8 +3,8 @@
 // kPingAgain.
 //
 // Service::delays_leave holds up both steps. Before the claim, services hand over their data, because members close
-// their channels to a node that has left. That may take all of leave_linger but kClaimTimeMax, and at least half. After
-// the claim, a service may delay the end.
+// their channels to a node that has left. That may take 60 % of leave_linger. After the claim, a service may delay the
+// end.
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -16,7 +16,6 @@ class OwnLeave {
  public:
   static constexpr std::size_t kAcksEnough = 3;
   static constexpr Duration kPingAgain = 100ms;
-  static constexpr Duration kClaimTimeMax = 2s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, ReadsTable,
                                 ReadsContacts, ReadsJoined, UsesLeaving, ReadsLive, ReadsServices, UsesOutputs>;

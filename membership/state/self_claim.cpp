@@ -77,7 +77,7 @@ Duration SelfClaim::pause(Duration longest) const noexcept {
 }
 
 void SelfClaim::refute(Duration longest) {
-  if (s_.leaving || s_.self->evidence().witnesses().empty()) return;
+  if (s_.self->core->core.leaving || s_.self->evidence().witnesses().empty()) return;
   s_.effects.post(SelfAccused{});
   const Instant at = refuted_at_ ? *refuted_at_ + pause(longest) : s_.now;
   if (at <= s_.now) return refute_now();
@@ -86,7 +86,7 @@ void SelfClaim::refute(Duration longest) {
 
 void SelfClaim::refute_now() {
   refute_at_.reset();
-  if (s_.leaving || s_.self->evidence().witnesses().empty()) return;
+  if (s_.self->core->core.leaving || s_.self->evidence().witnesses().empty()) return;
   refuted_at_ = s_.now;
   std::rotate(refutations_.begin(), refutations_.begin() + 1, refutations_.end());
   refutations_.back() = {s_.now, s_.self->evidence().witnesses().front().accuser};
@@ -187,7 +187,7 @@ void SelfClaim::on_written(bool on_disk) {
   s_.generation = *wanted_;
   wanted_.reset();
   if (std::exchange(is_outbidding_, false)) ++clones_outbid_;
-  rebuild(Incarnation{1}, s_.leaving);
+  rebuild(Incarnation{1}, s_.leaving && s_.self->core->core.leaving);
   announce();
 }
 

@@ -177,7 +177,10 @@ void PayloadMemory::admit(Instant now) {
   }
 }
 
-bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const { return now >= entries_.at(key).idle_at; }
+bool PayloadMemory::is_idle(Instant now, const PayloadKey& key) const {
+  const Entry& entry = entries_.at(key);
+  return now >= entry.idle_at || (!entry.is_complete && !entry.has_source);
+}
 
 void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
   ++evictions_;
@@ -193,9 +196,7 @@ void PayloadMemory::evict(Instant now, PayloadKey key, NodeId owner) {
 
 bool PayloadMemory::make_slot(Instant now, const NodeId& owner, Lane lane) {
   const Claims& downloads = accounts_.at(owner).downloads;
-  const auto is_stalled = [&](const auto& download) {
-    return is_idle(now, download.second) || !entries_.at(download.second).has_source;
-  };
+  const auto is_stalled = [&](const auto& download) { return is_idle(now, download.second); };
   std::size_t running = 0, bytes = 0;
   for (const auto& download : downloads) {
     if (lane_of(download.second) != lane || is_stalled(download)) continue;
@@ -214,13 +215,17 @@ bool PayloadMemory::make_room(Instant now, const PayloadKey& key, const NodeId& 
   const std::size_t cost = cost_of(key.manifest.size);
   const std::size_t needed = is_resident(key) ? kCostLeast : cost;
   while (used_ + needed > limit_) {
+    // Otherwise a liar could fill all its lanes with downloads that never end, and so evict honest payloads.
+    std::size_t downloading = 0;
+    for (const auto& [number, download] : accounts_[owner].downloads) downloading += download.manifest.size;
+    const bool is_greedy = !is_pinned && cost > kCostLeast && downloading >= 2 * limits::kLargePayload;
     const std::size_t own_use = is_pinned ? 0 : accounts_[owner].used + cost;
     const PayloadKey* victim = nullptr;
     NodeId victim_owner{};
     std::size_t most = 0;
     for (const auto& [id, account] : accounts_) {
       const std::size_t use = id == owner && !is_pinned ? own_use : account.used;
-      if (use <= most) continue;
+      if (use <= most || (is_greedy && use < own_use)) continue;
       const auto may_go = [&](const auto& claim) {
         return claim.second != key && !entries_.at(claim.second).is_untold;
       };

@@ -126,3 +126,17 @@ TEST_CASE("a small download does not wait for large ones, nor a private one for 
   CHECK(starts(memory, key_of(3, 1000), kHonest));
   CHECK(starts(memory, {key_of(4, 16 * kMiB).manifest, kHonest}, kHonest));
 }
+
+TEST_CASE("downloads that never end evict no payload of a member that uses less") {
+  for (const bool withdraws_offers : {true, false}) {
+    PayloadMemory memory(64 * kMiB);
+    memory.hold(kBegin, key_of(0, 8 * kMiB), kHonest, kLeaseEnd, false);
+    for (std::uint32_t i = 1; i <= 8; ++i) {
+      PayloadKey key = key_of(i, 16 * kMiB);
+      if (!withdraws_offers && i % 2 == 0) key.sender = kLiar;
+      starts(memory, key, kLiar);
+      if (withdraws_offers) memory.set_source(key, false);
+    }
+    CHECK(memory.is_resident(key_of(0, 8 * kMiB)));
+  }
+}
