@@ -19,6 +19,7 @@ constexpr unsigned kRelaysAgain = 2;
 constexpr unsigned kInVainLater = 6;
 constexpr int kGoodPaths = 14;  // of 16 answered probes, those whose first ping was enough
 constexpr int kFairPaths = 12;
+constexpr std::uint64_t kNewcomersProbes = 10;  // cycle probes; a node has found its own reach by then
 // An accusation beside a sealed ping that may hold one too: both must fit one datagram.
 constexpr std::size_t kBesideMost = 400;
 
@@ -325,11 +326,24 @@ void Probes::probe_again(Member& target, Flight& probe) {
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 
+// A newcomer may lack UDP and not know it yet, and a hidden member gets no TLS probe that would show that. So such a
+// probe ends without a result if all relays were silent too.
 void Probes::on_timer() {
+  const auto is_inconclusive = [this](const Flight& probe) {
+    const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify;
+    if (!may_accuse || s_.counters.probes > kNewcomersProbes || probe.asked.empty()) return false;
+    const Member* const target = s_.table.find(probe.target);
+    return target != nullptr && has_relays(*target) &&
+           std::ranges::all_of(probe.asked, [](const Asked& a) { return a.word == Word::none; });
+  };
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     if (!is_over(probes_[i])) continue;
     fail(probes_[i]);
-    end(i--, false);
+    if (is_inconclusive(probes_[i])) {
+      probes_.erase(probes_.begin() + static_cast<std::ptrdiff_t>(i--));
+    } else {
+      end(i--, false);
+    }
   }
 }
 

@@ -76,3 +76,15 @@ TEST_CASE("members without UDP that nobody can dial use the seed as their relay"
   CHECK(site.relays_of(2) == std::vector<Site::Index>{0});
   CHECK(site.stays_calm(60s));
 }
+
+TEST_CASE("a newcomer without UDP accuses no hidden member before it has found its own reach") {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    Site site(3, seed);
+    for (int i = 0; i < 5; ++i) site.hide();
+    site.settle();
+    const auto blocked = site.add(std::nullopt, {.is_udp_blocked = true});
+    site.world.run_for(15s);
+    CHECK(site.state(blocked).reach.lacks_udp);
+    CHECK(site.state(blocked).counters.accusations_signed == 0);
+  }
+}
