@@ -317,7 +317,11 @@ IntakeResult Intake::body(const Rumor& rumor) {
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
   if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);
-  if (update) s_.event(Event::Kind::member_updated, *member, "new endpoints or metadata", endpoint_of(s_, *member));
+  if (!update) return IntakeResult::accepted;
+  // The former address stays in use until BodyChanged is handled.
+  const Endpoints claimed = endpoints_of(s_, *member);
+  const auto at = has_moved && !claimed.empty() ? claimed.front() : endpoint_of(s_, *member);
+  s_.event(Event::Kind::member_updated, *member, "new endpoints or metadata", at);
   return IntakeResult::accepted;
 }
 

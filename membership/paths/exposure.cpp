@@ -189,12 +189,27 @@ void Exposure::test_neighbor(const Member& member, const Witness& witness) {
 void Exposure::on_tested(const Member& member, Witness& witness, const path::Response& response) {
   if (response.size != kTestSize) {
     witness.has_reached = true;
-    witness.sees_other = false;
-  } else if (++witness.at_source < kEnough) {
+  } else {
+    ++witness.at_source;
     test_neighbor(member, witness);
-  } else if (!witness.has_reached && !is_reached()) {
-    witness.sees_other = true;
-    judge_address();
+  }
+}
+
+// Neighbors vote only as a majority of their own, because one may lie. They can undo only their own verdict.
+void Exposure::judge_neighbors() {
+  const auto misses = [](const Witness& w) { return w.at_source >= kEnough && !w.has_reached; };
+  const auto reaches = [](const Witness& w) {
+    return w.is_neighbor && w.by_udp > 0 && (!w.is_tested || w.has_reached);
+  };
+  const bool is_missed = !is_reached() && count_where(witnesses_, misses) > count_where(witnesses_, reaches);
+  if (!found_.is_translated) is_hidden_by_neighbors_ = is_missed;
+  if (count_where(witnesses_, [](const Witness& w) { return !w.is_neighbor && w.sees_other == true; }) > 0)
+    is_hidden_by_neighbors_ = false;
+  for (Witness& witness : witnesses_) {
+    if (!witness.is_neighbor) continue;
+    witness.sees_other.reset();
+    if (is_missed && misses(witness)) witness.sees_other = true;
+    if (!is_missed && is_hidden_by_neighbors_ && reaches(witness)) witness.sees_other = false;
   }
 }
 
@@ -268,6 +283,7 @@ void Exposure::on_timer() {
     if (may_be_filtered && !found_.is_translated && !found_.lacks_udp) draw_knocks();
   }
   const bool is_final = ++round_ > kRounds || is_complete();
+  judge_neighbors();
   judge_transport(is_final);
   judge_filter();
   due_ = s_.now + s_.config.probe_timeout;

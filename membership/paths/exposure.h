@@ -2,9 +2,8 @@
 // regularly while it has a restriction. A check challenges up to kWitnesses members in different networks, in rounds of
 // one probe timeout.
 //
-//   translated   two witnesses, or most of them, see an address that this node does not claim. A witness in the network
-//   of a
-//                claimed address counts only if it also fails to reach that address: no router may stand between them.
+//   translated   two witnesses, or most of them, see an address that this node does not claim. Witnesses in the
+//                network of a claimed address (neighbors) count only if most of them also fail to reach it.
 //   filtered     members that this node has not sent to lately respond through a relay, but not at its claimed address.
 //                Tested after an accusation or an indirect probe. Without UDP: nobody has dialled this node by then.
 //   narrow       a witness responds to short challenges, but not to one of full size.
@@ -90,6 +89,7 @@ class Exposure {
   void note_observed(Witness& witness, const Endpoint& from, const path::Response& response);
   void test_neighbor(const Member& member, const Witness& witness);
   void on_tested(const Member& member, Witness& witness, const path::Response& response);
+  void judge_neighbors();
   void judge_address();
   void judge_transport(bool is_final);
   void judge_filter();
@@ -105,6 +105,7 @@ class Exposure {
   boost::container::static_vector<Knock, kWitnesses> knocks_;
   unsigned round_ = 0;  // 0: no check runs
   bool wants_knocks_ = false;
+  bool is_hidden_by_neighbors_ = false;  // no other witness has seen the translation
   std::optional<Instant> due_ = Instant{};
   boost::container::static_vector<NodeId, 2> reached_by_;  // at the present address
   bool was_dialled_ = false;                               // at the present address

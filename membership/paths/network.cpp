@@ -21,7 +21,9 @@ std::optional<Network::Inner> Network::on_path_message(const Member& sender, con
     if (is_relayed(from)) return std::nullopt;  // relays pass a frame on, and never nest it
     if (carry->to == s_.id()) return Inner{by_relay(sender.id()), carry->datagram};
     carrier_.on_carry(sender, from, *carry);
-    const Member* const target = s_.table.find(carry->to);
+    // Only for senders that depend on relays. Otherwise the challenges of one search would start further ones.
+    const bool depends = carry->hops == 0 && (has_relays(sender) || reach_of(sender).lacks_udp);
+    const Member* const target = depends ? s_.table.find(carry->to) : nullptr;
     if (target != nullptr && s_.config.relay_bandwidth != 0) finder_.on_traffic(*target);
   } else if (const auto* const part = std::get_if<path::Part>(&message)) {
     if (const auto whole = from.is_ip() ? assembler_.add(sender.id(), from, *part) : std::nullopt)

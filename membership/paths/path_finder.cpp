@@ -40,8 +40,7 @@ void PathFinder::on_carried(const Member& member, const NodeId& relay) {
 void PathFinder::on_traffic(const Member& member) {
   if (has_direct_path(s_, member)) return;
   if (!has_path(member)) return on_doubt(member);
-  if (has_detour(s_, member) && paces_.own(member).reviews.take(s_.now, kReviews))
-    on_doubt(member, member_of(*s_.contacts[member].proven));
+  if (has_detour(s_, member) && paces_.own(member).reviews.take(s_.now, kReviews)) on_doubt(member);
 }
 
 void PathFinder::challenge(const Member& member, const Endpoint& path) {
@@ -54,14 +53,17 @@ void PathFinder::try_addresses(const Member& member, Search& search) {
   const auto proven = s_.contacts[member].proven;
   if (proven && proven->is_ip()) challenge(member, *proven);
   const auto dialled = routes_.dialled_address_of(member);
-  if (dialled && dialled != proven && search.round > 0) challenge(member, *dialled);
+  const bool tries_dialled = dialled && dialled != proven && search.round > 0;
 
   Endpoints others = endpoints_of(s_, member);
   const auto is_skipped = [&](const Endpoint& at) { return at == proven || std::ranges::count(s_.advertise, at) != 0; };
   others.erase(std::remove_if(others.begin(), others.end(), is_skipped), others.end());
-  if (others.empty() || search.round >= kPatience || (search.round == 0 && has_direct_path(s_, member))) return;
+  if ((others.empty() && !tries_dialled) || search.round >= kPatience) return;
+  if (search.round == 0 && has_direct_path(s_, member)) return;
   if (!search.may_knock) search.may_knock = paces_.own(member).knocks.take(s_.now, kKnocks);
-  if (*search.may_knock) challenge(member, others[search.round % others.size()]);
+  if (!*search.may_knock) return;
+  if (!others.empty()) challenge(member, others[search.round % others.size()]);
+  if (tries_dialled) challenge(member, *dialled);
 }
 
 void PathFinder::try_relay(const Member& member, Search& search, const NodeId& relay) {
@@ -75,6 +77,8 @@ void PathFinder::try_relays(const Member& member, Search& search) {
   if (search.is_found_both_ways || search.round < first_round) return;
   if (search.hint) try_relay(member, search, *search.hint);
   if (search.round == first_round) return;
+  if (search.round == kPatience && has_detour(s_, member))
+    try_relay(member, search, member_of(*s_.contacts[member].proven));
   const auto fits = [&](const Member& m) {
     if (&m == s_.self || &m == &member || m.state != MemberState::alive || m.is_failed() || !m.body) return false;
     if (is_old(m) || !is_plainly_reached(s_, m) || !has_direct_path(s_, m)) return false;

@@ -6,15 +6,13 @@
 //  * A response from an address ends the search, and that address is used. The candidates are the claimed addresses,
 //    and the address at which this node has dialled the member as a seed.
 //  * Otherwise the first relay that brings a response becomes the pair's detour (detour.h). A direct path gives way
-//  only
-//    after kPatience rounds without a response, so that neither a lost datagram nor a quick liar diverts a pair.
+//    only after round kPatience, so that neither a lost datagram nor a quick liar diverts a pair.
 //  * A search starts only on evidence, so a healthy pair has none: a probe that only a relay answers, a frame that
 //    comes through a relay without need, a failed dial, or a message that has no validated path.
-//  * A detour with traffic is searched again at the rate kReviews. That finds a repaired direct path, and replaces a
-//    relay that drops frames.
+//  * A detour with traffic is drawn again at the rate kReviews, because its relay may pass only challenges.
 //
-// An attacker can still: claim a stranger's address, which gets kPatience challenges of 64 bytes in each of kKnocks
-// searches; or become a detour and drop all but challenges. Probes also ask other relays, so that causes no death.
+// An attacker can still: claim a stranger's address, which gets kPatience short challenges in each of kKnocks searches;
+// or become a detour and drop data until the next review. Probes also ask other relays, so that causes no death.
 //
 // Bound: kSearchesMax searches at once.
 #pragma once

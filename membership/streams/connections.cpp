@@ -7,6 +7,11 @@
 #include <utility>
 
 namespace quorumor {
+namespace {
+
+constexpr Duration kHelloPatience = 1s;
+
+}  // namespace
 
 Connection& Connections::add(StreamId id, const Endpoint& endpoint) {
   Connection& connection = *connections_.emplace(id, std::make_unique<Connection>()).first->second;
@@ -72,12 +77,20 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   connection.stage = Connection::Stage::greeting;
   connection.exporter = event.exporter;
   if (!connection.is_inbound()) return connection.user->on_connected(connection);
-  // The driver cannot tell which connections carry frames, so the room for this node's own dials is kept here.
+  // The driver cannot tell which connections carry frames, so the room for this node's own dials is kept here. As in
+  // the driver, a client that stays silent gives way.
   const std::size_t most = s_.config.streams_max;
-  const auto accepted = std::ranges::count_if(connections_, [](const auto& entry) {
-    return entry.second->is_inbound() && entry.second->endpoint.is_ip() && !entry.second->carries_frames;
-  });
-  if (s_.silent || size() > most || std::cmp_greater(accepted, most - most / 4)) refuse(connection, Refusal::busy);
+  std::size_t accepted = 0;
+  Connection* silent = nullptr;
+  for (const auto& [id, other] : connections_) {
+    if (!other->is_inbound() || !other->endpoint.is_ip() || other->carries_frames) continue;
+    ++accepted;
+    const bool is_overdue = other->stage == Connection::Stage::greeting && s_.now >= other->began + kHelloPatience;
+    if (silent == nullptr && is_overdue) silent = other.get();
+  }
+  const bool is_crowded = accepted > most - most / 4;
+  if (is_crowded && silent != nullptr) close(*silent);
+  if (s_.silent || size() > most || (is_crowded && silent == nullptr)) refuse(connection, Refusal::busy);
 }
 
 void Connections::on_data(Connection& connection, Bytes data) {

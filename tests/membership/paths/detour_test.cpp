@@ -38,12 +38,28 @@ TEST_CASE("a pair without a direct path keeps a relay, replaces it, and returns 
   const auto lost = relay_between(site, 1, 2);
   site.world.crash(lost);
   site.world.run_for(25s);
+  CHECK(both_use(site, 1, 2, PathKind::relayed));
   CHECK(relay_between(site, 1, 2) != lost);
   CHECK(site.chat(1, 2, 5) == 5);
   CHECK(site.state(1).counters.refutations + site.state(2).counters.refutations == 0);
 
   site.world.network().mend_all();
   CHECK(both_use(site, 1, 2, PathKind::direct));
+}
+
+TEST_CASE("a pair with traffic does not keep one detour for ever") {
+  Site site(8);
+  site.settle();
+  cut_pair(site, 1, 2);
+  REQUIRE(both_use(site, 1, 2, PathKind::relayed));
+  const auto first = relay_between(site, 1, 2);
+  for (int i = 0; i < 10 && relay_between(site, 1, 2) == first; ++i) {
+    site.world.run_for(PathFinder::kReviews.time_of(1));
+    CHECK(site.syncs(1, 2));
+    site.world.run_for(2s);
+  }
+  CHECK(both_use(site, 1, 2, PathKind::relayed));
+  CHECK(relay_between(site, 1, 2) != first);
 }
 
 TEST_CASE("a member that refuses to relay is no detour") {
