@@ -74,7 +74,12 @@ void Network::respond(const Member& asker, const Endpoint& from, const path::Cha
   if (connection != nullptr && connection->is_inbound()) response.observed = connection->endpoint;
   sender_.send(asker, response, from);
   if (challenge.route == Route::source) return puncher_.on_challenge(asker, from);
-  const auto claimed = endpoint_of(s_, asker);
+  // A client's leased address would make it believe that its claimed one works.
+  auto claimed = endpoint_of(s_, asker);
+  if (claimed && routes.lease_of(asker) != nullptr && !claims(asker, *claimed)) {
+    const Endpoints all = endpoints_of(s_, asker);
+    claimed = all.empty() ? std::nullopt : std::optional(all.front());
+  }
   response.size = 0;
   if (claimed && budgets_.own(asker).knocks.take(s_.now, kKnocks)) sender_.send(asker, response, *claimed);
 }
