@@ -28,6 +28,8 @@ quorumor_sim_test(sim_attack_book 60 "" Python3::Interpreter ${PROJECT_SOURCE_DI
 quorumor_sim_test(sim_swarm_small 300 slow ${sim} swarm --seeds 6)
 quorumor_sim_test(sim_scenarios 900 "full;release" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${sim}
   ${PROJECT_SOURCE_DIR}/sim/scenarios)
+quorumor_sim_test(sim_attacks 1800 "slow;release" Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${sim}
+  ${PROJECT_SOURCE_DIR}/sim/scenarios --defended-attacks)
 # A sample of scripts/siege; without the defense it must find members that are wrongly declared dead.
 foreach(protocol quorumor swim+lifeguard)
   quorumor_sim_test(sim_siege_${protocol} 300 "slow;release" Python3::Interpreter ${PROJECT_SOURCE_DIR}/scripts/lib/siege.py ${sim}

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Runs every scenario that comes with quorumor-sim, in each arm that it expects something of, and demands exit code 0.
 
-    scenarios.py PATH_TO_QUORUMOR_SIM FOLDER_OF_SCENARIOS
+    scenarios.py PATH_TO_QUORUMOR_SIM FOLDER_OF_SCENARIOS [--defended-attacks]
 
 Those of more than 40 members run once, the others as often as they say. Folder paper/ is left out: those are sized as
 published, and scripts/figures runs them. So is long/: hours of virtual time, minutes each.
+
+--defended-attacks runs only the folder attacks/, with all defenses and one seed.
 """
 import concurrent.futures
 import os
@@ -35,12 +37,18 @@ def jobs(folder):
             yield words
 
 
+def defended_attacks(folder):
+    for file in sorted(folder.glob("attacks/*.toml")):
+        yield ["run", f"attacks/{file.stem}", "--quiet", "--fast-crypto", "--jobs", "1", "--runs", "1"]
+
+
 def main():
     program, folder = sys.argv[1], pathlib.Path(sys.argv[2])
+    chosen = defended_attacks if sys.argv[3:] == ["--defended-attacks"] else jobs
     run = lambda words: (words, subprocess.run([program, *words], capture_output=True, text=True))
     count = failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for words, done in pool.map(run, jobs(folder)):
+        for words, done in pool.map(run, chosen(folder)):
             count += 1
             if done.returncode != 0:
                 failed += 1
