@@ -94,7 +94,7 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
 }
 
 void Connections::on_data(Connection& connection, Bytes data) {
-  connection.moved_at = s_.now;
+  connection.heard_at = connection.moved_at = s_.now;
   if (connection.is_open()) connection.user->on_traffic(connection, data.size(), 0);
   while (connection.stage != Connection::Stage::closed) {
     const StreamReader::Next next = connection.reader.next(data);

@@ -46,6 +46,7 @@ struct Connection {
   Endpoint endpoint;               // the address dialled, or the address that the peer connected from
   Instant began;
   Instant moved_at;  // the last bytes that came or went, or the beginning
+  Instant heard_at;  // the last bytes that came
   bool is_draining = false;
   ByteArray<32> exporter{};
   StreamReader reader{limits::kStreamUnauthenticated};

@@ -1,8 +1,8 @@
 // Replaces connections that an address change has broken. TCP reports them only after kUnacknowledgedMost.
 //
 // A connection is replaced when either end no longer has the address that it had. Neither end may know of a router's
-// new address, so a connection is also replaced when no bytes move for kSilenceMin while requests are open. For a slow
-// peer, that time grows with its last response time, and doubles with each replacement.
+// new address, so a connection is also replaced when no bytes arrive for kSilenceMin while requests are open. For a
+// slow peer, that time grows with its last response time, and doubles with each replacement.
 #include "services/payloads/swarm.h"
 
 #include <algorithm>
@@ -25,7 +25,7 @@ bool PayloadSwarm::is_silent(const Member& member, const Peer& peer) const {
   if (peer.requests.empty() || s_.without.chunk_timeouts) return false;
   const Connection* const connection = s_.services.channels().connection_to(member.id());
   if (connection == nullptr || !connection->is_open()) return false;
-  const Instant since = std::max(connection->moved_at, peer.requests.front().at);
+  const Instant since = std::max(connection->heard_at, peer.requests.front().at);
   return s_.now >= since + std::clamp(silences_[member], kSilenceMin, kSilenceMax);
 }
 

@@ -168,6 +168,19 @@ TEST_CASE("a transfer goes on within 5 s after either end has a new address") {
   }
 }
 
+TEST_CASE("a node's own writes do not hide a silent connection") {
+  PayloadLab lab(2);
+  lab.world.set_uplink(10'000'000);
+  const Manifest manifest = lab.spread(sample_payload(2 * kMiB));
+  REQUIRE(lab.world.run_until([&] { return lab.count(1, "chunks_received") >= 32; }, 5s));
+  lab.world.set_pause(0, true);
+  for (int i = 0; i < 8; ++i) {
+    lab.say(1, 0, {PayloadMessage::Type::have, manifest});
+    lab.world.run_for(400ms);
+  }
+  CHECK(lab.count(1, "payload_reconnects") == 1);
+}
+
 TEST_CASE("a restart does not give a sender a new burst") {
   SizeLab lab(3);
   for (int round = 0; round < 4; ++round) {
