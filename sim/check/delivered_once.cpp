@@ -147,10 +147,7 @@ class DeliveredOnce final : public Checker {
   }
 
   // The part of `leave_linger` that the manual grants for passing data on.
-  static Duration handover_time(const Stage& stage) {
-    const Duration linger = stage.scenario.cluster.config.leave_linger;
-    return std::max<Duration>(linger - 2s, linger / 2);
-  }
+  static Duration handover_time(const Stage& stage) { return stage.scenario.cluster.config.leave_linger * 3 / 5; }
 
   static std::string party(const Stage& stage, World::Index node) {
     return node == kFarPool ? "the far pool" : name_of(stage, node);
