@@ -57,11 +57,14 @@ void PayloadSwarm::on_have(const Member& from, const PayloadMessage& message) {
   Partner& partner = partner_of(*holding, from.id());
   if (partner.is_banned) return;
   const ChunkSet& held = holding->content.chunks();
-  const bool answers = message.asks ? !held.empty() : !partner.is_listening && !(held - message.chunks).empty();
+  const bool has_all = message.chunks == ChunkSet::first(chunk_count(key.manifest.size));
+  // A peer that has all chunks and still asks may be leaving too. It confirms nothing, and is not asked back.
+  if (s_.leaving && has_all && !message.asks) holding->is_handed_over = true;
+  const bool answers = message.asks ? !held.empty() && !(has_all && needs_handover(key, *holding))
+                                    : !partner.is_listening && !(held - message.chunks).empty();
   partner.offered = message.chunks;
   partner.is_listening = partner.has_spoken = true;
   holding->uploaded = holding->uploaded | message.chunks;
-  if (s_.leaving && message.chunks == ChunkSet::first(chunk_count(key.manifest.size))) holding->is_handed_over = true;
   note_source(key, *holding);
   if (answers) tell(key, *holding, from);
   if (!holding->content.is_complete()) request_from(from);

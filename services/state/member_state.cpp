@@ -157,9 +157,10 @@ StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std
 // --- the stream channel ---
 
 Reading MemberStates::on_channel_message(const Member& peer, Bytes bytes) {
-  const auto message = decode_state_message(bytes);
+  auto message = decode_state_message(bytes);
   if (!message) return Reading::taken;
   if (message->type == StateMessage::Type::request) {
+    if (s_.leaving && StateHandover::is_offer(peer, message->request)) message->request.holdings.clear();
     server_.on_request(peer, message->request);
     handover_.on_request(peer, message->request);
     return Reading::taken;

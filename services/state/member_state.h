@@ -65,7 +65,7 @@ class MemberStates final : public Service {
   void check_owner(const Member& owner);
   void end_answer(const NodeId& peer, bool is_complete = false);
 
-  Needs<ReadsClock, ReadsSelf, ReadsTable, UsesQuotas> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas> s_;
   Broadcast& broadcast_;
   StateStore store_;
   OwnState own_;

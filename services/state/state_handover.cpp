@@ -18,9 +18,12 @@ void StateHandover::offer(const Member& peer) {
   requests_.send(peer, 0, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
 }
 
+bool StateHandover::is_offer(const Member& peer, const StateRequest& request) noexcept {
+  return request.buckets == 0 && request.holdings.size() == 1 && request.holdings[0].owner == peer.id();
+}
+
 void StateHandover::on_request(const Member& peer, const StateRequest& request) {
-  const bool is_offer = request.buckets == 0 && request.holdings.size() == 1 && request.holdings[0].owner == peer.id();
-  if (!is_offer || !peer.core) return;
+  if (!is_offer(peer, request) || !peer.core) return;
   const StateRank held = store_.rank(peer.id());
   if (held.generation == peer.core->core.at.generation && held.version >= request.holdings[0].after) return;
   if (!peers_[peer].offers.allows(s_.now, kOffers)) return;

@@ -4,6 +4,7 @@
 //    that lacks it pulls it over the same connection.
 //  * A leave waits until one member holds the head: its answer or its summary shows that. The node offers the state to
 //    one random member at once, and to one more every kWidenEvery. If the time runs out, it logs and counts that.
+//  * A node that is leaving itself confirms nothing: it answers offers without the head, and sends no summary.
 //  * While all accepted connections are in use, perhaps by liars, no other member can dial this node. It then offers
 //    the state to each member that acks a probe.
 //
@@ -28,6 +29,7 @@ class StateHandover {
   StateHandover(const ServiceHost& host, const StateStore& store, const OwnState& own, StateRequests& requests)
       : s_(host), counters_(host.own_counters), store_(store), own_(own), requests_(requests) {}
 
+  static bool is_offer(const Member& peer, const StateRequest& request) noexcept;
   // The member has shown that it holds this head of this node.
   void on_held(const Member& holder, const StateRank& rank);
   // The member has restarted or is gone.

@@ -18,7 +18,7 @@ StateSummary StateRepair::summary(std::uint64_t salt) const {
 
 void StateRepair::send_summary(const NodeId& to) {
   Member* const member = store_.all().empty() ? nullptr : s_.table.find(to);
-  if (member == nullptr || member == s_.self) return;
+  if (member == nullptr || member == s_.self || s_.leaving) return;
   StateSummary own = summary(s_.public_rng.next_u64());
   own.departed = departed_.digest();
   const EncodedStateSummary payload = encode_state_summary(own);

@@ -52,7 +52,8 @@ class StateRepair {
   std::optional<Instant> next_deadline() const noexcept;
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsJoined, UsesPublicRng, UsesSecretRng>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsSelf, UsesTable, ReadsJoined, ReadsLeaving, UsesPublicRng, UsesSecretRng>;
   struct Peer {
     Gcra summaries;
     bool awaits_greeting = false;

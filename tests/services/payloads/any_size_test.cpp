@@ -134,6 +134,22 @@ TEST_CASE("a sender that leaves at once stays until its events are at another me
   }
 }
 
+TEST_CASE("two holders that leave together do not confirm each other's payload") {
+  SizeLab lab(3);
+  lab.world.set_pause(2, true);
+  lab.send_event(0, 2000);
+  REQUIRE(lab.gets(1, 1, 2s));
+  lab.world.leave(0);
+  lab.world.leave(1);
+  lab.world.run_for(1s);
+  CHECK(lab.world.count(Event::Kind::left) == 0);
+  for (const Site::Index node : {0U, 1U}) CHECK(lab.swarm(node).delays_leave());
+  lab.world.set_pause(2, false);
+  CHECK(lab.gets(2, 1, 2s));
+  CHECK(lab.world.run_until([&] { return lab.world.count(Event::Kind::left) == 2; }, 4s));
+  CHECK(lab.losses() == 0);
+}
+
 TEST_CASE("a handover that takes too long is reported, and the leave is still announced") {
   SizeLab lab(3);
   lab.world.set_uplink(10'000'000);

@@ -38,6 +38,15 @@ TEST_CASE("a change of any size just before a leave reaches all members") {
   }
 }
 
+TEST_CASE("members that leave together do not confirm each other's state") {
+  StateLab lab(3);
+  lab.world.set_pause(2, true);
+  for (const StateLab::Index node : {0U, 1U}) lab.set(node, "k", std::string(2000, 'x'));
+  for (const StateLab::Index node : {0U, 1U}) lab.world.leave(node);
+  lab.world.run_for(lab.config.leave_linger + 1s);
+  CHECK(lab.world.count(Event::Kind::undeliverable) == 2);
+}
+
 TEST_CASE("a leaving node hands over a change whose head was lost") {
   StateLab lab(3);
   lab.world.set_reachable([](std::size_t a, std::size_t b) { return a != 2 && b != 2; });
