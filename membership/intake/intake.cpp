@@ -353,9 +353,8 @@ Intake::News Intake::judge_news(const Witness& witness, const AccusedSubject& su
   if (member == nullptr || !member->core) return News::none;
   const Coordinate& at = member->core->core.at;
   if (at.generation != subject.generation || at.incarnation != subject.incarnation) return News::none;
-  if (member == s_.self ? s_.leaving : member->state == MemberState::left || member->state == MemberState::evicted) {
-    return News::none;
-  }
+  const bool is_gone = member->state == MemberState::left || member->state == MemberState::evicted;
+  if (member == s_.self ? member->core->core.leaving : is_gone) return News::none;
   const auto& held = member->evidence().witnesses();
   // Of the dead, only what replaces evidence that has lapsed; and this node's own accusation, because a reader that
   // remembers more members may need more accusers.

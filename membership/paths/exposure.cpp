@@ -3,6 +3,7 @@
 #include "membership/parts/detour.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorumor {
 namespace {
@@ -239,10 +240,13 @@ void Exposure::judge_transport(bool is_final) {
     return count_where(witnesses_, [other](const Witness& w) { return w.sees_other == other; });
   };
   const auto says_other = [](const Witness& w) { return w.sees_other == true; };
+  const std::ptrdiff_t enough = is_hidden_by_neighbors_ ? 1 : 2;  // witnesses that end a translation
+  const bool is_open = found_.observed ? sees(true) == 0 && std::cmp_greater_equal(sees(false), enough)
+                                       : sees(true) < 2 && sees(false) > 0;
   if (round_ > 1 && sees(true) > sees(false)) {
     found_.is_translated = true;
     found_.observed = std::find_if(witnesses_.begin(), witnesses_.end(), says_other)->observed;
-  } else if (is_final && (found_.observed ? sees(true) == 0 && sees(false) > 1 : sees(true) < 2 && sees(false) > 0)) {
+  } else if (is_final && is_open) {
     found_.is_translated = false;
     found_.observed.reset();
   }

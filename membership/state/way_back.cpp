@@ -28,7 +28,7 @@ WayBack::Answer WayBack::on_belief(const Member& peer, const Belief& belief, boo
     self_.refute(longest);
     return is_of_old(belief, s_.self->core->core.at) ? Answer::core : Answer::nothing;
   }
-  if (s_.leaving || s_.silent || !s_.joined) return Answer::core;
+  if (s_.self->core->core.leaving || s_.silent || !s_.joined) return Answer::core;
   const auto is_noted = [&] {
     return at_ == own &&
            std::any_of(doubters_.begin(), doubters_.end(), [&](const Doubter& d) { return d.peer == peer.id(); });

@@ -44,8 +44,7 @@ void Forwarder::forward(WallTime now) {
     if (has_loss) {
       note_("events of the pool " + sides_[from].name +
             " may not have been forwarded, because this gateway lacked their payloads or the room; use longer TTLs, or "
-            "raise "
-            "payload_memory");
+            "raise payload_memory");
     }
     for (const Export& item : exports) route(from, item);
   }

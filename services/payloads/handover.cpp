@@ -48,8 +48,8 @@ void PayloadSwarm::on_call_end() {
   if (lost == 0) return;
   counters_["payloads_not_handed_over"] += lost;
   s_.event(Event::Kind::undeliverable, *s_.self,
-           "this node leaves with " + std::to_string(lost) + " event payloads that no other member has confirmed; " +
-               (s_.live > 1 ? "raise leave_linger, or payload_memory on the other members"
+           "this node leaves with " + std::to_string(lost) + " event payloads that no staying member has confirmed; " +
+               (s_.live > 1 ? "unless all members are stopping, raise leave_linger, or payload_memory on the others"
                             : "no other member is alive"));
 }
 

@@ -15,6 +15,7 @@ void StateHandover::on_held(const Member& holder, const StateRank& rank) {
 void StateHandover::on_lost(const Member& member) { on_held(member, {}); }
 
 void StateHandover::offer(const Member& peer) {
+  if (store_.find(s_.id()) == nullptr) return;  // the first change is still being written
   requests_.send(peer, 0, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
 }
 
@@ -43,7 +44,7 @@ bool StateHandover::is_crowded() const {
 }
 
 void StateHandover::on_probe_acked(const Member& member) {
-  if (store_.find(s_.id()) != nullptr && !holds_newest(member) && is_crowded()) offer(member);
+  if (!holds_newest(member) && is_crowded()) offer(member);
 }
 
 // A node that is alone has nobody to wait for, and its state is on its disk.
@@ -63,7 +64,7 @@ void StateHandover::on_call_end() {
   if (!s_.leaving || !s_.self->core->core.leaving || std::exchange(has_left_, true) || !is_unconfirmed()) return;
   ++counters_["state_not_handed_over"];
   s_.event(Event::Kind::undeliverable, *s_.self,
-           "this node leaves with a state that no other member has confirmed; raise leave_linger, or start it again");
+           "this node leaves with a state that no staying member has confirmed; start it again to publish that state");
 }
 
 void StateHandover::on_timer() {

@@ -150,6 +150,19 @@ TEST_CASE("two holders that leave together do not confirm each other's payload")
   CHECK(lab.losses() == 0);
 }
 
+TEST_CASE("a node refutes accusations while it hands over") {
+  SizeLab lab(3);
+  lab.state(0).config.leave_linger = 60s;
+  lab.world.set_uplink(500'000);
+  lab.send_event(0, 2 * kMiB);
+  lab.world.leave(0);
+  lab.world.set_pause(0, true);
+  REQUIRE(lab.world.run_until([&] { return lab.total(&Counters::accusations_signed) > 0; }, 10s));
+  lab.world.set_pause(0, false);
+  CHECK(lab.world.run_until([&] { return lab.state(0).counters.refutations > 0; }, 2s));
+  CHECK(lab.swarm(0).delays_leave());
+}
+
 TEST_CASE("a handover that takes too long is reported, and the leave is still announced") {
   SizeLab lab(3);
   lab.world.set_uplink(10'000'000);
