@@ -29,6 +29,9 @@ class Retirements final : public Checker {
   void on_delivered(const Stage& stage, World::Index, World::Index to, Bytes) override {
     if (speaker_ == World::kNobody || accepted_messages(look_into(stage.world, to)) == before_) return;
     note(stage, to, speaker_, under_);
+    const bool may_carry =
+        !stage.world.is_running(speaker_) || look_into(stage.world, speaker_).counters.frames_carried > 0;
+    if (may_carry) note_inner(stage, to);
   }
 
   void on_second(const Stage& stage) override {
@@ -78,6 +81,14 @@ class Retirements final : public Checker {
     for (const Member* const m : state.table.all()) {
       const bool is_wrapped = stage.world.is_routed() || state.reach != Reach{} || reach_of(*m) != Reach{};
       const auto speaker = is_wrapped ? stage.world.find(m->id()) : std::nullopt;
+      if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
+    }
+  }
+  // Any pair may use a detour, so a relay's frame may have contained another member's.
+  void note_inner(const Stage& stage, World::Index reader) {
+    const NodeParts& state = look_into(stage.world, reader);
+    for (const Member* const m : state.table.all()) {
+      const auto speaker = state.contacts[*m].last_heard == state.now ? stage.world.find(m->id()) : std::nullopt;
       if (speaker) note(stage, reader, *speaker, state.contacts[*m].used.epoch);
     }
   }
