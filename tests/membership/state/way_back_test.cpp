@@ -222,8 +222,9 @@ TEST_CASE("way back: nothing moves who leaves, or who has not joined") {
   for (const bool leaves : {false, true}) {
     WayBackLab lab;
     lab.act([&](Impl& i) { (leaves ? i.state.leaving : i.state.joined) = leaves; });
+    if (leaves) lab.act([](Impl& i) { i.self.leave(); });  // until this claim, a leaving node defends itself
     lab.repeat(4);
-    CHECK(lab.incarnation() == 1);
+    CHECK(lab.incarnation() == (leaves ? 2 : 1));
   }
 }
 
