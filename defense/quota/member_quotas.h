@@ -45,6 +45,7 @@ class MemberQuotas final : public Quotas {
   MemberQuotas(const MemberTable& table, std::span<const Budget> budgets, const Duration& period,
                const std::size_t& live);
 
+  Channel channel_of(const Budget& budget) const noexcept override;
   bool allows(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) const override {
     return is_lifted_ || buckets(channel)[member].spent.allows(now, rate(channel), units);
   }
@@ -97,7 +98,7 @@ class MemberQuotas final : public Quotas {
   void lift() noexcept { is_lifted_ = true; }
   bool is_lifted() const noexcept override { return is_lifted_; }
   // All members together, those included that have left the table.
-  const std::array<std::uint64_t, kChannelsMost>& refused() const noexcept { return refused_; }
+  const std::vector<std::uint64_t>& refused() const noexcept { return refused_; }
 
  private:
   struct Bucket {
@@ -127,7 +128,7 @@ class MemberQuotas final : public Quotas {
   std::vector<std::unique_ptr<PerMember<Bucket>>> buckets_;
   PerMember<Instant> refused_at_;
   Gcra checks_, tolerated_;
-  std::array<std::uint64_t, kChannelsMost> refused_{};
+  std::vector<std::uint64_t> refused_;
   bool is_lifted_ = false;
   std::uint32_t event_rate_ = kEventRateDefault;
   Rate checks_rate_ = kChecks;

@@ -4,11 +4,12 @@
 // node/io/tls/handshake_budget.h limits handshakes per second; this file limits simultaneous streams.
 // A stream is *unproven* from accept until its peer has authenticated: a credential of this cluster, and the proof that
 // its owner holds this TLS session. A refused stream stays unproven until it closes, which happens at once.
-//  * Inbound streams take at most three quarters of all streams: a flood must not keep this node from dialling out.
-//  * Unproven streams take at most half of all. Half of those are reserved for addresses of known members, so that
-//    strangers cannot keep members from syncing.
-//  * Strangers from one /24 (IPv6: /48) take at most an eighth of all, so that one network is not enough for a flood.
-//    This rule is off in a loopback cluster, where all members share an address.
+//  * A quarter of streams_max is reserved for outbound streams: a flood must not keep this node from dialling out.
+//  * Unproven streams take at most half of streams_max. Half of those are reserved for addresses of known members, so
+//    that strangers cannot keep members from syncing.
+//  * Strangers from one /24 (IPv6: /48) take at most an eighth of streams_max, so that one network is not enough for a
+//    flood. This rule is off in a loopback cluster, where all members share an address.
+//  * Streams that carry frames have room in addition (`with_further`). It raises no limit of unproven streams.
 //
 // Places are shared, not first come, first served. If there is none, a newcomer displaces the oldest unproven stream of
 // the source that holds most: at once if that source holds two more than the newcomer's, else only a stream that has
@@ -16,7 +17,7 @@
 // streams costs its own network the places, and streams that start together do not displace each other.
 //
 // An attacker can still: send from many networks; a newcomer then waits for kPatience at worst.
-// Complexity: a scan of all streams, at most streams_max, for each accept. Pure; not thread-safe.
+// Complexity: a scan of all streams, at most StreamCaps::total, for each accept. Pure; not thread-safe.
 #pragma once
 
 #include "base/endpoint.h"

@@ -54,8 +54,7 @@ struct Crowd {
 };
 
 struct Budget {
-  Channel channel;        // a service takes the first free number
-  std::string_view name;  // in `quorumor peers` and metrics
+  std::string_view name;  // unique; in `quorumor peers` and metrics
   Rate (*rate)(const Crowd&);
 };
 
@@ -93,21 +92,23 @@ constexpr Rate always(const Crowd&) {
   return Fixed;
 }
 
+// In the order of Channel.
 inline constexpr Budget kOfMembership[] = {
-    {Channel::frames, "frames", frames},
-    {Channel::pings, "pings", pings},
-    {Channel::hints, "hints", hints},
-    {Channel::relays, "relays", relays},
-    {Channel::wants, "wants", wants},
-    {Channel::keys, "keys", always<kKeys>},
-    {Channel::news, "news", news},
-    {Channel::forgeries, "forgeries", always<kForgeries>},
-    {Channel::syncs, "syncs", always<kSyncs>},
-    {Channel::claims, "claims", always<kClaims>},
-    {Channel::refutations, "refutations", always<kRefutations>},
-    {Channel::accusations, "accusations", always<kAccusations>},
+    {"frames", frames},
+    {"pings", pings},
+    {"hints", hints},
+    {"relays", relays},
+    {"wants", wants},
+    {"keys", always<kKeys>},
+    {"news", news},
+    {"forgeries", always<kForgeries>},
+    {"syncs", always<kSyncs>},
+    {"claims", always<kClaims>},
+    {"refutations", always<kRefutations>},
+    {"accusations", always<kAccusations>},
 };
 
+static_assert(std::size(kOfMembership) == static_cast<std::size_t>(Channel::accusations) + 1);
 static_assert(pings({1s, 1000}).burst() > 3 * 18, "a last probe pings 18 times at most (membership/detect/probes.h)");
 static_assert(relays({}).burst() + pings({}).burst() + wants({}).burst() < kFrames.burst(),
               "requests alone must not use up a peer's frames");

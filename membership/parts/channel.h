@@ -19,8 +19,7 @@ enum class Channel : std::uint8_t {
   claims,
   refutations,
   accusations
-};  // services declare further ones
-inline constexpr std::size_t kChannelsMost = 24;
+};  // the budgets of services get the following numbers (Quotas::channel_of)
 
 // What one member has used of one channel.
 struct ChannelUse {

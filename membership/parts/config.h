@@ -33,13 +33,13 @@ struct Config {
   Duration stream_deadline = 5s;   // for a stream's peer to authenticate
   Duration sync_deadline = 30s;    // for a whole sync
   Duration rotate_interval = 24h;  // how often a keymaster rotates the cluster's key by itself; 0: never
-  Duration leave_linger = 5s;      // maximum wait for members to acknowledge a leave
+  Duration leave_linger = 5s;      // maximum duration of a leave; 60 % of it is for handing over data
   Duration rank_after = 10min;     // a member dead, or unreachable and unheard, for this long neither ranks nor counts
   Duration reap_after = 72h;       // a member dead, or unreachable and unheard, for this long is forgotten
   Duration reap_left_after = 24h;  // the same for a member that has left
   std::size_t members_max = 10'000;
   std::size_t view_max = 0;      // the most members that are probed in turn and sent gossip; 0: all (partial_view.h)
-  std::size_t streams_max = 64;  // at once, both directions
+  std::size_t streams_max = 64;  // at once, both directions; those that carry frames are extra (frame_streams.h)
   unsigned proving_pings = 50;   // per second, to endpoints not yet proven; after a rotation, as many more
   std::size_t relay_bandwidth = 1024 * 1024;  // bytes per second that this node carries for others; 0: it is no relay
   std::size_t relay_members = 1024;           // hidden members that may name this node as their relay

@@ -101,8 +101,9 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "Other nodes ignore this setting. Use the same value on all keymasters, because they stand in for one another. "
      "Shorter limits how long a stolen key is useful, and how long the same members observe one another."},
     {"leave_linger", &Config::leave_linger, 100ms, 60s,
-     "How long a leaving node waits, at most, for members to acknowledge the leave. The process ends at most two "
-     "seconds later; keep this below your service manager's stop timeout."},
+     "How long a leaving node waits, at most, to hand over its data and for members to acknowledge the leave. The "
+     "handover may take 60 % of it. The process ends at most two seconds after this time; keep this below your service "
+     "manager's stop timeout."},
     {"rank_after", &Config::rank_after, 10s, 1h,
      "How long a member must be dead, or unreachable and unheard, before others take its place as an observer for "
      "good. Shorter lets a cluster that lost many members at once agree on deaths sooner; longer makes it harder for "
@@ -124,7 +125,8 @@ inline constexpr ConfigKey kConfigKeys[] = {
      "keep keys, and a firewall a connection, for every other member. A cluster that admits by a passphrase ignores "
      "it."},
     {"streams_max", &Config::streams_max, 4, 4096,
-     "The most TLS connections at once, inbound and outbound together. Each costs memory and a file descriptor."},
+     "The most TLS connections at once, inbound and outbound together. Connections that carry frames have their own "
+     "limit in addition, four times as many. Each costs memory and a file descriptor."},
     {"proving_pings", &Config::proving_pings, 1, 1000,
      "Pings per second to addresses that have not yet proven that they belong to a member. The limit keeps liars from "
      "using this node to flood others; a higher one speeds up a mass restart. After a rotation by this node, as many "

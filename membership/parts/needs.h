@@ -206,9 +206,10 @@ std::size_t alive_members(const MemberTable& table) noexcept;  // Alive and coun
 bool may_send_to(const Needs<ReadsAddresses>& own, const Endpoint& address) noexcept;
 bool claims(const Member& member, const Endpoint& address) noexcept;
 
-// A member's claimed address; paths.h says where to send. It is the proven one, else the first usable endpoint of its
-// body, of an IP version that this node has if there is one. Loopback addresses are refused outside loopback clusters:
-// a lying member must not direct this node at its own local services.
+// A member's address; paths.h says where to send. It is the proven one, which for an open member may be an address that
+// it does not claim. Otherwise it is the first usable endpoint of its body, of an IP version that this node has if
+// there is one. Loopback addresses are refused outside loopback clusters: a lying member must not direct this node at
+// its own local services.
 std::optional<Endpoint> endpoint_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 // Where to look for the member when that endpoint is silent: all its usable endpoints of this node's IP versions.
 using Endpoints = boost::container::static_vector<Endpoint, limits::kEndpoints>;

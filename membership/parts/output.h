@@ -184,12 +184,12 @@ enum class BroadcastError : std::uint8_t {
 const char* to_string(BroadcastError error) noexcept;  // one phrase for a person
 
 struct Persist {
+  // The slot of a file. The files of services get the following numbers (ServiceHost::own_slot).
   enum class What : std::uint8_t { generation, ring, members, verdicts, credential } what = What::members;
   bool before_sending = false;
   ByteVector bytes;  // generation: 8 bytes little-endian; ring: a secret (Keyring::serialize); members: snapshot.h;
                      // verdicts: verdict_file.h; credential: renewal_file.h
 };
-inline constexpr std::size_t kPersistKinds = 13;  // the last eight are for files that services declare
 
 // What becomes of a query of this node: an answer, or its end. The end is the last of a query.
 struct QueryNews {

@@ -38,7 +38,8 @@ using Paths = boost::container::static_vector<Endpoint, 1 + Reach::kRelaysMax + 
 bool is_neighbor(const Needs<ReadsAddresses>& node, const Endpoint& address) noexcept;
 // True if the path in use reaches the member without a relay.
 bool has_direct_path(const Needs<ReadsContacts>& own, const Member& member) noexcept;
-// The streams and relays that lead to the member now, best first. Empty if it is plainly reached.
+// The streams and relays that lead to the member now, best first. If it is plainly reached: at most
+// the detour in use (detour.h).
 Paths indirect_paths_to(const PathNeeds& own, const Member& member);
 // Where to look for a silent member: those paths, and its claimed addresses.
 Paths paths_to(const PathNeeds& own, const Member& member);
@@ -47,7 +48,8 @@ std::optional<Endpoint> path_to(const PathNeeds& own, const Member& member);
 // True if the path may get whole datagrams and gossip.
 bool is_validated(const PathNeeds& own, const Member& member, const Endpoint& path);
 PathKind kind_of_path(const PathNeeds& own, const Member& member);
-// What to dial for a stream: a claimed address, or by_stream(member) for a tunnel to a member with relays.
+// What to dial for a stream: endpoint_of(member), or by_stream(member) for a tunnel. A hidden member with relays needs
+// a tunnel, and so does a member behind a detour whose address this node claims too.
 std::optional<Endpoint> dial_address_of(const Needs<ReadsAddresses, ReadsContacts>& own, const Member& member) noexcept;
 
 // What the sender needs from the machines that maintain paths.
@@ -55,7 +57,7 @@ class PathKeeper {
  public:
   // A frame that cannot be queued is lost, as a datagram may be.
   virtual void send_in_stream(const Member& to, Bytes datagram) = 0;
-  // Called for each message to a member with relays.
+  // Called for each message to a member with relays, and for data to any member without a direct path.
   virtual void on_sent_to_hidden(const Member& to) = 0;
 
  protected:

@@ -8,6 +8,8 @@ namespace quorumor {
 
 class Quotas {
  public:
+  // Searches by name, so a service calls it once, in its constructor. Requires: the budget is declared.
+  virtual Channel channel_of(const Budget& budget) const noexcept = 0;
   // True if the member may use so much now. Changes nothing.
   virtual bool allows(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) const = 0;
   // Charges the member if it may use so much now, and counts a refusal otherwise.

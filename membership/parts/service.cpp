@@ -6,7 +6,11 @@ namespace quorumor {
 
 void Services::add(const ServiceDeclaration& declaration, Service& service) {
   for (const RumorKind kind : declaration.rumors) QUORUMOR_ASSERT(is_valid(kind) && owner_of(kind) == nullptr);
-  for (const MessageRule& rule : declaration.messages) QUORUMOR_ASSERT(rule_of(rule.kind).first == nullptr);
+  for (const MessageRule& rule : declaration.messages) {
+    QUORUMOR_ASSERT(receiver_of(rule.kind) == nullptr);
+    receivers_.push_back({rule.kind, std::nullopt, &service});
+    if (rule.budget != nullptr) receivers_.back().budget = quotas_.channel_of(*rule.budget);
+  }
   for (const Entry& entry : entries_) {
     QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);
   }
@@ -26,21 +30,17 @@ Service* Services::owner_of(RumorKind kind) const noexcept {
   return nullptr;
 }
 
-std::pair<Service*, const MessageRule*> Services::rule_of(MessageKind kind) const noexcept {
-  for (const auto& [declaration, service] : entries_) {
-    for (const MessageRule& rule : declaration->messages) {
-      if (rule.kind == kind) return {service, &rule};
-    }
-  }
-  return {};
+const Services::Receiver* Services::receiver_of(MessageKind kind) const noexcept {
+  const auto found = std::ranges::find(receivers_, kind, &Receiver::kind);
+  return found == receivers_.end() ? nullptr : &*found;
 }
 
 std::optional<MessageResult> Services::receive(const Needs<ReadsClock, UsesQuotas>& node, Member& sender,
                                                const Endpoint& from, const Message& message) const {
-  const auto [service, rule] = rule_of(message.kind);
-  if (service == nullptr) return std::nullopt;
-  if (rule->budget && !node.quotas.take(node.now, sender, *rule->budget)) return MessageResult::over_limit;
-  return service->on_message(sender, from, message);
+  const Receiver* const receiver = receiver_of(message.kind);
+  if (receiver == nullptr) return std::nullopt;
+  if (receiver->budget && !node.quotas.take(node.now, sender, *receiver->budget)) return MessageResult::over_limit;
+  return receiver->service->on_message(sender, from, message);
 }
 
 }  // namespace quorumor

@@ -21,7 +21,7 @@ struct ServiceHost;
 
 struct MessageRule {
   MessageKind kind;
-  std::optional<Channel> budget = {};  // charged to the sender before the service sees the message
+  const Budget* budget = nullptr;  // a declared one, charged to the sender before the service sees the message
 };
 
 struct ServiceCounter {
@@ -34,16 +34,16 @@ struct ServiceCommand {
   std::string_view doc;
 };
 
-// One file in the node's directory. The service writes it with a Persist output for `slot`.
+// One file in the node's directory. The service writes it with a Persist output for ServiceHost::own_slot.
 struct StoredFile {
-  Persist::What slot;
   std::string_view name;
   std::size_t bytes_max;
   // A node does not start with a file that fails this check. nullptr: the file is read by other means.
   bool (*is_sound)(const ClusterId& cluster, Bytes content) = nullptr;
+  std::optional<Persist::What> named_slot = {};  // only for a file that Persist::What names
 };
 
-// Kinds, channels and slots are fixed numbers that no two services may share. New kinds start at kFirstServiceKind.
+// Kinds and stream channels are fixed numbers that no two services may share. New kinds start at kFirstServiceKind.
 struct ServiceDeclaration {
   std::string_view name;
   std::unique_ptr<Service> (*make)(const ServiceHost& host) = nullptr;
@@ -68,6 +68,7 @@ struct ServiceHost : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthoritie
   Sender& sender;
   std::span<std::uint64_t> own_counters;  // in the order of the declaration
   Bytes own_file;                         // empty if there is none; valid only during construction
+  Persist::What own_slot;                 // meaningful only if the service declares a file
 };
 
 template <class Implementation>
@@ -164,6 +165,8 @@ class Services {
     Service* service;
   };
 
+  explicit Services(const Quotas& quotas) : quotas_(quotas) {}
+
   // Requires: no other service has one of its kinds. Both arguments must outlive all calls.
   void add(const ServiceDeclaration& declaration, Service& service);
   std::span<const Entry> all() const noexcept { return entries_; }
@@ -190,10 +193,17 @@ class Services {
                                        const Message& message) const;
 
  private:
+  struct Receiver {
+    MessageKind kind;
+    std::optional<Channel> budget;
+    Service* service;
+  };
   Service& find(const ServiceDeclaration& declaration) const noexcept;
-  std::pair<Service*, const MessageRule*> rule_of(MessageKind kind) const noexcept;
+  const Receiver* receiver_of(MessageKind kind) const noexcept;
 
+  const Quotas& quotas_;
   std::vector<Entry> entries_;
+  std::vector<Receiver> receivers_;
   Channels* channels_ = nullptr;
 };
 

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <optional>
+#include <vector>
 
 namespace quorumor {
 
@@ -41,9 +42,8 @@ struct NetworkView {
 
 struct Stats {
   Counters counters;
-  std::array<std::uint64_t, kChannelsMost>
-      over_budget{};  // by Channel: what members were refused (defense/quota/member_quotas.h)
-  Epoch epoch;        // the newest epoch whose key is held; 0: none
+  std::vector<std::uint64_t> over_budget;  // by Channel: what members were refused (defense/quota/member_quotas.h)
+  Epoch epoch;                             // the newest epoch whose key is held; 0: none
   std::size_t ring_live = 0, ring_keys = 0, ring_retired = 0;  // live epochs; those with keys; retired, still readable
   Epoch retired_floor;
   int health = 0;                         // 0 (healthy) to 7
@@ -82,7 +82,7 @@ struct Stats {
 struct PeerView {
   NodeId id{};
   std::string_view name;
-  std::array<ChannelUse, kChannelsMost> channels;
+  std::vector<ChannelUse> channels;
 };
 
 // A member as queries return it. Valid until the next call into the core.

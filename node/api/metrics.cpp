@@ -50,8 +50,9 @@ void add_counters(Text& out, const StatusView& view) {
   add_families(out, "driver_", list_counters(view.driver));
   add_families(out, "handler_", list_counters(view.handlers));
   out.counter("over_budget", "Requests of members refused by rate limits, by channel.");
-  for (const Budget& budget : declared_budgets()) {
-    out.labelled("channel", budget.name, view.stats.over_budget[static_cast<std::size_t>(budget.channel)]);
+  const std::vector<std::uint64_t>& refused = view.stats.over_budget;  // empty in a Stats that no core has filled
+  for (std::size_t i = 0; i < declared_budgets().size(); ++i) {
+    out.labelled("channel", declared_budgets()[i].name, i < refused.size() ? refused[i] : 0);
   }
 }
 

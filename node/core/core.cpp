@@ -110,7 +110,7 @@ void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
   if (what == Persist::What::generation) self.on_written(on_disk);
   if (what == Persist::What::credential) renewal.on_written(on_disk);
   for (const auto& [declaration, service] : state.services.all()) {
-    if (declaration->file && declaration->file->slot == what) service->on_written(on_disk);
+    if (declaration->file && &*declaration->file == declared_file(what)) service->on_written(on_disk);
   }
   if (what == Persist::What::members && !on_disk) {  // the file is gone: changes cannot follow what is not there
     writer.whole_bytes = 0;
@@ -629,10 +629,11 @@ void NodeCore::for_each_reached_seed(const std::function<void(const Endpoint&, s
 
 void NodeCore::for_each_peer(Instant now, const std::function<void(const PeerView&)>& visit) const {
   const NodeParts& s = impl_->state;
+  PeerView v;
+  v.channels.resize(declared_budgets().size());
   for (const auto& m : s.table.all()) {
-    PeerView v;
     bool is_known = false;
-    for (std::size_t i = 0; i < declared_budgets().size(); ++i) {
+    for (std::size_t i = 0; i < v.channels.size(); ++i) {
       v.channels[i] = s.quotas.use_of(now, *m, static_cast<Channel>(i));
       is_known = is_known || v.channels[i].used != 0 || v.channels[i].refused != 0;
     }

@@ -51,7 +51,7 @@ struct NodeParts {
   Census census;
   Outputs out;
   Effects effects;
-  Services services;
+  Services services{quotas};
   std::map<Persist::What, ByteVector> files;  // until the services have taken them
 
   Instant now;

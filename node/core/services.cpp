@@ -3,8 +3,10 @@
 #include "node/core/parts.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <string>
+#include <type_traits>
 
 namespace quorumor {
 namespace {
@@ -19,10 +21,7 @@ class DeclaredBy {
     claim(std::string(what) + " " + std::to_string(static_cast<unsigned>(value)));
   }
   void budgets(std::span<const Budget> all) {
-    for (const Budget& budget : all) {
-      number("budget channel", budget.channel);
-      name("budget", budget.name);
-    }
+    for (const Budget& budget : all) name("budget", budget.name);
   }
   const std::string& clash() const noexcept { return clash_; }
 
@@ -43,8 +42,6 @@ void declare_core(DeclaredBy& by) {
 #undef QUORUMOR_DECLARE_COUNTER
   for (const ConfigKey& key : kConfigKeys) by.name("setting", key.name);
   by.budgets(budgets::kOfMembership);
-  using enum Persist::What;
-  for (const Persist::What slot : {generation, ring, members, credential}) by.number("file slot", slot);
 }
 
 void require_no_clash() {
@@ -59,6 +56,22 @@ std::vector<Entry> with_declared(std::span<const Entry> own, std::span<const Ent
   for (const ServiceDeclaration* service : declared_services()) {
     for (const Entry& entry : service->*of_service) all.push_back(entry);
   }
+  return all;
+}
+
+// Indexed by slot. The core's own files are nullptr.
+const std::vector<const StoredFile*>& files_by_slot() {
+  static const auto all = [] {
+    require_no_clash();
+    std::vector<const StoredFile*> files(static_cast<std::size_t>(Persist::What::credential) + 1);
+    for (const ServiceDeclaration* service : declared_services()) {
+      if (!service->file) continue;
+      const StoredFile& file = *service->file;
+      (file.named_slot ? files[static_cast<std::size_t>(*file.named_slot)] : files.emplace_back()) = &file;
+    }
+    QUORUMOR_ASSERT(files.size() <= std::numeric_limits<std::underlying_type_t<Persist::What>>::max());
+    return files;
+  }();
   return all;
 }
 
@@ -77,10 +90,7 @@ std::string find_clash(std::span<const ServiceDeclaration* const> services) {
     for (const ServiceCounter& counter : service->counters) by.name("counter", counter.name);
     for (const ConfigKey& key : service->settings) by.name("setting", key.name);
     for (const ServiceCommand& command : service->commands) by.name("command", command.name);
-    if (service->file) {
-      by.number("file slot", service->file->slot);
-      by.name("file", service->file->name);
-    }
+    if (service->file) by.name("file", service->file->name);
   }
   return by.clash();
 }
@@ -93,17 +103,27 @@ std::span<const ConfigKey> declared_settings() {
 std::span<const Budget> declared_budgets() {
   static const auto all = [] {
     auto declared = with_declared<Budget>(budgets::kOfMembership, &ServiceDeclaration::budgets);
-    std::ranges::sort(declared, {}, &Budget::channel);
+    // Released outputs list these two before the budgets of all other services.
+    std::stable_partition(declared.begin() + std::ssize(budgets::kOfMembership), declared.end(),
+                          [](const Budget& budget) { return budget.name == "events" || budget.name == "answers"; });
     return declared;
   }();
   return all;
 }
 
+std::size_t file_slots() noexcept { return files_by_slot().size(); }
+
+Persist::What slot_of(const StoredFile& file) noexcept {
+  const auto& files = files_by_slot();
+  const auto found =
+      std::ranges::find_if(files, [&](const StoredFile* held) { return held != nullptr && held->name == file.name; });
+  QUORUMOR_ASSERT(found != files.end());
+  return static_cast<Persist::What>(found - files.begin());
+}
+
 const StoredFile* declared_file(Persist::What slot) noexcept {
-  for (const ServiceDeclaration* service : declared_services()) {
-    if (service->file && service->file->slot == slot) return &*service->file;
-  }
-  return nullptr;
+  const auto index = static_cast<std::size_t>(slot);
+  return index < file_slots() ? files_by_slot()[index] : nullptr;
 }
 
 DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transitions& transitions, Sender& sender)
@@ -114,11 +134,12 @@ DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transition
     const std::size_t count = declaration->counters.size();
     QUORUMOR_ASSERT(count <= counters.size());
     ByteVector file;
-    if (const auto& stored = declaration->file) {
-      QUORUMOR_ASSERT(static_cast<std::size_t>(stored->slot) < kPersistKinds);
-      file = std::move(parts.files[stored->slot]);
+    Persist::What slot{};
+    if (declaration->file) {
+      slot = slot_of(*declaration->file);
+      file = std::move(parts.files[slot]);
     }
-    owned_.push_back(declaration->make({{parts}, self, transitions, sender, counters.first(count), file}));
+    owned_.push_back(declaration->make({{parts}, self, transitions, sender, counters.first(count), file, slot}));
     services_.add(*declaration, *owned_.back());
     counters = counters.subspan(count);
   }

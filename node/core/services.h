@@ -14,6 +14,10 @@ std::string find_clash(std::span<const ServiceDeclaration* const> services);
 // The membership protocol's entries come first, then those of each service.
 std::span<const ConfigKey> declared_settings();
 std::span<const Budget> declared_budgets();  // indexed by Channel
+// The number of file slots: those that Persist::What names, then one for each other file in the order of the services.
+std::size_t file_slots() noexcept;
+// Searches by name. Requires: a service declares the file.
+Persist::What slot_of(const StoredFile& file) noexcept;
 // nullptr if no service stores a file in this slot.
 const StoredFile* declared_file(Persist::What slot) noexcept;
 

@@ -28,15 +28,15 @@ constexpr ServiceDeclaration Admissions::kDeclaration{.name = "admission",
                                                       .make = make_service<Admissions>,
                                                       .messages = kAdmissionMessages,
                                                       .counters = kCounters,
-                                                      .file = StoredFile{kAdmissionSlot, "admissions",
-                                                                         AdmissionBook::kBytesMax, is_sound_book},
+                                                      .file = StoredFile{"admissions", AdmissionBook::kBytesMax,
+                                                                         is_sound_book},
                                                       .commands = kAdmissionCommands};
 
 Admissions::Admissions(const ServiceHost& host)
     : s_(host),
       counters_(host.own_counters),
       sender_(host.sender),
-      admitter_(host, host.own_file, counters_["members_admitted"]),
+      admitter_(host, host.own_slot, host.own_file, counters_["members_admitted"]),
       issued_(host.services.get<Issued>()) {}
 
 void Admissions::on_start() {

@@ -71,7 +71,7 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     is_unwritten_ = true;
     ++admitted_;
   }
-  if (is_unwritten_) s_.out.push(Persist{kAdmissionSlot, true, book_.encode(s_.cluster)});
+  if (is_unwritten_) s_.out.push(Persist{file_slot_, true, book_.encode(s_.cluster)});
   ByteVector credential = sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at);
   if (is_new) {
     if (unwritten_.size() == AdmissionBook::kRecentMost) unwritten_.erase(unwritten_.begin());

@@ -11,8 +11,6 @@
 
 namespace quorumor {
 
-inline constexpr Persist::What kAdmissionSlot{6};
-
 class Admitter {
  public:
   // A node that was just admitted keeps its name for this long, although it has not joined yet.
@@ -25,8 +23,11 @@ class Admitter {
                                 ReadsVerdicts, ReadsJoined, UsesOutputs>;
 
   // `file`: empty, or a sound book.
-  Admitter(const Needs& needs, Bytes file, std::uint64_t& admitted)
-      : s_(needs), book_(AdmissionBook::decode(s_.cluster, file).value_or(AdmissionBook())), admitted_(admitted) {}
+  Admitter(const Needs& needs, Persist::What file_slot, Bytes file, std::uint64_t& admitted)
+      : s_(needs),
+        file_slot_(file_slot),
+        book_(AdmissionBook::decode(s_.cluster, file).value_or(AdmissionBook())),
+        admitted_(admitted) {}
 
   void on_start() noexcept { admits_from_ = s_.now + kSyncGrace; }
   // The decision that any member can make without the keymaster; empty if the keymaster must decide.
@@ -43,6 +44,7 @@ class Admitter {
   bool is_name_taken(std::string_view name) const;
 
   Needs s_;
+  Persist::What file_slot_;
   AdmissionBook book_;
   std::uint64_t& admitted_;
   bool is_unwritten_ = false;

@@ -7,7 +7,6 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kIssuedMagic = "QISSU1", kIssuedDomain = "quorumor issued";
-constexpr Persist::What kIssuedSlot{12};
 
 bool is_sound_issued(const ClusterId& cluster, Bytes content) { return Issued::decode(cluster, content).has_value(); }
 
@@ -15,11 +14,12 @@ bool is_sound_issued(const ClusterId& cluster, Bytes content) { return Issued::d
 
 constexpr ServiceDeclaration Issued::kDeclaration{.name = "issued",
                                                   .make = make_service<Issued>,
-                                                  .file =
-                                                      StoredFile{kIssuedSlot, "issued", kBytesMax, is_sound_issued}};
+                                                  .file = StoredFile{"issued", kBytesMax, is_sound_issued}};
 
 Issued::Issued(const ServiceHost& host)
-    : s_(host), records_(decode(host.cluster, host.own_file).value_or(std::vector<AdmissionRecord>())) {}
+    : s_(host),
+      file_slot_(host.own_slot),
+      records_(decode(host.cluster, host.own_file).value_or(std::vector<AdmissionRecord>())) {}
 
 void Issued::add(AdmissionRecord admission) {
   records_.push_back(std::move(admission));
@@ -38,7 +38,7 @@ void Issued::add(AdmissionRecord admission) {
 }
 
 void Issued::on_call_end() {
-  if (std::exchange(is_unwritten_, false)) s_.out.push(Persist{kIssuedSlot, false, encode(s_.cluster, records_)});
+  if (std::exchange(is_unwritten_, false)) s_.out.push(Persist{file_slot_, false, encode(s_.cluster, records_)});
 }
 
 ByteVector Issued::encode(const ClusterId& cluster, const std::vector<AdmissionRecord>& records) {

@@ -33,6 +33,7 @@ class Issued final : public Service {
 
  private:
   Needs<ReadsClock, ReadsCluster, ReadsTable, ReadsFloors, UsesOutputs> s_;
+  Persist::What file_slot_;
   std::vector<AdmissionRecord> records_;
   bool is_unwritten_ = false;
 };

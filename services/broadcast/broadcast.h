@@ -8,7 +8,6 @@
 namespace quorumor {
 
 inline constexpr MessageKind kTreeMessage{65};
-inline constexpr Channel kGraftChannel{14};
 
 class Broadcast : public Service {
  public:

@@ -8,7 +8,7 @@ namespace quorumor {
 namespace {
 
 constexpr MessageRule kTreeMessages[] = {{kTreeMessage}};
-constexpr Budget kTreeBudgets[] = {{kGraftChannel, "grafts", budgets::always<Tree::kGrafts>}};
+constexpr Budget kTreeBudgets[] = {{"grafts", budgets::always<Tree::kGrafts>}};
 
 // Two fifths of the receiver's frame budget, and a frame for each further event of a raised rate.
 Rate link_pace(const Crowd& crowd) { return {80 + crowd.more_events(), 1s, 100 + crowd.more_events()}; }
@@ -23,6 +23,7 @@ constexpr ServiceDeclaration Broadcast::kDeclaration{.name = "broadcast",
 
 Tree::Tree(const ServiceHost& host)
     : s_(host),
+      budget_(host.quotas.channel_of(kTreeBudgets[0])),
       counters_(host.own_counters),
       sender_(host.sender),
       zones_(host.services.get<Zones>()),
@@ -143,7 +144,7 @@ MessageResult Tree::on_message(Member& sender, const Endpoint& from, const Messa
     case TreeMessage::Kind::push: on_push(sender, message); break;
     case TreeMessage::Kind::ids: on_ids(sender, *decoded); break;
     case TreeMessage::Kind::graft:
-      if (!s_.quotas.take(s_.now, sender, kGraftChannel)) return MessageResult::over_limit;
+      if (!s_.quotas.take(s_.now, sender, budget_)) return MessageResult::over_limit;
       on_graft(sender, *decoded);
       break;
     case TreeMessage::Kind::prune:

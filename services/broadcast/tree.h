@@ -89,6 +89,7 @@ class Tree final : public Broadcast {
   Duration patience(const Member& member) const;
 
   Needs s_;
+  Channel budget_;
   OwnCounters<kCounters> counters_;
   Sender& sender_;
   const Zones& zones_;

@@ -13,9 +13,6 @@
 
 namespace quorumor {
 
-inline constexpr Channel kEventChannel{12};
-inline constexpr Channel kAnswerChannel{13};
-
 namespace budgets {
 
 inline constexpr Rate kKnocks{1, 10s, 4};

@@ -141,7 +141,7 @@ IntakeResult orphan(RumorKind missing, const EventHeader& event, RumorOffer& off
 }
 
 constexpr RumorKind kEventRumors[] = {RumorKind::event};
-constexpr Budget kEventBudgets[] = {{kEventChannel, "events", budgets::events}};
+constexpr Budget kEventBudgets[] = {{"events", budgets::events}};
 
 }  // namespace
 
@@ -160,6 +160,7 @@ Events::Events(const ServiceHost& host)
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
       order(host, deliveries, quorum, gate),
       s_(host),
+      budget_(host.quotas.channel_of(kEventBudgets[0])),
       counters_(host.own_counters),
       self_(host.self_claim),
       tree_(host.services.get<Broadcast>()),
@@ -311,7 +312,7 @@ bool Events::is_within_limits(const EventHeader& event, const Member* origin, bo
   if (floods && (is_delivered(event) || !is_current(event, origin) || !is_fresh(event))) return false;
   if (is_fresh(event) && !is_delivered(event) && !known->fresh.allows(s_.now, budgets::events(crowd))) {
     if (origin == nullptr) return false;
-    s_.quotas.admits(s_.now, *origin, kEventChannel, 1, is_by_origin);
+    s_.quotas.admits(s_.now, *origin, budget_, 1, is_by_origin);
     if (s_.quotas.floods(s_.now, *origin)) {
       withdraw(event.origin);
       store.trim(event.origin, EventGaps::kDoubted);
@@ -372,8 +373,8 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   }
   if (is_fresh(event)) entry.fresh.take(s_.now, budgets::events(crowd));
   deliver(event, origin);
-  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, kEventChannel)) return;
-  s_.quotas.take(s_.now, *origin, kEventChannel);
+  if (origin == nullptr || !s_.quotas.allows(s_.now, *origin, budget_)) return;
+  s_.quotas.take(s_.now, *origin, budget_);
   pass_on(event, *origin, rumor, offer.sender);
 }
 
@@ -437,8 +438,7 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
     if (s_.joined) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
     return;
   }
-  const auto purpose =
-      is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, kEventChannel);
+  const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);
   const auto left = event.at + event.ttl + kSkew - s_.wall_now();
   s_.queue.push(key_of(event), rumor, purpose, s_.now + std::clamp<Duration>(left, Duration::zero(), kToldFor));
 }

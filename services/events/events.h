@@ -130,6 +130,7 @@ class Events final : public Service {
   void restore_windows(const std::vector<SnapshotWindow>& windows);
 
   Needs s_;
+  Channel budget_;
   EventCounters counters_;
   SelfClaim& self_;
   Broadcast& tree_;

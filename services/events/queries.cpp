@@ -23,8 +23,8 @@ void set_whole(QueryNews& news, Payload answer) {
 // A short lease is renewed while the query needs the answer. So a download ends soon after its query.
 constexpr Duration kAnswerLease = 3s, kAnswerLeaseAgain = 1s;
 
-constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, kAnswerChannel}};
-constexpr Budget kQueryBudgets[] = {{kAnswerChannel, "answers", budgets::answers}};
+constexpr Budget kQueryBudgets[] = {{"answers", budgets::answers}};
+constexpr MessageRule kQueryMessages[] = {{MessageKind::answer, &kQueryBudgets[0]}};
 
 }  // namespace
 

@@ -42,12 +42,13 @@ Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const
 constexpr ServiceDeclaration Federation::kDeclaration{.name = "federation",
                                                       .make = make_service<Federation>,
                                                       .counters = kCounters,
-                                                      .file = StoredFile{kSlot, "foreign-revocations",
-                                                                         TrustedPools::kFileBytesMax,
-                                                                         TrustedPools::is_sound}};
+                                                      .file =
+                                                          StoredFile{"foreign-revocations", TrustedPools::kFileBytesMax,
+                                                                     TrustedPools::is_sound}};
 
 Federation::Federation(const ServiceHost& host)
     : s_(host),
+      file_slot_(host.own_slot),
       counters_(host.own_counters),
       events_(host.services.get<Events>()),
       queries_(host.services.get<Queries>()),
@@ -77,7 +78,7 @@ void Federation::on_reserved_event(const Event& event) {
   if (event.topic == kBulletinName && !sites_.take(event)) ++counters_["forwarded_refused"];
   if (event.topic != kRevokedName) return;
   const auto envelope = decode_envelope(event.data());
-  if (envelope && pools_.take_revocations(*envelope)) s_.out.push(Persist{kSlot, false, pools_.file()});
+  if (envelope && pools_.take_revocations(*envelope)) s_.out.push(Persist{file_slot_, false, pools_.file()});
 }
 
 void Federation::on_carrier(const Event& carrier) {

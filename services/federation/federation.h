@@ -51,7 +51,6 @@ struct Export {
 class Federation final : public Service, private Forwarding {
  public:
   static const ServiceDeclaration kDeclaration;
-  static constexpr Persist::What kSlot{11};
   static constexpr std::size_t kAnswerMost = std::size_t{1} << 20;  // bytes; a longer answer is cut as in a datagram
   static constexpr std::size_t kCarrierMost = 128 * 1024;           // bytes of an envelope
   static constexpr std::size_t kSignersMost = 128, kAgreedMost = 256;
@@ -160,6 +159,7 @@ class Federation final : public Service, private Forwarding {
   bool has_carried(const ByteVector& envelope) const;
 
   Needs s_;
+  Persist::What file_slot_;
   OwnCounters<kCounters> counters_;
   Events& events_;
   Queries& queries_;

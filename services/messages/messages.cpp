@@ -10,8 +10,8 @@
 namespace quorumor {
 namespace {
 
-constexpr MessageRule kLetterRules[] = {{kLetterMessage, kLetterChannel}};
-constexpr Budget kLetterBudgets[] = {{kLetterChannel, "messages", budgets::always<Messages::kBudget>}};
+constexpr Budget kLetterBudgets[] = {{"messages", budgets::always<Messages::kBudget>}};
+constexpr MessageRule kLetterRules[] = {{kLetterMessage, &kLetterBudgets[0]}};
 
 static_assert(2 * Messages::kPace.burst() < Messages::kBudget.burst(), "two members may both send at full pace");
 static_assert(Messages::kBudget.burst() < budgets::kFrames.burst(), "probes must still get through");

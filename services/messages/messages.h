@@ -26,7 +26,6 @@
 namespace quorumor {
 
 inline constexpr MessageKind kLetterMessage{66};
-inline constexpr Channel kLetterChannel{15};
 
 class Messages final : public Service {
  public:

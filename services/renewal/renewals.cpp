@@ -10,7 +10,8 @@
 
 namespace quorumor {
 
-Renewals::Renewals(const ServiceHost& host) : s_(host), sender_(host.sender), counters_(host.own_counters) {
+Renewals::Renewals(const ServiceHost& host)
+    : s_(host), file_slot_(host.own_slot), sender_(host.sender), counters_(host.own_counters) {
   const auto stored = decode_renewals(host.own_file);
   if (!stored || stored->cluster != s_.cluster) return;
   for (const Bytes record : stored->credentials) {
@@ -60,7 +61,7 @@ void Renewals::on_timer() {
     write_at_.reset();
     RenewalList list{s_.cluster};
     for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
-    s_.out.push(Persist{kFile.slot, false, encode_renewals(list)});
+    s_.out.push(Persist{file_slot_, false, encode_renewals(list)});
   }
   if (store_.all().empty() || s_.now < round_at_) return;
   prune();

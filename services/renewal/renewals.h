@@ -39,8 +39,7 @@ class Renewals final : public Service {
                                                  {"renewals_delivered",
                                                   "Renewed credentials sent to members whose credential had expired."}};
   // Members send the content again, so a damaged file counts as empty and does not stop the node.
-  static constexpr StoredFile kFile{Persist::What{5}, "renewals", kRenewalsBytesMax,
-                                    [](const ClusterId&, Bytes) { return true; }};
+  static constexpr StoredFile kFile{"renewals", kRenewalsBytesMax, [](const ClusterId&, Bytes) { return true; }};
   static constexpr ServiceDeclaration kDeclaration{.name = "renewal",
                                                    .make = make_service<Renewals>,
                                                    .messages = kMessages,
@@ -88,6 +87,7 @@ class Renewals final : public Service {
   void on_batch(const Member& peer, const RenewalMessage& message);
 
   Needs s_;
+  Persist::What file_slot_;
   Sender& sender_;
   std::span<std::uint64_t> counters_;
   RenewalStore store_;

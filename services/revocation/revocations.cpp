@@ -69,8 +69,8 @@ constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
                                                        .make = make_service<Revocations>,
                                                        .rumors = kVerdictRumors,
                                                        .counters = kCounters,
-                                                       .file = StoredFile{Persist::What::verdicts, "verdicts",
-                                                                          kVerdictBytesMax}};
+                                                       .file = StoredFile{"verdicts", kVerdictBytesMax, nullptr,
+                                                                          Persist::What::verdicts}};
 
 void Revocations::persist(bool before_sending) {
   if (!std::exchange(unwritten_, false)) return;

@@ -9,7 +9,7 @@ namespace {
 
 constexpr RumorKind kStateRumors[] = {kStateRumor};
 constexpr MessageRule kStateMessages[] = {{kStateMessage}};
-constexpr Budget kStateBudgets[] = {{kStateChannel, "state", budgets::state_heads}};
+constexpr Budget kStateBudgets[] = {{"state", budgets::state_heads}};
 
 }  // namespace
 
@@ -25,6 +25,7 @@ constexpr ServiceDeclaration MemberStates::kDeclaration{.name = "state",
 
 MemberStates::MemberStates(const ServiceHost& host)
     : s_(host),
+      budget_(host.quotas.channel_of(kStateBudgets[0])),
       broadcast_(host.services.get<Broadcast>()),
       store_(host),
       own_(host, store_),
@@ -117,7 +118,7 @@ IntakeResult MemberStates::on_rumor(RumorOffer& offer) {
     pulls_.want(pull->wanted, offer.sender, true);
     return IntakeResult::known;
   }
-  if (!is_wanted && !s_.quotas.admits(s_.now, owner, kStateChannel, 1, false)) return IntakeResult::known;
+  if (!is_wanted && !s_.quotas.admits(s_.now, owner, budget_, 1, false)) return IntakeResult::known;
   SignedHead verified;
   const IntakeResult result = store_.verify(*head, rumor.record, verified);
   return result == IntakeResult::accepted ? take_rumor(verified, rumor.payload, offer.sender) : result;
@@ -135,7 +136,7 @@ IntakeResult MemberStates::take_rumor(const SignedHead& head, Bytes delta, const
   const bool is_newest = pull == nullptr || pull->wanted.rank < head.rank;
   const bool is_applied = apply(head, delta, from != nullptr ? *from : owner) == StateStore::Applied::yes;
   if (!is_applied) pulls_.want(head, from, true);
-  if (!is_paid && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), kStateChannel);
+  if (!is_paid && (is_applied || is_newest)) s_.quotas.take(s_.now, *s_.table.find(owner), budget_);
   return is_applied || is_newest ? IntakeResult::accepted : IntakeResult::known;
 }
 
@@ -148,7 +149,7 @@ StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std
   if (!rumor_from) return applied;
   const Member& owner = *s_.table.find(head.head.owner);
   for (std::uint32_t paid = 1; paid < budgets::state_head_cost(changed_bytes); ++paid) {
-    if (s_.quotas.allows(s_.now, owner, kStateChannel)) s_.quotas.take(s_.now, owner, kStateChannel);
+    if (s_.quotas.allows(s_.now, owner, budget_)) s_.quotas.take(s_.now, owner, budget_);
   }
   spread(head.head.owner, &*rumor_from);
   return applied;

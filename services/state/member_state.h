@@ -66,6 +66,7 @@ class MemberStates final : public Service {
   void end_answer(const NodeId& peer, bool is_complete = false);
 
   Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas> s_;
+  Channel budget_;
   Broadcast& broadcast_;
   StateStore store_;
   OwnState own_;

@@ -6,7 +6,7 @@
 namespace quorumor {
 
 OwnState::OwnState(const ServiceHost& host, StateStore& store)
-    : s_(host), counters_(host.own_counters), claim_(host.self_claim), store_(store) {
+    : s_(host), file_slot_(host.own_slot), counters_(host.own_counters), claim_(host.self_claim), store_(store) {
   if (host.own_file.empty()) return;
   image_ = decode_state_file(s_.cluster, host.own_file).value_or(StateImage{});
   has_state_ = true;
@@ -53,7 +53,7 @@ Fallible<void> OwnState::change(std::span<const StateChange> changes) {
 }
 
 void OwnState::write(StateImage image) {
-  s_.out.push(Persist{kFile.slot, false, encode_state_file(s_.cluster, image)});
+  s_.out.push(Persist{file_slot_, false, encode_state_file(s_.cluster, image)});
   writing_ = std::move(image);
 }
 

@@ -14,8 +14,7 @@ namespace quorumor {
 
 class OwnState {
  public:
-  static constexpr StoredFile kFile{Persist::What{7}, "state", kStateFileMax,
-                                    [](const ClusterId& cluster, Bytes content) {
+  static constexpr StoredFile kFile{"state", kStateFileMax, [](const ClusterId& cluster, Bytes content) {
                                       return decode_state_file(cluster, content).has_value();
                                     }};
 
@@ -47,6 +46,7 @@ class OwnState {
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 
   Needs s_;
+  Persist::What file_slot_;
   StateCounters counters_;
   const SelfClaim& claim_;
   StateStore& store_;

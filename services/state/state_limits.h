@@ -16,8 +16,6 @@ inline std::size_t state_max(const Config& config) noexcept {
   return static_cast<std::size_t>(kStateSettings[0].read(config));
 }
 
-inline constexpr Channel kStateChannel{16};
-
 namespace budgets {
 
 // Heads of one owner that a node takes from rumors. The cluster shares 100 a second.

@@ -11,18 +11,15 @@
 namespace quorumor {
 namespace {
 
-constexpr Channel kViewsChannel{17};
 // A voter sends three messages in a round, and a member that catches up one for each view.
 constexpr Rate kViewsRate{100, 1s, 200};
-constexpr Budget kViewsBudgets[] = {{kViewsChannel, "views", budgets::always<kViewsRate>}};
-constexpr MessageRule kViewsMessages[] = {{kViewMessage, kViewsChannel}, {kViewPartMessage}};
+constexpr Budget kViewsBudgets[] = {{"views", budgets::always<kViewsRate>}};
+constexpr MessageRule kViewsMessages[] = {{kViewMessage, &kViewsBudgets[0]}, {kViewPartMessage}};
 
-constexpr StoredFile kViewsFile{Persist::What{9}, "views", kViewChainBytesMax,
-                                [](const ClusterId& cluster, Bytes content) {
+constexpr StoredFile kViewsFile{"views", kViewChainBytesMax, [](const ClusterId& cluster, Bytes content) {
                                   return ViewLog::decode(cluster, content).has_value();
                                 }};
-constexpr StoredFile kVotesFile{Persist::What{10}, "votes", kVoteFileBytesMax,
-                                [](const ClusterId& cluster, Bytes content) {
+constexpr StoredFile kVotesFile{"votes", kVoteFileBytesMax, [](const ClusterId& cluster, Bytes content) {
                                   return decode_vote_file(cluster, content).has_value();
                                 }};
 
@@ -43,7 +40,7 @@ constexpr ServiceDeclaration Views::kDeclaration{.name = "views",
                                                  .file = kViewsFile};
 
 Votes::Votes(const ServiceHost& host)
-    : file(host, kVotesFile.slot), restored(decode_vote_file(host.cluster, host.own_file)) {}
+    : file(host, host.own_slot), restored(decode_vote_file(host.cluster, host.own_file)) {}
 
 Views::Views(const ServiceHost& host)
     : s_(host),
@@ -52,7 +49,7 @@ Views::Views(const ServiceHost& host)
       counters_(host.own_counters),
       votes_(host.services.get<Votes>()),
       log_(ViewLog::decode(host.cluster, host.own_file).value_or(ViewLog(host.cluster))),
-      file_(host, kViewsFile.slot),
+      file_(host, host.own_slot),
       outbox_(host, log_.view()),
       fetcher_(host, outbox_),
       server_(host, outbox_),

@@ -1,5 +1,6 @@
 #include "sim/cast/view_watch.h"
 
+#include "node/core/services.h"
 #include "node/core/view_calls.h"
 #include "services/views/views.h"
 
@@ -17,7 +18,7 @@ ViewPtr view_of(const World& world, World::Index node) {
 }
 
 bool has_lost_votes(const World& world, World::Index node) {
-  return world.disk(node).was_set_back(Votes::kDeclaration.file->slot);
+  return world.disk(node).was_set_back(slot_of(*Votes::kDeclaration.file));
 }
 
 bool ViewHistory::note(const Stage& stage, const Recorded& r) {

@@ -6,6 +6,7 @@
 //
 // A voter that has lost its votes is excused. Frames that a relay carries are not read, so the last rule is not checked
 // in a world with routers. Bound: one entry for each statement of the run.
+#include "node/core/services.h"
 #include "services/views/views.h"
 #include "services/views/vote_file.h"
 #include "sim/cast/view_watch.h"
@@ -56,7 +57,7 @@ class HonestVotes final : public Checker {
   }
 
   static bool is_on_disk(const Disk& disk, const ClusterId& cluster, const ViewStatement& said) {
-    const auto file = decode_vote_file(cluster, disk.durable_file(Votes::kDeclaration.file->slot));
+    const auto file = decode_vote_file(cluster, disk.durable_file(slot_of(*Votes::kDeclaration.file)));
     if (!file || file->number != said.number) return file && file->number > said.number;
     const auto covers = [&](const auto& stored) {
       return stored &&

@@ -29,14 +29,15 @@ class WithinLimits final : public Checker {
   static constexpr unsigned kBootsMax = 8;  // of one machine in a run; more count as "every few seconds"
 
   void check(const Stage& stage, World::Index reader, const PeerView& peer) {
-    for (const Budget& budget : declared_budgets()) {
-      if (peer.channels[static_cast<std::size_t>(budget.channel)].refused == 0) continue;
+    for (std::size_t i = 0; i < peer.channels.size(); ++i) {
+      if (peer.channels[i].refused == 0) continue;
+      const auto channel = static_cast<Channel>(i);
       const auto sender = stage.world.find(peer.id);
-      if (!sender || (budget.channel == Channel::claims && stage.cast[*sender].boots > kBootsMax)) continue;
-      if (!reported_.emplace(*sender, budget.channel).second) continue;
+      if (!sender || (channel == Channel::claims && stage.cast[*sender].boots > kBootsMax)) continue;
+      if (!reported_.emplace(*sender, channel).second) continue;
       violated(stage,
-               name_of(stage, *sender) + " exceeds the rate limit \"" + std::string(budget.name) + "\" of " +
-                   name_of(stage, reader),
+               name_of(stage, *sender) + " exceeds the rate limit \"" + std::string(declared_budgets()[i].name) +
+                   "\" of " + name_of(stage, reader),
                shared_->trace.window(stage, reader, *sender));
     }
   }

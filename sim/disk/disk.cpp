@@ -1,8 +1,11 @@
 #include "sim/disk/disk.h"
 
 #include "membership/table/member_log.h"
+#include "node/core/services.h"
 
 namespace quorumor::sim {
+
+Disk::Disk() : files_(file_slots()) {}
 
 void Disk::set_fault(Fault fault) {
   fault_ = fault;

@@ -10,9 +10,9 @@
 
 #include "membership/parts/output.h"
 
-#include <array>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace quorumor::sim {
 
@@ -24,6 +24,8 @@ class Disk {
     fail,  // every write returns an error and changes nothing, as on a full disk
     lose   // the next crash loses the writes that the node does not wait for
   };
+
+  Disk();
 
   void set_fault(Fault fault);
   Fault fault() const noexcept { return fault_; }
@@ -59,7 +61,7 @@ class Disk {
     ByteVector durable;  // differs only under `lose`
     bool was_set_back = false;
   };
-  std::array<File, kPersistKinds> files_;
+  std::vector<File> files_;  // by slot
   Fault fault_ = Fault::none;
   std::size_t torn_ = 0;
   std::uint64_t version_ = 0;

@@ -1,5 +1,6 @@
 // The operations that need the authority: invitations, renewals and features; and backups, which depend on them.
 #include "membership/parts/cluster_features.h"
+#include "node/core/services.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
@@ -253,7 +254,7 @@ void Operator::restore(const Action& action) {
     if (!wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_) || spare({i}).empty()) continue;
     sleep(2 * period_);
     if (stop({i}).empty()) continue;
-    const Persist::What votes = Votes::kDeclaration.file->slot;
+    const Persist::What votes = slot_of(*Votes::kDeclaration.file);
     world_.restore_disk(i, backup->second.disk, action.wipe ? std::nullopt : std::optional(votes));
     world_.set_credential(i, backup->second.credential);
     run_.note("restore", i);

@@ -2,6 +2,7 @@
 #include "membership/state/renewal_file.h"
 #include "membership/table/member_log.h"
 #include "node/core/reported_files.h"
+#include "node/core/services.h"
 #include "services/views/views.h"
 #include "sim/world/world_parts.h"
 
@@ -30,7 +31,7 @@ std::optional<std::size_t> World::falls_after(Node& node, std::span<const Output
   const auto write = std::find_if(outputs.begin(), outputs.end(), [&](const Output& output) {
     const auto* persist = std::get_if<Persist>(&output);
     if (persist == nullptr) return false;
-    if (fall.during == Fall::During::vote) return persist->what == Votes::kDeclaration.file->slot;
+    if (fall.during == Fall::During::vote) return persist->what == slot_of(*Votes::kDeclaration.file);
     return persist->before_sending || fall.during == Fall::During::write;
   });
   if (write == outputs.end()) return std::nullopt;
@@ -87,7 +88,7 @@ void World::retry_writes_later(Index index) {
     Node& node = *nodes_[index];
     if (!node.core || node.boot != boot) return;
     bool failed = false;
-    for (std::size_t kind = 0; kind < kPersistKinds; ++kind) {
+    for (std::size_t kind = 0; kind < node.owed.size(); ++kind) {
       ByteVector& owed = node.owed[kind];
       if (owed.empty()) continue;
       if (node.disk.write(static_cast<Persist::What>(kind), owed, false))

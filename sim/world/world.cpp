@@ -59,7 +59,9 @@ void World::read_disk(const Node& node, CoreOptions& options) const {
     options.verdicts = std::move(verdicts.value());
   }
   for (const ServiceDeclaration* service : declared_services()) {
-    if (service->file) options.files[service->file->slot] = node.disk.file(service->file->slot);
+    if (!service->file) continue;
+    const Persist::What slot = slot_of(*service->file);
+    options.files[slot] = node.disk.file(slot);
   }
 }
 
@@ -117,7 +119,7 @@ void World::crash(Index index) {
   node.held_datagrams = node.outbox_datagrams = 0;
   node.paused = node.blocked = node.fallen = node.owes_addresses = false;
   node.fall.reset();
-  node.owed = {};
+  for (ByteVector& owed : node.owed) owed = ByteVector();
   node.disk.crash();
   node.due.reset();
   ++node.boot;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/core/resume_watch.h"
+#include "node/core/services.h"
 #include "sim/world/world.h"
 
 namespace quorumor::sim {
@@ -35,7 +36,7 @@ struct World::Node {
   PublicKey authority{};
   ClusterId cluster{};
   Disk disk;
-  std::array<ByteVector, kPersistKinds> owed;  // what the disk refused, to be written again
+  std::vector<ByteVector> owed{file_slots()};  // what the disk refused, to be written again
   std::optional<Fall> fall;
 
   std::unique_ptr<NodeCore> core;

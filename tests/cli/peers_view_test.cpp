@@ -1,6 +1,7 @@
 // What each member uses of a node: the API's answer, and the tables that people read.
 #include "cli/cluster/peers_view.h"
 
+#include "membership/parts/budgets.h"
 #include "node/api/json/answers.h"
 
 #include <doctest/doctest.h>
@@ -14,6 +15,7 @@ namespace {
 
 PeerView peer(std::string_view name, std::uint8_t id) {
   PeerView out;
+  out.channels.resize(std::size(budgets::kOfMembership));
   out.name = name;
   out.id.fill(std::byte{id});
   return out;

@@ -58,13 +58,14 @@ TEST_CASE("quotas: an origin that sends all that its own node allows has not use
   lab.live = 50;
   const Member& honest = lab.add();
   const Member& liar = lab.add();
+  const Channel events = lab.quotas.channel_of({"events", nullptr});
   Gcra own;
   for (int i = 0; i < 3000; ++i, lab.now += 100ms) {
-    lab.quotas.take(lab.now, liar, kEventChannel);
-    if (own.take(lab.now, budgets::own_events({1s, lab.live}))) lab.quotas.take(lab.now, honest, kEventChannel);
-    CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, honest, kEventChannel));
+    lab.quotas.take(lab.now, liar, events);
+    if (own.take(lab.now, budgets::own_events({1s, lab.live}))) lab.quotas.take(lab.now, honest, events);
+    CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, honest, events));
   }
-  CHECK(lab.quotas.is_nearly_used(lab.now, liar, kEventChannel));
+  CHECK(lab.quotas.is_nearly_used(lab.now, liar, events));
   CHECK_FALSE(lab.quotas.is_nearly_used(lab.now, liar, Channel::claims));
 }
 

@@ -74,10 +74,10 @@ void PeersJson::add(const PeerView& peer) {
   out.name = peer.name;
   out.id = to_hex(peer.id);
   out.used = peer.channels[static_cast<std::size_t>(Channel::frames)].used;
-  for (const Budget& budget : declared_budgets()) {
-    const ChannelUse& use = peer.channels[static_cast<std::size_t>(budget.channel)];
+  for (std::size_t i = 0; i < peer.channels.size(); ++i) {
+    const ChannelUse& use = peer.channels[i];
     if (use.used == 0 && use.refused == 0) continue;
-    out.channels.emplace_back(budget.name, api::Use{use.used, use.refused, {use.share}});
+    out.channels.emplace_back(declared_budgets()[i].name, api::Use{use.used, use.refused, {use.share}});
     out.refused += use.refused;
     out.share.value = std::max(out.share.value, use.share);
   }

@@ -125,7 +125,7 @@ Fallible<void> load_keys_and_services(const StateDirectory& directory, CoreOptio
                                       std::vector<std::string>& notes) {
   for (const ServiceDeclaration* service : declared_services()) {
     if (!service->file || service->file->is_sound == nullptr) continue;
-    BOOST_OUTCOME_TRY(core.files[service->file->slot], directory.service_file(core.cluster, *service->file));
+    BOOST_OUTCOME_TRY(core.files[slot_of(*service->file)], directory.service_file(core.cluster, *service->file));
   }
   BOOST_OUTCOME_TRYV(directory.migrate(core.cluster, notes));
   BOOST_OUTCOME_TRY(core.ring, directory.ring(core.cluster));

@@ -6,9 +6,11 @@
 #include "node/core/core.h"
 #include "node/core/services.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace quorumor {
 
@@ -23,20 +25,19 @@ class FloodWatch {
     next_ = now + kEvery;
     std::map<NodeId, Refused> all;  // members that have left the table are forgotten
     core.for_each_peer(now, [&](const PeerView& peer) {
-      Refused held{};
+      Refused held(peer.channels.size());
       std::uint64_t sum = 0;
       std::string what;
       const auto before = refused_.find(peer.id);
-      for (const Budget& budget : declared_budgets()) {
-        const auto i = static_cast<std::size_t>(budget.channel);
+      for (std::size_t i = 0; i < held.size(); ++i) {
         held[i] = peer.channels[i].refused;
         const std::uint32_t more = held[i] - (before == refused_.end() ? 0 : before->second[i]);
         sum += more;
         if (more == 0) continue;
-        what += (what.empty() ? "" : ", ") + std::to_string(more) + " " + std::string(budget.name);
+        what += (what.empty() ? "" : ", ") + std::to_string(more) + " " + std::string(declared_budgets()[i].name);
       }
-      if (held == Refused{}) return;
-      all.emplace(peer.id, held);
+      if (std::ranges::all_of(held, [](std::uint32_t count) { return count == 0; })) return;
+      all.emplace(peer.id, std::move(held));
       if (sum >= kMany) {
         tell(std::string(peer.name) +
              " asks too much of this node; above its budgets, and dropped in the last minute: " + what);
@@ -46,7 +47,7 @@ class FloodWatch {
   }
 
  private:
-  using Refused = std::array<std::uint32_t, kChannelsMost>;
+  using Refused = std::vector<std::uint32_t>;  // by Channel
   std::map<NodeId, Refused> refused_;
   Instant next_;
 };

@@ -32,10 +32,13 @@ Fallible<void> write(const StateDirectory& directory, Persist::What what, Bytes 
 
 // What both threads use.
 struct Persister::Disk {
-  std::array<std::mutex, kKinds> mutexes;  // one for each file: the loop never waits for a write of another kind
+  explicit Disk(StateDirectory to) : directory(std::move(to)) {}
+
+  // One for each file: the loop never waits for a write of another kind.
+  std::vector<std::mutex> mutexes{file_slots()};
   StateDirectory directory;
-  std::array<std::uint64_t, kKinds> written{};
-  std::array<std::function<Fallible<void>()>, kKinds> before{};
+  std::vector<std::uint64_t> written = std::vector<std::uint64_t>(file_slots());
+  std::vector<std::function<Fallible<void>()>> before{file_slots()};
 
   Fallible<void> write_in_order(std::size_t kind, std::uint64_t order, Bytes bytes) {
     const std::lock_guard lock{mutexes[kind]};
@@ -53,9 +56,11 @@ Persister::Persister(asio::io_context& loop, HelperThread& helper, StateDirector
       helper_(helper),
       counters_(counters),
       tell_(std::move(tell)),
+      failing_(file_slots()),
       retry_(retry),
       timer_(loop),
-      disk_(new Disk{{}, std::move(directory), {}}) {}
+      disk_(std::make_shared<Disk>(std::move(directory))),
+      slots_(file_slots()) {}
 
 Persister::~Persister() {
   for (Slot& slot : slots_) wipe(slot.bytes);
@@ -164,7 +169,7 @@ void Persister::retry_later() {
     const auto persister = self.lock();
     if (!persister || error || persister->closed_) return;
     persister->timer_armed_ = false;
-    for (std::size_t kind = 0; kind < kKinds; ++kind) {
+    for (std::size_t kind = 0; kind < file_slots(); ++kind) {
       const Slot& slot = persister->slots_[kind];
       if (slot.order != 0 && !slot.busy) persister->begin(kind);
     }
@@ -176,7 +181,7 @@ void Persister::close() {
   closed_ = true;
   timer_.cancel();
   helper_.stop();
-  for (std::size_t kind = 0; kind < kKinds; ++kind) {
+  for (std::size_t kind = 0; kind < file_slots(); ++kind) {
     Slot& slot = slots_[kind];
     if (slot.order == 0) continue;
     const Fallible<void> result = disk_->write_in_order(kind, slot.order, slot.bytes);

@@ -14,11 +14,11 @@
 #include "node/io/runtime/disk_trouble.h"
 #include "node/io/store/state_directory.h"
 
-#include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
+#include <vector>
 
 namespace quorumor {
 
@@ -46,7 +46,6 @@ class Persister : public std::enable_shared_from_this<Persister> {
   const DiskTrouble& trouble() const noexcept { return trouble_; }
 
  private:
-  static constexpr std::size_t kKinds = kPersistKinds;
   static constexpr std::size_t kWaitersMost = 4;
   struct Disk;
   struct Waiter {
@@ -72,12 +71,12 @@ class Persister : public std::enable_shared_from_this<Persister> {
   Tell tell_;
   Report report_;
   DiskTrouble trouble_;
-  std::array<bool, kKinds> failing_{};  // the last write of this kind failed
+  std::vector<bool> failing_;  // the last write of this kind failed
   Duration retry_;
   boost::asio::steady_timer timer_;
   bool timer_armed_ = false;
   std::shared_ptr<Disk> disk_;
-  std::array<Slot, kKinds> slots_;
+  std::vector<Slot> slots_;
   std::uint64_t order_ = 0;
   bool closed_ = false;
 };

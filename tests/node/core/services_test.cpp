@@ -14,7 +14,7 @@ TEST_CASE("services: the declared ones do not clash") { CHECK(find_clash(declare
 TEST_CASE("services: a shared number or name is reported with both services") {
   static constexpr RumorKind kRumors[] = {RumorKind{70}};
   static constexpr MessageRule kMessages[] = {{MessageKind{70}}};
-  static constexpr Budget kBudgets[] = {{Channel{20}, "waves", nullptr}};
+  static constexpr Budget kBudgets[] = {{"waves", nullptr}};
   static constexpr ServiceCounter kCounters[] = {{"waves", ""}};
   static constexpr ConfigKey kSettings[] = {{"waves", 1s, 0s, 1h, ""}};
   static constexpr ServiceCommand kCommands[] = {{"waves", ""}};
@@ -22,10 +22,10 @@ TEST_CASE("services: a shared number or name is reported with both services") {
       {{.name = "a", .rumors = kRumors}, "rumor kind 70"},
       {{.name = "a", .messages = kMessages}, "message kind 70"},
       {{.name = "a", .stream_channel = 70}, "stream channel 70"},
-      {{.name = "a", .budgets = kBudgets}, "budget channel 20"},
+      {{.name = "a", .budgets = kBudgets}, "budget `waves`"},
       {{.name = "a", .counters = kCounters}, "counter `waves`"},
       {{.name = "a", .settings = kSettings}, "setting `waves`"},
-      {{.name = "a", .file = StoredFile{Persist::What{5}, "waves", 1}}, "file slot 5"},
+      {{.name = "a", .file = StoredFile{"waves", 1}}, "file `waves`"},
       {{.name = "a", .commands = kCommands}, "command `waves`"}};
   for (const auto& one : cases) {
     for (const auto& other : cases) {
@@ -35,6 +35,14 @@ TEST_CASE("services: a shared number or name is reported with both services") {
       CHECK(find_clash(std::array<const ServiceDeclaration*, 2>{&one.first, &second}) == (&one == &other ? line : ""));
     }
   }
+}
+
+TEST_CASE("services: budgets keep their released order") {
+  std::string names;
+  for (const Budget& budget : declared_budgets()) names += std::string(budget.name) + " ";
+  CHECK(
+      names.starts_with("frames pings hints relays wants keys news forgeries syncs claims refutations accusations "
+                        "events answers grafts messages state views "));
 }
 
 TEST_CASE("services: a name of the core is taken") {

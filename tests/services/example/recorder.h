@@ -10,11 +10,11 @@ namespace quorumor {
 
 struct Recorder final : Service {
   static constexpr Rate kRate{1, 1h, 3};
-  static constexpr Budget kBudgets[] = {{Channel{18}, "records", budgets::always<kRate>}};
-  static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, kBudgets[0].channel}};
+  static constexpr Budget kBudgets[] = {{"records", budgets::always<kRate>}};
+  static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, &kBudgets[0]}};
   static constexpr RumorKind kRumors[] = {RumorKind{kLastServiceKind}};
   static constexpr ServiceCommand kCommands[] = {{"record", "Spread and store a text."}};
-  static constexpr StoredFile kFile{Persist::What{8}, "recorded", 200, [](const ClusterId&, Bytes content) {
+  static constexpr StoredFile kFile{"recorded", 200, [](const ClusterId&, Bytes content) {
                                       return content.size() > limits::kSignature;
                                     }};
   static constexpr ServiceDeclaration kDeclaration{.name = "recorder",
@@ -25,7 +25,8 @@ struct Recorder final : Service {
                                                    .file = kFile,
                                                    .commands = kCommands};
 
-  explicit Recorder(const ServiceHost& host) : s(host), sender(host.sender), record(to_vector(host.own_file)) {}
+  explicit Recorder(const ServiceHost& host)
+      : s(host), slot(host.own_slot), sender(host.sender), record(to_vector(host.own_file)) {}
 
   Fallible<std::string> on_command(std::size_t /*command*/, std::string_view text) override {
     if (!hold(join_record(as_bytes(text), {}))) return fail("the cluster is of protocol 1");
@@ -54,11 +55,12 @@ struct Recorder final : Service {
   bool hold(Bytes offered) {
     if (!sender.spread({kRumors[0], {}, {}}, {kRumors[0], offered, {}})) return false;
     record = to_vector(offered);
-    s.out.push(Persist{kFile.slot, true, record});
+    s.out.push(Persist{slot, true, record});
     return true;
   }
 
   Needs<ReadsClock, ReadsRing, UsesOutputs> s;
+  Persist::What slot;
   Sender& sender;
   ByteVector record;
   std::vector<std::string> payloads;

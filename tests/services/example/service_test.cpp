@@ -1,4 +1,5 @@
 // The service interface, in a program whose list of services also has Greeting and Recorder (CMakeLists.txt).
+#include "node/core/services.h"
 #include "services/example/greeting/greeting.h"
 #include "services/example/recorder.h"
 #include "support/counter.h"
@@ -88,7 +89,19 @@ TEST_CASE("services: a declared budget limits each sender") {
   for (const char* payload : {"a", "b", "c", "d"}) lab.send(0, 1, Recorder::kMessages[0].kind, payload);
   lab.send(2, 1, Recorder::kMessages[0].kind, "e");
   CHECK(lab.recorder(1).payloads == std::vector<std::string>{"a", "b", "c", "e"});
-  CHECK(lab.world.core(1).stats().over_budget[18] == 1);
+  CHECK(lab.world.core(1).stats().over_budget.back() == 1);
+}
+
+TEST_CASE("services: the last service in the list gets a budget channel and a file slot of its own") {
+  CHECK(declared_budgets().back().name == "records");
+  const Persist::What slot = slot_of(Recorder::kFile);
+  CHECK(static_cast<std::size_t>(slot) == file_slots() - 1);
+  ServiceLab lab;
+  REQUIRE(lab.run(0, "record", "hello").empty());
+  for (std::size_t i = 0; i < file_slots(); ++i) {
+    const auto other = static_cast<Persist::What>(i);
+    CHECK(as_text(lab.world.disk(0).file(other)).starts_with("hello") == (other == slot));
+  }
 }
 
 TEST_CASE("services: a rumor reaches all members, and the stored file survives a restart") {

@@ -1,6 +1,8 @@
 // Member state when members leave, die and restart.
 #include "state_lab.h"
 
+#include "node/core/services.h"
+
 using namespace quorumor;
 using test::set_to;
 using test::StateLab;
@@ -64,7 +66,7 @@ TEST_CASE("a leave waits for a change that is still being written") {
     others.assign(outputs.begin(), outputs.end());
     std::erase_if(others, [](const Output& output) {
       const auto* const persist = std::get_if<Persist>(&output);
-      return persist != nullptr && persist->what == OwnState::kFile.slot;
+      return persist != nullptr && persist->what == slot_of(OwnState::kFile);
     });
     return std::span<const Output>(others);
   });
@@ -73,7 +75,7 @@ TEST_CASE("a leave waits for a change that is still being written") {
   lab.world.leave(2);
   lab.world.run_for(1s);
   CHECK(lab.world.count(Event::Kind::left) == 0);
-  lab.world.act(2, [&](NodeCore& core) { return core.on_written(lab.world.now(), OwnState::kFile.slot, true); });
+  lab.world.act(2, [&](NodeCore& core) { return core.on_written(lab.world.now(), slot_of(OwnState::kFile), true); });
   CHECK(lab.within(5s, [&] { return lab.all_see(2, values); }));
 }
 

@@ -1,6 +1,7 @@
 // Member state among honest members.
 #include "state_lab.h"
 
+#include "node/core/services.h"
 #include "node/core/state_calls.h"
 
 using namespace quorumor;
@@ -165,7 +166,8 @@ TEST_CASE("a change that cannot be written is neither shown nor sent") {
   lab.world.set_disk_fault(0, sim::Disk::Fault::none);
   const std::uint64_t writes = lab.world.disk(0).version();
   CHECK(lab.within(15s, [&] { return lab.world.disk(0).version() > writes; }));
-  CHECK(*decode_state_file(lab.world.cluster(), lab.world.disk(0).file(OwnState::kFile.slot))->find("k") == "stored");
+  CHECK(*decode_state_file(lab.world.cluster(), lab.world.disk(0).file(slot_of(OwnState::kFile)))->find("k") ==
+        "stored");
   lab.set(0, "next", "1");
   CHECK(lab.within(1s, [&] { return lab.all_see(0, {{"k", "stored"}, {"next", "1"}}); }));
   CHECK(lab.parts(1).counters.conflicts == 0);
@@ -250,7 +252,7 @@ TEST_CASE("changes wait for a slow disk, share the next write, and fail with the
     others.clear();
     for (const Output& output : outputs) {
       const auto* const persist = std::get_if<Persist>(&output);
-      if (persist == nullptr || persist->what != OwnState::kFile.slot) {
+      if (persist == nullptr || persist->what != slot_of(OwnState::kFile)) {
         others.push_back(output);
         continue;
       }
@@ -260,7 +262,8 @@ TEST_CASE("changes wait for a slow disk, share the next write, and fail with the
     return std::span<const Output>(others);
   });
   const auto finish = [&](bool on_disk) {
-    lab.world.act(0, [&](NodeCore& core) { return core.on_written(lab.world.now(), OwnState::kFile.slot, on_disk); });
+    lab.world.act(0,
+                  [&](NodeCore& core) { return core.on_written(lab.world.now(), slot_of(OwnState::kFile), on_disk); });
     lab.world.run_for(1s);
   };
   for (const char* key : {"a", "b", "c"}) lab.set(0, key, "1");

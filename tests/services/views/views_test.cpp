@@ -1,6 +1,8 @@
 // Agreed views among honest members that join, leave, crash and lose packets.
 #include "views_lab.h"
 
+#include "node/core/services.h"
+
 using namespace quorumor;
 using namespace quorumor::test;
 using Start = ViewsLab::Start;
@@ -28,13 +30,13 @@ TEST_CASE("views: they are off unless switched on, and an order reaches all memb
   lab.world.run_for(5s);
   CHECK_FALSE(lab.status(1).is_on);
   CHECK(export_views(lab.world.peek(1)).empty());
-  CHECK(lab.world.disk(1).file(Views::kDeclaration.file->slot).empty());
+  CHECK(lab.world.disk(1).file(slot_of(*Views::kDeclaration.file)).empty());
   ByteVector forged = lab.order(2);
   forged[10] ^= std::byte{1};
   CHECK(lab.give(1, forged).has_value());
   const ByteVector order = lab.order(3);
   CHECK_FALSE(lab.give(1, order).has_value());
-  CHECK_FALSE(lab.world.disk(1).file(Views::kDeclaration.file->slot).empty());
+  CHECK_FALSE(lab.world.disk(1).file(slot_of(*Views::kDeclaration.file)).empty());
   REQUIRE(lab.agree_on(6, 1s));
   CHECK_FALSE(lab.give(2, order).has_value());
   CHECK(lab.give(2, lab.order(2)).has_value());

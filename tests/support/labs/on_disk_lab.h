@@ -1,6 +1,7 @@
 // Three members, of which n0 may rotate, and what one call into its core gives, without a driver that carries it out.
 #pragma once
 
+#include "node/core/services.h"
 #include "support/labs/support.h"
 
 namespace quorumor::test {
@@ -24,7 +25,7 @@ inline std::string words(std::span<const Output> outputs) {
 
 struct OnDiskLab {
   sim::World world;
-  std::array<ByteVector, kPersistKinds> persisted;
+  std::vector<ByteVector> persisted{file_slots()};
 
   explicit OnDiskLab(std::uint64_t seed, const Config& config = Config::local()) : world(seed) {
     ClusterParameters parameters;
