@@ -5,8 +5,8 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "base/typed_text.h"
-#include "membership/parts/foreign_pool.h"
 #include "services/events/event_rules.h"
+#include "services/federation/foreign_pool.h"
 
 #include <algorithm>
 #include <functional>

@@ -1,6 +1,7 @@
 #include "agent/runtime_settings.h"
 
 #include "crypto/identity/cluster.h"
+#include "services/federation/foreign_pool.h"
 
 namespace quorumor {
 
@@ -17,9 +18,11 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   out.tags = settings.tags;
   out.passphrase = {settings.passphrase_file, settings.passphrase_credential};
   out.events = {settings.quorum_events, settings.refused_events};
+  ForeignPools accepted;
   for (const AcceptSetting& pool : settings.accepted) {
-    out.foreign_pools.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars});
+    accepted.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars});
   }
+  out.service_options.emplace_back(std::move(accepted));
   return out;
 }
 

@@ -5,8 +5,8 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "node/api/address.h"
-#include "node/api/json/described.h"
 #include "pki/files/file.h"
+#include "services/operations/described.h"
 
 #include <boost/json/parser.hpp>
 

@@ -115,9 +115,6 @@ FUZZ_TARGET(admin, mutate_body) {
   const std::string refused = ask(input, 0, Agent::full);
   check_answers(refused);
   QUORUMOR_ASSERT(refused.empty() || refused.starts_with("HTTP/1.1 503") || refused.starts_with("HTTP/1.1 4"));
-  // No route has this parser unless a service declares a command.
-  const std::size_t head = as_text(input).find("\r\n\r\n");
-  if (head != std::string_view::npos) static_cast<void>(parse_argument(as_text(input).substr(head + 4)));
   HttpResponseReader reader;
   static_cast<void>(reader.feed(as_text(input.first(input.size() / 2))));
   static_cast<void>(reader.feed(as_text(input.subspan(input.size() / 2))));

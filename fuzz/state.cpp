@@ -2,6 +2,7 @@
 // same image. The last choice is a list of changes: a copy that follows by deltas must match a plain map.
 #include "crypto/primitives/container.h"
 #include "input.h"
+#include "services/state/state_change.h"
 #include "services/state/state_wire.h"
 #include "target.h"
 

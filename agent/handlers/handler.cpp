@@ -1,9 +1,10 @@
 #include "agent/handlers/handler.h"
 
 #include "base/suggest.h"
+#include "base/text.h"
 #include "base/typed_text.h"
+#include "node/core/services.h"
 #include "node/io/runtime/event_name.h"
-#include "services/state/state_image.h"
 #include "services/views/chain/ownership.h"
 #include "wire/event_names.h"
 
@@ -16,15 +17,44 @@ constexpr std::string_view kAll = "*";
 constexpr std::string_view kUser = "user";
 constexpr std::string_view kQuorum = "quorum";
 constexpr std::string_view kQuery = "query";
-constexpr std::string_view kMessage = "message";
-constexpr std::string_view kState = "state";
 constexpr std::string_view kLeader = "leader";
 constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "member-failed", "member-update",
                                            "member-reap", kUser,          kQuery};
 
+struct DeclaredTrigger : NoticeTrigger {
+  Event::Kind kind;
+};
+
+std::span<const DeclaredTrigger> declared_triggers() {
+  static const auto all = [] {
+    std::vector<DeclaredTrigger> triggers;
+    for (const NoticeType& notice : declared_notices()) {
+      if (notice.triggers.empty()) triggers.push_back({{notice.name}, notice.kind});
+      for (const NoticeTrigger& trigger : notice.triggers) triggers.push_back({trigger, notice.kind});
+    }
+    return triggers;
+  }();
+  return all;
+}
+
+const DeclaredTrigger* declared_trigger(std::string_view word) {
+  const auto all = declared_triggers();
+  const auto found = std::ranges::find(all, word, &NoticeTrigger::word);
+  return found != all.end() ? &*found : nullptr;
+}
+
+std::vector<std::string> forms_with_topic() {
+  std::vector<std::string> out{"user:NAME", "quorum:NAME", "query:NAME"};
+  for (const NoticeTrigger& trigger : declared_triggers()) {
+    if (!trigger.topic_form.empty()) out.push_back(std::string(trigger.word) + ":" + std::string(trigger.topic_form));
+  }
+  return out;
+}
+
 std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
-  for (const std::string_view word : {kQuorum, kMessage, kState, kLeader}) out.emplace_back(word);
+  for (const std::string_view word : {kQuorum, kLeader}) out.emplace_back(word);
+  for (const DeclaredTrigger& trigger : declared_triggers()) out.emplace_back(trigger.word);
   for (const Event::Kind kind : {Event::Kind::view_changed, Event::Kind::view_alarm, Event::Kind::admission_alarm})
     out.emplace_back(event_name(kind));
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
@@ -43,12 +73,13 @@ bool has_new_leader(const Event& event) {
 
 Fallible<void> check_topic(const Trigger& trigger) {
   const std::string& word = trigger.word;
-  if (word == kState) {
-    if (is_state_key(trigger.topic)) return success();
-    return misuse("write the beginning of keys without spaces, such as \"state:service/\", or \"state\" for all keys");
-  }
-  if (word != kUser && word != kQuorum && word != kQuery && word != kMessage) {
-    return misuse("takes no name; these do: user:NAME, quorum:NAME, query:NAME, message:NAME and state:PREFIX");
+  const NoticeTrigger* const declared = declared_trigger(word);
+  if (declared != nullptr && !declared->topic_form.empty()) return declared->check_topic(trigger.topic);
+  if (word != kUser && word != kQuorum && word != kQuery) {
+    std::vector<std::string> forms = forms_with_topic();
+    const std::string last = forms.back();
+    forms.pop_back();
+    return misuse("takes no name; these do: " + comma_list(forms) + " and " + last);
   }
   if (!is_event_name(trigger.topic)) return misuse(std::string("a user event's name has ") + kEventNameRule);
   return success();
@@ -74,8 +105,17 @@ std::string_view serf_word(const Event& event) noexcept {
   }
 }
 
+Backlog backlog_of(Event::Kind kind) {
+  if (const NoticeType* const notice = declared_notice(kind)) return notice->backlog;
+  return kind == Event::Kind::user_event ? Backlog::stored : Backlog::bounded;
+}
+
 bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
-  if (word == kState ? !event.topic.starts_with(topic) : !topic.empty() && topic != event.topic) return false;
+  if (const DeclaredTrigger* const declared = declared_trigger(word)) {
+    if (vocabulary == Vocabulary::serf || event.kind != declared->kind) return false;
+    return declared->matches == nullptr || declared->matches(event, topic);
+  }
+  if (!topic.empty() && topic != event.topic) return false;
   if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
   if (word == kLeader) return has_new_leader(event);
   if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
@@ -94,11 +134,9 @@ Fallible<Trigger> parse_trigger(std::string_view text) {
   const std::vector<std::string> words = all_words();
   if (std::find(words.begin(), words.end(), out.word) != words.end()) return out;
   const auto near = suggest(out.word, words);
-  return misuse("is no event" + (near ? "; did you mean \"" + *near + "\"?"
-                                      : std::string("; use \"*\", member-join, member-leave, member-failed, "
-                                                    "member-update, member-reap, user:NAME, quorum:NAME, query:NAME, "
-                                                    "message:NAME, state:PREFIX, or a word of `quorumor "
-                                                    "events`")));
+  if (near) return misuse("is no event; did you mean \"" + *near + "\"?");
+  return misuse("is no event; use \"*\", member-join, member-leave, member-failed, member-update, member-reap, " +
+                comma_list(forms_with_topic()) + ", or a word of `quorumor events`");
 }
 
 bool Handler::serves(std::string_view pool, bool is_first) const {

@@ -5,6 +5,7 @@
 #include "base/failure.h"
 #include "membership/parts/output.h"
 #include "node/io/driver_counters.h"
+#include "services/operations/notice.h"
 
 #include <cstdint>
 #include <string>
@@ -21,13 +22,16 @@ std::string_view serf_word(const Event& event) noexcept;
 // change of the roster (member_roster.h) only Serf's word. A notice that coincides with a change matches both.
 enum class Vocabulary : std::uint8_t { own, serf, both };
 
+// How runs for this kind of event wait for a slow handler.
+Backlog backlog_of(Event::Kind kind);
+
 // What starts a handler.
 struct Trigger {
   // "*" (whatever Serf has a word for), a word of Serf's, one that `quorumor events` prints, or "quorum": a user event
-  // that several members have signed, so that no member causes it alone. "leader" is a view with a new leader.
-  // "*" excludes "message", "state" and views.
+  // that several members have signed, so that no member causes it alone. Services declare further words
+  // (NoticeType::triggers), which "*" excludes.
   std::string word;
-  // After "user:", "quorum:", "query:" or "message:", the only name that matches. After "state:", a prefix of keys.
+  // After "user:", "quorum:" or "query:", the only name that matches. A service gives its own topics their meaning.
   std::string topic;
 
   bool matches(const Event& event, Vocabulary vocabulary = Vocabulary::both) const;

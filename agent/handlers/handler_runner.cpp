@@ -141,7 +141,7 @@ void HandlerRunner::Shared::release(Lane& lane) {
 void HandlerRunner::Shared::drop(Lane& lane, const char* why) {
   std::deque<Job> lost;
   forget(lane.running_number);
-  lane.state_runs.clear();
+  lane.topic_runs.clear();
   for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
     forget(waiting.number);
     lost.push_back(waiting.to_job());
@@ -288,13 +288,14 @@ void HandlerRunner::Shared::configure(std::vector<Handler> handlers) {
 // Removes from `takers` the lanes that have no room. Requires: `mutex` is held.
 void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& occasion) {
   Event event = occasion.event;
-  if (event.kind == Event::Kind::state_changed) {  // needs no room: see lane.h; the core holds the value anyway
+  if (backlog_of(event.kind) ==
+      Backlog::newest_by_topic) {  // needs no room: see lane.h; the core holds the value anyway
     for (Lane* const lane : takers) lane->add({event, occasion.own_environment});
     return;
   }
   std::erase_if(takers, [&event](const Lane* lane) {
     if (event.kind == Event::Kind::query) return lane->queue.size() >= kWaitingBeforeQuery;
-    return lane->queue.size() - lane->state_runs.size() >= kWaiting;
+    return lane->queue.size() - lane->topic_runs.size() >= kWaiting;
   });
   if (takers.empty()) return;
   if (!budget.has_room(event.id, event.large)) {
@@ -307,7 +308,7 @@ void HandlerRunner::Shared::enqueue(std::vector<Lane*>& takers, const Occasion& 
   }
   event.large = budget.charge(event.id, event.large);
   std::optional<std::uint64_t> number;
-  if (journal && (event.kind == Event::Kind::user_event || event.kind == Event::Kind::message)) {
+  if (journal && backlog_of(event.kind) == Backlog::stored) {
     std::vector<std::uint64_t> ids;
     for (const Lane* const lane : takers) ids.push_back(lane->id);
     number = journal->add(ids, event);

@@ -1,5 +1,6 @@
 #include "agent/handlers/handlers.h"
 
+#include "node/core/services.h"
 #include "services/views/chain/ownership.h"
 
 #include <boost/asio/post.hpp>
@@ -110,12 +111,13 @@ void Handlers::tell_reports() {
 }
 
 void Handlers::on_event(const Event& event) {
-  if (event.kind == Event::Kind::state_changed) {
-    for (const StateChange& change : event.changes) offer_if_wanted(state_key_event(event, change));
-    return;
+  if (const NoticeType* const notice = declared_notice(event.kind);
+      notice != nullptr && notice->backlog != Backlog::member) {
+    if (notice->split == nullptr) return offer_if_wanted(event);
+    return notice->split(event, [this](const Event& part) { offer_if_wanted(part); });
   }
   const bool is_about_views = event.kind == Event::Kind::view_changed || event.kind == Event::Kind::view_alarm;
-  if (event.kind == Event::Kind::message || is_about_views) return offer_if_wanted(event);
+  if (is_about_views) return offer_if_wanted(event);
   const bool is_wanted = runner_.is_wanted(event);
   if (event.kind == Event::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));

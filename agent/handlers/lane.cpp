@@ -14,13 +14,15 @@ std::string program_of(const Handler& handler) {
 // Gives the lane to `heir`, and returns a lane with the runs that the heir does not want.
 std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
   auto rest = std::make_shared<Lane>();
-  lane.state_runs.clear();
+  lane.topic_runs.clear();
   for (Lane::Waiting& waiting : std::exchange(lane.queue, {})) {
     Lane& owner = heir.wants(waiting.event) ? lane : *rest;
     owner.add(std::move(waiting));
   }
-  std::erase_if(lane.keys_seen, [&heir](const Lane::StateKey& key) {
-    return !heir.wants(state_key_event({}, {key.second, nullptr}));  // no deletion would ever remove it
+  std::erase_if(lane.topics_seen, [&heir](const Lane::Topic& topic) {
+    Event deletion;
+    std::tie(deletion.kind, deletion.id, deletion.topic) = topic;
+    return !heir.wants(deletion);  // nothing else would ever remove it
   });
   if (lane.member_run && !heir.wants(lane.member_run->event, lane.member_run->vocabulary)) {
     rest->member_run = std::exchange(lane.member_run, std::nullopt);
@@ -33,32 +35,34 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 }  // namespace
 
 void Lane::add(Waiting waiting) {
-  const auto is_view = [](const Waiting& one) { return one.event.kind == Event::Kind::view_changed; };
-  if (is_view(waiting) && std::count_if(queue.begin(), queue.end(), is_view) >= kViewsWaiting) {
-    queue.erase(std::find_if(queue.begin(), queue.end(), is_view));
+  const Event::Kind kind = waiting.event.kind;
+  const Backlog backlog = kind == Event::Kind::view_changed ? Backlog::newest_few : backlog_of(kind);
+  const auto is_same_kind = [kind](const Waiting& one) { return one.event.kind == kind; };
+  if (backlog == Backlog::newest_few && std::count_if(queue.begin(), queue.end(), is_same_kind) >= kNewestFew) {
+    queue.erase(std::find_if(queue.begin(), queue.end(), is_same_kind));
   }
-  if (waiting.event.kind != Event::Kind::state_changed) return queue.push_back(std::move(waiting));
-  const auto [run, is_new] = state_runs.try_emplace({waiting.event.id, waiting.event.topic});
+  if (backlog != Backlog::newest_by_topic) return queue.push_back(std::move(waiting));
+  const auto [run, is_new] = topic_runs.try_emplace({kind, waiting.event.id, waiting.event.topic});
   if (is_new) {
     run->second = queue.insert(queue.end(), std::move(waiting));
-  } else if (waiting.event.large || keys_seen.contains(run->first)) {
+  } else if (waiting.event.large || topics_seen.contains(run->first)) {
     *run->second = std::move(waiting);
   } else {
     queue.erase(run->second);
-    state_runs.erase(run);
+    topic_runs.erase(run);
   }
 }
 
 Lane::Waiting Lane::take() {
   Waiting out = std::move(queue.front());
   queue.pop_front();
-  if (out.event.kind != Event::Kind::state_changed) return out;
-  const StateKey state_key{out.event.id, out.event.topic};
-  state_runs.erase(state_key);
+  if (backlog_of(out.event.kind) != Backlog::newest_by_topic) return out;
+  const Topic topic{out.event.kind, out.event.id, out.event.topic};
+  topic_runs.erase(topic);
   if (out.event.large) {
-    keys_seen.insert(state_key);
+    topics_seen.insert(topic);
   } else {
-    keys_seen.erase(state_key);
+    topics_seen.erase(topic);
   }
   return out;
 }

@@ -9,6 +9,7 @@
 #include <list>
 #include <map>
 #include <set>
+#include <tuple>
 
 namespace quorumor {
 
@@ -44,15 +45,15 @@ struct Lane {
   bool is_running = false;
   bool ran_member_last = false;  // member events and others take turns, so neither starves
 
-  // A key of member state has at most one run in `queue`, with its newest value. So a slow handler skips values, and
-  // still ends with the last one. A key that comes and goes before the handler sees it loses its run, so the number of
-  // keys bounds these runs and none is ever dropped.
-  using StateKey = std::pair<NodeId, std::string>;
-  std::map<StateKey, std::list<Waiting>::iterator> state_runs;
-  std::set<StateKey> keys_seen;  // the handler's last run for these was a `set`, so it needs their `delete`
+  // With Backlog::newest_by_topic, a topic has at most one run in `queue`, with its newest value. So a slow handler
+  // skips values, and still ends with the last one. A topic that comes and goes before the handler sees it loses its
+  // run, so the number of topics bounds these runs and none is ever dropped.
+  using Topic = std::tuple<Event::Kind, NodeId, std::string>;
+  std::map<Topic, std::list<Waiting>::iterator> topic_runs;
+  std::set<Topic> topics_seen;  // the handler's last run for these had a value, so it needs their deletion
 
-  // A view may take megabytes, and only the newest is in force. Beyond this many, the oldest that waits is skipped.
-  static constexpr std::ptrdiff_t kViewsWaiting = 16;
+  // With Backlog::newest_few: beyond this many runs of one kind, the oldest that waits is skipped.
+  static constexpr std::ptrdiff_t kNewestFew = 16;
 
   bool is_free_for_members() const { return !is_running && (queue.empty() || !ran_member_last); }
   void add(Waiting waiting);

@@ -1,5 +1,6 @@
 #include "agent/handlers/occasion.h"
 
+#include "node/core/services.h"
 #include "node/io/runtime/event_name.h"
 #include "services/views/chain/ownership.h"
 
@@ -22,13 +23,6 @@ std::string member_line(const HandlerMember& member) {
 char shell_letter(char c) {
   if (c >= 'a' && c <= 'z') return static_cast<char>(c - 'a' + 'A');
   return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ? c : '_';
-}
-
-void add_sender(Occasion& out) {
-  out.environment.push_back("QUORUMOR_FROM=" + out.event.name);
-  out.environment.push_back("QUORUMOR_FROM_ID=" + to_hex(out.event.id));
-  out.environment.push_back("QUORUMOR_PAYLOAD_SIZE=" + std::to_string(out.event.data().size()));
-  out.input = as_text(out.event.payload);
 }
 
 void add_view(Occasion& out) {
@@ -79,28 +73,19 @@ std::string Occasion::name() const {
 
 std::string_view Occasion::standard_input() const { return event.large ? *event.large : input; }
 
-Event state_key_event(const Event& state_changed, const StateChange& change) {
-  Event out;
-  out.kind = Event::Kind::state_changed;
-  out.id = state_changed.id;
-  out.name = state_changed.name;
-  out.topic = change.key;
-  out.large = change.value;
-  return out;
-}
-
 Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& member) {
   Occasion out;
   out.event = event;
   out.environment.push_back("SERF_EVENT=" + out.name());
   out.environment.push_back("QUORUMOR_EVENT=" + std::string(event_name(event.kind)));
   out.environment.push_back("QUORUMOR_REASON=" + event_reason(event));
+  const NoticeType* const notice = declared_notice(event.kind);
   const bool is_query = event.kind == Event::Kind::query;
   if (is_query || event.kind == Event::Kind::user_event) {
     const std::string sent_at = std::to_string(event.sent_at.time_since_epoch().count());
     out.environment.push_back((is_query ? "SERF_QUERY_NAME=" : "SERF_USER_EVENT=") + event.topic);
     out.environment.push_back((is_query ? "SERF_QUERY_LTIME=" : "SERF_USER_LTIME=") + sent_at);
-    add_sender(out);
+    add_sender(event, {out.environment, out.input});
     std::string signers;
     for (const std::string& name : event.signers) signers += (signers.empty() ? "" : ",") + name;
     out.environment.push_back("QUORUMOR_SIGNERS=" + signers);
@@ -108,13 +93,8 @@ Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& mem
     out.environment.push_back("QUORUMOR_GATEWAY=" + event.gateway);
     out.environment.push_back("QUORUMOR_ZONE=" + event.zone);
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
-  } else if (event.kind == Event::Kind::message) {
-    add_sender(out);
-    out.environment.push_back("QUORUMOR_MESSAGE=" + event.topic);
-  } else if (event.kind == Event::Kind::state_changed) {
-    add_sender(out);
-    out.environment.push_back("QUORUMOR_STATE_KEY=" + event.topic);
-    out.environment.emplace_back(event.large ? "QUORUMOR_STATE_CHANGE=set" : "QUORUMOR_STATE_CHANGE=delete");
+  } else if (notice != nullptr && notice->fill_input != nullptr) {
+    notice->fill_input(event, {out.environment, out.input});
   } else if (event.view) {
     add_view(out);
   } else if (member) {

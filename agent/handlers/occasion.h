@@ -47,10 +47,6 @@ struct Occasion {
   std::string_view standard_input() const;
 };
 
-// Handlers run once for each changed key. This returns an event for one change, with the key as its topic and the value
-// as its `large` payload, which is null after a deletion.
-Event state_key_event(const Event& state_changed, const StateChange& change);
-
 struct HandlerMember {
   std::string name;
   std::string address;  // without the port, as Serf has it

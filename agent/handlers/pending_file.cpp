@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/names.h"
 #include "crypto/primitives/hash.h"
+#include "services/messages/operations.h"
 #include "wire/event_names.h"
 #include "wire/records.h"
 
@@ -67,7 +68,7 @@ bool read_event(Reader& r, Event& out) {
 
 // The fields that record 5 adds to a run.
 bool read_data(Reader& r, const PendingFile& file, PendingRun& run) {
-  if (r.u8() != 0) run.event.kind = Event::Kind::message;
+  if (r.u8() != 0) run.event.kind = kMessageNotice;
   run.payload = r.u64();
   const Digest root = r.array<sizeof(Digest)>();
   if (run.payload == 0) return true;
@@ -156,7 +157,7 @@ ByteVector encode_pending_handlers(const PendingHandlers& handlers) {
 }
 
 ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const Event& event, std::uint64_t payload) {
-  const bool is_message = event.kind == Event::Kind::message;
+  const bool is_message = event.kind == kMessageNotice;
   const Record kind = is_message || payload != 0 ? Record::data_run : Record::run;
   ByteVector out;
   const std::size_t names = (2 + event.signers.size()) * (1 + kMemberNameMax);

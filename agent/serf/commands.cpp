@@ -1,7 +1,7 @@
 #include "agent/serf/commands.h"
 
 #include "node/api/json/objects.h"
-#include "node/core/positions.h"
+#include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
 
 #include <boost/json/parse.hpp>
@@ -190,7 +190,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const GetStats& 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const GetCoordinate& wanted) {
   const MemberList all = members();
   const auto member = all.find(wanted.name);
-  const auto known = member == all.end() ? std::nullopt : position_of(runtime_.core(), member->second.id);
+  const auto known = member == all.end() ? std::nullopt : runtime_.core().read(PositionOf{member->second.id});
   const Position position = known.value_or(Position{});
   static_assert(Position::kDimensions <= kSerfDimensions);
   std::vector<Packed> point(kSerfDimensions, pack_real(0));

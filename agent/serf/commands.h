@@ -4,6 +4,7 @@
 
 #include "agent/serf/rpc_port.h"
 #include "agent/serf/streams.h"
+#include "services/events/selection.h"
 
 #include <set>
 

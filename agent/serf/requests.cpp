@@ -3,8 +3,8 @@
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "node/api/address.h"
-#include "node/api/json/described.h"
 #include "node/api/json/requests.h"
+#include "services/operations/described.h"
 #include "wire/event_names.h"
 
 #include <algorithm>

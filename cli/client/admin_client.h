@@ -5,6 +5,7 @@
 #include "base/failure.h"
 #include "cli/client/http_response.h"
 #include "pki/files/descriptor.h"
+#include "services/operations/interface.h"
 
 #include <chrono>
 #include <filesystem>
@@ -52,8 +53,7 @@ Fallible<std::string> ask_agent(const std::filesystem::path& node_directory, std
 // first: that finds a stopped agent sooner.
 Fallible<void> store_at_agent(const std::filesystem::path& node_directory, const std::string& target,
                               std::string_view body);
-// A POST whose answer may take any time, and which the agent ends by itself.
-Fallible<void> await_agent(const std::filesystem::path& node_directory, const std::string& target,
-                           std::string_view body);
+// Sends the request of an operation (services/operations/request_text.h), and waits as long as its info says.
+Fallible<std::string> send_to_agent(const std::filesystem::path& node_directory, const HttpRequest& request);
 
 }  // namespace quorumor

@@ -4,6 +4,7 @@
 #include "cli/common/table.h"
 #include "node/api/event_log.h"
 #include "node/api/json/view_json.h"
+#include "services/state/operations.h"
 
 #include <boost/json/parse.hpp>
 
@@ -144,6 +145,10 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   return out;
 }
 
+// The fields that services add to an event's line, as far as `events` shows them.
+QUORUMOR_JSON_OBJECT(ServiceFields, (std::optional<api::UserEvent>, message), (std::optional<api::ChangedKeys>, state),
+                     (std::optional<api::ViewNews>, view));
+
 std::string payload_text(const api::UserEvent& event) {
   if (event.root) return "[" + format_bytes(event.size.value_or(0)) + ", root " + *event.root + "]";
   return (event.payload_encoding == "text" ? "" : "base64:") + text(event.payload);
@@ -210,12 +215,14 @@ EventView view_event(std::string_view line) {
   if (api::from_json<api::Error>(value).error) return {"", error_of(line), ""};
   const auto event = api::from_json<api::EventLine>(value);
   std::string out = text(event.time) + "  #" + text(event.seq) + "  " + padded(text(event.event), 12);
-  if (event.view)
-    return {text(event.event), "", printable(out + "  " + event.view->view + "  " + view_news_text(*event.view))};
+  const auto of_services = api::from_json<ServiceFields>(value);
+  if (of_services.view)
+    return {text(event.event), "",
+            printable(out + "  " + of_services.view->view + "  " + view_news_text(*of_services.view))};
   for (const std::string& about : {text(event.member), text(event.endpoint)}) {
     if (about != "-") out += "  " + about;
   }
-  if (const auto& user = event.message ? event.message : event.user_event) {
+  if (const auto& user = of_services.message ? of_services.message : event.user_event) {
     out += "  " + text(user->name) + "  " + payload_text(*user);
     if (user->signers) out += "  agreed by";
     for (const std::string& name : user->signers.value_or(api::Texts{})) out += " " + name;
@@ -223,7 +230,7 @@ EventView view_event(std::string_view line) {
         route_text(user->origin_pool.value_or(""), user->gateway.value_or(""), user->zone.value_or(""));
     if (!route.empty()) out += " " + route;
   }
-  if (event.state) out += "  " + changed_keys_text(*event.state);
+  if (of_services.state) out += "  " + changed_keys_text(*of_services.state);
   if (event.reason) out += "  (" + text(event.reason) + ")";
   if (event.cause && !event.cause->accusers.empty()) {
     out += "  accused by " + text(event.cause->accusers) + "; " + text(event.cause->needed) + " needed";

@@ -6,6 +6,7 @@
 #include "cli/client/admin_views.h"
 #include "cli/common/path_option.h"
 #include "cli/common/run_with.h"
+#include "services/operations/request_text.h"
 
 #include <memory>
 #include <string>
@@ -30,6 +31,21 @@ Fallible<api::Received<T>> ask_for(const std::string& dir, const std::string& ta
   BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, method, target, body));
   return read_answer<api::Received<T>>(answer);
 }
+
+// Carries out an operation of a service at the agent.
+template <class Operation>
+Fallible<typename Operation::Result> call_agent(const std::string& dir, const Operation& operation) {
+  using Value = typename Operation::Result;
+  BOOST_OUTCOME_TRY(std::string answer, send_to_agent(dir, request_of(operation)));
+  if constexpr (std::same_as<Value, NoResult>) {
+    return NoResult{};
+  } else if constexpr (std::same_as<Value, Payload>) {
+    return make_payload(std::move(answer));
+  } else {
+    return read_answer<Value>(answer);
+  }
+}
+
 Fallible<api::Members> ask_members(const std::string& dir);
 // The next line of a stream. Fails with `ended` at the end of the stream, or with the error that the line reports.
 Fallible<boost::json::value> next_entry(AdminClient& client, const std::string& ended);

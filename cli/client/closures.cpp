@@ -1,16 +1,15 @@
 #include "cli/client/closures.h"
 
 #include "cli/client/asking.h"
-#include "node/api/admin_api.h"
 #include "node/api/json/requests.h"
+#include "services/admission/operations.h"
 
 #include <algorithm>
 
 namespace quorumor {
 
 Fallible<Account> ask_admissions(const std::string& dir) {
-  BOOST_OUTCOME_TRY(const std::string answer, ask_agent(dir, "POST", service_path("admission", "admissions"), {}));
-  BOOST_OUTCOME_TRY(const auto read, read_answer<api::ServiceAnswer>(answer));
+  BOOST_OUTCOME_TRY(const auto read, call_agent(dir, ListAdmissions{}));
   auto records = parse_account(read.answer);
   if (!records) return fail("the agent's list of admissions is not readable; use the same version of quorumor");
   return std::move(*records);

@@ -55,7 +55,7 @@ Fallible<MemberFilter> filter_of(const MembersOptions& o) {
 Fallible<std::string> listing_of(const MembersOptions& o, const api::Members& shown, MembersWatch& watch) {
   if (!o.near.empty()) {
     BOOST_OUTCOME_TRYV(check_member_name(o.near));
-    BOOST_OUTCOME_TRY(const auto distances, ask_for<api::MemberDistances>(o.dir, "/v1/distances?from=" + o.near));
+    BOOST_OUTCOME_TRY(const auto distances, call_agent(o.dir, ListDistances{o.near}));
     return o.json ? near_members_json(shown, distances) + "\n" : near_members_text(shown, distances, o.detailed);
   }
   if (o.json) return api::json_text(shown) + "\n";

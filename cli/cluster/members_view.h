@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/failure.h"
-#include "node/api/json/distance_objects.h"
 #include "node/api/json/objects.h"
+#include "services/coordinates/operations.h"
 
 #include <map>
 #include <optional>

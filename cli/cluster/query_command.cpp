@@ -8,7 +8,7 @@
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
 #include "node/api/json/requests.h"
-#include "node/api/json/sites.h"
+#include "services/federation/operations.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -94,7 +94,7 @@ std::string summary(const api::QueryEnd& end, std::size_t without_handler) {
 
 // The summary counts only pools whose gateways report. An older agent has no sites.
 void warn_of_lost_sites(const std::string& dir) {
-  const auto answer = ask_for<api::Sites>(dir, "/v1/sites");
+  const auto answer = call_agent(dir, ListSites{});
   if (!answer) return;
   api::Texts lost;
   for (const api::Site& site : answer.value().sites) {

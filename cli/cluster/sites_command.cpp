@@ -2,7 +2,7 @@
 #include "cli/client/asking.h"
 #include "cli/common/table.h"
 #include "cli/data/payload_io.h"
-#include "node/api/json/sites.h"
+#include "services/federation/operations.h"
 
 namespace quorumor {
 namespace {
@@ -36,7 +36,7 @@ std::string site_remark(const api::Site& site) {
 }
 
 Fallible<int> show_sites(const SitesFlags& o) {
-  BOOST_OUTCOME_TRY(const auto answer, ask_for<api::Sites>(o.dir, "/v1/sites"));
+  BOOST_OUTCOME_TRY(const auto answer, ask_for<api::Sites>(o.dir, request_of(ListSites{}).target));
   if (o.json) return print_all(api::json_text(answer) + "\n");
   std::string out =
       render_table({"SITE", "LIVE", "FAILED", "GATEWAYS", "STATUS"}, api::list_of(answer.sites, site_row));

@@ -6,8 +6,8 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "node/api/json/view_objects.h"
-#include "node/api/url_query.h"
 #include "pki/files/carried.h"
+#include "services/operations/url_query.h"
 #include "services/views/chain/view_chain.h"
 
 #include <set>

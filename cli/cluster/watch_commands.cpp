@@ -8,12 +8,12 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
-#include "node/api/json/distance_objects.h"
 #include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
-#include "node/api/url_query.h"
 #include "pki/files/file.h"
+#include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
+#include "services/operations/url_query.h"
 
 #include <filesystem>
 #include <thread>
@@ -167,8 +167,7 @@ Fallible<int> own_rtt(const ReachOptions& o) {
 Fallible<int> rtt(const ReachOptions& o) {
   const bool is_pair = !o.other.empty();
   if (is_pair && o.measure) return claimed_rtt(o);
-  const UrlQuery ends = is_pair ? UrlQuery{{"from", o.name}, {"member", o.other}} : UrlQuery{{"member", o.name}};
-  const auto known = ask_for<api::MemberDistance>(o.dir, "/v1/rtt" + url_query_text(ends));
+  const auto known = call_agent(o.dir, is_pair ? GetRoundTrip{o.name, o.other} : GetRoundTrip{.member = o.name});
   if (!known || !known.value().round_trip_us || (o.measure && !known.value().measured)) {
     return is_pair ? claimed_rtt(o) : own_rtt(o);
   }

@@ -5,7 +5,7 @@
 #include "cli/common/table.h"
 #include "cli/data/payload_io.h"
 #include "node/api/json/requests.h"
-#include "node/api/url_query.h"
+#include "services/operations/url_query.h"
 #include "wire/event_names.h"
 #include "wire/limits.h"
 

@@ -4,7 +4,7 @@
 #include "cli/common/number_option.h"
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
-#include "node/api/url_query.h"
+#include "services/messages/operations.h"
 #include "wire/event_names.h"
 
 namespace quorumor {
@@ -19,10 +19,9 @@ struct SendFlags {
 Fallible<int> send_to_member(const SendFlags& o) {
   BOOST_OUTCOME_TRYV(check_member_name(o.member));
   BOOST_OUTCOME_TRYV(check_sendable_name(o.name));
-  BOOST_OUTCOME_TRY(const std::string payload, read_payload(o.payload));
-  const std::string timeout_ms = std::to_string(api::to_ms(parse_duration(o.timeout).value_or(Duration{})));
-  const UrlQuery query{{"member", o.member}, {"name", o.name}, {"timeout_ms", timeout_ms}};
-  BOOST_OUTCOME_TRYV(await_agent(o.dir, "/v1/send" + url_query_text(query), payload));
+  BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
+  const std::chrono::milliseconds timeout{api::to_ms(parse_duration(o.timeout).value_or(Duration{}))};
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, DirectMessage{o.member, o.name, make_payload(std::move(payload)), timeout}));
   return print_answer(o.json, "Delivered to " + o.member + ".\n", {{"delivered", true}, {"member", o.member}});
 }
 

@@ -6,8 +6,7 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "cli/data/payload_io.h"
-#include "node/api/json/requests.h"
-#include "node/api/url_query.h"
+#include "services/state/operations.h"
 
 namespace quorumor {
 namespace {
@@ -37,17 +36,16 @@ Fallible<int> set_state_key(const StateFlags& o) {
         "write `quorumor state set KEY VALUE`, one key at a time; for a key and a value with '=', use --file");
   }
   if (!o.value.is_given()) return misuse("give VALUE or --file; `quorumor state delete KEY` removes a key");
-  BOOST_OUTCOME_TRY(const std::string value, read_payload(o.value));
+  BOOST_OUTCOME_TRY(std::string value, read_payload(o.value));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/state/set" + url_query_text({{"key", o.key}}), value));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, SetStateKey{o.key, make_payload(std::move(value))}));
   return print_answer(o.json, "Set " + printable(o.key) + ".\n", {{"set", o.key}});
 }
 
 Fallible<int> delete_state_key(const StateFlags& o) {
   BOOST_OUTCOME_TRYV(check_key_text(o.key));
   BOOST_OUTCOME_TRYV(ask_status(o.dir));
-  BOOST_OUTCOME_TRYV(
-      store_at_agent(o.dir, "/v1/state/change", api::json_text(api::StateBody{.delete_ = api::Texts{o.key}})));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, ChangeStateKeys{.delete_ = api::Texts{o.key}}));
   return print_answer(o.json, "Deleted " + printable(o.key) + ".\n", {{"deleted", o.key}});
 }
 
@@ -55,10 +53,9 @@ Fallible<int> get_state_key(const StateFlags& o) {
   const std::string member = o.member.value_or("");
   BOOST_OUTCOME_TRYV(check_member_name(member));
   BOOST_OUTCOME_TRYV(check_key_text(o.key));
-  const std::string target = "/v1/state/get" + url_query_text({{"member", member}, {"key", o.key}});
-  BOOST_OUTCOME_TRY(const std::string value, ask_agent(o.dir, "GET", target));
-  if (!o.json) return print_payload(value);
-  const auto encoded = encode_payload(as_bytes(value));
+  BOOST_OUTCOME_TRY(const Payload value, call_agent(o.dir, GetStateValue{member, o.key}));
+  if (!o.json) return print_payload(*value);
+  const auto encoded = encode_payload(bytes_of(value));
   return print_answer(
       true, {}, {{"member", member}, {"key", o.key}, {"value", encoded.first}, {"value_encoding", encoded.second}});
 }
@@ -67,9 +64,8 @@ Fallible<AdminClient> open_state_stream(const StateFlags& o, bool is_watch) {
   if (o.member) {
     BOOST_OUTCOME_TRYV(check_member_name(*o.member));
   }
-  const UrlQuery query{{"member", o.member.value_or("")}, {"prefix", o.prefix}, {"watch", is_watch ? "true" : ""}};
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/state" + url_query_text(query)));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(ListState{o.member.value_or(""), o.prefix, is_watch}).target));
   return client;
 }
 

@@ -1,5 +1,6 @@
 // Seeds of the target `state`.
 #include "seeds.h"
+#include "services/state/state_change.h"
 #include "services/state/state_wire.h"
 
 namespace quorumor::fuzz {

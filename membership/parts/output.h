@@ -7,13 +7,16 @@
 // streams that it dials or sends on are closed.
 #pragma once
 
+#include "base/assert.h"
 #include "base/endpoint.h"
+#include "base/failure.h"
 #include "base/payload.h"
 #include "base/time.h"
 #include "wire/manifest.h"
 #include "wire/message.h"
 #include "wire/stream.h"
 
+#include <any>
 #include <string>
 #include <variant>
 #include <vector>
@@ -75,12 +78,6 @@ struct Cause {
 };
 const char* to_string(Cause::Kind kind) noexcept;  // "none", "accusations", "force_leave", ...
 
-// One key of a member's state (services/state/member_state.h).
-struct StateChange {
-  std::string key;
-  Payload value{};  // null: the key is deleted
-};
-
 // A change or problem that is reported to operators and embedding programs.
 struct Event {
   enum class Kind : std::uint8_t {
@@ -111,16 +108,14 @@ struct Event {
     address_conflict,    // the member `id` does not answer at its address, which another (the reason) claims too
     foreign_chain,       // the member `id` shows a chain of epochs that does not meet ours; the reason names the chain
     chain_adopted,       // by an operator's command this node has adopted that chain, from the member `id`
-    undeliverable,       // an event that this node's application signed, and too few others did (the reason)
+    undeliverable,       // an application's data has not arrived, or has got no quorum; the reason says which
     eclipsed,            // this node knows far fewer members than its cluster has; the reason says how many
     member_forgotten,    // the member was gone for long, or an operator said so: it is no longer listed
     member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
     member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
     query,               // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
-    message,             // from the member `id` (perhaps this node) to this node alone; delivered once
-    state_changed,       // `changes` of the state of the member `id` (perhaps this node)
-    view_changed,        // this node holds the new `view`, whose leader is the member `id`
+    view_changed = 34,   // this node holds the new `view`, whose leader is the member `id`
     view_alarm,          // views have stopped, or a voter has contradicted itself; the reason says which
     admission_alarm      // a keymaster has admitted two nodes under one number; the reason names them
   } kind = Kind::joined;
@@ -144,18 +139,28 @@ struct Event {
   // user_event, message: a payload of more than limits::kEventPayload bytes, and its name. `payload` is empty then.
   Payload large{};
   Manifest manifest{};
-  // state_changed: sorted by key. When the member is forgotten or evicted, all its keys are deleted.
-  std::vector<StateChange> changes{};
   // user_event, query: the only zone whose members get it; empty for all.
   std::string zone{};
   // user_event, query: the pool of the origin, and the member that has forwarded it. Both are empty for this pool.
   std::string origin_pool{}, gateway{};
   // view_changed:
   std::shared_ptr<const AgreedView> view{}, view_before{};  // `view_before`: null for this process's first view
-  bool is_unconfirmed = false;  // until voters confirm that a first view is the newest; not for applications
+  bool is_unconfirmed = false;  // for the simulator's checkers; applications do not hear of it
+  std::any detail{};            // of a service's notice; its kind says of which type
+
+  // Requires: the detail has this type.
+  template <class Detail>
+  const Detail& details() const noexcept {
+    const auto* const held = std::any_cast<Detail>(&detail);
+    QUORUMOR_ASSERT(held != nullptr);
+    return *held;
+  }
 
   Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };
+// Services declare the kinds from here on (services/operations/notice.h).
+inline constexpr std::uint8_t kFirstNoticeKind = 32;
+static_assert(static_cast<std::uint8_t>(Event::Kind::query) + 1 == kFirstNoticeKind);
 const char* event_name(Event::Kind kind) noexcept;  // "alive", "join_refused", ...
 const char* to_string(Event::Kind kind) noexcept;   // the same with hyphens, for the simulator
 // The reason of Event::left if the node had never joined: there was no member to tell.
@@ -191,36 +196,33 @@ struct Persist {
                      // verdicts: verdict_file.h; credential: renewal_file.h
 };
 
-// What becomes of a query of this node: an answer, or its end. The end is the last of a query.
-struct QueryNews {
-  std::uint64_t ticket = 0;  // of the query, as its asker chose it
-  bool is_over = false;
-  // An answer. `working` is followed by another of the same member, or by the query's end.
-  std::string member;
-  AnswerStatus status = AnswerStatus::received;
-  ByteVector payload;
-  bool is_truncated = false;  // this is only the beginning of the member's answer
-  Payload large{};            // an answer of more than limits::kAnswer bytes; `payload` is empty then
-  std::string pool{};         // of the member, if a gateway has forwarded the answer
-  // The end.
-  std::size_t asked = 0;             // members, this node included
-  std::vector<std::string> missing;  // the names of those that have not answered in time, sorted
+// The caller's name for an operation that it has begun (services/operations/operation.h).
+using Ticket = std::uint64_t;
+inline constexpr Ticket kNoTicket = 0;  // nobody waits for the result
 
-  Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
+// The result of an operation, or one of several.
+struct OperationNews {
+  Ticket ticket = kNoTicket;
+  std::any result{};  // the operation's Result; empty after a failure
+  std::optional<Failure> failure{};
+  bool is_last = true;
+  bool blames_disk = false;  // a write has failed, and the driver adds the reason to the failure
+
+  // Requires: Value is the operation's Result.
+  template <class Value>
+  Fallible<Value> as() const {
+    if (failure) return *failure;
+    return std::any_cast<Value>(result);
+  }
 };
 
-// The end of a message of this node to one member. Each message has exactly one.
-struct MessageNews {
-  enum class Result : std::uint8_t {
-    delivered,  // the member's application has it
-    refused,    // by the member's rules for names
-    timed_out,  // no receipt came in time; the member may have it
-    gone        // the member has restarted, left or died, or is evicted or forgotten; it may have the message
-  };
-  std::uint64_t ticket = 0;  // as the sender chose it
-  Result result = Result::delivered;
-};
+using Output = std::variant<Transmit, StreamRequest, Event, Persist, OperationNews>;
 
-using Output = std::variant<Transmit, StreamRequest, Event, Persist, QueryNews, MessageNews>;
+// The result that the output carries, if it has this type.
+template <class Value>
+const Value* result_in(const Output& output) noexcept {
+  const auto* const news = std::get_if<OperationNews>(&output);
+  return news != nullptr ? std::any_cast<Value>(&news->result) : nullptr;
+}
 
 }  // namespace quorumor

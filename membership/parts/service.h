@@ -13,11 +13,13 @@
 namespace quorumor {
 
 class Channels;
+class Probes;
 class SelfClaim;
 class Sender;
 class Service;
 class Transitions;
 struct ServiceHost;
+struct ServiceInterface;  // services/operations/interface.h
 
 struct MessageRule {
   MessageKind kind;
@@ -27,11 +29,6 @@ struct MessageRule {
 struct ServiceCounter {
   std::string_view name;  // unique among all counters
   std::string_view help;
-};
-
-struct ServiceCommand {
-  std::string_view name;  // unique among all commands
-  std::string_view doc;
 };
 
 // One file in the node's directory. The service writes it with a Persist output for ServiceHost::own_slot.
@@ -54,7 +51,7 @@ struct ServiceDeclaration {
   std::span<const ServiceCounter> counters = {};
   std::span<const ConfigKey> settings = {};
   std::optional<StoredFile> file = {};
-  std::span<const ServiceCommand> commands = {};
+  const ServiceInterface& (*interface)() = nullptr;  // its operations, notices and gauges
 };
 
 // What a service is constructed from. It converts to the service's own, narrower Needs.
@@ -69,6 +66,16 @@ struct ServiceHost : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthoritie
   std::span<std::uint64_t> own_counters;  // in the order of the declaration
   Bytes own_file;                         // empty if there is none; valid only during construction
   Persist::What own_slot;                 // meaningful only if the service declares a file
+  std::span<const std::any> options;      // CoreOptions::service_options; valid only during construction
+
+  // The option of this type, or the type's default.
+  template <class Option>
+  Option option() const {
+    for (const std::any& one : options) {
+      if (const auto* const found = std::any_cast<Option>(&one)) return *found;
+    }
+    return {};
+  }
 };
 
 template <class Implementation>
@@ -101,14 +108,12 @@ class Service {
   Service& operator=(const Service&) = delete;
   virtual ~Service() = default;
 
-  // --- the declared kinds and commands ---
+  // --- the declared kinds ---
   virtual IntakeResult on_rumor(RumorOffer&) { return IntakeResult::refused; }
   // A peer asks for a rumor. Views passed to `add` must stay valid until the call into the core ends.
   virtual void on_want(const WantItem&, FunctionRef<void(const Rumor&)> /*add*/) {}
   // The sender is authenticated. The payload is not checked.
   virtual MessageResult on_message(Member&, const Endpoint&, const Message&) { return MessageResult::unexpected; }
-  // `command` indexes the declaration's commands. Returns text for the operator. On failure nothing has changed.
-  virtual Fallible<std::string> on_command(std::size_t /*command*/, std::string_view /*argument*/) { return fail(""); }
 
   // --- members ---
   // The member's state or its `failed` flag has changed. The hook must not change any member's state.
@@ -185,6 +190,8 @@ class Services {
   // Requires: the core is constructed.
   Channels& channels() const noexcept { return *channels_; }
   void set_channels(Channels& channels) noexcept { channels_ = &channels; }
+  const Probes& probes() const noexcept { return *probes_; }
+  void set_probes(const Probes& probes) noexcept { probes_ = &probes; }
 
   // nullptr if no service has declared the kind.
   Service* owner_of(RumorKind kind) const noexcept;
@@ -205,6 +212,7 @@ class Services {
   std::vector<Entry> entries_;
   std::vector<Receiver> receivers_;
   Channels* channels_ = nullptr;
+  const Probes* probes_ = nullptr;
 };
 
 }  // namespace quorumor

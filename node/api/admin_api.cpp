@@ -4,13 +4,12 @@
 #include "base/text.h"
 #include "node/api/admin_command.h"
 #include "node/api/data_routes.h"
-#include "node/api/distance_routes.h"
 #include "node/api/feature_check.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/runtime_admin.h"
-#include "node/api/site_routes.h"
+#include "node/api/service_routes.h"
 #include "node/api/view_routes.h"
 #include "node/core/services.h"
 #include "node/io/store/first_release.h"
@@ -30,8 +29,6 @@ using route::Context;
 using route::ignore_body;
 using route::Input;
 using route::Reply;
-
-constexpr const char* kSendPath = "/v1/send";
 
 // --- parameters ---
 
@@ -231,10 +228,17 @@ Reply adopt(const Context& c, std::uint64_t chain) {
 
 Reply list_commands(const Context& c);
 
+Reply list_notices(const Context& /*c*/) {
+  const auto convert = [](const DeclaredNotice& notice) {
+    return api::NoticeText{notice.word, std::string(notice.text)};
+  };
+  return ok(api::json_text(api::list_of(declared_notices(), convert)));
+}
+
 // --- probes: they get the node as const, and no parameter (docs/adr/0124) ---
 
 AdminAnswer metrics(const RuntimeAdmin& admin) {
-  return {200, metrics_text(admin.view(), admin.data_gauges(), admin.view_gauges()), kMetricsContentType};
+  return {200, metrics_text(admin.view(), admin.gauges(), admin.view_gauges()), kMetricsContentType};
 }
 Reply v1_metrics(const Context& c) { return metrics(c.admin); }
 
@@ -273,43 +277,15 @@ std::vector<AdminCommand> data_commands() {
        "the bytes `held` and `uploaded`."},
       {"GET", "/v1/payload", route::parse_root, route::get_payload,
        "Returns the bytes of the payload `?root=HEX`. Answers 404 unless this node holds all of it."},
-      {"POST", kSendPath, route::parse_message, route::send_message,
-       "Sends the body, up to 16 MiB, to one member: `?member=NAME&name=NAME`, and perhaps `timeout_ms`. Answers 200 "
-       "when the member has acknowledged it, 409 if it has not, and 503 without sending it if 12 messages are "
-       "waiting."},
-      {"GET", "/v1/state", route::parse_state_selection, route::read_state,
-       R"(Streams one line per key of member state: `member`, `id`, `key`, `value`, `value_encoding`. Takes `member` )"
-       R"(and `prefix`. With `watch=true`, the line `{"current": true}` follows, and then a line for each change. A )"
-       R"(deleted key has the `value` null.)"},
-      {"GET", "/v1/state/get", route::parse_member_key, route::get_state,
-       "Returns the bytes of the value `?member=NAME&key=KEY`. Answers 404 if there is none."},
-      {"POST", "/v1/state/set", route::parse_state_value, route::change_state,
-       "Sets this node's key `?key=KEY` to the body. Answers when the change is on disk."},
-      {"POST", "/v1/state/change", parse_state_changes, route::change_state,
-       R"(Changes several keys of this node, all or none. Body: `{"set": {"load": "0.3"}, "delete": ["old"], )"
-       R"("value_encoding": "text"}`. Answers when the change is on disk.)"},
   };
 }
 
-// Adds the rows of the other routes files, and the commands of services.
+// Adds the rows of the other routes files, and the routes of services.
 std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
   const auto add = [&table](std::vector<AdminCommand> rows) { std::ranges::move(rows, std::back_inserter(table)); };
   add(data_commands());
   add(route::view_commands());
-  add(route::site_commands());
-  add(route::distance_commands());
-  for (const ServiceDeclaration* service : declared_services()) {
-    for (const ServiceCommand& command : service->commands) {
-      const auto handler = [name = command.name](const Context& c, const std::string& argument) -> Reply {
-        std::string answer;
-        const auto run = [&](NodeCore& core, Instant now) { return core.command(now, name, argument, answer); };
-        BOOST_OUTCOME_TRYV(c.runtime.command("the command's result is not on disk", run));
-        return ok(api::json_text(api::ServiceAnswer{answer}));
-      };
-      table.emplace_back("POST", service_path(service->name, command.name), parse_argument, handler,
-                         std::string(command.doc) + R"( Optional body: `{"argument": "TEXT"}`. Returns `answer`.)");
-    }
-  }
+  add(route::service_commands());
   return table;
 }
 
@@ -370,6 +346,8 @@ const std::vector<AdminCommand>& commands() {
       {"POST", "/v1/renewals", parse_empty, take_renewals, "Spreads the renewals in the node's directory. No body."},
       {"GET", "/v1/commands", ignore_body, list_commands,
        "Returns an array with the `method`, `path` and `description` of each route."},
+      {"GET", "/v1/notices", ignore_body, list_notices,
+       "Returns an array with the `name` and `description` of each notice that a service declares."},
       {"/metrics", metrics, "The same as `/v1/metrics`."},
       {"/healthz", liveness, "Answers 200 while the event loop runs, even if the node is cut off."},
       {"/readyz", readiness,
@@ -386,22 +364,26 @@ Reply list_commands(const Context& /*c*/) {
   return ok(api::json_text(out));
 }
 
-}  // namespace
-
-std::string service_path(std::string_view service, std::string_view command) {
-  return "/v1/services/" + std::string(service) + "/" + std::string(command);
+const AdminCommand* find_row(std::string_view method, std::string_view target) {
+  const std::string_view path = target.substr(0, target.find('?'));
+  const auto found = std::ranges::find_if(commands(), [&](const AdminCommand& row) {
+    return row.method == method && row.path == path;
+  });
+  return found != commands().end() ? &*found : nullptr;
 }
+
+}  // namespace
 
 AdminAnswer admin_error(unsigned status, std::string_view message) { return {status, error_json(message)}; }
 
 bool takes_raw_body(std::string_view method, std::string_view target) {
-  const std::string_view path = target.substr(0, target.find('?'));
-  return std::any_of(commands().begin(), commands().end(),
-                     [&](const AdminCommand& row) { return row.is_raw && row.method == method && row.path == path; });
+  const AdminCommand* const row = find_row(method, target);
+  return row != nullptr && row->is_raw;
 }
 
 bool sends_message(std::string_view method, std::string_view target) {
-  return method == "POST" && target.substr(0, target.find('?')) == kSendPath;
+  const AdminCommand* const row = find_row(method, target);
+  return row != nullptr && row->waits_for_members;
 }
 
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request) {

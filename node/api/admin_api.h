@@ -1,14 +1,14 @@
 // The admin API without its transport: one table of commands (admin_api.cpp). A row has the method, the path, the
 // parser of its parameters, the handler, and its text in docs/reference/http-api.md. Routing, the 404 and 405 answers
-// and `GET /v1/commands` follow from the table. Each command that a service declares adds a row.
+// and `GET /v1/commands` follow from the table. Each route that a service declares adds a row.
 //
 // A request is parsed completely before any handler runs. So a bad request changes nothing, and the parsers can be
 // fuzzed without a node.
 #pragma once
 
 #include "base/result.h"
-#include "node/api/line_queue.h"
 #include "node/api/log_ring.h"
+#include "services/operations/line_queue.h"
 
 #include <cstdint>
 #include <functional>
@@ -55,8 +55,5 @@ bool sends_message(std::string_view method, std::string_view target);
 // A command with its parsed parameters. The error is the answer to a bad request: 400, 404 or 405.
 using AdminAction = std::function<AdminAnswer(RuntimeAdmin& admin)>;
 Result<AdminAction, AdminAnswer> parse_admin_request(const AdminRequest& request);
-
-// The route of a command that a service declares.
-std::string service_path(std::string_view service, std::string_view command);
 
 }  // namespace quorumor

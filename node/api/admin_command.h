@@ -14,6 +14,7 @@ using Probe = AdminAnswer (*)(const RuntimeAdmin&);
 
 struct AdminCommand {
   using Action = std::function<Reply(const Context&)>;
+  using Parser = std::function<Fallible<Action>(const Input&, const Payload& raw)>;
 
   template <class Parse, class Handle>
   AdminCommand(std::string_view its_method, std::string its_path, Parse parser, Handle handler, std::string its_text)
@@ -31,6 +32,15 @@ struct AdminCommand {
             return bind(parser(in.body), handler);
           }
         }) {}
+
+  AdminCommand(const ServiceRoute& route, Parser parser)
+      : method(route.info.method),
+        path(route.info.path),
+        text(route.info.text),
+        is_raw(route.takes_bytes),
+        takes_query(route.takes_query),
+        waits_for_members(route.info.wait == OperationInfo::Wait::members),
+        parse(std::move(parser)) {}
 
   // The only way to put a route on the port of --http.
   AdminCommand(std::string its_path, Probe probe, const std::string& its_text)
@@ -56,7 +66,8 @@ struct AdminCommand {
   bool is_raw;
   bool takes_query;
   bool is_probe = false;
-  std::function<Fallible<Action>(const Input&, const Payload& raw)> parse;
+  bool waits_for_members = false;
+  Parser parse;
 };
 
 }  // namespace quorumor::route

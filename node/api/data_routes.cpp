@@ -1,7 +1,6 @@
 #include "node/api/data_routes.h"
 
-#include "base/names.h"
-#include "node/api/url_query.h"
+#include "services/operations/request_text.h"
 #include "wire/event_names.h"
 
 #include <set>
@@ -11,49 +10,13 @@ namespace {
 
 // Bytes of answers that may wait for the asker: sixteen of the largest.
 constexpr std::size_t kAnswersBacklog = 16 * limits::kLargePayload;
-constexpr std::string_view kRawContentType = "application/octet-stream";
-
-Fallible<std::string> required_parameter(const UrlQuery& query, const std::string& name) {
-  const auto found = query.find(name);
-  if (found == query.end() || found->second.empty()) return misuse("the query lacks " + name + "=...");
-  return found->second;
-}
-
-Fallible<bool> flag_parameter(const UrlQuery& query, const std::string& name) {
-  const auto found = query.find(name);
-  if (found == query.end() || found->second == "false") return false;
-  if (found->second != "true") return misuse(name + " must be true or false");
-  return true;
-}
-
-Fallible<std::chrono::milliseconds> time_parameter(const UrlQuery& query, const std::string& name,
-                                                   std::chrono::milliseconds otherwise) {
-  const auto found = query.find(name);
-  if (found == query.end()) return otherwise;
-  const std::chrono::milliseconds time{parse_unsigned<std::uint32_t>(found->second).value_or(0)};
-  if (time < kEventTtlMin || time > kEventTtlMax) return misuse(name + " must be a whole number from 1 to 3600000");
-  return time;
-}
 
 Fallible<std::string> name_parameter(const UrlQuery& query) {
-  BOOST_OUTCOME_TRY(std::string name, required_parameter(query, "name"));
+  std::string name;
+  BOOST_OUTCOME_TRYV(read_parameter(query, "name", name));
   if (!is_event_name(name)) return misuse(std::string("name must be ") + kEventNameRule);
   return name;
 }
-
-Fallible<std::string> member_parameter(const UrlQuery& query) {
-  BOOST_OUTCOME_TRY(const std::string given, required_parameter(query, "member"));
-  std::string member = member_name_from(given);
-  if (!is_valid_member_name(member)) return misuse("member must be a member's name or id");
-  return member;
-}
-
-// A value's key may be any bytes here, and an error must be valid JSON.
-std::string key_for_error(const std::string& key) {
-  return std::string_view(payload_encoding(as_bytes(key))) == "text" ? "'" + key + "'" : "of these bytes";
-}
-
-AdminAnswer raw_answer(Payload payload) { return {.content_type = kRawContentType, .raw = std::move(payload)}; }
 
 // The core holds equal payloads once, so it may hold an earlier copy of this one.
 std::optional<Manifest> manifest_of(const NodeCore& core, const Payload& payload) {
@@ -87,8 +50,10 @@ Fallible<EventOrder> parse_raw_event(const RawInput& in) {
   EventOrder out;
   out.payload = in.body;
   BOOST_OUTCOME_TRY(out.name, name_parameter(query));
-  BOOST_OUTCOME_TRY(out.ttl, time_parameter(query, "ttl_ms", out.ttl));
-  BOOST_OUTCOME_TRY(out.needs_quorum, flag_parameter(query, "quorum"));
+  api::Omittable<std::chrono::milliseconds> ttl;
+  BOOST_OUTCOME_TRYV(read_parameter(query, "ttl_ms", ttl));
+  out.ttl = ttl.value_or(out.ttl);
+  BOOST_OUTCOME_TRYV(read_parameter(query, "quorum", out.needs_quorum));
   if (query.contains("zone")) {
     BOOST_OUTCOME_TRY(out.zone, parse_zone(query.at("zone")));
   }
@@ -126,7 +91,8 @@ Reply list_payloads(const Context& c) {
 
 Fallible<Digest> parse_root(const Input& in) {
   BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"root"}));
-  BOOST_OUTCOME_TRY(const std::string digits, required_parameter(query, "root"));
+  std::string digits;
+  BOOST_OUTCOME_TRYV(read_parameter(query, "root", digits));
   const auto root = array_from_hex<sizeof(Digest)>(digits);
   if (!root) return misuse("root must be 64 hexadecimal digits");
   return *root;
@@ -135,77 +101,6 @@ Fallible<Digest> parse_root(const Input& in) {
 Reply get_payload(const Context& c, const Digest& root) {
   if (Payload payload = c.core.payload(root)) return raw_answer(std::move(payload));
   return admin_error(404, "this node does not hold all of that payload; it may have expired or been evicted");
-}
-
-// --- messages ---
-
-Fallible<DirectMessage> parse_message(const RawInput& in) {
-  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"member", "name", "timeout_ms"}));
-  DirectMessage out{.payload = in.body};
-  BOOST_OUTCOME_TRY(out.member, member_parameter(query));
-  BOOST_OUTCOME_TRY(out.name, name_parameter(query));
-  BOOST_OUTCOME_TRY(out.timeout, time_parameter(query, "timeout_ms", out.timeout));
-  return out;
-}
-
-Reply send_message(const Context& c, const DirectMessage& message) {
-  if (const auto known = explain(c, message.member); !known) return admin_error(404, known.error().message);
-  const auto begin = [&](Runtime::Completion done) { c.runtime.send(message, std::move(done)); };
-  AdminAnswer out = when_done(c, begin, 200);
-  out.ends_by_itself = true;
-  return out;
-}
-
-// --- member state ---
-
-Fallible<StateSelection> parse_state_selection(const Input& in) {
-  BOOST_OUTCOME_TRY(UrlQuery query, parse_url_query(in.query, {"member", "prefix", "watch"}));
-  StateSelection out{.prefix = query["prefix"]};
-  if (query.contains("member")) {
-    BOOST_OUTCOME_TRY(out.member, member_parameter(query));
-  }
-  BOOST_OUTCOME_TRY(out.is_watch, flag_parameter(query, "watch"));
-  return out;
-}
-
-// A watcher may wait for a member that has not joined yet.
-Reply read_state(const Context& c, const StateSelection& selection) {
-  const std::vector<StateView> current = c.core.states(selection.member, selection.prefix);
-  if (current.empty() && !selection.member.empty() && !selection.is_watch) {
-    if (const auto known = explain(c, selection.member); !known) return admin_error(404, known.error().message);
-  }
-  return AdminAnswer{.queue = c.admin.state_readers().open(selection, current)};
-}
-
-Fallible<MemberKey> parse_member_key(const Input& in) {
-  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"member", "key"}));
-  MemberKey out;
-  BOOST_OUTCOME_TRY(out.member, member_parameter(query));
-  BOOST_OUTCOME_TRY(out.key, required_parameter(query, "key"));
-  return out;
-}
-
-Reply get_state(const Context& c, const MemberKey& wanted) {
-  const auto member = explain(c, wanted.member);
-  if (!member) return admin_error(404, member.error().message);
-  for (const StateView& state : c.core.states(to_hex(member.value().id), wanted.key)) {
-    if (const auto found = state.values.find(wanted.key); found != state.values.end()) return raw_answer(found->second);
-  }
-  return admin_error(404, wanted.member + " has no key " + key_for_error(wanted.key) +
-                              "; `quorumor state list --member " + wanted.member + "` lists its keys");
-}
-
-Fallible<std::vector<StateChange>> parse_state_value(const RawInput& in) {
-  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"key"}));
-  BOOST_OUTCOME_TRY(std::string key, required_parameter(query, "key"));
-  return std::vector<StateChange>{{std::move(key), in.body}};
-}
-
-Reply change_state(const Context& c, const std::vector<StateChange>& changes) {
-  const auto begin = [&](const Runtime::Completion& done) {
-    if (const auto changed = c.runtime.change_state(changes, done); !changed) done(changed);
-  };
-  return when_done(c, begin, 200);
 }
 
 }  // namespace quorumor::route

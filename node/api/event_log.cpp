@@ -5,45 +5,12 @@
 #include "node/api/json/objects.h"
 #include "node/api/json/requests.h"
 #include "node/api/json/view_json.h"
+#include "node/core/services.h"
 #include "node/io/runtime/boot.h"
 #include "pki/files/file.h"
 
 namespace quorumor {
 namespace {
-
-api::UserEvent user_event_of(const Event& event) {
-  const auto [payload, encoding] = encode_payload(event.payload);
-  api::UserEvent out{.name = event.topic,
-                     .payload = payload,
-                     .payload_encoding = encoding,
-                     .sequence = api::U64(event.sequence.value),
-                     .sent = to_text_ms(event.sent_at),
-                     .ttl_ms = event.ttl.count(),
-                     .mode = event.needs_quorum ? "quorum" : "signed"};
-  if (event.kind == Event::Kind::query) out.mode = "query";
-  if (event.kind == Event::Kind::message) out.mode = "message";
-  if (event.needs_quorum) out.signers = event.signers;
-  if (!event.zone.empty()) out.zone = event.zone;
-  if (!event.origin_pool.empty()) out.origin_pool = event.origin_pool;
-  if (!event.gateway.empty()) out.gateway = event.gateway;
-  if (!event.large) return out;
-  out.payload_encoding = "omitted";
-  out.size = event.large->size();
-  out.root = to_hex(event.manifest.root);
-  return out;
-}
-
-// Values are the application's, and a change may have thousands of keys.
-api::ChangedKeys changed_keys_of(const Event& event) {
-  constexpr std::size_t kNamed = 8;
-  api::ChangedKeys out;
-  for (const StateChange& change : event.changes) {
-    if (out.set.size() + out.deleted.size() == kNamed) break;
-    (change.value ? out.set : out.deleted).push_back(change.key);
-  }
-  out.more = event.changes.size() - out.set.size() - out.deleted.size();
-  return out;
-}
 
 const char* join_advice(const std::string& reason) {
   if (reason.starts_with(kTlsFailure)) {
@@ -69,17 +36,15 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
                      .reason = only_if(!reason.empty(), reason)};
   if (event.endpoint.family != Endpoint::Family::none) out.endpoint = event.endpoint.to_string();
   if (cause.kind != Cause::Kind::none) out.cause = api::Cause{to_string(cause.kind), cause.accusers, cause.needed};
-  if (event.kind == Event::Kind::user_event || event.kind == Event::Kind::query) out.user_event = user_event_of(event);
-  if (event.kind == Event::Kind::message) out.message = user_event_of(event);
-  if (event.kind == Event::Kind::state_changed) out.state = changed_keys_of(event);
-  if (event.view) out.view = view_news_of(*event.view, event.view_before.get());
-  return valid_utf8(api::json_text(out));
-}
-
-std::string changed_keys_text(const api::ChangedKeys& keys) {
-  std::string out = keys.set.empty() ? "" : "set " + comma_list(keys.set);
-  if (!keys.deleted.empty()) out += (out.empty() ? "deleted " : "; deleted ") + comma_list(keys.deleted);
-  return keys.more == 0 ? out : out + "; " + std::to_string(keys.more) + " more";
+  if (event.kind == Event::Kind::query) out.user_event = user_event_of(event, "query");
+  if (event.kind == Event::Kind::user_event)
+    out.user_event = user_event_of(event, event.needs_quorum ? "quorum" : "signed");
+  boost::json::object line = api::to_object(out);
+  for (const NoticeType& notice : declared_notices()) {
+    if (notice.json != nullptr) line[notice.name] = notice.kind == event.kind ? notice.json(event) : nullptr;
+  }
+  line["view"] = event.view ? api::to_json(view_news_of(*event.view, event.view_before.get())) : nullptr;
+  return valid_utf8(boost::json::serialize(line));
 }
 
 std::string route_text(const std::string& origin_pool, const std::string& gateway, const std::string& zone) {
@@ -152,13 +117,6 @@ std::string fault_of_seed(Refusal refusal, const std::string& clocks) {
 }
 
 namespace {
-
-// The payload is the application's: it may be secret, and it is not for logs.
-std::string payload_summary(const Event& event) {
-  const std::size_t size = event.data().size();
-  return " (" + std::to_string(size) + (size == 1 ? " byte" : " bytes") +
-         (event.large ? ", root " + to_hex(event.manifest.root) : "") + ")";
-}
 
 Sentence sentence_of_user_event(const Event& event, const std::string& member) {
   std::string by = member;
@@ -250,10 +208,8 @@ Sentence describe_refused(const Event& event) {
           "refused " + who + event.endpoint.to_string() + ": " + fault_of_peer(event.refusal) + because(event.reason)};
 }
 
-}  // namespace
-
-Sentence describe(const Event& event, const Subject& self) {
-  const std::string member = "member " + (event.name.empty() ? to_hex(event.id) : event.name);
+Sentence describe_own_kind(const Event& event, const Subject& self) {
+  const std::string member = member_text(event);
   const std::string why = because(event.reason);
   const std::string at = event.endpoint.to_string();
   switch (event.kind) {
@@ -286,10 +242,6 @@ Sentence describe(const Event& event, const Subject& self) {
       return {LogLevel::info, "left the cluster" + why};
     case Event::Kind::user_event: return sentence_of_user_event(event, member);
     case Event::Kind::query: return sentence_of_query(event, member);
-    case Event::Kind::message:
-      return {LogLevel::info, "message " + event.topic + " from " + member + payload_summary(event)};
-    case Event::Kind::state_changed:
-      return {LogLevel::debug, member + " has changed its state: " + changed_keys_text(changed_keys_of(event))};
     case Event::Kind::view_changed: return sentence_of_view(event);
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
@@ -319,6 +271,15 @@ Sentence describe(const Event& event, const Subject& self) {
     case Event::Kind::member_cloned: return {LogLevel::warning, member + kCloned};
   }
   return {LogLevel::warning, "unknown event" + why};
+}
+
+}  // namespace
+
+Sentence describe(const Event& event, const Subject& self) {
+  if (const NoticeType* const notice = declared_notice(event.kind)) {
+    return {notice->level, notice->sentence != nullptr ? notice->sentence(event) : event.reason};
+  }
+  return describe_own_kind(event, self);
 }
 
 }  // namespace quorumor

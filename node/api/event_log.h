@@ -12,8 +12,6 @@ namespace quorumor {
 // One line, without the newline.
 std::string event_json(std::uint64_t sequence, WallTime at, const Event& event);
 
-// "set a, b; deleted c; 3 more"
-std::string changed_keys_text(const api::ChangedKeys& keys);
 // " in pool east via gw1 for zone a", without the parts that are empty.
 std::string route_text(const std::string& origin_pool, const std::string& gateway, const std::string& zone);
 

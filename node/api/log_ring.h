@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/time.h"
+#include "services/operations/notice.h"
 
 #include <cstdint>
 #include <deque>
@@ -12,7 +13,6 @@
 
 namespace quorumor {
 
-enum class LogLevel { debug, info, warning, error };
 const char* to_string(LogLevel level) noexcept;
 
 // Where a run's numbers begin. At fewer than 10,000 lines a second none comes again in a later run, so a reader that

@@ -66,12 +66,6 @@ void add_network(Text& out, const NetworkView& network) {
   out.single("relay_clients", "Members that use this node as a relay.", network.relays_for);
 }
 
-void add_data(Text& out, const DataGauges& data) {
-  out.single("payloads", "Large payloads that this node holds or fetches.", data.payloads);
-  out.single("payload_bytes", "Bytes of large payloads that this node holds.", data.payload_bytes);
-  out.single("state_keys", "Keys in the state of all members.", data.state_keys);
-}
-
 void add_views(Text& out, const ViewGauges& views) {
   out.single("agreed_views", "1 if the cluster agrees on views.", views.is_on ? 1 : 0);
   out.single("agreed_view_era", "The era of this node's view; 0: it has none.", views.era);
@@ -129,7 +123,7 @@ std::string merge_metrics(const std::vector<std::string>& texts) {
   return out;
 }
 
-std::string metrics_text(const StatusView& view, const DataGauges& data, const ViewGauges& views) {
+std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services, const ViewGauges& views) {
   Text out;
   add_counters(out, view);
   out.gauge("members", "Members by state, this node included, without those that have lapsed.");
@@ -173,7 +167,7 @@ std::string metrics_text(const StatusView& view, const DataGauges& data, const V
              view.stats.view);
   out.single("address_conflicts", "Pairs of members that claim one address.", view.stats.address_conflicts.size());
   add_network(out, view.stats.network);
-  add_data(out, data);
+  for (const Gauge& gauge : of_services) out.single(std::string(gauge.name), gauge.help, gauge.value);
   add_views(out, views);
   out.single("key_memory_unlocked_bytes", "Memory for keys that the kernel did not lock: it may be written to swap.",
              view.secret_memory.unlocked);

@@ -3,16 +3,11 @@
 #pragma once
 
 #include "node/api/json/answers.h"
+#include "services/operations/interface.h"
 
 namespace quorumor {
 
 inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
-
-struct DataGauges {
-  std::size_t payloads = 0;
-  std::size_t payload_bytes = 0;
-  std::size_t state_keys = 0;
-};
 
 // All are 0 without agreed views.
 struct ViewGauges {
@@ -22,7 +17,7 @@ struct ViewGauges {
 };
 
 // Without a final newline, like every answer of the admin API.
-std::string metrics_text(const StatusView& view, const DataGauges& data = {}, const ViewGauges& views = {});
+std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services = {}, const ViewGauges& views = {});
 // Adds the label `pool` to every series of a metrics_text. Requires: a valid name (base/names.h).
 std::string label_metrics(std::string_view text, std::string_view pool);
 // One text with the series of all these texts. The format allows each family only once, with its series together.

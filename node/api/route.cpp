@@ -11,22 +11,33 @@ Reply accept_if(const Fallible<void>& done, unsigned status) {
   return accepted(status);
 }
 
-AdminAnswer to_answer(Reply reply) {
-  if (reply) return std::move(reply).value();
-  return admin_error(reply.error().usage ? 400 : 409, reply.error().message);
+AdminAnswer raw_answer(Payload payload) {
+  return {.content_type = "application/octet-stream", .raw = std::move(payload)};
 }
 
-AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Completion)>& begin, unsigned status) {
+AdminAnswer to_answer(Reply reply) {
+  if (reply) return std::move(reply).value();
+  const Failure& failure = reply.error();
+  return admin_error(failure.usage ? 400 : failure.is_not_found ? 404 : 409, failure.message);
+}
+
+AdminAnswer when_answered(const Context& c, FunctionRef<void(const Later&)> begin) {
   const auto returned = std::make_shared<std::optional<AdminAnswer>>();
-  begin([returned, later = c.later, status](const Fallible<void>& result) {
+  begin([returned, later = c.later](const AdminAnswer& answer) {
     if (!*returned) {
-      *returned = to_answer(accept_if(result, status));
+      *returned = answer;
     } else if (later) {
-      later(to_answer(accept_if(result, status)));
+      later(answer);
     }
   });
   if (!*returned) *returned = AdminAnswer{.is_deferred = true};
   return **returned;
+}
+
+AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Completion)>& begin, unsigned status) {
+  return when_answered(c, [&](const Later& answer) {
+    begin([answer, status](const Fallible<void>& result) { answer(to_answer(accept_if(result, status))); });
+  });
 }
 
 Fallible<Explanation> explain(const Context& c, const std::string& member) {

@@ -17,7 +17,7 @@ struct RawInput {
 };
 
 using Later = std::function<void(const AdminAnswer&)>;
-// A failure with `usage` becomes the status 400, any other 409.
+// A failure becomes the status 400 with `usage`, 404 with `is_not_found`, and otherwise 409.
 using Reply = Fallible<AdminAnswer>;
 
 struct Context {
@@ -29,8 +29,10 @@ struct Context {
 
 AdminAnswer accepted(unsigned status = 202);
 Reply accept_if(const Fallible<void>& done, unsigned status = 202);
+AdminAnswer raw_answer(Payload payload);
 AdminAnswer to_answer(Reply reply);
 // For an operation that ends later. Its answer is deferred, unless it ends before `begin` returns.
+AdminAnswer when_answered(const Context& c, FunctionRef<void(const Later&)> begin);
 AdminAnswer when_done(const Context& c, const std::function<void(Runtime::Completion)>& begin, unsigned status = 202);
 // The member with this name or id. Fails if there is none, or several live ones.
 Fallible<Explanation> explain(const Context& c, const std::string& member);

@@ -2,7 +2,7 @@
 
 #include "node/api/admin_socket.h"
 #include "node/api/json/answers.h"
-#include "node/core/state_calls.h"
+#include "node/core/services.h"
 #include "node/core/view_calls.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
@@ -39,7 +39,9 @@ std::unique_ptr<RuntimeAdmin> RuntimeAdmin::take_over(std::unique_ptr<AdminServe
 Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   using Kind = Event::Kind;
   events_.add(at, event);
-  state_readers_.on_event(event);
+  for (const Watch& one : watches_) {
+    if (const auto lines = one.lines.lock()) one.watcher(event, runtime_.core().services(), *lines);
+  }
   view_readers_.on_event(runtime_.core(), event);
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
@@ -71,11 +73,20 @@ AdminAnswer RuntimeAdmin::answer(const AdminRequest& request) {
   return out;
 }
 
-DataGauges RuntimeAdmin::data_gauges() const {
-  DataGauges out{.state_keys = count_state_keys(runtime_.core())};
-  for (const PayloadView& payload : runtime_.core().payloads()) {
-    ++out.payloads;
-    out.payload_bytes += payload.held;
+void RuntimeAdmin::watch(const std::shared_ptr<LineQueue>& lines, RouteContext::Watcher watcher) {
+  std::erase_if(watches_, [](const Watch& one) { return one.lines.expired(); });
+  watches_.push_back({lines, std::move(watcher)});
+}
+
+std::vector<Gauge> RuntimeAdmin::gauges() const {
+  const std::vector<PayloadView> payloads = runtime_.core().payloads();
+  std::size_t held = 0;
+  for (const PayloadView& payload : payloads) held += payload.held;
+  std::vector<Gauge> out{{"payloads", "Large payloads that this node holds or fetches.", payloads.size()},
+                         {"payload_bytes", "Bytes of large payloads that this node holds.", held}};
+  for (const ServiceInterface* offered : declared_interfaces()) {
+    if (offered->gauges != nullptr)
+      std::ranges::copy(offered->gauges(runtime_.core().services()), std::back_inserter(out));
   }
   return out;
 }

@@ -10,10 +10,10 @@
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/seed_news.h"
-#include "node/api/state_readers.h"
 #include "node/api/view_readers.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/runtime.h"
+#include "services/operations/interface.h"
 
 namespace quorumor {
 
@@ -55,10 +55,10 @@ class RuntimeAdmin {
   Runtime& runtime() noexcept { return runtime_; }
   const Program& program() const noexcept { return program_; }
   const EventRing& events() const noexcept { return events_; }
-  StateReaders& state_readers() noexcept { return state_readers_; }
+  void watch(const std::shared_ptr<LineQueue>& lines, RouteContext::Watcher watcher);  // as RouteContext::watch
   ViewReaders& view_readers() noexcept { return view_readers_; }
   StatusView view() const;
-  DataGauges data_gauges() const;
+  std::vector<Gauge> gauges() const;  // of services
   ViewGauges view_gauges() const;
 
   // Shutdown, in this order: stop_accepting; close the runtime, which releases the directory; finish, which closes open
@@ -75,7 +75,11 @@ class RuntimeAdmin {
   std::vector<std::string> join_;
   Program program_;
   EventRing events_{LineRing::kCapacity, numbers_from(Clock::wall_now()), EventRing::kBurst};
-  StateReaders state_readers_;
+  struct Watch {
+    std::weak_ptr<LineQueue> lines;
+    RouteContext::Watcher watcher;
+  };
+  std::vector<Watch> watches_;  // at most one for each connection, and those that have ended since the last `watch`
   ViewReaders view_readers_;
   SeedNews seed_news_;
   std::optional<ClockWarning> clock_;

@@ -1,8 +1,8 @@
 // The readers of GET /v1/view?watch=true. Each gets the present view, and then every view that this node installs.
 #pragma once
 
-#include "node/api/line_queue.h"
 #include "node/core/view_calls.h"
+#include "services/operations/line_queue.h"
 #include "services/views/chain/ownership.h"
 
 #include <memory>

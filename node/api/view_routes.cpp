@@ -3,8 +3,8 @@
 #include "base/names.h"
 #include "node/api/json/requests.h"
 #include "node/api/json/view_json.h"
-#include "node/api/url_query.h"
 #include "node/api/view_readers.h"
+#include "services/operations/url_query.h"
 #include "services/views/chain/view_order.h"
 
 #include <algorithm>

@@ -3,7 +3,6 @@
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
 #include "node/core/impl.h"
-#include "services/federation/federation.h"
 #include "services/joining/own_clock.h"
 #include "services/keys/foreign_chains.h"
 #include "services/keys/keymaster/keys_view.h"
@@ -134,12 +133,11 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const std::vector<ByteVector> endorsements = std::move(options.endorsements);
   const std::vector<Endpoint> seeds = options.seeds;
   EventRules event_rules = std::move(options.event_rules);
-  const std::vector<ForeignPool> foreign_pools = std::move(options.foreign_pools);
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
   i.events.gate.rules = std::move(event_rules);
-  i.state.services.get<Federation>().accept(foreign_pools);
+  i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;
   i.revocations.restore(verdicts, endorsements);
@@ -470,19 +468,14 @@ Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId
   return i.end();
 }
 
-Fallible<std::span<const Output>> NodeCore::command(Instant now, std::string_view name, std::string_view argument,
-                                                    std::string& answer) {
+Fallible<std::span<const Output>> NodeCore::call(Instant now, const AnyOperation& operation, Ticket ticket) {
   impl_->begin(now);
-  for (const auto& [declaration, service] : impl_->state.services.all()) {
-    for (std::size_t i = 0; i < declaration->commands.size(); ++i) {
-      if (declaration->commands[i].name != name) continue;
-      if (impl_->state.silent) return fail(to_string(NoSync::ending));
-      BOOST_OUTCOME_TRY(answer, service->on_command(i, argument));
-      return impl_->end();
-    }
-  }
-  return misuse("no service has this command");
+  BOOST_OUTCOME_TRY(std::any result, operation.start(impl_->state.services, ticket));
+  if (result.has_value() && ticket != kNoTicket) impl_->state.out.push(OperationNews{ticket, std::move(result)});
+  return impl_->end();
 }
+
+const Services& NodeCore::services() const noexcept { return impl_->state.services; }
 
 const char* to_string(NoSync why) noexcept {
   switch (why) {
@@ -718,8 +711,6 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::left: return {"leave_done", "leave-done"};
     case Event::Kind::user_event: return {"user_event", "user-event"};
     case Event::Kind::query: return {"query"};
-    case Event::Kind::message: return {"message"};
-    case Event::Kind::state_changed: return {"state"};
     case Event::Kind::view_changed: return {"view"};
     case Event::Kind::view_alarm: return {"view_alarm", "view-alarm"};
     case Event::Kind::admission_alarm: return {"admission_alarm", "admission-alarm"};
@@ -738,7 +729,8 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::member_cloned: return {"cloned"};
     case Event::Kind::undeliverable: return {"undeliverable"};
   }
-  return {"unknown"};
+  const DeclaredNotice* const declared = declared_notice(kind);
+  return declared != nullptr ? EventNames{declared->word.c_str(), declared->in_traces.c_str()} : EventNames{"unknown"};
 }
 
 }  // namespace

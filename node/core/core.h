@@ -10,10 +10,8 @@
 #include "base/failure.h"
 #include "crypto/keys/keyring.h"
 #include "defense/sampling/groups.h"
-#include "membership/parts/application_data.h"
 #include "membership/parts/authority_errors.h"
 #include "membership/parts/config.h"
-#include "membership/parts/foreign_pool.h"
 #include "membership/parts/output.h"
 #include "membership/parts/software.h"
 #include "membership/parts/stats.h"
@@ -21,6 +19,8 @@
 #include "services/events/event_rules.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
+#include "services/operations/operation.h"
+#include "services/payloads/payload_view.h"
 #include "services/revocation/verdict_file.h"
 
 #include <deque>
@@ -80,7 +80,7 @@ struct CoreOptions {
   ByteArray<32> entropy{};             // all randomness comes from this
   EventRules event_rules;              // checked
   Software software{};
-  std::vector<ForeignPool> foreign_pools{};  // whose forwarded events this node accepts; at most kForeignPoolsMax
+  std::vector<std::any> service_options{};  // each service takes the one of its own type (ServiceHost::option)
 };
 
 class NodeCore {
@@ -146,12 +146,6 @@ class NodeCore {
                                                                     std::chrono::milliseconds ttl,
                                                                     EventPolicy policy = EventPolicy::origin_signed,
                                                                     std::string_view zone = {});
-  // Sends a message to one member's application (Event::message). MessageNews follows, perhaps in this very call. On
-  // error nothing is sent; it has `usage` if no node could send the message.
-  Fallible<std::span<const Output>> send(Instant now, const DirectMessage& message);
-  // Sets and deletes keys of this node's state, all or none. The state is written to disk before it is sent. On error
-  // nothing has changed; it has `usage` if a key or the size is wrong.
-  Fallible<std::span<const Output>> change_state(Instant now, std::span<const StateChange> changes);
   // Asks members (services/events/queries.h); answers arrive as QueryNews, perhaps in this very call. On error nothing
   // is sent.
   Result<std::span<const Output>, BroadcastError> ask(Instant now, const Question& question);
@@ -183,9 +177,9 @@ class NodeCore {
   std::span<const Output> take_renewals(Instant now, std::span<const Bytes> credentials);
   // The authority's word on how many members live, from a newer bundle: as CoreOptions::members_told.
   std::span<const Output> tell_members(Instant now, std::uint32_t members, WallTime told_at);
-  // Runs a command that a service has declared (services.h), and sets `answer` to its text for the operator.
-  Fallible<std::span<const Output>> command(Instant now, std::string_view name, std::string_view argument,
-                                            std::string& answer);
+  // Carries out an operation of a service (services/operations/operation.h). With a ticket, OperationNews follows,
+  // perhaps in this very call. On error nothing has changed.
+  Fallible<std::span<const Output>> call(Instant now, const AnyOperation& operation, Ticket ticket = kNoTicket);
   // At most limits::kMetadata bytes; false otherwise.
   bool set_metadata(Instant now, Bytes metadata);
 
@@ -197,11 +191,12 @@ class NodeCore {
                                                 std::string_view zone = {}) const;
   std::vector<PayloadView> payloads() const;
   Payload payload(const Digest& root) const;  // null unless this node holds all of it
-  // The keys that begin with `prefix`, of each member that has one, sorted by name. `member`: only the members of this
-  // name, or the member of this id; empty for all.
-  std::vector<StateView> states(std::string_view member, std::string_view prefix) const;
-  // The error that change_state would return, as of the last call.
-  Fallible<void> check_state(std::span<const StateChange> changes) const;
+  // An operation of a service that changes nothing.
+  template <class Operation>
+  auto read(const Operation& operation) const {
+    return operation.read(services());
+  }
+  const Services& services() const noexcept;  // only for operations that change nothing
   const EventRules& event_rules() const noexcept;
   std::uint64_t events_refused() const noexcept;  // by those rules
   Stats stats() const;

@@ -28,6 +28,7 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       census(options.snapshot.heard_peak),
       out(kOutputsMax),
       files(std::move(options.files)),
+      service_options(std::move(options.service_options)),
       now(start),
       wall_offset(wall.time_since_epoch() - start.time_since_epoch()) {
   ByteVector record = join_record(options.credential.content, options.credential.signature);

@@ -53,6 +53,7 @@ struct NodeParts {
   Effects effects;
   Services services{quotas};
   std::map<Persist::What, ByteVector> files;  // until the services have taken them
+  std::vector<std::any> service_options;      // the same
 
   Instant now;
   Duration wall_offset{};

@@ -23,6 +23,16 @@ class DeclaredBy {
   void budgets(std::span<const Budget> all) {
     for (const Budget& budget : all) name("budget", budget.name);
   }
+  void offers(const ServiceInterface& offered) {
+    for (const ServiceRoute& route : offered.routes) {
+      name("route", route.info.path);
+      if (!route.info.command.empty()) name("command", route.info.command);
+    }
+    for (const NoticeType& notice : offered.notices) {
+      number("notice kind", notice.kind);
+      name("notice", notice.name);
+    }
+  }
   const std::string& clash() const noexcept { return clash_; }
 
  private:
@@ -42,6 +52,10 @@ void declare_core(DeclaredBy& by) {
 #undef QUORUMOR_DECLARE_COUNTER
   for (const ConfigKey& key : kConfigKeys) by.name("setting", key.name);
   by.budgets(budgets::kOfMembership);
+  for (std::uint8_t kind = 0; kind < kFirstNoticeKind; ++kind) {
+    by.number("notice kind", kind);
+    by.name("notice", event_name(Event::Kind{kind}));
+  }
 }
 
 void require_no_clash() {
@@ -89,7 +103,7 @@ std::string find_clash(std::span<const ServiceDeclaration* const> services) {
     by.budgets(service->budgets);
     for (const ServiceCounter& counter : service->counters) by.name("counter", counter.name);
     for (const ConfigKey& key : service->settings) by.name("setting", key.name);
-    for (const ServiceCommand& command : service->commands) by.name("command", command.name);
+    if (service->interface != nullptr) by.offers(service->interface());
     if (service->file) by.name("file", service->file->name);
   }
   return by.clash();
@@ -126,6 +140,40 @@ const StoredFile* declared_file(Persist::What slot) noexcept {
   return index < file_slots() ? files_by_slot()[index] : nullptr;
 }
 
+std::span<const ServiceInterface* const> declared_interfaces() {
+  static const auto all = [] {
+    require_no_clash();
+    std::vector<const ServiceInterface*> offered;
+    for (const ServiceDeclaration* service : declared_services()) {
+      if (service->interface != nullptr) offered.push_back(&service->interface());
+    }
+    return offered;
+  }();
+  return all;
+}
+
+std::span<const DeclaredNotice> declared_notices() {
+  static const auto all = [] {
+    std::vector<DeclaredNotice> notices;
+    for (const ServiceInterface* offered : declared_interfaces()) {
+      for (const NoticeType& type : offered->notices) {
+        notices.push_back({type, std::string(type.name), std::string(type.name)});
+        std::ranges::replace(notices.back().in_traces, '_', '-');
+      }
+    }
+    std::ranges::sort(notices, {}, &NoticeType::kind);
+    return notices;
+  }();
+  return all;
+}
+
+const DeclaredNotice* declared_notice(Event::Kind kind) {
+  if (kind < Event::Kind{kFirstNoticeKind}) return nullptr;
+  const auto all = declared_notices();
+  const auto found = std::ranges::find(all, kind, &NoticeType::kind);
+  return found != all.end() ? &*found : nullptr;
+}
+
 DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transitions& transitions, Sender& sender)
     : services_(parts.services) {
   require_no_clash();
@@ -139,10 +187,12 @@ DeclaredServices::DeclaredServices(NodeParts& parts, SelfClaim& self, Transition
       slot = slot_of(*declaration->file);
       file = std::move(parts.files[slot]);
     }
-    owned_.push_back(declaration->make({{parts}, self, transitions, sender, counters.first(count), file, slot}));
+    owned_.push_back(declaration->make(
+        {{parts}, self, transitions, sender, counters.first(count), file, slot, parts.service_options}));
     services_.add(*declaration, *owned_.back());
     counters = counters.subspan(count);
   }
+  parts.service_options.clear();
 }
 
 std::optional<Instant> DeclaredServices::next_deadline() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "membership/parts/service.h"
+#include "services/operations/interface.h"
 
 namespace quorumor {
 
@@ -20,6 +21,14 @@ std::size_t file_slots() noexcept;
 Persist::What slot_of(const StoredFile& file) noexcept;
 // nullptr if no service stores a file in this slot.
 const StoredFile* declared_file(Persist::What slot) noexcept;
+
+std::span<const ServiceInterface* const> declared_interfaces();
+struct DeclaredNotice : NoticeType {
+  std::string word, in_traces;  // the name, and the same with hyphens
+};
+std::span<const DeclaredNotice> declared_notices();
+// nullptr for the core's own kinds.
+const DeclaredNotice* declared_notice(Event::Kind kind);
 
 // Constructs and owns the declared services. To the core it is one machine (impl.h).
 class DeclaredServices {

@@ -2,13 +2,15 @@
 
 #include "base/text.h"
 #include "node/api/member_lookup.h"
-#include "node/core/coordinate_calls.h"
 #include "node/embed/library_words.h"
 #include "node/embed/mailbox.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/first_release.h"
+#include "services/coordinates/operations.h"
+#include "services/messages/operations.h"
+#include "services/state/operations.h"
 
 #include <utility>
 
@@ -19,6 +21,11 @@ namespace {
 [[noreturn]] void throw_failure(const Failure& failure) {
   if (failure.usage) throw UsageError(failure.message);
   throw Error(failure.message);
+}
+
+Fallible<void> ending_of(const OperationNews& news) {
+  if (news.failure) return *news.failure;
+  return success();
 }
 
 }  // namespace
@@ -83,7 +90,7 @@ class Facade final : public Node {
                   host_->outside_callbacks());
     }
     const auto outcome = std::make_shared<Awaited>();
-    start_message({0, member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
+    start_message({member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
     // The driver ends every message, at the latest when the node closes.
     while (!outcome->is_known) host_->wait(1h, [&] { return outcome->is_known.load(); });
     if (!outcome->result) throw_failure(outcome->result.error());
@@ -93,17 +100,17 @@ class Facade final : public Node {
                   std::chrono::milliseconds timeout) override {
     const SendDone tell = host_->mailbox_ ? host_->mailbox_->queueing(done) : done;
     // The driver may call its sink in the middle of another callback, so the result is posted.
-    start_message({0, member, name, payload, timeout}, [&host = *host_, name, tell](const Fallible<void>& result) {
+    start_message({member, name, payload, timeout}, [&host = *host_, name, tell](const OperationNews& news) {
       if (host.driver().is_closed()) return;
-      host.driver().post([&host, name, tell, result] { host.tell_sent(tell, name, result); });
+      host.driver().post([&host, name, tell, result = ending_of(news)] { host.tell_sent(tell, name, result); });
     });
   }
 
   void change_state(const StateChanges& changes) override {
-    std::vector<StateChange> converted = to_changes(changes);
-    if (host_->is_in_callback()) return submit([&] { return driver_.change_state(std::move(converted)); });
+    ChangeState change{to_changes(changes)};
+    if (host_->is_in_callback()) return submit([&] { return driver_.begin(std::move(change)); });
     const auto outcome = std::make_shared<Awaited>();
-    submit([&] { return driver_.change_state(std::move(converted), sink_into(outcome)); });
+    submit([&] { return driver_.begin(std::move(change), sink_into(outcome)); });
     if (!outcome->is_known) host_->wait(kDiskWait, [&] { return outcome->is_known.load(); });
     if (!outcome->is_known) {
       throw Error("the disk has not finished the write, which goes on in the background; check the disk");
@@ -114,7 +121,7 @@ class Facade final : public Node {
   std::optional<std::string> state(const std::string& member, const std::string& key) const override {
     if (member.empty()) return std::nullopt;  // the core would take it for all members
     std::optional<std::string> out;
-    for (const StateView& view : ask([&] { return driver_.core().states(member, key); })) {
+    for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{member, key}); })) {
       const auto found = view.values.find(key);
       if (found == view.values.end()) continue;
       if (out) throw Error("several members are called " + member + "; give the member's id");
@@ -125,7 +132,7 @@ class Facade final : public Node {
 
   std::vector<PublishedState> states(const std::string& prefix) const override {
     std::vector<PublishedState> out;
-    for (const StateView& view : ask([&] { return driver_.core().states({}, prefix); })) {
+    for (const StateView& view : ask([&] { return driver_.core().read(ReadStates{{}, prefix}); })) {
       out.push_back(to_published(view));
     }
     return out;
@@ -184,7 +191,7 @@ class Facade final : public Node {
   }
 
   std::optional<RoundTripInfo> round_trip(const std::string& member, const std::string& other) const override {
-    return ask([&] { return to_round_trip(round_trip_between(driver_.core(), id_of(member), id_of(other))); });
+    return ask([&] { return to_round_trip(driver_.core().read(RoundTripBetween{id_of(member), id_of(other)})); });
   }
 
   std::vector<NearMember> nearest(const std::string& member) const override {
@@ -268,9 +275,9 @@ class Facade final : public Node {
     Fallible<void> result = success();
     std::atomic<bool> is_known = false;
   };
-  std::function<void(const Fallible<void>&)> sink_into(std::shared_ptr<Awaited> awaited) const {
-    return [&host = *host_, awaited = std::move(awaited)](const Fallible<void>& result) {
-      awaited->result = result;
+  Driver::Sink sink_into(std::shared_ptr<Awaited> awaited) const {
+    return [&host = *host_, awaited = std::move(awaited)](const OperationNews& news) {
+      awaited->result = ending_of(news);
       awaited->is_known = true;
       host.wake();
     };
@@ -309,10 +316,10 @@ class Facade final : public Node {
   }
 
   // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.
-  void start_message(DirectMessage message, Driver::MessageSink sink) const {
+  void start_message(DirectMessage message, const Driver::Sink& sink) const {
     submit([&]() -> Fallible<void> {
       if (driver_.is_closed()) return fail("this node has ended");
-      driver_.send(std::move(message), std::move(sink));
+      if (const auto begun = driver_.begin(std::move(message), sink); !begun) sink({.failure = begun.error()});
       return success();
     });
   }

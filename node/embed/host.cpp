@@ -3,6 +3,8 @@
 #include "node/embed/library_words.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
+#include "services/messages/operations.h"
+#include "services/state/state_change.h"
 
 #include <algorithm>
 
@@ -59,16 +61,18 @@ void Host::note_seldom(const std::string& topic, const std::string& line) {
 }
 
 void Host::tell(const Event& event, WallTime at) {
+  if (event.kind == kMessageNotice) {
+    if (callbacks_->on_message)
+      guard("on_message", [&] { callbacks_->on_message(to_header(event), to_payload(event)); });
+    return;
+  }
+  if (event.kind == kStateNotice) {
+    if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
+    return;
+  }
   switch (event.kind) {
     case Event::Kind::user_event: return tell_event(event);
     case Event::Kind::query: return callbacks_->on_question ? tell_question(event) : tell_query(event);
-    case Event::Kind::message:
-      if (!callbacks_->on_message) return;
-      guard("on_message", [&] { callbacks_->on_message(to_header(event), to_payload(event)); });
-      return;
-    case Event::Kind::state_changed:
-      if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
-      return;
     case Event::Kind::view_changed:
       if (!callbacks_->on_view) return;
       guard("on_view", [&] { callbacks_->on_view(to_view(*event.view, driver().core().id())); });

@@ -12,6 +12,7 @@
 #include "node/embed/node_settings.h"
 #include "node/io/blocked_signals.h"
 #include "services/coordinates/coordinates.h"
+#include "services/federation/foreign_pool.h"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -69,7 +70,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   }
   out.parameters.features =
       initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
-  out.foreign_pools = to_foreign_pools(options.accepted_pools);
+  out.service_options.emplace_back(to_foreign_pools(options.accepted_pools));
   out.tags = options.tags;
   switch (options.preset) {
     case NodeOptions::Preset::lan: out.config = Config::lan(); break;

@@ -93,7 +93,7 @@ Payload to_payload(const Event& event) { return event.large ? event.large : make
 
 StateUpdate to_state_update(const Event& event) {
   StateUpdate out{event.name, to_hex(event.id), {}};
-  for (const StateChange& change : event.changes) {
+  for (const StateChange& change : event.details<StateChangeList>()) {
     out.changes[change.key] = change.value ? std::optional(*change.value) : std::nullopt;
   }
   return out;
@@ -167,7 +167,7 @@ std::vector<NearMember> nearest_to(const NodeCore& core, const NodeId& from) {
   std::map<NodeId, MemberInfo> members;
   core.for_each_member([&members](const MemberView& view) { members.emplace(view.id, to_info(view)); });
   std::vector<NearMember> out;
-  for (const Distance& distance : distances_from(core, from)) {
+  for (const Distance& distance : core.read(DistancesFrom{from})) {
     out.push_back({std::move(members[distance.id]), to_round_trip(distance.round_trip)});
   }
   return out;

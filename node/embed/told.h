@@ -1,10 +1,11 @@
 // Converts what the core and the driver report into the embedding library's types, which use only the standard library.
 #pragma once
 
-#include "node/core/coordinate_calls.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
 #include "quorumor/node.h"
+#include "services/coordinates/operations.h"
+#include "services/state/state_change.h"
 
 namespace quorumor {
 

@@ -204,11 +204,12 @@ def fields(value: object, depth: int = 2) -> str:
     return ", ".join(f"`{name}`" + (f" {{{inner}}}" if inner else "") for name, inner in nested.items())
 
 
-def notices() -> str:
+def notices(node: Path) -> str:
     names = re.findall(r'case Event::Kind::\w+: return \{"(\w+)"', (ROOT / "node/core/core.cpp").read_text())
     if set(names) != set(NOTICES):
         sys.exit(f"reference.py: update scripts/lib/reference_notices.py for {sorted(set(names) ^ set(NOTICES))}")
-    return table(["Notice", "Meaning"], [[f"`{name}`", text] for name, text in NOTICES.items()])
+    of_services = {row["name"]: row["description"] for row in json.loads(get(node, "/v1/notices"))}
+    return table(["Notice", "Meaning"], [[f"`{name}`", text] for name, text in (NOTICES | of_services).items()])
 
 
 def http_api(node: Path) -> str:
@@ -239,7 +240,7 @@ def http_api(node: Path) -> str:
         "## Notices",
         "These are the values of `event` in `/v1/events`. `quorumor events`, [handlers](../EVENTS.md) and the "
         "library's `Notice::kind` use the same names.",
-        notices()])
+        notices(node)])
 
 
 def metrics(node: Path) -> str:

@@ -1,4 +1,4 @@
-"""The meaning of each notice. reference.py fails unless these names match node/core/core.cpp."""
+"""The meaning of the core's notices. reference.py fails unless these names match node/core/core.cpp."""
 
 NOTICES = {
     "alive": "A member became alive.",
@@ -15,8 +15,6 @@ NOTICES = {
     "address_conflict": "Two members advertise the same address.",
     "user_event": "An event arrived.",
     "query": "A query arrived.",
-    "message": "A message to this node arrived.",
-    "state": "Keys of a member's state changed.",
     "undeliverable": "A quorum event of this node got no quorum, a payload came too late, or a leave cut off data.",
     "view": "This node holds a new agreed view. `member` is its leader.",
     "view_alarm": "Agreed views have stopped at this node, or a voter has contradicted itself.",

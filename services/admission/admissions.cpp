@@ -6,6 +6,7 @@
 #include "membership/spread/sender.h"
 #include "membership/streams/channels.h"
 #include "membership/table/keymasters.h"
+#include "services/admission/operations.h"
 
 #include <algorithm>
 #include <array>
@@ -15,8 +16,6 @@ namespace quorumor {
 namespace {
 
 constexpr MessageRule kAdmissionMessages[] = {{kApplicationMessage}, {kDecisionMessage}};
-constexpr ServiceCommand kAdmissionCommands[] = {
-    {"admissions", "Print the credentials that keymasters have signed, for `authority close --from`."}};
 
 bool is_sound_book(const ClusterId& cluster, Bytes content) {
   return AdmissionBook::decode(cluster, content).has_value();
@@ -30,7 +29,7 @@ constexpr ServiceDeclaration Admissions::kDeclaration{.name = "admission",
                                                       .counters = kCounters,
                                                       .file = StoredFile{"admissions", AdmissionBook::kBytesMax,
                                                                          is_sound_book},
-                                                      .commands = kAdmissionCommands};
+                                                      .interface = admission_interface};
 
 Admissions::Admissions(const ServiceHost& host)
     : s_(host),
@@ -169,11 +168,6 @@ std::optional<Instant> Admissions::next_deadline() const {
   std::optional<Instant> next;
   for (const auto& [id, waiting] : waiting_) keep_earlier(next, waiting.repeat_at);
   return next;
-}
-
-Fallible<std::string> Admissions::on_command(std::size_t /*command*/, std::string_view argument) {
-  if (!argument.empty()) return misuse("admissions takes no argument");
-  return encode_account(account());
 }
 
 // Each admitted id appears once, with the credential that this node holds for it. Evicted members are left out.

@@ -38,13 +38,15 @@ class Admissions final : public Service, private ConnectionUser {
       {"members_admitted", "Holders of an invitation that this keymaster has admitted."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable,
-                                ReadsFloors, ReadsVerdicts, ReadsJoined, UsesServices>;
+                                ReadsFloors, ReadsVerdicts, ReadsJoined, ReadsSilent, UsesServices>;
 
   explicit Admissions(const ServiceHost& host);
 
+  Account account() const;
+  bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
+
   void on_start() override;
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
-  Fallible<std::string> on_command(std::size_t command, std::string_view argument) override;
   void on_written(bool on_disk) override;
   void on_call_end() override;
   void on_timer() override;
@@ -78,7 +80,6 @@ class Admissions final : public Service, private ConnectionUser {
   using Service::on_frame;
 
   void announce(Bytes credential);
-  Account account() const;
   // Empty if the application now waits for a keymaster.
   std::optional<Decision> serve(Connection& connection, const Application& application, Bytes record);
   GrantUse& use_of(const Grant& grant);

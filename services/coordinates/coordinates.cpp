@@ -1,4 +1,5 @@
 #include "services/coordinates/coordinates.h"
+#include "services/coordinates/operations.h"
 
 #include <algorithm>
 #include <bit>
@@ -25,7 +26,8 @@ double stated_error(const PackedPosition& position) noexcept { return position.g
 constexpr ServiceDeclaration Coordinates::kDeclaration{.name = "coordinates",
                                                        .make = make_service<Coordinates>,
                                                        .counters = kCoordinateCounters,
-                                                       .settings = {&kEnabled, 1}};
+                                                       .settings = {&kEnabled, 1},
+                                                       .interface = coordinates_interface};
 
 Coordinates::Coordinates(const ServiceHost& host)
     : s_(host),

@@ -36,6 +36,8 @@ class Coordinates final : public Service {
   // Either may be this node. Empty unless both positions are known.
   std::optional<Duration> estimate(const Member& a, const Member& b) const noexcept;
   std::optional<Position> position_of(const Member& member) const noexcept;
+  const MemberTable& members() const noexcept { return s_.table; }
+  bool is_self(const Member& member) const noexcept { return &member == s_.self; }
 
   void fill_notes(const Member& to, MessageKind kind, Notes& notes) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;

@@ -14,6 +14,12 @@
 namespace quorumor {
 namespace {
 
+OperationNews as_output(QueryNews news) {
+  OperationNews out{.ticket = news.ticket, .is_last = news.is_over};
+  out.result = std::move(news);
+  return out;
+}
+
 void set_whole(QueryNews& news, Payload answer) {
   news.large = std::move(answer);
   news.payload.clear();
@@ -135,7 +141,7 @@ bool Queries::take(const Member& from, const Message& answer, Bytes own_whole) {
       query->large_left -= own_whole.size();
       set_whole(news, make_payload(own_whole));
     }
-    s_.out.push(std::move(news));
+    s_.out.push(as_output(std::move(news)));
     if (asked->is_done()) --query->left;
   }
   end_finished();
@@ -155,7 +161,7 @@ void Queries::take_foreign_answer(Sequence sequence, QueryNews news, Bytes answe
     news.payload = to_vector(truncate_answer(answer));
     news.is_truncated = news.is_truncated || answer.size() > limits::kAnswer;
   }
-  s_.out.push(std::move(news));
+  s_.out.push(as_output(std::move(news)));
   end_finished();
 }
 
@@ -183,7 +189,7 @@ void Queries::on_payload(Open& query, const Manifest& manifest, const Payload& p
   }
   query.left -= std::erase_if(query.fetches, [&](const Fetch& answer) {
     const bool is_done = answer.news.large || answer.manifest.size > query.large_left;
-    if (is_done) s_.out.push(answer.news);
+    if (is_done) s_.out.push(as_output(answer.news));
     return is_done;
   });
 }
@@ -197,7 +203,7 @@ void Queries::end_finished() {
 }
 
 void Queries::end(const Open& query) {
-  for (const Fetch& answer : query.fetches) s_.out.push(answer.news);
+  for (const Fetch& answer : query.fetches) s_.out.push(as_output(answer.news));
   QueryNews news;
   news.ticket = query.ticket;
   news.is_over = true;
@@ -213,7 +219,7 @@ void Queries::end(const Open& query) {
     news.missing.push_back(member != nullptr ? reported_name(*member) : to_hex(asked.id));
   }
   std::sort(news.missing.begin(), news.missing.end());
-  s_.out.push(std::move(news));
+  s_.out.push(as_output(std::move(news)));
 }
 
 // --- answering -----------------------------------------------------------------------------------------------------

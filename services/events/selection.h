@@ -29,12 +29,30 @@ struct Selection {
 };
 
 struct Question {
-  std::uint64_t ticket = 0;  // comes back in QueryNews
+  std::uint64_t ticket = 0;  // comes back in OperationNews, whose result is a QueryNews
   std::string name;
   ByteVector payload;
   std::chrono::milliseconds timeout{10'000};  // kEventTtlMin to kEventTtlMax
   Selection of;
   bool wants_large_answers = false;  // otherwise an answer is cut to limits::kAnswer bytes
+};
+
+// What becomes of a query of this node: an answer, or its end. The end is the last of a query.
+struct QueryNews {
+  std::uint64_t ticket = 0;  // of the query, as its asker chose it
+  bool is_over = false;
+  // An answer. `working` is followed by another of the same member, or by the query's end.
+  std::string member;
+  AnswerStatus status = AnswerStatus::received;
+  ByteVector payload;
+  bool is_truncated = false;  // this is only the beginning of the member's answer
+  Payload large{};            // an answer of more than limits::kAnswer bytes; `payload` is empty then
+  std::string pool{};         // of the member, if a gateway has forwarded the answer
+  // The end.
+  std::size_t asked = 0;             // members, this node included
+  std::vector<std::string> missing;  // the names of those that have not answered in time, sorted
+
+  Bytes data() const noexcept { return large ? bytes_of(large) : Bytes(payload); }
 };
 
 // Empty if it does not fit an event.

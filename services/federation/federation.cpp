@@ -1,4 +1,5 @@
 #include "services/federation/federation.h"
+#include "services/federation/operations.h"
 
 #include <algorithm>
 
@@ -44,7 +45,8 @@ constexpr ServiceDeclaration Federation::kDeclaration{.name = "federation",
                                                       .counters = kCounters,
                                                       .file =
                                                           StoredFile{"foreign-revocations", TrustedPools::kFileBytesMax,
-                                                                     TrustedPools::is_sound}};
+                                                                     TrustedPools::is_sound},
+                                                      .interface = federation_interface};
 
 Federation::Federation(const ServiceHost& host)
     : s_(host),
@@ -56,6 +58,9 @@ Federation::Federation(const ServiceHost& host)
       pools_(s_.authorities, host.own_file),
       routes_(host, host.services.get<Messages>()) {
   events_.gate.forwarding = this;
+  auto accepted = host.option<ForeignPools>();
+  std::erase_if(accepted, [&host](const ForeignPool& pool) { return pool.cluster == host.cluster; });
+  pools_.accept(accepted);
 }
 
 // Afterwards a carrier's `payload` is the envelope, and its `large` is the payload of the event inside. Fetching before

@@ -7,8 +7,8 @@
 // File: "QFORN1" | cluster id 32 | {size u32 | envelope with revocations} ... | checksum (container.h)
 #pragma once
 
-#include "membership/parts/foreign_pool.h"
 #include "services/federation/envelope.h"
+#include "services/federation/foreign_pool.h"
 
 #include <map>
 

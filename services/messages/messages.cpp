@@ -22,7 +22,8 @@ constexpr ServiceDeclaration Messages::kDeclaration{.name = "messages",
                                                     .make = make_service<Messages>,
                                                     .messages = kLetterRules,
                                                     .budgets = kLetterBudgets,
-                                                    .counters = kCounters};
+                                                    .counters = kCounters,
+                                                    .interface = messages_interface};
 
 Messages::Messages(const ServiceHost& host)
     : s_(host),
@@ -96,7 +97,7 @@ Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::st
   }
   if (is_own_name(name)) return Letter::Status::refused;
   Event event;
-  event.kind = Event::Kind::message;
+  event.kind = kMessageNotice;
   event.id = from.id();
   event.name = reported_name(from);
   event.generation = id.generation;
@@ -153,7 +154,7 @@ void Messages::on_call_end() {
              "this node leaves with " + std::to_string(open_.size()) +
                  " messages that their receivers have not acknowledged; raise leave_linger");
   }
-  while (!open_.empty()) finish(open_.begin(), MessageNews::Result::timed_out);
+  while (!open_.empty()) finish(open_.begin(), Ending::timed_out);
 }
 
 }  // namespace quorumor

@@ -19,6 +19,7 @@
 
 #include "services/events/event_gate.h"
 #include "services/messages/letter.h"
+#include "services/messages/operations.h"
 #include "services/payloads/payloads.h"
 
 #include <bitset>
@@ -49,9 +50,9 @@ class Messages final : public Service {
 
   explicit Messages(const ServiceHost& host);
 
-  // Exactly one MessageNews follows. On error nothing has changed.
-  Fallible<void> send(const DirectMessage& message);
-  // Sends a message under kForwardedAnswerName (forwarding.h), without MessageNews. False if there is no room now.
+  // Exactly one OperationNews follows. On error nothing has changed.
+  Fallible<void> send(const DirectMessage& message, Ticket ticket);
+  // Sends a message under kForwardedAnswerName (forwarding.h), without OperationNews. False if there is no room now.
   bool send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout);
   std::size_t open() const noexcept { return open_.size(); }
 
@@ -65,8 +66,18 @@ class Messages final : public Service {
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsGeneration, ReadsAddresses, UsesTable, ReadsContacts,
                                 ReadsRing, ReadsVerdicts, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
+  enum class Ending : std::uint8_t {
+    delivered,  // the member's application has it
+    refused,    // by the member's rules for names
+    timed_out,  // no receipt came in time; the member may have it
+    gone        // the member has restarted, left or died, or is evicted or forgotten; it may have the message
+  };
+  struct Caller {
+    Ticket ticket = kNoTicket;
+    std::string member{};  // the receiver, as the caller has named it
+  };
   struct Open {
-    std::optional<std::uint64_t> ticket{};  // empty: the application has not sent it
+    std::optional<Caller> caller{};  // empty: the application has not sent it
     NodeId to{};
     Generation generation{};  // of the receiver
     std::uint8_t slot = 0;
@@ -95,13 +106,13 @@ class Messages final : public Service {
 
   // sending.cpp
   Fallible<Member*> find_receiver(const std::string& name);
-  Fallible<void> open_message(Member& to, const DirectMessage& message);
-  std::optional<MessageNews::Result> advance(const LetterId& id, Open& message);
+  Fallible<void> open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller);
+  std::optional<Ending> advance(const LetterId& id, Open& message);
   void transmit(Member& to, const LetterId& id, Open& message);
   void on_receipt(const Member& from, const Letter& receipt);
   void on_progress(const NodeId& to);
-  OpenMap::iterator finish(OpenMap::iterator message, MessageNews::Result result);
-  void report(std::optional<std::uint64_t> ticket, MessageNews::Result result);
+  OpenMap::iterator finish(OpenMap::iterator message, Ending result);
+  void report(const Caller& caller, Ending result);
 
   // messages.cpp
   bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);

@@ -22,7 +22,7 @@ Fallible<void> check_direct_message(const DirectMessage& message) {
   if (const std::size_t size = bytes_of(message.payload).size(); size > limits::kLargePayload) {
     return misuse("the payload has " + std::to_string(size) + " bytes, and a message carries 16 MiB at most; split it");
   }
-  if (message.timeout < 1ms || message.timeout > Messages::kTimeoutMost) {
+  if (message.timeout() < 1ms || message.timeout() > Messages::kTimeoutMost) {
     return misuse("a message's timeout must be between 1ms and 1h");
   }
   const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
@@ -34,12 +34,13 @@ Fallible<void> check_direct_message(const DirectMessage& message) {
 
 }  // namespace
 
-Fallible<void> Messages::send(const DirectMessage& message) {
+Fallible<void> Messages::send(const DirectMessage& message, Ticket ticket) {
   BOOST_OUTCOME_TRYV(check_direct_message(message));
   if (s_.leaving || s_.silent) return fail(to_string(BroadcastError::ending));
   if (!s_.joined) return fail(to_string(BroadcastError::not_joined));
   BOOST_OUTCOME_TRY(Member* const to, find_receiver(message.member));
-  if (to != s_.self) return open_message(*to, message);
+  const Caller caller{ticket, message.member};
+  if (to != s_.self) return open_message(*to, message, caller);
   Manifest manifest;
   if (bytes_of(message.payload).size() > limits::kEventPayload) {
     const auto kept = payloads_.publish(message.payload, {s_.id(), s_.id(), s_.now + kKeptFor});
@@ -47,15 +48,14 @@ Fallible<void> Messages::send(const DirectMessage& message) {
   }
   const auto status = deliver(*to, {s_.generation, next_number_++}, message.name, message.payload, manifest);
   ++counters_["direct_messages_sent"];
-  report(message.ticket,
-         status == Letter::Status::delivered ? MessageNews::Result::delivered : MessageNews::Result::refused);
+  report(caller, status == Letter::Status::delivered ? Ending::delivered : Ending::refused);
   return success();
 }
 
 bool Messages::send_forwarded_answer(const NodeId& to, const Payload& payload, std::chrono::milliseconds timeout) {
   Member* const member = s_.table.find(to);
   if (member == nullptr || has_ended(*member)) return true;  // nobody waits for it
-  return open_message(*member, {0, "", std::string(kForwardedAnswerName), payload, timeout}).has_value();
+  return open_message(*member, {"", std::string(kForwardedAnswerName), payload, timeout}, std::nullopt).has_value();
 }
 
 Fallible<Member*> Messages::find_receiver(const std::string& name) {
@@ -72,15 +72,14 @@ Fallible<Member*> Messages::find_receiver(const std::string& name) {
   return found;
 }
 
-Fallible<void> Messages::open_message(Member& to, const DirectMessage& message) {
+Fallible<void> Messages::open_message(Member& to, const DirectMessage& message, std::optional<Caller> caller) {
   if (outboxes_[to].used.all()) {
     return fail(std::to_string(kSlots) + " messages to " + message.member + " are open; wait until some have ended");
   }
   if (open_.size() == kOpenMost) {
     return fail(std::to_string(kOpenMost) + " messages of this node are open; wait until some have ended");
   }
-  Open open{message.ticket, to.id(), to.core->core.at.generation};
-  if (is_own_name(message.name)) open.ticket.reset();
+  Open open{std::move(caller), to.id(), to.core->core.at.generation};
   Letter letter{.receiver = open.generation, .name = message.name};
   if (bytes_of(message.payload).size() <= limits::kEventPayload) {
     letter.payload = bytes_of(message.payload);
@@ -96,23 +95,23 @@ Fallible<void> Messages::open_message(Member& to, const DirectMessage& message) 
   letter.id = {s_.generation, next_number_++};
   letter.slot = open.slot;
   open.letter = encode_letter(letter);
-  open.timeout = message.timeout;
+  open.timeout = message.timeout();
   open.until = s_.now + open.timeout;
   open.due = s_.now;
-  if (open.ticket) ++counters_["direct_messages_sent"];
+  if (open.caller) ++counters_["direct_messages_sent"];
   const auto at = open_.emplace(letter.id, std::move(open)).first;
   if (const auto result = advance(at->first, at->second)) finish(at, *result);
   return success();
 }
 
 // Does what is due, and plans the next call. Returns the result if the message has ended.
-std::optional<MessageNews::Result> Messages::advance(const LetterId& id, Open& message) {
+std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& message) {
   if (s_.now >= std::min(message.due, message.until)) {
     Member* const to = s_.table.find(message.to);
     if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
-      return MessageNews::Result::gone;
+      return Ending::gone;
     }
-    if (s_.now >= message.until) return MessageNews::Result::timed_out;
+    if (s_.now >= message.until) return Ending::timed_out;
     transmit(*to, id, message);
   }
   keep_earlier(wake_at_, std::min(message.due, message.until));
@@ -149,9 +148,9 @@ void Messages::on_receipt(const Member& from, const Letter& receipt) {
   Open& message = found->second;
   if (message.manifest && receipt.status == Letter::Status::delivered) on_progress(message.to);
   switch (receipt.status) {
-    case Letter::Status::delivered: finish(found, MessageNews::Result::delivered); return;
-    case Letter::Status::refused: finish(found, MessageNews::Result::refused); return;
-    case Letter::Status::restarted: finish(found, MessageNews::Result::gone); return;
+    case Letter::Status::delivered: finish(found, Ending::delivered); return;
+    case Letter::Status::refused: finish(found, Ending::refused); return;
+    case Letter::Status::restarted: finish(found, Ending::gone); return;
     case Letter::Status::pending: break;
   }
   if (const auto knocked_at = std::exchange(message.knocked_at, std::nullopt)) {
@@ -171,7 +170,7 @@ void Messages::on_progress(const NodeId& to) {
   }
 }
 
-Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, MessageNews::Result result) {
+Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, Ending result) {
   const Open ended = std::move(message->second);
   const auto next = open_.erase(message);
   if (const Member* const to = s_.table.find(ended.to)) outboxes_.own(*to).used.reset(ended.slot);
@@ -179,14 +178,20 @@ Messages::OpenMap::iterator Messages::finish(OpenMap::iterator message, MessageN
     return other.second.manifest == ended.manifest && other.second.to == ended.to;
   };
   if (ended.manifest && std::ranges::none_of(open_, shares_lease)) payloads_.release(ended.manifest->root, ended.to);
-  report(ended.ticket, result);
+  if (ended.caller) report(*ended.caller, result);
   return next;
 }
 
-void Messages::report(std::optional<std::uint64_t> ticket, MessageNews::Result result) {
-  if (!ticket) return;
-  if (result != MessageNews::Result::delivered) ++counters_["direct_messages_failed"];
-  s_.out.push(MessageNews{*ticket, result});
+void Messages::report(const Caller& caller, Ending result) {
+  if (result == Ending::delivered) return s_.out.push(OperationNews{caller.ticket, NoResult{}});
+  ++counters_["direct_messages_failed"];
+  std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
+  if (result == Ending::refused) why = " refuses messages of this name; see its [events] settings";
+  if (result == Ending::timed_out) {
+    why = " has not acknowledged the message in time, and may or may not have it; check with `quorumor why " +
+          caller.member + " --dir NODEDIR`, or allow more time";
+  }
+  s_.out.push(OperationNews{.ticket = caller.ticket, .failure = fail(caller.member + why)});
 }
 
 }  // namespace quorumor

@@ -2,8 +2,8 @@
 // and answers carry only a manifest. swarm.h has the rules.
 #pragma once
 
-#include "membership/parts/application_data.h"
 #include "membership/parts/service.h"
+#include "services/payloads/payload_view.h"
 
 #include <functional>
 

@@ -1,6 +1,7 @@
 #include "services/state/member_state.h"
 
 #include "services/broadcast/broadcast.h"
+#include "services/state/operations.h"
 
 #include <algorithm>
 
@@ -21,7 +22,8 @@ constexpr ServiceDeclaration MemberStates::kDeclaration{.name = "state",
                                                         .budgets = kStateBudgets,
                                                         .counters = kStateCounters,
                                                         .settings = kStateSettings,
-                                                        .file = OwnState::kFile};
+                                                        .file = OwnState::kFile,
+                                                        .interface = state_interface};
 
 MemberStates::MemberStates(const ServiceHost& host)
     : s_(host),
@@ -37,6 +39,31 @@ MemberStates::MemberStates(const ServiceHost& host)
       repair_(host, store_, requests_, departed_, handover_) {}
 
 // --- the application ---
+
+Fallible<void> MemberStates::change(std::span<const StateChange> changes, Ticket ticket) {
+  if (ticket != kNoTicket && open_changes_.size() >= kOpenChangesMax) {
+    return fail("earlier changes of the state still wait for the disk; check the disk, then try again");
+  }
+  BOOST_OUTCOME_TRYV(own_.change(changes));
+  if (ticket != kNoTicket) open_changes_.push_back({ticket, own_.accepted().last()});
+  end_changes();  // the change may need no write
+  return success();
+}
+
+// A failed write takes back every change that is not on disk.
+void MemberStates::end_changes() {
+  std::erase_if(open_changes_, [this](const OpenChange& change) {
+    if (change.version <= own_.image().last()) {
+      s_.out.push(OperationNews{change.ticket, NoResult{}});
+    } else if (change.version > own_.accepted().last()) {
+      s_.out.push(
+          OperationNews{.ticket = change.ticket, .failure = fail("the state was not changed"), .blames_disk = true});
+    } else {
+      return false;
+    }
+    return true;
+  });
+}
 
 Fallible<void> MemberStates::check(std::span<const StateChange> changes) const {
   BOOST_OUTCOME_TRYV(own_.plan(changes));
@@ -81,6 +108,7 @@ void MemberStates::on_start() {
 void MemberStates::on_written(bool on_disk) {
   own_.on_written(on_disk);
   publish();
+  end_changes();
 }
 
 void MemberStates::publish() {

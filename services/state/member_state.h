@@ -12,8 +12,8 @@
 // whose state it never serves, each of which causes StatePulls::kSourcesMax requests; delay a pull by its timeout.
 #pragma once
 
-#include "membership/parts/application_data.h"
 #include "services/state/own_state.h"
+#include "services/state/state_change.h"
 #include "services/state/state_pulls.h"
 #include "services/state/state_repair.h"
 #include "services/state/state_server.h"
@@ -28,8 +28,10 @@ class MemberStates final : public Service {
 
   explicit MemberStates(const ServiceHost& host);
 
-  // See NodeCore::change_state, check_state and states.
-  Fallible<void> change(std::span<const StateChange> changes) { return own_.change(changes); }
+  static constexpr std::size_t kOpenChangesMax = 1024;  // with a ticket
+
+  // See ChangeState and ReadStates in operations.h.
+  Fallible<void> change(std::span<const StateChange> changes, Ticket ticket = kNoTicket);
   Fallible<void> check(std::span<const StateChange> changes) const;
   std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
   std::size_t keys() const noexcept;  // of all members
@@ -62,10 +64,11 @@ class MemberStates final : public Service {
   StateStore::Applied apply(const SignedHead& head, Bytes delta, std::optional<NodeId> rumor_from);
   bool spread(const NodeId& owner, const NodeId* from);
   void publish();
+  void end_changes();
   void check_owner(const Member& owner);
   void end_answer(const NodeId& peer, bool is_complete = false);
 
-  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas> s_;
+  Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas, UsesOutputs> s_;
   Channel budget_;
   Broadcast& broadcast_;
   StateStore store_;
@@ -76,7 +79,12 @@ class MemberStates final : public Service {
   DepartedStates departed_;
   StateHandover handover_;
   StateRepair repair_;
-  bool has_started_ = false;  // this node's own keys have been reported
+  struct OpenChange {
+    Ticket ticket;
+    std::uint64_t version;  // of the image that has the change
+  };
+  std::vector<OpenChange> open_changes_;  // they wait for the disk
+  bool has_started_ = false;              // this node's own keys have been reported
 };
 
 }  // namespace quorumor

@@ -8,6 +8,7 @@
 #include "crypto/identity/cluster.h"
 #include "crypto/primitives/hash.h"
 #include "membership/parts/output.h"
+#include "services/state/state_change.h"
 
 #include <memory>
 #include <optional>

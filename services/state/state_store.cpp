@@ -168,12 +168,12 @@ void StateStore::output(const Member& owner, std::string name, std::uint64_t ver
                         std::vector<StateChange> changes) const {
   if (changes.empty()) return;
   Event event;
-  event.kind = Event::Kind::state_changed;
+  event.kind = kStateNotice;
   event.id = owner.id();
   event.name = std::move(name);
   if (owner.core) event.generation = owner.core->core.at.generation;
   event.sequence = Sequence{version};
-  event.changes = std::move(changes);
+  event.detail = std::move(changes);
   s_.out.push(std::move(event));
 }
 

@@ -82,7 +82,7 @@ std::optional<Instant> AbleVoters::advance() {
   if (s_.now < ask_at_) return ask_at_;
   ask_at_ = s_.now + view_timeout(s_.config);
   for (const NodeId& id : std::exchange(to_ask_, {})) {
-    if (is_unable(id) || !is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kNoTicket});
+    if (is_unable(id) || !is_fresh(id, s_.config.probe_interval)) outbox_.send(id, ViewMessage::Check{kUnaskedTicket});
   }
   return std::nullopt;
 }

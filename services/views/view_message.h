@@ -26,7 +26,7 @@ inline constexpr std::size_t kViewPartBytes = 896;  // fits a relayed datagram
 inline constexpr std::size_t kViewInlineMax = 768;  // of a change inside a proposal
 
 // Tickets of checks. Those that collect evidence count from 1.
-inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kNoTicket = 0xffff'ffff;
+inline constexpr std::uint32_t kPollTicket = 0, kLeaveTicket = 0xffff'fffe, kUnaskedTicket = 0xffff'ffff;
 
 // Names something that may be too large for a datagram. Fields that the kind does not use are zero.
 struct Parcel {

@@ -235,7 +235,7 @@ void Views::ask_to_confirm() {
   if (is_confirmed() || log_.is_orphaned()) return;
   for (const ViewVoter& voter : view()->voters) {
     if (voter.id == s_.id() || confirmers_->contains(voter.id) || !evidence_.is_reachable(voter)) continue;
-    outbox_.send(voter.id, ViewMessage::Check{kNoTicket});
+    outbox_.send(voter.id, ViewMessage::Check{kUnaskedTicket});
   }
 }
 

@@ -1,4 +1,5 @@
 // A member that signs two states under one version every `delay`, and sends each to half of the members.
+#include "services/state/state_change.h"
 #include "services/state/state_wire.h"
 #include "sim/adversary/families.h"
 

@@ -1,5 +1,6 @@
 #include "sim/cast/application.h"
 
+#include "services/state/operations.h"
 #include "sim/cast/inspect.h"
 
 #include <charconv>
@@ -55,7 +56,7 @@ bool is_corrupt(const Event& event) {
 }
 
 HeldState held_state(const World& world, World::Index reader, World::Index owner) {
-  const std::vector<StateView> views = world.peek(reader).states(to_hex(world.id(owner)), "");
+  const std::vector<StateView> views = world.peek(reader).read(ReadStates{to_hex(world.id(owner)), ""});
   if (views.empty()) return {};
   std::string all;
   for (const auto& [key, value] : views.front().values) {

@@ -16,8 +16,9 @@ Audience::Audience(const Stage& stage) : stage_(stage) {
   world.set_stream_sent_tap([this](World::Index from, World::Index to, Bytes data) {
     each([&](Watcher& w) { w.on_stream_sent(stage_, from, to, data); });
   });
-  world.set_message_listener(
-      [this](World::Index, const MessageNews& news) { each([&](Watcher& w) { w.on_message_end(stage_, news); }); });
+  world.set_operation_listener([this](World::Index, const OperationNews& news) {
+    if (std::any_cast<QueryNews>(&news.result) == nullptr) each([&](Watcher& w) { w.on_message_end(stage_, news); });
+  });
   world.set_delivery([this](World::Index from, World::Index to, Bytes datagram) {
     each([&](Watcher& w) { w.on_delivery(stage_, from, to, datagram); });
   });
@@ -33,7 +34,7 @@ Audience::~Audience() {
   world.set_request_tap(nullptr);
   world.set_stream_tap(nullptr);
   world.set_stream_sent_tap(nullptr);
-  world.set_message_listener(nullptr);
+  world.set_operation_listener(nullptr);
   world.set_delivery(nullptr);
   world.set_delivered(nullptr);
 }

@@ -3,6 +3,7 @@
 // exists, it uses the world's listener, tap and delivery hooks alone.
 #pragma once
 
+#include "services/events/selection.h"
 #include "sim/cast/watcher.h"
 
 #include <string>

@@ -2,6 +2,7 @@
 // must not change the world, so that a run is the same with and without it.
 #pragma once
 
+#include "services/events/selection.h"
 #include "sim/cast/cast.h"
 #include "sim/scenario/scenario.h"
 #include "sim/world/world.h"
@@ -65,7 +66,7 @@ class Watcher {
   }                                                                         // either may be kNobody
   virtual void on_stream_data(const Stage&, World::Index /*to*/, Bytes) {}  // before the core has it
   virtual void on_message(const Stage&, const SentMessage&) {}              // before any output of that call
-  virtual void on_message_end(const Stage&, const MessageNews&) {}
+  virtual void on_message_end(const Stage&, const OperationNews&) {}
   virtual void on_broadcast(const Stage&, const SentEvent&) {}  // before any output of that call
   virtual void on_query(const Stage&, const SentQuery&) {}      // likewise
   virtual void on_answer(const Stage&, const QueryNews&) {}     // or the query's end

@@ -6,6 +6,7 @@
 // states-agree: after the heal, when membership has settled, honest members hold the same state of each member within
 // `patience`, even if that member lies or is gone (find_split_state). They also hold the tags of each running member.
 // And the last state of a member that leaves is at another member afterwards, if the leaver had heirs (in_touch.h).
+#include "services/state/state_change.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
 #include "sim/check/in_touch.h"
@@ -26,7 +27,7 @@ class StatesSigned final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     const Event::Kind kind = r.event.kind;
     const bool is_dropped = kind == Event::Kind::member_forgotten || kind == Event::Kind::member_evicted;
-    if (kind != Event::Kind::state_changed && !is_dropped) return;
+    if (kind != kStateNotice && !is_dropped) return;
     const auto owner = stage.world.find(r.event.id);
     if (!owner || !stage.cast.is_honest(r.node)) return;
     const Holder holder{r.node, stage.world.boot(r.node), *owner};
@@ -67,7 +68,7 @@ class StatesAgree final : public Checker {
       bequests_.push_back(
           {r.node, r.at, held_state(stage.world, r.node, r.node).content, leaves_.heirs_of(stage, r.node)});
     }
-    if (r.event.kind != Event::Kind::state_changed) return;
+    if (r.event.kind != kStateNotice) return;
     if (const auto owner = stage.world.find(r.event.id)) owners_.insert(*owner);
   }
 

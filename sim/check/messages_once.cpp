@@ -1,6 +1,7 @@
 // A direct message between honest members is delivered at most once, only at its recipient, and under its sender's id.
 // If the sender is told that it was delivered, it was. The sender is told of its end exactly once, unless its process
 // ends first. A message to a member that stays in touch (in_touch.h) is delivered, whatever its size.
+#include "services/messages/operations.h"
 #include "sim/cast/application.h"
 #include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
@@ -26,7 +27,7 @@ class MessagesOnce final : public Checker {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::message || !stage.cast.is_honest(r.node)) return;
+    if (r.event.kind != kMessageNotice || !stage.cast.is_honest(r.node)) return;
     const auto found = followed_.find(TestData::parse(r.event.topic).value_or(TestData{}).serial);
     if (found == followed_.end()) return;
     Followed& f = found->second;
@@ -35,15 +36,15 @@ class MessagesOnce final : public Checker {
     if (std::exchange(f.is_delivered, true)) report(stage, f, "is delivered a second time");
   }
 
-  void on_message_end(const Stage& stage, const MessageNews& news) override {
+  void on_message_end(const Stage& stage, const OperationNews& news) override {
     const auto found = followed_.find(news.ticket);
     if (found == followed_.end()) return;
     Followed& f = found->second;
     if (std::exchange(f.has_ended, true)) report(stage, f, "ends a second time");
-    if (news.result == MessageNews::Result::delivered && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
+    if (!news.failure && !f.is_delivered && stage.cast.is_honest(f.sent.to)) {
       report(stage, f, "is acknowledged, but was not delivered");
     }
-    if (news.result != MessageNews::Result::delivered && f.sent.timeout >= kExchangeTime &&
+    if (news.failure && f.sent.timeout >= kExchangeTime &&
         std::ranges::count(f.in_touch.remaining(stage), f.sent.to) > 0) {
       report(stage, f, "fails without any fault");
     }

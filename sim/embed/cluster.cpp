@@ -1,5 +1,7 @@
 // The other members of an embedding program's simulated cluster: they do what a script says (quorumor/fuzz.h).
 #include "quorumor/fuzz.h"
+#include "services/messages/operations.h"
+#include "services/state/operations.h"
 #include "sim/embed/simulated_host.h"
 #include "sim/embed/steps.h"
 #include "sim/memo/memo.h"
@@ -81,13 +83,13 @@ class Others {
                [&](NodeCore& core) { return core.broadcast_payload(world_.now(), step.name, payload, 60s, policy); });
   }
   void send(const Step& step) {
-    const DirectMessage message{++tickets_, world_.spec(kSelf).name, step.name, payload_of(step)};
+    const DirectMessage message{world_.spec(kSelf).name, step.name, payload_of(step)};
     if (message.payload->size() > payload_max_) return;
-    sim::bring(world_, step.member, [&](NodeCore& core) { return core.send(world_.now(), message); });
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.call(world_.now(), message); });
   }
   void change_state(const Step& step) {
     const StateChange change{step.name, step.verb == Verb::set ? make_payload(step.bytes) : nullptr};
-    sim::bring(world_, step.member, [&](NodeCore& core) { return core.change_state(world_.now(), {&change, 1}); });
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.call(world_.now(), ChangeState{{change}}); });
   }
   void agree(const Step& step) {
     for (Index i = 0; i < Step::kMembers; ++i) {
@@ -123,7 +125,6 @@ class Others {
 
   sim::World& world_;
   std::size_t payload_max_;
-  std::uint64_t tickets_ = 0;
   std::array<std::size_t, Step::kMembers> sizes_{};  // of `stretch`
   std::array<Tags, Step::kMembers> tags_;
   std::array<std::map<std::string, Step>, Step::kMembers> answers_;  // by the name of the query

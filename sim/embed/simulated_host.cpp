@@ -10,8 +10,7 @@ SimulatedHost::SimulatedHost(sim::World& world, sim::World::Index index) : world
     for (const Output& output : outputs) {
       const auto* const event = std::get_if<Event>(&output);
       if (event != nullptr && !event->is_unconfirmed) untold_.push_back(*event);
-      if (const auto* const news = std::get_if<QueryNews>(&output)) tell_asker(*news);
-      if (const auto* const news = std::get_if<MessageNews>(&output)) tell_sender(*news);
+      if (const auto* const news = std::get_if<OperationNews>(&output)) tell_caller(*news);
     }
     return outputs;
   });

@@ -1,6 +1,6 @@
 // How well network coordinates predict round trips at the end of the measured time. Each sample is what one honest
 // member estimates for two other honest members, from the positions that it holds, however old they are.
-#include "node/core/coordinate_calls.h"
+#include "services/coordinates/operations.h"
 #include "sim/measure/parts.h"
 
 #include <cmath>
@@ -42,7 +42,7 @@ class EstimateFigures final : public Measure {
 
  private:
   void ask(const World& world, World::Index reader, World::Index a, World::Index b) {
-    const auto estimate = estimate_round_trip(world.peek(reader), world.id(a), world.id(b));
+    const auto estimate = world.peek(reader).read(EstimateRoundTrip{world.id(a), world.id(b)});
     if (!estimate) return;
     ++answered_;
     const NetworkModel& network = world.network();

@@ -1,5 +1,6 @@
 // How changes of member state spread. A change is due at the honest members that run from then on to the end, if its
 // owner does too. A member has a change when it holds the state after that change, or after a later one.
+#include "services/state/state_change.h"
 #include "sim/cast/application.h"
 #include "sim/measure/parts.h"
 
@@ -18,7 +19,7 @@ class StateSpread final : public Measure {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::state_changed) return;
+    if (r.event.kind != kStateNotice) return;
     const auto owner = stage.world.find(r.event.id);
     if (!owner) return;
     owners_.insert(*owner);

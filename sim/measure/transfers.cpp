@@ -36,9 +36,9 @@ class Transfers final : public Measure {
     if (stage.cast.is_honest(message.from)) sent_at_[message.ticket] = stage.world.now();
   }
 
-  void on_message_end(const Stage& stage, const MessageNews& news) override {
+  void on_message_end(const Stage& stage, const OperationNews& news) override {
     const auto sent = sent_at_.find(news.ticket);
-    if (sent == sent_at_.end() || news.result != MessageNews::Result::delivered) return;
+    if (sent == sent_at_.end() || news.failure) return;
     acknowledged_.push_back(seconds_of(stage.world.now() - sent->second));
   }
 

@@ -1,5 +1,7 @@
 #include "sim/run/applications.h"
 
+#include "services/messages/operations.h"
+#include "services/state/operations.h"
 #include "sim/cast/inspect.h"
 #include "wire/tags.h"
 
@@ -19,7 +21,7 @@ Applications::Applications(const Stage& stage, Audience& audience, std::uint64_t
 
 void Applications::edit_options(Index machine, CoreOptions& options) const {
   if (const auto tags = tags_.find(machine); tags != tags_.end()) options.metadata = tags->second;
-  if (far_pool_ != nullptr) options.foreign_pools = {far_pool_->as_foreign()};
+  if (far_pool_ != nullptr) options.service_options.emplace_back(ForeignPools{far_pool_->as_foreign()});
 }
 
 void Applications::send_event(Index from, const TestData& data, std::chrono::milliseconds ttl,
@@ -36,13 +38,14 @@ void Applications::send_event(Index from, const TestData& data, std::chrono::mil
 
 void Applications::send_message(Index from, Index to, std::size_t size, std::optional<Duration> timeout) {
   const TestData data = new_data(size);
-  DirectMessage message{data.serial, to_hex(world_.id(to)), data.name(), make_payload(data.bytes())};
+  DirectMessage message{to_hex(world_.id(to)), data.name(), make_payload(data.bytes())};
   if (timeout) {
-    message.timeout = std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(*timeout), 1h);
+    message.timeout_ms =
+        std::min<std::chrono::milliseconds>(std::chrono::ceil<std::chrono::milliseconds>(*timeout), 1h);
   }
   world_.act(from, [&](NodeCore& core) {
-    const auto sent = core.send(world_.now(), message);
-    if (sent) audience_.tell_message({from, to, message.ticket, message.timeout});
+    const auto sent = core.call(world_.now(), message, data.serial);
+    if (sent) audience_.tell_message({from, to, data.serial, message.timeout()});
     return outputs_or_none(sent);
   });
 }
@@ -50,8 +53,7 @@ void Applications::send_message(Index from, Index to, std::size_t size, std::opt
 void Applications::change_state(Index owner, std::string key, std::optional<std::size_t> size) {
   StateChange change{std::move(key)};
   if (size) change.value = make_payload(new_data(*size).bytes());
-  world_.act(owner,
-             [&](NodeCore& core) { return outputs_or_none(core.change_state(world_.now(), std::span(&change, 1))); });
+  world_.act(owner, [&](NodeCore& core) { return outputs_or_none(core.call(world_.now(), ChangeState{{change}})); });
 }
 
 void Applications::ask(Index from, std::size_t answer_size, std::chrono::milliseconds timeout,
@@ -59,7 +61,7 @@ void Applications::ask(Index from, std::size_t answer_size, std::chrono::millise
   if (askers_.insert(from).second) {
     world_.add_meddler(from, [this](NodeCore&, std::span<const Output> outputs) {
       for (const Output& output : outputs) {
-        if (const auto* const news = std::get_if<QueryNews>(&output)) audience_.tell_answer(*news);
+        if (const auto* const news = result_in<QueryNews>(output)) audience_.tell_answer(*news);
       }
       return outputs;
     });

@@ -1,6 +1,6 @@
 #include "sim/run/far_pool.h"
 
-#include "node/core/federation_calls.h"
+#include "services/federation/operations.h"
 #include "sim/cast/inspect.h"
 #include "sim/world/formed.h"
 
@@ -16,7 +16,7 @@ constexpr Duration kPoolStep = Duration{1s} / kPoolStepsPerSecond;
 Forwarder::Pool side_of(std::string name, World& world, World::Index node) {
   return {std::move(name), [&world, node](FunctionRef<void(Federation&)> step) {
             if (!world.is_running(node)) return;
-            world.act(node, [&](NodeCore& core) { return with_federation(core, world.now(), step); });
+            world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{step}).value(); });
           }};
 }
 
@@ -30,7 +30,7 @@ FarPool::FarPool(World& home, Cast& cast, Audience& audience, std::uint64_t seed
   far_.set_recording(false);
   far_.set_listener([this](const Recorded& r) { on_far_event(r); });
   far_.set_edit_options([this](Index, CoreOptions& options) {
-    options.foreign_pools = {{"home", home_.authority().public_key(), home_.cluster()}};
+    options.service_options.emplace_back(ForeignPools{{"home", home_.authority().public_key(), home_.cluster()}});
   });
   start_formed(far_, 1, by_command({}));
   step();

@@ -4,6 +4,7 @@
 // replacement of its machine. The far pool's network has no faults.
 #pragma once
 
+#include "services/federation/foreign_pool.h"
 #include "services/federation/forwarder.h"
 #include "sim/cast/application.h"
 #include "sim/cast/audience.h"

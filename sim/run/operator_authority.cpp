@@ -1,6 +1,7 @@
 // The operations that need the authority: invitations, renewals and features; and backups, which depend on them.
 #include "membership/parts/cluster_features.h"
 #include "node/core/services.h"
+#include "services/admission/operations.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
@@ -159,9 +160,9 @@ bool Operator::learn_admissions(const Invitation& invitation, Index from) {
                        [this](Index i) { return cast_.is_reader(i); });
   std::string listed;
   for (const Index i : asked) {
-    std::string answer;
-    bring(world_, i, [&](NodeCore& core) { return core.command(world_.now(), "admissions", "", answer); });
-    listed += answer;
+    const auto answer = ListAdmissions{}.run(world_.peek(i).services());
+    bring(world_, i, [&](NodeCore& core) { return core.call(world_.now(), ListAdmissions{}); });
+    if (answer) listed += answer.value().answer;
   }
   std::map<std::uint16_t, bool> is_known;  // by number
   for (const auto& [machine, node] : invitation.admitted) {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "crypto/primitives/drbg.h"
-#include "membership/parts/foreign_pool.h"
 #include "services/federation/envelope.h"
+#include "services/federation/foreign_pool.h"
 
 namespace quorumor::sim {
 

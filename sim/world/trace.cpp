@@ -1,4 +1,5 @@
 #include "sim/world/trace.h"
+#include "services/messages/operations.h"
 
 #include <algorithm>
 #include <array>
@@ -74,7 +75,7 @@ void TraceWriter::event(const Recorded& r) {
   if (e.endpoint.port != 0) rest += " " + e.endpoint.to_string();
   rest += " " + std::to_string(e.generation.value) + "." + std::to_string(e.incarnation.value);
   if (e.kind == Event::Kind::user_event) rest += " " + one_line(e.topic) + " " + std::to_string(e.sequence.value);
-  if (e.kind == Event::Kind::query || e.kind == Event::Kind::message) rest += " " + one_line(e.topic);
+  if (e.kind == Event::Kind::query || e.kind == kMessageNotice) rest += " " + one_line(e.topic);
   if (!e.reason.empty()) rest += " " + one_line(e.reason);
   line(r.at, "event", r.node, rest);
 }

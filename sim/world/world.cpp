@@ -203,10 +203,8 @@ void World::carry_out(Index index, std::span<const Output> outputs) {
       views_.on_event(index, *e);
       if (recording_) events_.push_back({now_, index, *e});
       if (listener_) listener_({now_, index, *e});
-    } else if (const auto* news = std::get_if<MessageNews>(&output)) {
-      if (message_listener_) message_listener_(index, *news);
-    } else if (std::holds_alternative<QueryNews>(output)) {
-      continue;  // for the asker alone: a test reads it with a meddler
+    } else if (const auto* news = std::get_if<OperationNews>(&output)) {
+      if (operation_listener_) operation_listener_(index, *news);
     } else if (!may_send) {
       hold_back(index, output);
     } else if (!mute || !std::holds_alternative<Transmit>(output)) {

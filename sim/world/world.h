@@ -209,8 +209,8 @@ class World {
   // Called for each event, recorded or not.
   void set_listener(std::function<void(const Recorded&)> listener) { listener_ = std::move(listener); }
   // Called when a direct message of `node` ends.
-  using MessageListener = std::function<void(Index node, const MessageNews&)>;
-  void set_message_listener(MessageListener listener) { message_listener_ = std::move(listener); }
+  using OperationListener = std::function<void(Index node, const OperationNews&)>;
+  void set_operation_listener(OperationListener listener) { operation_listener_ = std::move(listener); }
   std::size_t count(Event::Kind kind) const;
   MemberState state_of(Index subject, Index reader);  // unknown if the reader does not list it
   bool all_see(MemberState state, Index subject);     // every running node except the subject itself
@@ -308,7 +308,7 @@ class World {
   std::vector<Captured> captured_;
   std::vector<Recorded> events_;
   std::function<void(const Recorded&)> listener_;
-  MessageListener message_listener_;
+  OperationListener operation_listener_;
   std::vector<Index> fallen_;
   std::function<void(Index)> on_fall_;
   Views views_;

@@ -44,8 +44,10 @@ class Surface(unittest.TestCase):
             return {word for file in files for word in re.findall(pattern, file.read_text())}
 
         literal = r'"([-\w]+=?)(?=")'
-        words = found(literal, *(f"{layer}/**/*.cpp" for layer in ("pki", "node", "agent", "cli")))
-        words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "cli/keys/rotation.h")
+        layers = ("services/operations", "pki", "node", "agent", "cli")
+        words = found(literal, *(f"{layer}/**/*.cpp" for layer in layers))
+        words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "services/events/event_text.h",
+                       "cli/keys/rotation.h")
         words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
         words |= found(r'\{"(\w+)",\s+"', "services/**/*.h")  # declared counters
         self.keeps(promised("word"), words)

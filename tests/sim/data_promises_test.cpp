@@ -1,5 +1,7 @@
 // Each promise about arrival, order and rate limits can fail, for small and for large data, and its excuses apply.
+#include "services/messages/operations.h"
 #include "services/state/member_state.h"
+#include "services/state/state_change.h"
 #include "sim/broken.h"
 #include "sim/cast/application.h"
 #include "sim/cast/inspect.h"
@@ -173,7 +175,7 @@ TEST_CASE("messages-once: a message may fail only with a fault") {
     DataLab lab;
     lab.audience.tell_message({0, 1, 1, 10s});
     if (has_fault) lab.cut(1, 0, true);
-    lab.make_up(0, MessageNews{1, MessageNews::Result::timed_out});
+    lab.make_up(0, OperationNews{.ticket = 1, .failure = fail("timed out")});
     CHECK(lab.count("messages-once") == (has_fault ? 0 : 1));
   }
 }
@@ -301,7 +303,7 @@ TEST_CASE("a workload sends every kind of data, small and large, and keeps all p
   CHECK(result.passed());
   CHECK(result.figures.at("payload_delivery_s.count") > 0);
   CHECK(result.figures.at("event_delivery_s.count") > result.figures.at("payload_delivery_s.count"));
-  for (const auto kind : {Event::Kind::message, Event::Kind::query, Event::Kind::state_changed}) {
+  for (const auto kind : {kMessageNotice, Event::Kind::query, kStateNotice}) {
     CHECK(trace.find(std::string(" ") + to_string(kind) + " ") != std::string::npos);
   }
   CHECK(sim::swarm_scenario(1, {.operations = true}).workload.has_value());

@@ -1,6 +1,8 @@
 // Application data in the simulator: the uplink, the figures, and that each checker reports a broken promise.
 #include "services/broadcast/broadcast.h"
+#include "services/messages/operations.h"
 #include "services/state/member_state.h"
+#include "services/state/operations.h"
 #include "sim/adversary/adversary.h"
 #include "sim/broken.h"
 #include "sim/cast/application.h"
@@ -33,7 +35,7 @@ void output(Watched& w, std::size_t node, const Output& made_up) {
 
 Event message_from(Watched& w, std::size_t sender, const sim::TestData& data) {
   Event event;
-  event.kind = Event::Kind::message;
+  event.kind = kMessageNotice;
   event.id = w.world.id(sender);
   event.topic = data.name();
   event.large = make_payload(data.bytes());
@@ -126,7 +128,7 @@ TEST_CASE("messages-once reports each way to break it") {
     expected = "another sender";
   }
   SUBCASE("only acknowledged") {
-    output(w, 0, MessageNews{data.serial});
+    output(w, 0, OperationNews{data.serial, NoResult{}});
     expected = "was not delivered";
   }
   SUBCASE("without an end") {
@@ -194,7 +196,7 @@ TEST_CASE("memory-bound: payloads count, and a state above its limit is reported
   const std::size_t before = sim::memory_of(w.world, 1);
   REQUIRE_FALSE(w.world.broadcast(0, "large", std::string(100'000, 'x')));
   const StateChange change{"key", make_payload(std::string(2'000, 'x'))};
-  w.world.act(0, [&](NodeCore& core) { return core.change_state(w.world.now(), std::span(&change, 1)).value(); });
+  w.world.act(0, [&](NodeCore& core) { return core.call(w.world.now(), ChangeState{{change}}).value(); });
   w.run(2s);
   CHECK(sim::memory_of(w.world, 1) > before + 102'000);
   CHECK(w.count("memory-bound") == 0);

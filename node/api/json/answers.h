@@ -5,7 +5,6 @@
 #include "crypto/primitives/secret_memory.h"
 #include "membership/parts/stats.h"
 #include "node/api/json/objects.h"
-#include "node/api/line_queue.h"
 #include "node/api/log_ring.h"
 #include "node/core/core.h"
 #include "node/core/explanation.h"
@@ -13,7 +12,9 @@
 #include "node/io/driver_counters.h"
 #include "node/io/runtime/disk_trouble.h"
 #include "node/io/runtime/event_name.h"
+#include "services/events/selection.h"
 #include "services/keys/keys.h"
+#include "services/operations/line_queue.h"
 #include "services/sync/session_log.h"
 #include "wire/tags.h"
 

@@ -6,22 +6,14 @@
 #pragma once
 
 #include "base/time.h"
-#include "node/api/json/described.h"
+#include "services/events/event_text.h"
+#include "services/operations/described.h"
 
 #include <chrono>
 #include <cstddef>
 #include <map>
 
 namespace quorumor::api {
-
-using Count = std::size_t;
-using Integer = std::int64_t;
-using Text = std::string;
-using Texts = std::vector<Text>;
-using TextMap = std::map<Text, Text>;
-using TextsMap = std::map<Text, Texts>;
-using std::optional;
-using std::vector;
 
 inline Integer to_ms(Duration time) { return std::chrono::duration_cast<std::chrono::milliseconds>(time).count(); }
 inline Integer to_us(Duration time) { return std::chrono::duration_cast<std::chrono::microseconds>(time).count(); }
@@ -166,24 +158,15 @@ QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 
 // --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
 
-// A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum", "query" or
-// "message". A large payload has the encoding "omitted", and its `size` and `root` instead. `zone` is
-// the only zone that gets the event. An event of another pool has `origin_pool`, and the `gateway` that forwarded it.
-QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_encoding), (U64, sequence), (Text, sent),
-                     (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers), (Omittable<Count>, size),
-                     (Omittable<Text>, root), (Omittable<Text>, zone), (Omittable<Text>, origin_pool),
-                     (Omittable<Text>, gateway));
 // A new agreed view: the first names that were `added` and `removed` since the view before, and how many `more`.
 QUORUMOR_JSON_OBJECT(ViewNews, (Text, view), (std::uint64_t, token), (Text, digest), (Count, size), (Text, leader),
                      (bool, leader_changed), (Texts, added), (Texts, removed), (Count, more));
-// The first keys of a change, and how many `more` it has.
-QUORUMOR_JSON_OBJECT(ChangedKeys, (Texts, set), (Texts, deleted), (Count, more));
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
-// Every key is always there, so that scripts need not ask which event has which.
+// Every key is always there, so that scripts need not ask which event has which. The fields of services follow
+// (NoticeType::json).
 QUORUMOR_JSON_OBJECT(EventLine, (U64, seq), (Text, time), (Text, event), (optional<Text>, member), (optional<Text>, id),
                      (optional<U64>, generation), (optional<U64>, incarnation), (optional<Text>, endpoint),
-                     (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event),
-                     (optional<UserEvent>, message), (optional<ChangedKeys>, state), (optional<ViewNews>, view));
+                     (optional<Text>, reason), (optional<Cause>, cause), (optional<UserEvent>, user_event));
 QUORUMOR_JSON_OBJECT(LogLine, (U64, seq), (Text, time), (Text, level), (Text, event), (Text, message),
                      (optional<Text>, member));
 // GET /v1/history: the lines that both streams still hold.
@@ -193,7 +176,7 @@ QUORUMOR_JSON_OBJECT(QueryAnswer, (Text, member), (Text, status), (Text, payload
                      (bool, truncated), (Omittable<Text>, pool));
 QUORUMOR_JSON_OBJECT(QueryEnd, (optional<Count>, asked), (Count, answered), (Texts, no_answer));
 
-// --- large payloads and member state ---
+// --- large payloads ---
 
 // The answer to an event. Only a large payload has `size` and `root`.
 QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omittable<Text>, root));
@@ -201,16 +184,11 @@ QUORUMOR_JSON_OBJECT(EventSent, (bool, accepted), (Omittable<Count>, size), (Omi
 QUORUMOR_JSON_OBJECT(HeldPayload, (Text, root), (Count, size), (Text, member), (bool, own), (Count, held),
                      (Count, uploaded));
 using HeldPayloads = vector<Received<HeldPayload>>;
-// `value` and its encoding are null if the key is deleted.
-QUORUMOR_JSON_OBJECT(StateLine, (Text, member), (Text, id), (Text, key), (optional<Text>, value),
-                     (optional<Text>, value_encoding));
-// In a watch, the line between the current keys and their changes.
-QUORUMOR_JSON_OBJECT(StateCurrent, (bool, current));
 
-// --- GET /v1/commands, and the commands of services ---
+// --- GET /v1/commands and /v1/notices ---
 
 QUORUMOR_JSON_OBJECT(Route, (Text, method), (Text, path), (Text, description));
-QUORUMOR_JSON_OBJECT(ServiceAnswer, (Text, answer));
+QUORUMOR_JSON_OBJECT(NoticeText, (Text, name), (Text, description));
 
 // --- request bodies; requests.cpp says which fields are required ---
 
@@ -223,8 +201,6 @@ QUORUMOR_JSON_OBJECT(QueryBody, (Omittable<Text>, name), (Omittable<Text>, paylo
                      (Omittable<TextsMap>, tags), (Omittable<bool>, acks), (Omittable<bool>, large_answers),
                      (Omittable<Text>, zone));
 QUORUMOR_JSON_OBJECT(TagsBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_));
-QUORUMOR_JSON_OBJECT(StateBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_),
-                     (Omittable<Text>, value_encoding));
 QUORUMOR_JSON_OBJECT(OrderBody, (Omittable<Text>, record), (Omittable<boost::json::value>, endorsements));
 // The values are written as in a configuration file.
 QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, beta), (Omittable<Text>, epsilon),
@@ -232,6 +208,5 @@ QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, bet
                      (Omittable<bool>, path_attacker));
 QUORUMOR_JSON_OBJECT(RetireBody, (Omittable<Text>, through));
 QUORUMOR_JSON_OBJECT(AdoptBody, (Omittable<Text>, chain));
-QUORUMOR_JSON_OBJECT(ServiceBody, (Omittable<Text>, argument));
 
 }  // namespace quorumor::api

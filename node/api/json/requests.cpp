@@ -1,70 +1,16 @@
 #include "node/api/json/requests.h"
 
-#include "base/base64.h"
 #include "base/typed_text.h"
-#include "base/utf8.h"
 #include "crypto/identity/authorities.h"
 #include "node/api/address.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/objects.h"
 #include "wire/event_names.h"
 
-#include <boost/json/parse.hpp>
-
 #include <charconv>
 
 namespace quorumor {
 namespace {
-
-using api::Omittable;
-
-constexpr const char* kTtlRule = "must be a whole number of milliseconds from 1 to 3600000";
-
-// The body's size limit and the parser's depth limit refuse huge or deep documents.
-Fallible<boost::json::object> parse_body_object(std::string_view body) {
-  boost::system::error_code error;
-  boost::json::value value = boost::json::parse(body, error);
-  if (error) return misuse("the body is not JSON: " + error.message());
-  if (!value.is_object()) return misuse("the body is not a JSON object");
-  return std::move(value.get_object());
-}
-
-// What a field of this type must be, for a value that is something else.
-template <class T>
-const char* type_rule(const Omittable<T>& /*field*/, const boost::json::value& given) {
-  if (std::same_as<T, bool>) return "must be true or false";
-  if (std::same_as<T, api::Text>) return "must be a string";
-  if (std::same_as<T, api::Integer>) return kTtlRule;
-  return api::IsKeyed<T> && !given.is_object() ? "must be an object" : "must have lists of strings";
-}
-
-// Reads a body strictly, and fails with one of the two messages. Without `wrong_type`, the message names the field.
-template <class Body>
-Fallible<Body> parse_body(std::string_view body, const std::string& unknown_key, const std::string& wrong_type = {}) {
-  BOOST_OUTCOME_TRY(const boost::json::object object, parse_body_object(body));
-  Body out;
-  std::size_t known = 0;
-  std::string problem;
-  Body::each_field(out, [&](std::string_view name, auto& field) {
-    const boost::json::value* const given = object.if_contains(name);
-    known += given != nullptr ? 1 : 0;
-    if (given == nullptr || api::read_json(*given, field) || !problem.empty()) return;
-    problem = wrong_type.empty() ? '"' + std::string(name) + "\" " + type_rule(field, *given) : wrong_type;
-  });
-  if (known != object.size()) return misuse(unknown_key);
-  if (!problem.empty()) return misuse(problem);
-  return out;
-}
-
-// Decodes the text of the field `field`, whose encoding is in the field of that name with "_encoding".
-Fallible<ByteVector> decode_field(const std::string& field, const std::string& text,
-                                  const Omittable<api::Text>& encoding) {
-  if (encoding.value_or("text") == "text") return to_vector(as_bytes(text));
-  if (*encoding != "base64") return misuse('"' + field + R"(_encoding" must be "text" or "base64")");
-  auto bytes = decode_base64(text);
-  if (!bytes) return misuse('"' + field + "\" is not base64 (RFC 4648, padded)");
-  return std::move(*bytes);
-}
 
 // Reads the name and returns the payload, which events and queries have in common.
 template <class Body>
@@ -80,18 +26,6 @@ bool is_ttl(std::chrono::milliseconds time) { return time >= kEventTtlMin && tim
 ByteVector hex_bytes(const std::string& digits) { return from_hex(digits).value_or(ByteVector{}); }
 
 }  // namespace
-
-std::pair<std::string, std::string> encode_payload(Bytes payload) {
-  if (is_printable_utf8(as_text(payload))) return {std::string(as_text(payload)), "text"};
-  return {encode_base64(payload), "base64"};
-}
-
-Fallible<void> parse_empty(std::string_view body) {
-  if (body.empty()) return success();
-  BOOST_OUTCOME_TRY(const boost::json::object object, parse_body_object(body));
-  if (!object.empty()) return misuse("this request takes no body");
-  return success();
-}
 
 Fallible<std::vector<std::string>> parse_join(std::string_view body) {
   const char* const form = "\"endpoints\" must be an array of \"HOST:PORT\"";
@@ -123,7 +57,7 @@ Fallible<EventOrder> parse_event(std::string_view body) {
   BOOST_OUTCOME_TRY(const ByteVector payload, read_message(given, out.name));
   out.payload = make_payload(Bytes(payload));
   if (given.ttl_ms) out.ttl = std::chrono::milliseconds(*given.ttl_ms);
-  if (!is_ttl(out.ttl)) return misuse(std::string("\"ttl_ms\" ") + kTtlRule);
+  if (!is_ttl(out.ttl)) return misuse(std::string("\"ttl_ms\" ") + kMillisecondsRule);
   out.needs_quorum = given.quorum.value_or(false);
   if (given.zone) {
     BOOST_OUTCOME_TRY(out.zone, parse_zone(*given.zone));
@@ -148,7 +82,7 @@ Fallible<Question> parse_question(std::string_view body) {
   out.of = {given.nodes.value_or(api::Texts{}), given.tags.value_or(api::TextsMap{}), given.acks.value_or(true)};
   for (std::string& name : out.of.names) name = member_name_from(name);
   if (given.timeout_ms) out.timeout = std::chrono::milliseconds(*given.timeout_ms);
-  if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kTtlRule);
+  if (!is_ttl(out.timeout)) return misuse(std::string("\"timeout_ms\" ") + kMillisecondsRule);
   BOOST_OUTCOME_TRY(out.payload, read_message(given, out.name));
   out.wants_large_answers = given.large_answers.value_or(false);
   if (given.zone) {
@@ -165,20 +99,6 @@ std::string question_json(const Question& question) {
   if (question.wants_large_answers) out.large_answers = true;
   if (!question.of.zone.empty()) out.zone = question.of.zone;
   return api::json_text(out);
-}
-
-Fallible<std::vector<StateChange>> parse_state_changes(std::string_view body) {
-  const char* const form = R"(the body must be {"set": {"KEY": "VALUE", ...}, "delete": ["KEY", ...]}, or one of the )"
-                           R"(two, and perhaps "value_encoding")";
-  BOOST_OUTCOME_TRY(const auto given, parse_body<api::StateBody>(body, form, form));
-  if (!given.set && !given.delete_) return misuse(form);
-  std::map<std::string, Payload> values;
-  for (const std::string& key : given.delete_.value_or(api::Texts{})) values[key] = nullptr;
-  for (const auto& [key, text] : given.set.value_or(api::TextMap{})) {
-    BOOST_OUTCOME_TRY(const ByteVector value, decode_field("value", text, given.value_encoding));
-    if (!values.emplace(key, make_payload(Bytes(value))).second) return misuse("a key is both set and deleted");
-  }
-  return api::list_of(values, [](const auto& entry) { return StateChange{entry.first, entry.second}; });
 }
 
 Fallible<TagChanges> parse_tag_changes(std::string_view body) {
@@ -269,12 +189,6 @@ Fallible<std::uint64_t> parse_adopt(std::string_view body) {
   const char* const end = std::from_chars(digits.data(), digits.data() + digits.size(), name, 16).ptr;
   if (digits.size() != 16 || end != digits.data() + digits.size()) return misuse(form);
   return name;
-}
-
-Fallible<std::string> parse_argument(std::string_view body) {
-  if (body.empty()) return std::string();
-  BOOST_OUTCOME_TRY(const auto given, parse_body<api::ServiceBody>(body, "the only key is \"argument\""));
-  return given.argument.value_or("");
 }
 
 }  // namespace quorumor

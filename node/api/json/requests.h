@@ -7,6 +7,7 @@
 #include "node/io/runtime/own_tags.h"
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
+#include "services/operations/request_text.h"
 
 #include <chrono>
 #include <string>
@@ -15,12 +16,6 @@
 #include <vector>
 
 namespace quorumor {
-
-// A payload as a JSON string, and its encoding: "text" if it is printable, otherwise "base64".
-std::pair<std::string, std::string> encode_payload(Bytes payload);
-
-// Accepts an empty body or {}.
-Fallible<void> parse_empty(std::string_view body);
 
 // 1 to kJoinEndpointsMax addresses. Ports may be left out.
 inline constexpr std::size_t kJoinEndpointsMax = 16;
@@ -43,8 +38,6 @@ std::string event_order_json(const EventOrder& order);
 Fallible<Question> parse_question(std::string_view body);
 std::string question_json(const Question& question);
 
-Fallible<std::vector<StateChange>> parse_state_changes(std::string_view body);
-
 Fallible<TagChanges> parse_tag_changes(std::string_view body);
 std::string tag_changes_json(const TagChanges& changes);
 
@@ -61,8 +54,5 @@ std::string order_json(const AuthorityOrder& order);
 Fallible<RotateOptions> parse_rotate(std::string_view body);
 Fallible<Epoch> parse_retire(std::string_view body);
 Fallible<std::uint64_t> parse_adopt(std::string_view body);
-
-// The argument of a service's command. Without a body it is empty.
-Fallible<std::string> parse_argument(std::string_view body);
 
 }  // namespace quorumor

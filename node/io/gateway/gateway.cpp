@@ -1,7 +1,7 @@
 #include "node/io/gateway/gateway.h"
 
-#include "node/core/federation_calls.h"
 #include "services/federation/forwarder.h"
+#include "services/federation/operations.h"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -20,12 +20,11 @@ struct Gateway::State : std::enable_shared_from_this<State> {
   void start(const std::vector<ForwardRule>& rules) {
     std::vector<Forwarder::Pool> sides;
     for (const Pool& pool : pools) {
-      sides.push_back({pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
-                         // The runtime reports a failed write itself, and a closed one has nothing to forward.
-                         (void)runtime->command("", [&](NodeCore& core, Instant now) {
-                           return Fallible<std::span<const Output>>(with_federation(core, now, step));
-                         });
-                       }});
+      sides.push_back(
+          {pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
+             // The runtime reports a failed write itself, and a closed one has nothing to forward.
+             (void)runtime->command("", [&](NodeCore& core, Instant now) { return core.call(now, GatewayStep{step}); });
+           }});
     }
     const auto wake = [&on = loop, weak = weak_from_this()] {
       boost::asio::post(on, [weak] {

@@ -250,9 +250,7 @@ Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall) {
   Boot out{directory, std::move(held.lock), config, {}, {}, {}, {}, false, std::move(tags), {}};
   BOOST_OUTCOME_TRYV(load(directory, options, wall, out));
   out.core.metadata = out.tags.metadata();
-  // All sites can share one list, so it may name this cluster too.
-  out.core.foreign_pools = options.foreign_pools;
-  std::erase_if(out.core.foreign_pools, [&out](const ForeignPool& pool) { return pool.cluster == out.core.cluster; });
+  out.core.service_options = options.service_options;
   system_random(out.core.entropy);
   // A stream of its own: the generation's random bits are public, and nothing else may follow from them.
   Drbg rng{out.core.entropy, "generation"};

@@ -1,6 +1,5 @@
 #include "node/io/runtime/driver.h"
 
-#include "node/core/state_calls.h"
 #include "wire/event_names.h"
 
 #include <memory>
@@ -20,19 +19,6 @@ Failure to_failure(BroadcastError error, std::string_view name, std::size_t payl
   if (is_about_size) text += "; this one has " + std::to_string(payload);
   const bool usage = is_about_size || error == BroadcastError::bad_name || error == BroadcastError::bad_ttl;
   return {std::move(text), usage};
-}
-
-Fallible<void> result_of(MessageNews::Result result, const std::string& member) {
-  switch (result) {
-    case MessageNews::Result::delivered: return success();
-    case MessageNews::Result::refused:
-      return fail(member + " refuses messages of this name; see its [events] settings");
-    case MessageNews::Result::timed_out:
-      return fail(member + " has not acknowledged the message in time, and may or may not have it; check with " +
-                  "`quorumor why " + member + " --dir NODEDIR`, or allow more time");
-    case MessageNews::Result::gone: break;
-  }
-  return fail(member + " has stopped or restarted before it acknowledged the message, and may or may not have got it");
 }
 
 }  // namespace
@@ -71,65 +57,46 @@ void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
   call([&](NodeCore& core, Instant now) { return core.answer(now, query, status, payload); });
 }
 
-void Driver::send(DirectMessage message, MessageSink sink) {
-  if (closed_) return sink(fail("this node has ended"));
-  message.ticket = next_ticket_++;
-  messages_[message.ticket] = {message.member, std::move(sink)};
-  auto start = [this, message = std::move(message)] {
-    const auto error = attempt([&](NodeCore& core, Instant now) { return core.send(now, message); });
-    if (!error) return;
-    if (auto open = messages_.extract(message.ticket)) open.mapped().sink(*error);
-  };
-  if (in_sink_) return post(std::move(start));
-  start();
-}
-
-void Driver::tell_sender(const MessageNews& news) {
-  auto open = messages_.extract(news.ticket);
-  if (open) open.mapped().sink(result_of(news.result, open.mapped().member));
-}
-
-Fallible<void> Driver::change_state(std::vector<StateChange> changes, StateSink sink) {
+Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
   if (closed_) return fail("this node has ended");
   if (in_sink_) {
-    BOOST_OUTCOME_TRYV(core().check_state(changes));
-    post([this, changes = std::move(changes), sink = std::move(sink)] {
-      const auto changed = change_state(changes, sink);
-      if (changed) return;
-      if (sink) return sink(changed);
-      note("a change of the state has failed: " + changed.error().message);
-    });
-    return success();
+    BOOST_OUTCOME_TRYV(operation.check(core().services()));
   }
-  if (sink && changes_.size() >= kOpenChangesMax) {
-    return fail("earlier changes of the state still wait for the disk; check the disk, then try again");
+  const Ticket ticket = sink ? next_ticket_++ : kNoTicket;
+  if (sink) pending_.emplace(ticket, Pending{std::move(sink), operation.info()});
+  if (!in_sink_) {
+    Fallible<void> started = start(operation, ticket);
+    if (!started) pending_.erase(ticket);
+    return started;
   }
-  const auto error = attempt([&](NodeCore& core, Instant now) {
-    auto outputs = core.change_state(now, changes);
-    if (outputs && sink) changes_.push_back({own_state_versions(core).accepted, std::move(sink)});
-    return outputs;
+  post([this, operation = std::move(operation), ticket] {
+    const Fallible<void> started = start(operation, ticket);
+    if (started) return;
+    if (ticket != kNoTicket) return tell_caller({.ticket = ticket, .failure = started.error()});
+    note("a request from a callback has failed: " + started.error().message);
   });
-  if (error) return *error;
-  // The change may need no write, and a simulated disk has answered already.
-  tell_state_sinks(fail("the disk has refused the write"));
   return success();
 }
 
-void Driver::tell_state_sinks(const Fallible<void>& written) {
-  const OwnStateVersions versions = own_state_versions(core());
-  std::vector<OpenChange> ended;
-  for (OpenChange& change : std::exchange(changes_, {})) {
-    const bool is_open = change.version > versions.stored && change.version <= versions.accepted;
-    (is_open ? changes_ : ended).push_back(std::move(change));
+Fallible<void> Driver::start(const AnyOperation& operation, Ticket ticket) {
+  const auto error = attempt([&](NodeCore& core, Instant now) { return core.call(now, operation, ticket); });
+  if (error) return *error;
+  return success();
+}
+
+void Driver::tell_caller(const OperationNews& news) {
+  const auto found = pending_.find(news.ticket);
+  if (found == pending_.end()) return;
+  const Pending pending = found->second;  // its sink may close this node
+  if (news.is_last) pending_.erase(found);
+  std::string about_disk;
+  if (news.failure && news.blames_disk) about_disk = news.failure->message + ": " + disk_error_;
+  if (!news.failure && write_failure_ && !pending.info.without_disk.empty()) {
+    about_disk = std::string(pending.info.without_disk) + ": " + write_failure_->message;
   }
   run_as_sink([&] {
-    for (const OpenChange& change : ended) {
-      if (change.version <= versions.stored) {
-        change.sink(success());
-      } else {
-        change.sink(fail("the state was not changed: " + written.error().message));
-      }
-    }
+    if (about_disk.empty()) return pending.sink(news);
+    pending.sink({.ticket = news.ticket, .failure = fail(about_disk)});
   });
 }
 
@@ -144,29 +111,21 @@ Fallible<void> Driver::ask(Question question, QuerySink sink) {
   BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), question.name, EventPolicy::question));
   if (closed_) return fail("this node has ended");
   question.ticket = next_ticket_++;
-  queries_[question.ticket] = std::move(sink);
+  pending_[question.ticket].sink = [sink = std::move(sink)](const OperationNews& news) {
+    if (const auto* const of_query = std::any_cast<QueryNews>(&news.result)) sink(*of_query);
+  };
   const auto error = attempt([&](NodeCore& core, Instant now) { return core.ask(now, question); });
   if (!error) return success();
-  queries_.erase(question.ticket);
+  pending_.erase(question.ticket);
   if (*error != BroadcastError::too_large) return to_failure(*error, question.name, question.payload.size());
   return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
                 " bytes together at most");
 }
 
-void Driver::tell_asker(const QueryNews& news) {
-  const auto found = queries_.find(news.ticket);
-  if (found == queries_.end()) return;
-  const QuerySink sink = found->second;  // it may close this node
-  if (news.is_over) queries_.erase(found);
-  sink(news);
-}
-
 void Driver::mark_closed() {
   closed_ = true;
-  queries_.clear();
-  for (auto& [ticket, open] : std::exchange(messages_, {})) open.sink(fail("this node has ended"));
-  for (const OpenChange& change : std::exchange(changes_, {})) {
-    change.sink(fail("this node has ended during the write, so the change may or may not be stored"));
+  for (const auto& [ticket, pending] : std::exchange(pending_, {})) {
+    pending.sink({.ticket = ticket, .failure = fail(std::string(pending.info.if_ended))});
   }
 }
 

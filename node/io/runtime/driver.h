@@ -9,6 +9,7 @@
 #include "base/function_ref.h"
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
+#include "services/events/selection.h"
 #include "wire/tags.h"
 
 #include <functional>
@@ -20,12 +21,11 @@ namespace quorumor {
 class Driver {
  public:
   using QuerySink = std::function<void(const QueryNews& news)>;
-  using MessageSink = std::function<void(Fallible<void> delivered)>;
-  using StateSink = std::function<void(const Fallible<void>& stored)>;
+  using Sink = std::function<void(const OperationNews& news)>;
 
   virtual ~Driver() = default;
 
-  // These functions, up to `change_state`, are deferred if a sink calls them.
+  // These functions, up to `begin`, are deferred if a sink calls them.
   void leave();  // Event::left follows
   // Sends an event to every member's application. The failure has `usage` if no node could send the event; otherwise
   // the cause is this node's state.
@@ -36,13 +36,10 @@ class Driver {
                                    EventPolicy policy = EventPolicy::origin_signed, std::string_view zone = {});
   // Answers a query that the event sink has received; see NodeCore. An event sink must answer every query.
   void answer(const Event& query, AnswerStatus status, Bytes payload = {});
-  // Sends a message to one member. `sink` is called exactly once, perhaps before this function returns: with success
-  // when the member has acknowledged the message, otherwise with one line that says why not.
-  void send(DirectMessage message, MessageSink sink);
-  // Changes this node's state; see NodeCore. The change takes effect when it is on disk. If it is accepted, `sink` is
-  // called once with the result of the write, perhaps before this function returns. Without `sink`, a failure after
-  // that is only reported to the operator.
-  Fallible<void> change_state(std::vector<StateChange> changes, StateSink sink = {});
+  // Carries out an operation of a service (services/operations/operation.h). On error nothing has changed, and `sink`
+  // is dropped. Otherwise `sink` gets the result, perhaps before this function returns, and at the latest when this
+  // node closes. It also gets the error of a deferred operation, which becomes a note if there is no sink.
+  Fallible<void> begin(AnyOperation operation, Sink sink = {});
   // Sends a query. `sink` gets every answer and the query's end, perhaps before this function returns. It is destroyed
   // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
   Fallible<void> ask(Question question, QuerySink sink);
@@ -87,29 +84,23 @@ class Driver {
     });
     return error;
   }
-  void tell_asker(const QueryNews& news);
-  void tell_sender(const MessageNews& news);
-  // Ends the changes of the state that a write has decided. `written`: the result that the core has just been given.
-  void tell_state_sinks(const Fallible<void>& written);
+  void tell_caller(const OperationNews& news);
   void mark_closed();
 
   bool in_sink_ = false;  // a sink may be running, so the core must not be called
   bool closed_ = false;
+  std::optional<Failure> write_failure_;  // the first failed write with before_sending of the last call
+  std::string disk_error_ = "the disk has refused the write";  // of the last queued write that has failed
 
  private:
-  std::map<std::uint64_t, QuerySink> queries_;  // open queries by ticket; at most Queries::kOpenMost
-  struct OpenMessage {
-    std::string member;
-    MessageSink sink;
+  struct Pending {
+    Sink sink;
+    OperationInfo info{};
   };
-  std::map<std::uint64_t, OpenMessage> messages_;  // by ticket; the core limits their number
-  struct OpenChange {
-    std::uint64_t version;
-    StateSink sink;
-  };
-  static constexpr std::size_t kOpenChangesMax = 1024;
-  std::vector<OpenChange> changes_;  // of the state, which wait for the disk
-  std::uint64_t next_ticket_ = 1;
+  Fallible<void> start(const AnyOperation& operation, Ticket ticket);
+
+  std::map<Ticket, Pending> pending_;  // each service limits the number of its open operations
+  Ticket next_ticket_ = kNoTicket + 1;
 };
 
 }  // namespace quorumor

@@ -117,7 +117,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   return success();
 }
 
-Fallible<void> Runtime::begin(const RuntimeOptions& options, Boot& booted) {
+Fallible<void> Runtime::start_core(const RuntimeOptions& options, Boot& booted) {
   call([&](NodeCore& core, Instant now) { return core.start(now); });
   BOOST_OUTCOME_TRYV(check_supported("this cluster", core_->verdicts().features()));
   if (booted.bootstrap && !closed_) {
@@ -150,7 +150,7 @@ Fallible<std::unique_ptr<Runtime>> Runtime::start(asio::io_context& loop, Runtim
   std::unique_ptr<Runtime> out{
       new Runtime(loop, clock, booted, std::move(on_event), std::move(on_note), std::move(on_error))};
   BOOST_OUTCOME_TRYV(out->open(options, booted));
-  BOOST_OUTCOME_TRYV(out->begin(options, booted));
+  BOOST_OUTCOME_TRYV(out->start_core(options, booted));
   return out;
 }
 
@@ -198,8 +198,8 @@ void Runtime::carry_out_call(std::span<const Output> outputs, Written& written) 
 
 void Runtime::on_queued_write(Persist::What what, const Fallible<void>& result) {
   if (!is_reported_file(what)) return;
+  if (!result) disk_error_ = result.error().message;
   call([&](NodeCore& core, Instant now) { return core.on_written(now, what, result.has_value()); });
-  tell_state_sinks(result);
 }
 
 void Runtime::watch_for_features() {

@@ -52,7 +52,7 @@ struct RuntimeOptions {
   Tags tags;              // under the changes that are kept in the directory (own_tags.h)
   std::string release{};  // stated to other members; empty: the library's version
 
-  std::vector<ForeignPool> foreign_pools{};  // at most kForeignPoolsMax; an entry for this node's cluster is ignored
+  std::vector<std::any> service_options{};  // as in CoreOptions
   // From a Reservation: the start takes this lock, and does not read the passphrase again, which a pipe gives only
   // once.
   std::shared_ptr<HeldDirectory> held{};
@@ -141,7 +141,7 @@ class Runtime final : public Driver {
   Runtime(boost::asio::io_context& loop, Clock clock, Boot& booted, EventSink on_event, NoteSink on_note,
           ErrorSink on_error);
   Fallible<void> open(const RuntimeOptions& options, Boot& booted);
-  Fallible<void> begin(const RuntimeOptions& options, Boot& booted);
+  Fallible<void> start_core(const RuntimeOptions& options, Boot& booted);
 
   void perform(const Call& call) override;
   void carry_out(std::span<const Output> outputs);
@@ -152,8 +152,7 @@ class Runtime final : public Driver {
   void carry_out_one(const Transmit& transmit);
   void carry_out_one(const StreamRequest& request);
   void carry_out_one(const Event& event);
-  void carry_out_one(const QueryNews& news) { tell_asker(news); }
-  void carry_out_one(const MessageNews& news) { tell_sender(news); }
+  void carry_out_one(const OperationNews& news) { tell_caller(news); }
   void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
   void on_queued_write(Persist::What what, const Fallible<void>& result);
   void tell_tags();
@@ -196,7 +195,6 @@ class Runtime final : public Driver {
   MemberAddresses addresses_;
   std::shared_ptr<Persister> persister_;
   std::shared_ptr<TagWriter> tag_writer_;
-  std::optional<Failure> write_failure_;  // the first failed write with before_sending of the last call
   NameLookup lookup_{loop_};
   std::shared_ptr<SeedResolver> resolver_;
   std::unique_ptr<NodeCore> core_;

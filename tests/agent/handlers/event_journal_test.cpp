@@ -4,6 +4,7 @@
 #include "agent/handlers/handler_runner.h"
 #include "node/io/store/helpers.h"
 #include "samples.h"
+#include "services/messages/operations.h"
 
 #include <algorithm>
 #include <thread>
@@ -337,7 +338,7 @@ TEST_CASE("journal: large quorum events of one name are told apart, and a messag
     return out;
   };
   Event message = event(1);
-  message.kind = Event::Kind::message;
+  message.kind = kMessageNotice;
   disk.journal.add({1}, agreed('a'));
   disk.journal.add({1}, message);
   const Opened next(disk.crash());
@@ -349,7 +350,7 @@ TEST_CASE("journal: large quorum events of one name are told apart, and a messag
 TEST_CASE("journal: messages and large payloads wait across a stop") {
   const Node node;
   const auto message = [](Event out) {
-    out.kind = Event::Kind::message;
+    out.kind = kMessageNotice;
     return out;
   };
   const std::vector handlers{node.handler({"message"}, "a"), node.handler({"user"}, "b")};

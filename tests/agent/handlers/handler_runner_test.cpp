@@ -4,6 +4,7 @@
 #include "agent/handlers/lane.h"
 #include "agent/handlers/payload_budget.h"
 #include "samples.h"
+#include "services/state/state_change.h"
 
 #include <doctest/doctest.h>
 #include <signal.h>
@@ -318,7 +319,7 @@ TEST_CASE("a sender gets half of the payload budget that the others leave free")
 
 TEST_CASE("runs for state are never dropped, and take no room from events") {
   Lab lab({{{parse_trigger("state").value(), parse_trigger("user").value()}, {"/bin/sleep", "1000"}, 1h}});
-  const Event owner = member_news(Event::Kind::state_changed, "n2");
+  const Event owner = member_news(kStateNotice, "n2");
   const Payload value = make_payload(std::string(PayloadBudget::kBytesMost / 1024, 'x'));
   for (std::size_t i = 0; i < HandlerRunner::kWaiting + 2; ++i) {
     lab.offer(state_key_event(owner, {std::to_string(i), value}));
@@ -343,7 +344,7 @@ TEST_CASE("a deletion cancels a waiting run only if the handler has not seen the
   CHECK_FALSE(lane.take().event.large);
   set_and_delete();
   CHECK(lane.queue.empty());
-  CHECK(lane.state_runs.empty());
+  CHECK(lane.topic_runs.empty());
 }
 
 TEST_CASE("a slow state handler skips values and ends with the newest, also after a reload") {
@@ -353,7 +354,7 @@ TEST_CASE("a slow state handler skips values and ends with the newest, also afte
                            "echo $QUORUMOR_FROM $QUORUMOR_STATE_CHANGE $QUORUMOR_STATE_KEY $(cat) >> log";
   Lab lab({shell("state", line)});
   const auto change = [&lab](std::uint8_t member, const char* key, const char* value) {
-    const Event event = member_news(Event::Kind::state_changed, member == 1 ? "n1" : "n2", member);
+    const Event event = member_news(kStateNotice, member == 1 ? "n1" : "n2", member);
     return lab.offer(state_key_event(event, {key, value != nullptr ? make_payload(std::string(value)) : nullptr}));
   };
   change(1, "a/first", "0");

@@ -3,6 +3,8 @@
 
 #include "node/io/runtime/event_name.h"
 #include "samples.h"
+#include "services/messages/operations.h"
+#include "services/state/state_change.h"
 
 #include <doctest/doctest.h>
 
@@ -44,17 +46,17 @@ TEST_CASE("Serf's words and our own start a handler") {
       {"dead", Kind::member_dead, true},
       {"epoch_began", Kind::epoch_began, true},
       {"evicted", Kind::member_left, false},
-      {"message", Kind::message, true},
-      {"message:deploy", Kind::message, true},
-      {"message:dep", Kind::message, false},
+      {"message", kMessageNotice, true},
+      {"message:deploy", kMessageNotice, true},
+      {"message:dep", kMessageNotice, false},
       {"message:deploy", Kind::user_event, false},
-      {"user", Kind::message, false},
-      {"*", Kind::message, false},
-      {"state", Kind::state_changed, true},
-      {"state:dep", Kind::state_changed, true},
-      {"state:deploy/", Kind::state_changed, false},
+      {"user", kMessageNotice, false},
+      {"*", kMessageNotice, false},
+      {"state", kStateNotice, true},
+      {"state:dep", kStateNotice, true},
+      {"state:deploy/", kStateNotice, false},
       {"state:dep", Kind::user_event, false},
-      {"*", Kind::state_changed, false},
+      {"*", kStateNotice, false},
   };
   for (const Row& row : kRows) {
     CAPTURE(row.word);

@@ -2,6 +2,7 @@
 #include "agent/handlers/occasion.h"
 
 #include "samples.h"
+#include "services/messages/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -67,7 +68,7 @@ TEST_CASE("an event about a member: Serf's word, and a line with tabs") {
 
 TEST_CASE("a message: its name and sender in the environment, and exactly its payload as input") {
   Event message = user_news("job", "v1");
-  message.kind = Event::Kind::message;
+  message.kind = kMessageNotice;
   const Occasion o = occasion_of(message, std::nullopt);
   for (const char* variable : {"SERF_EVENT=message", "QUORUMOR_MESSAGE=job", "QUORUMOR_FROM=n2",
                                "QUORUMOR_PAYLOAD_SIZE=2", "QUORUMOR_FROM_ID=01000000000000000000000000000000"}) {

@@ -1,8 +1,8 @@
 // Raw bodies, long waits and streams for one reader on the admin socket.
 #include "admin_world.h"
 
-#include "node/api/state_readers.h"
-#include "node/api/url_query.h"
+#include "services/operations/url_query.h"
+#include "services/state/operations.h"
 
 namespace quorumor::admin_test {
 namespace {
@@ -96,18 +96,18 @@ TEST_CASE("waiting messages leave connections for other requests") {
 
 TEST_CASE("a watcher gets the current keys, and then the changes that it has selected") {
   World world;
-  StateReaders readers;
+  const ListState watch{"n1", "a/", true};
   const Payload one = make_payload(std::string("1"));
-  world.handler.queue = readers.open({"n1", "a/", true}, {{.member = "n1", .values = {{"a/old", one}}}});
+  world.handler.queue = watch.open({{.member = "n1", .values = {{"a/old", one}}}});
   Client client(world);
   client.send(get("/v1/state?watch=true"));
   REQUIRE(client.wait_for("current"));
   Event change = some_event();
-  change.kind = Event::Kind::state_changed;
-  change.changes = {{"a/new", make_payload(std::string("\xff"))}, {"a/old", nullptr}, {"b", one}};
-  readers.on_event(change);
+  change.kind = kStateNotice;
+  change.detail = StateChangeList{{"a/new", make_payload(std::string("\xff"))}, {"a/old", nullptr}, {"b", one}};
+  watch.add_changes(change, *world.handler.queue);
   change.name = "n2";
-  readers.on_event(change);
+  watch.add_changes(change, *world.handler.queue);
   world.server->finish([] {});
   REQUIRE(client.wait_closed());
   const std::string first = R"({"member":"n1","id":")" + to_hex(NodeId{}),
@@ -126,15 +126,15 @@ TEST_CASE("a watcher gets the current keys, and then the changes that it has sel
 }
 
 TEST_CASE("a watcher that does not read is cut off, however large the state was at its start") {
-  StateReaders readers;
-  const Payload large = make_payload(std::string(StateReaders::kBacklog * 2 / 3, '\0'));
-  const auto lines = readers.open({.is_watch = true}, {{.values = {{"a", large}, {"b", large}}}});
+  const ListState watch{.watch = true};
+  const Payload large = make_payload(std::string(ListState::kBacklog * 2 / 3, '\0'));
+  const auto lines = watch.open({{.values = {{"a", large}, {"b", large}}}});
   Event change = some_event();
-  change.kind = Event::Kind::state_changed;
-  change.changes = {{"a", large}};
-  readers.on_event(change);
+  change.kind = kStateNotice;
+  change.detail = StateChangeList{{"a", large}};
+  watch.add_changes(change, *lines);
   CHECK_FALSE(lines->is_over());
-  readers.on_event(change);
+  watch.add_changes(change, *lines);
   CHECK(lines->has_overflowed());
 }
 

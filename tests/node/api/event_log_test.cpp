@@ -1,6 +1,8 @@
 #include "node/api/event_log.h"
 
 #include "cli/client/admin_views.h"
+#include "services/messages/operations.h"
+#include "services/state/state_change.h"
 
 #include <doctest/doctest.h>
 
@@ -252,7 +254,7 @@ TEST_CASE("where a reader goes on") {
 }
 
 TEST_CASE("a large payload appears as its size and root, and a change of state as its first keys") {
-  Event event = member_event(Event::Kind::message);
+  Event event = member_event(kMessageNotice);
   event.topic = "model";
   event.large = make_payload(std::string(100'000, 'x'));
   event.manifest.root.fill(std::byte{0xab});
@@ -267,9 +269,10 @@ TEST_CASE("a large payload appears as its size and root, and a change of state a
   CHECK(user.at("root") == root.c_str());
   CHECK(describe(event, {}).text == "message model from member n3 (100000 bytes, root " + root + ")");
 
-  event = member_event(Event::Kind::state_changed);
+  event = member_event(kStateNotice);
+  auto& changes = event.detail.emplace<StateChangeList>();
   for (char key = 'a'; key <= 'j'; ++key) {
-    event.changes.push_back({{key}, key == 'b' ? nullptr : make_payload(std::string("secret"))});
+    changes.push_back({{key}, key == 'b' ? nullptr : make_payload(std::string("secret"))});
   }
   CHECK(event_json(1, kAt, event).find("secret") == std::string::npos);
   CHECK(json::parse(event_json(1, kAt, event)).at("state") ==

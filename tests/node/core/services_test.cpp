@@ -17,7 +17,8 @@ TEST_CASE("services: a shared number or name is reported with both services") {
   static constexpr Budget kBudgets[] = {{"waves", nullptr}};
   static constexpr ServiceCounter kCounters[] = {{"waves", ""}};
   static constexpr ConfigKey kSettings[] = {{"waves", 1s, 0s, 1h, ""}};
-  static constexpr ServiceCommand kCommands[] = {{"waves", ""}};
+  static const ServiceInterface kRoute{.routes = {{.info = {.path = "/v1/waves"}}}};
+  static const ServiceInterface kNotice{.notices = {{Event::Kind{70}, "waves", ""}}};
   const std::pair<ServiceDeclaration, std::string> cases[] = {
       {{.name = "a", .rumors = kRumors}, "rumor kind 70"},
       {{.name = "a", .messages = kMessages}, "message kind 70"},
@@ -26,7 +27,8 @@ TEST_CASE("services: a shared number or name is reported with both services") {
       {{.name = "a", .counters = kCounters}, "counter `waves`"},
       {{.name = "a", .settings = kSettings}, "setting `waves`"},
       {{.name = "a", .file = StoredFile{"waves", 1}}, "file `waves`"},
-      {{.name = "a", .commands = kCommands}, "command `waves`"}};
+      {{.name = "a", .interface = []() -> const ServiceInterface& { return kRoute; }}, "route `/v1/waves`"},
+      {{.name = "a", .interface = []() -> const ServiceInterface& { return kNotice; }}, "notice kind 70"}};
   for (const auto& one : cases) {
     for (const auto& other : cases) {
       ServiceDeclaration second = other.first;

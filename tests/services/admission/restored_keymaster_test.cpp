@@ -2,6 +2,7 @@
 #include "defense/proof/equivocation.h"
 #include "invitation_lab.h"
 #include "services/admission/admissions.h"
+#include "services/admission/operations.h"
 #include "wire/admission_records.h"
 
 #include <map>
@@ -59,7 +60,7 @@ struct RestoreLab : InvitationLab {
   }
   // The marks of the admissions in a node's account, by name.
   std::map<std::string, AccountLine::Mark> account(World::Index node) {
-    const auto parsed = parse_account(state(node).services.get<Admissions>().on_command(0, "").value());
+    const auto parsed = parse_account(ListAdmissions{}.run(state(node).services).value().answer);
     std::map<std::string, AccountLine::Mark> out;
     for (const AccountLine& line : parsed.value()) {
       if (line.is_admission()) out[decode_credential(content_of(line.record)).value().name] = line.mark;

@@ -24,7 +24,7 @@ struct GateLab {
     world.clear_events();
     world.add_meddler(0, [this](NodeCore&, std::span<const Output> outputs) {
       for (const Output& output : outputs) {
-        const auto* const news = std::get_if<QueryNews>(&output);
+        const auto* const news = result_in<QueryNews>(output);
         if (news == nullptr || news->is_over) continue;
         const char* const mark = news->status == AnswerStatus::received ? "received" : "failed: ";
         answers[news->member] =

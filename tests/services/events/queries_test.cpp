@@ -33,7 +33,7 @@ struct QueryLab {
     for (std::size_t i = 0; i < nodes; ++i) {
       world.add_meddler(i, [this](NodeCore&, std::span<const Output> outputs) {
         for (const Output& output : outputs) {
-          if (const auto* news = std::get_if<QueryNews>(&output)) hear(*news);
+          if (const auto* news = result_in<QueryNews>(output)) hear(*news);
         }
         return outputs;
       });

@@ -3,6 +3,7 @@
 
 #include "membership/parts/service.h"
 #include "membership/spread/sender.h"
+#include "services/operations/operation.h"
 
 #include <set>
 
@@ -13,7 +14,6 @@ struct Recorder final : Service {
   static constexpr Budget kBudgets[] = {{"records", budgets::always<kRate>}};
   static constexpr MessageRule kMessages[] = {{MessageKind{kLastServiceKind}, &kBudgets[0]}};
   static constexpr RumorKind kRumors[] = {RumorKind{kLastServiceKind}};
-  static constexpr ServiceCommand kCommands[] = {{"record", "Spread and store a text."}};
   static constexpr StoredFile kFile{"recorded", 200, [](const ClusterId&, Bytes content) {
                                       return content.size() > limits::kSignature;
                                     }};
@@ -22,16 +22,21 @@ struct Recorder final : Service {
                                                    .rumors = kRumors,
                                                    .messages = kMessages,
                                                    .budgets = kBudgets,
-                                                   .file = kFile,
-                                                   .commands = kCommands};
+                                                   .file = kFile};
 
   explicit Recorder(const ServiceHost& host)
       : s(host), slot(host.own_slot), sender(host.sender), record(to_vector(host.own_file)) {}
 
-  Fallible<std::string> on_command(std::size_t /*command*/, std::string_view text) override {
-    if (!hold(join_record(as_bytes(text), {}))) return fail("the cluster is of protocol 1");
-    return std::string();
-  }
+  // Spreads and stores a text.
+  struct Record {
+    std::string text;
+    using Result = NoResult;
+    Fallible<Result> run(const Services& services) const {
+      if (!services.get<Recorder>().hold(join_record(as_bytes(text), {}))) return fail("the cluster is of protocol 1");
+      return NoResult{};
+    }
+  };
+
   IntakeResult on_rumor(RumorOffer& offer) override {
     if (equal(record, offer.rumor.record)) return IntakeResult::known;
     return hold(offer.rumor.record) ? IntakeResult::accepted : IntakeResult::refused;

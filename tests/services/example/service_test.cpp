@@ -13,16 +13,21 @@ struct ServiceLab {
     world.set_parameters({.features = initial_features(protocol)});
     test::form_cluster(world, 4);
   }
-  // The answer, or the failure's message.
-  std::string run(std::size_t node, std::string_view command, std::string_view argument) {
-    std::string answer;
+  // The member that has answered a greeting, or the failure's message. Empty for any other result.
+  std::string run(std::size_t node, const AnyOperation& operation, Duration time = 50ms) {
+    std::string answer = "no result";
+    world.set_operation_listener([&](std::size_t, const OperationNews& news) {
+      const auto* const greeted = std::any_cast<Greet::Result>(&news.result);
+      answer = news.failure ? news.failure->message : greeted != nullptr ? greeted->greeted : "";
+    });
     world.act(node, [&](NodeCore& core) -> std::span<const Output> {
-      const auto outputs = core.command(world.now(), command, argument, answer);
+      const auto outputs = core.call(world.now(), operation, 1);
       if (outputs) return outputs.value();
       answer = outputs.error().message;
       return {};
     });
-    world.run_for(50ms);
+    world.run_for(time);
+    world.set_operation_listener(nullptr);
     return answer;
   }
   void send(std::size_t from, std::size_t to, MessageKind kind, std::string_view payload) {
@@ -42,25 +47,27 @@ struct ServiceLab {
   sim::World world{39};
 };
 
-TEST_CASE("example service: its command sends its message, which the receiver counts") {
+TEST_CASE("example service: its operation ends when the member has answered, and that member gets a notice") {
   ServiceLab lab;
-  CHECK(lab.run(0, "greet", "n2") == "greeted n2");
+  CHECK(lab.run(0, Greet{"n2", "hello"}) == "n2");
   CHECK(lab.greetings(2) == 1);
   CHECK(lab.greetings(1) == 0);
-  CHECK(lab.run(1, "greet", "nobody") == "no other member has that name");
-  CHECK(lab.run(1, "wave", "n2") == "no service has this command");
+  CHECK(lab.world.count(kGreetedNotice) == 1);
+  CHECK(std::string(event_name(kGreetedNotice)) == "greeted");
+  CHECK(lab.run(1, Greet{"nobody", "hello"}) == "no other member has that name");
+  CHECK(lab.run(1, Greet{"n2", "hello"}, 0ms) == "no result");
 }
 
 TEST_CASE("example service: its setting has a default, and is among the node's settings") {
   ServiceLab lab;
-  REQUIRE(lab.run(0, "greet", "n2") == "greeted n2");
-  CHECK(lab.run(0, "greet", "n2").starts_with("the last greeting"));
-  const auto key = std::ranges::find(declared_settings(), "greeting_pause", &ConfigKey::name);
+  const auto key = std::ranges::find(declared_settings(), "greeting_timeout", &ConfigKey::name);
   REQUIRE(key != declared_settings().end());
-  CHECK(key->range() == "0s to 1h");
-  key->write(CoreAccess::impl(lab.world.core(1)).state.config, 0);
-  CHECK(lab.run(1, "greet", "n2") == "greeted n2");
-  CHECK(lab.run(1, "greet", "n2") == "greeted n2");
+  CHECK(key->range() == "1ms to 1h");
+  lab.world.set_pause(2, true);
+  CHECK(lab.run(0, Greet{"n2", "hello"}, 4s) == "no result");
+  CHECK(lab.run(0, Greet{"n3", "hello"}, 0ms).starts_with("the last greeting"));
+  key->write(CoreAccess::impl(lab.world.core(1)).state.config, Duration(100ms).count());
+  CHECK(lab.run(1, Greet{"n2", "hello"}, 200ms) == "the member has not answered in time");
 }
 
 TEST_CASE("services: a member of protocol 1 is sent none of their messages or rumors") {
@@ -69,9 +76,9 @@ TEST_CASE("services: a member of protocol 1 is sent none of their messages or ru
   HeldBody body = *old.body;
   body.features = 0;
   old.body = body;
-  CHECK(lab.run(0, "greet", "n2") == "that member cannot be greeted");
-  CHECK(lab.run(0, "greet", "n1") == "greeted n1");
-  CHECK(lab.run(0, "record", "x") == "the cluster is of protocol 1");
+  CHECK(lab.run(0, Greet{"n2", ""}) == "that member cannot be greeted");
+  CHECK(lab.run(0, Greet{"n1", ""}) == "n1");
+  CHECK(lab.run(0, Recorder::Record{"x"}) == "the cluster is of protocol 1");
 }
 
 TEST_CASE("services: a kind that no service declares is skipped and counted") {
@@ -97,7 +104,7 @@ TEST_CASE("services: the last service in the list gets a budget channel and a fi
   const Persist::What slot = slot_of(Recorder::kFile);
   CHECK(static_cast<std::size_t>(slot) == file_slots() - 1);
   ServiceLab lab;
-  REQUIRE(lab.run(0, "record", "hello").empty());
+  REQUIRE(lab.run(0, Recorder::Record{"hello"}).empty());
   for (std::size_t i = 0; i < file_slots(); ++i) {
     const auto other = static_cast<Persist::What>(i);
     CHECK(as_text(lab.world.disk(0).file(other)).starts_with("hello") == (other == slot));
@@ -106,7 +113,7 @@ TEST_CASE("services: the last service in the list gets a budget channel and a fi
 
 TEST_CASE("services: a rumor reaches all members, and the stored file survives a restart") {
   ServiceLab lab;
-  REQUIRE(lab.run(0, "record", "hello").empty());
+  REQUIRE(lab.run(0, Recorder::Record{"hello"}).empty());
   lab.world.run_for(2s);
   CHECK(lab.recorder(3).written == true);
   lab.world.restart(3);

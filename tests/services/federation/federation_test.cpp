@@ -158,7 +158,7 @@ TEST_CASE("the events of a member that a standby authority has admitted are acce
 
 TEST_CASE("a site's reports are signed by its members, and expire") {
   ReceiverLab lab;
-  const auto reports = [&] { return site_views(lab.world.peek(2)).at(1).reports; };
+  const auto reports = [&] { return lab.world.peek(2).services().get<Federation>().sites().at(1).reports; };
   lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5), lab.report(1, 2), lab.report(2, 9, &lab.forger)}}));
   REQUIRE(reports().size() == 2);
   CHECK(reports()[0].live == 5);
@@ -171,7 +171,7 @@ TEST_CASE("the report of a revoked gateway hides no later report") {
   ReceiverLab lab;
   lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now())));
   lab.send(kBulletinName, encode_bulletin({{}, {lab.report(0, 5), lab.report(1, 2)}}));
-  const auto reports = site_views(lab.world.peek(2)).at(1).reports;
+  const auto reports = lab.world.peek(2).services().get<Federation>().sites().at(1).reports;
   REQUIRE(reports.size() == 1);
   CHECK(reports[0].live == 2);
 }
@@ -182,7 +182,7 @@ TEST_CASE("a query names a pool whose gateways stay silent") {
   const auto missing = std::make_shared<std::vector<std::string>>();
   lab.world.add_meddler(2, [missing](NodeCore&, std::span<const Output> outputs) {
     for (const Output& output : outputs) {
-      const auto* const news = std::get_if<QueryNews>(&output);
+      const auto* const news = result_in<QueryNews>(output);
       if (news != nullptr && news->is_over) *missing = news->missing;
     }
     return outputs;

@@ -29,7 +29,7 @@ Asked ask(PoolLab& lab, Site::Index asker, const Question& question, const std::
   Asked out;
   const auto meddler = lab.a.world.add_meddler(asker, [&out](NodeCore&, std::span<const Output> outputs) {
     for (const Output& output : outputs) {
-      const auto* const news = std::get_if<QueryNews>(&output);
+      const auto* const news = result_in<QueryNews>(output);
       if (news != nullptr && news->is_over) out.end = *news;
       if (news != nullptr && !news->is_over) CHECK(out.answers.emplace(news->pool + "/" + news->member, *news).second);
     }
@@ -120,7 +120,7 @@ TEST_CASE("late signers cross too, for receivers that need more than the origin'
 
 TEST_CASE("one gateway of each site is enough, and the reports of crashed ones disappear") {
   PoolLab lab;
-  const auto reports_of_a = [&] { return site_views(lab.b.world.peek(3)).at(1).reports; };
+  const auto reports_of_a = [&] { return lab.b.world.peek(3).services().get<Federation>().sites().at(1).reports; };
   REQUIRE(reports_of_a().size() == 2);
   CHECK(reports_of_a()[1].live == 4);
   REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "before"));

@@ -1,8 +1,8 @@
 // Simulated pools that run in step, and gateways between them.
 #pragma once
 
-#include "node/core/federation_calls.h"
 #include "services/federation/forwarder.h"
+#include "services/federation/operations.h"
 #include "services/payloads/payload_lab.h"
 
 #include <array>
@@ -22,7 +22,7 @@ struct LabPool : Site {
   }
   template <class Act>
   void with(Index node, const Act& act) {
-    world.act(node, [&](NodeCore& core) { return with_federation(core, world.now(), act); });
+    world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{act}).value(); });
   }
   void accept(std::vector<ForeignPool> pools) {
     accepted = std::move(pools);

@@ -30,7 +30,7 @@ struct AnswerLab : PayloadLab {
     });
     const auto meddler = world.add_meddler(asker, [this](NodeCore&, std::span<const Output> outputs) {
       for (const Output& output : outputs) {
-        const auto* const news = std::get_if<QueryNews>(&output);
+        const auto* const news = result_in<QueryNews>(output);
         if (news == nullptr || news->status == AnswerStatus::working) continue;
         CHECK_FALSE(end);
         if (news->is_over) end = *news;

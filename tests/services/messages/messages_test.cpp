@@ -1,5 +1,6 @@
 // Direct messages in simulated clusters.
 #include "services/messages/messages.h"
+#include "services/messages/operations.h"
 #include "services/payloads/payload_lab.h"
 
 #include <set>
@@ -9,22 +10,32 @@ using namespace quorumor::test;
 
 namespace {
 
-using Ending = MessageNews::Result;
+enum class Ending { delivered, refused, timed_out, gone };
+
+Ending ending_of(const OperationNews& news) {
+  if (!news.failure) return Ending::delivered;
+  const auto says = [&news](const char* words) { return news.failure->message.find(words) != std::string::npos; };
+  if (says("refuses messages")) return Ending::refused;
+  if (says("has not acknowledged the message in time")) return Ending::timed_out;
+  REQUIRE(says("has stopped or restarted"));
+  return Ending::gone;
+}
 
 struct MessageLab : PayloadLab {
   std::map<std::uint64_t, Ending> results;
   std::uint64_t tickets = 0;
 
   explicit MessageLab(std::size_t members, std::uint64_t seed = 1) : PayloadLab(members, seed) {
-    world.set_message_listener(
-        [this](Index, const MessageNews& news) { CHECK(results.emplace(news.ticket, news.result).second); });
+    world.set_operation_listener(
+        [this](Index, const OperationNews& news) { CHECK(results.emplace(news.ticket, ending_of(news)).second); });
   }
   // The failure's text; empty if the message was sent.
   std::string post(Index from, std::string to, const Payload& payload, std::string name = "note",
                    std::chrono::milliseconds timeout = 10s) {
     std::string problem;
     world.act(from, [&](NodeCore& core) -> std::span<const Output> {
-      const auto sent = core.send(world.now(), {tickets + 1, std::move(to), std::move(name), payload, timeout});
+      const auto sent =
+          core.call(world.now(), DirectMessage{std::move(to), std::move(name), payload, timeout}, tickets + 1);
       if (sent) return ++tickets, sent.value();
       problem = sent.error().message;
       return {};
@@ -38,7 +49,7 @@ struct MessageLab : PayloadLab {
   std::multiset<std::string> inbox(Index node) const {
     std::multiset<std::string> all;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == node && r.event.kind == Event::Kind::message) all.emplace(as_text(r.event.data()));
+      if (r.node == node && r.event.kind == kMessageNotice) all.emplace(as_text(r.event.data()));
     }
     return all;
   }
@@ -239,7 +250,7 @@ TEST_CASE("a message that cannot be sent fails at once, and says what to do") {
 TEST_CASE("a cluster of protocol 1 is told how to switch messages on") {
   sim::World world(1);
   form_cluster(world, 2);
-  const auto sent = world.core(0).send(world.now(), {1, "n1", "note"});
+  const auto sent = world.core(0).call(world.now(), DirectMessage{"n1", "note"}, 1);
   REQUIRE_FALSE(sent);
   CHECK(mentions(sent.error().message, "enable protocol-2"));
 }

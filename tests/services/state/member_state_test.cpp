@@ -2,7 +2,7 @@
 #include "state_lab.h"
 
 #include "node/core/services.h"
-#include "node/core/state_calls.h"
+#include "services/state/operations.h"
 
 using namespace quorumor;
 using test::set_to;
@@ -25,13 +25,13 @@ TEST_CASE("a key that is set, changed or deleted reaches all members in a datagr
   lab.world.run_for(10s);
   CHECK(lab.count(2, "state_heads_signed") == 2);
   CHECK(lab.total("state_pulls") + lab.total("state_reconciliations") == 0);
-  const auto services = lab.world.peek(7).states("", "svc/");
+  const auto services = lab.world.peek(7).read(ReadStates{"", "svc/"});
   REQUIRE(services.size() == 2);
   CHECK(services[0].member == "n1");
   CHECK(services[1].values.size() == 1);
   CHECK(services[1].version == 5);
-  CHECK(lab.world.peek(7).states("n2", "").size() == 1);
-  CHECK(lab.world.peek(7).states("n1", "flag").empty());
+  CHECK(lab.world.peek(7).read(ReadStates{"n2", ""}).size() == 1);
+  CHECK(lab.world.peek(7).read(ReadStates{"n1", "flag"}).empty());
 }
 
 TEST_CASE("a wrong key or size changes nothing, and the error says what to do") {
@@ -40,7 +40,7 @@ TEST_CASE("a wrong key or size changes nothing, and the error says what to do") 
   const auto refuses = [&](const std::vector<StateChange>& changes, const char* hint) {
     const auto error = lab.attempt(0, changes);
     return error && error->usage && error->message.find(hint) != std::string::npos &&
-           !lab.world.peek(0).check_state(changes);
+           !ChangeState{changes}.check(lab.world.peek(0).services());
   };
   CHECK(refuses({set_to("a", "")}, "state_max is 65536"));
   CHECK(refuses({{"k"}, set_to("a b", "")}, "without spaces"));
@@ -104,7 +104,7 @@ TEST_CASE("a late joiner gets all states at once, and brings its own") {
   lab.world.run_for(90s);
   const auto late = lab.add();
   lab.set(late, "set", "before the join");
-  CHECK(lab.within(1s, [&] { return lab.world.peek(late).states("", "").size() == 9; }));
+  CHECK(lab.within(1s, [&] { return lab.world.peek(late).read(ReadStates{"", ""}).size() == 9; }));
   CHECK(lab.reaches_all(late, 1s));
   CHECK(lab.count(late, "state_heads_applied") == 8);
   CHECK(lab.count(late, "state_reconciliations") == 1);
@@ -115,7 +115,7 @@ TEST_CASE("members that start together with their states converge") {
   for (int i = 0; i < 15; ++i) lab.set(lab.add(), "k", "v");
   CHECK(lab.within(5s, [&] {
     for (std::size_t i = 0; i < 16; ++i) {
-      if (lab.world.peek(i).states("", "").size() != 15) return false;
+      if (lab.world.peek(i).read(ReadStates{"", ""}).size() != 15) return false;
     }
     return true;
   }));
@@ -277,9 +277,9 @@ TEST_CASE("changes wait for a slow disk, share the next write, and fail with the
   CHECK(writes[1].keys() == 3);
 
   lab.set(0, "d", "1");
-  CHECK(own_state_versions(lab.world.peek(0)).accepted == 4);
+  CHECK(lab.world.peek(0).services().get<MemberStates>().own().accepted().last() == 4);
   finish(false);
-  CHECK(own_state_versions(lab.world.peek(0)).accepted == 1);
+  CHECK(lab.world.peek(0).services().get<MemberStates>().own().accepted().last() == 1);
   REQUIRE(writes.size() == 3);
   CHECK(writes[2].root() == writes[0].root());
   lab.set(0, "e", "1");
@@ -296,5 +296,5 @@ TEST_CASE("the count of keys has each member once, and no deleted key") {
   lab.set(1, "a", "1");
   lab.change(0, {{"b"}});
   lab.world.run_for(1s);
-  for (std::size_t i = 0; i < 3; ++i) CHECK(count_state_keys(lab.world.peek(i)) == 3);
+  for (std::size_t i = 0; i < 3; ++i) CHECK(lab.world.peek(i).services().get<MemberStates>().keys() == 3);
 }

@@ -2,6 +2,8 @@
 // the same member at every node.
 #include "membership/parts/names.h"
 #include "node/core/explanation.h"
+#include "services/messages/operations.h"
+#include "services/state/operations.h"
 #include "sim/world/invitations.h"
 #include "state_lab.h"
 
@@ -62,7 +64,8 @@ struct NameLab : test::StateLab {
 
   Words listed(Index reader) const {
     Words out;
-    for (const StateView& view : world.peek(reader).states("web", "backend")) out.push_back(*view.values.at("backend"));
+    for (const StateView& view : world.peek(reader).read(ReadStates{"web", "backend"}))
+      out.push_back(*view.values.at("backend"));
     std::sort(out.begin(), out.end());
     return out;
   }
@@ -71,7 +74,9 @@ struct NameLab : test::StateLab {
     Words out;
     for (const sim::Recorded& r : world.events()) {
       if (r.node != reader || r.event.name != "web") continue;
-      for (const StateChange& change : r.event.changes) out.push_back(change.value ? *change.value : "-");
+      if (r.event.kind != kStateNotice) continue;
+      for (const StateChange& change : r.event.details<StateChangeList>())
+        out.push_back(change.value ? *change.value : "-");
     }
     return out;
   }
@@ -100,7 +105,9 @@ struct NameLab : test::StateLab {
   // The nodes that get a message and a query for the name.
   std::vector<Index> reached() {
     world.clear_events();
-    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.send(world.now(), {1, "web", "hello"}); }));
+    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) {
+      return core.call(world.now(), DirectMessage{"web", "hello"});
+    }));
     Question question;
     question.name = "load";
     question.timeout = 2s;
@@ -109,7 +116,7 @@ struct NameLab : test::StateLab {
     world.run_for(3s);
     std::vector<Index> out;
     for (const sim::Recorded& r : world.events()) {
-      if (r.event.kind == Event::Kind::message || r.event.kind == Event::Kind::query) out.push_back(r.node);
+      if (r.event.kind == kMessageNotice || r.event.kind == Event::Kind::query) out.push_back(r.node);
     }
     return out;
   }
@@ -264,7 +271,9 @@ TEST_CASE("names: under a shared secret two members that answer both hold the na
   const auto older = lab.admitted("first");
   const auto newer = lab.admitted("second");
   CHECK(lab.listed(1) == Words{"first", "second"});
-  CHECK(sim::bring(lab.world, 1, [&](NodeCore& core) { return core.send(lab.world.now(), {1, "web", "hello"}); }));
+  CHECK(sim::bring(lab.world, 1, [&](NodeCore& core) {
+    return core.call(lab.world.now(), DirectMessage{"web", "hello"});
+  }));
 
   lab.world.clear_events();
   lab.crash(newer);

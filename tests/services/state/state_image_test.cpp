@@ -1,4 +1,5 @@
 // Images, deltas and the formats of member state.
+#include "services/state/state_change.h"
 #include "state_lab.h"
 
 using namespace quorumor;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "services/state/member_state.h"
+#include "services/state/operations.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 
@@ -60,14 +61,16 @@ struct StateLab {
   }
 
   std::optional<Failure> attempt(Index i, const std::vector<StateChange>& changes) {
-    return sim::bring(world, i, [&](NodeCore& core) { return core.change_state(world.now(), changes); });
+    return sim::bring(world, i, [&](NodeCore& core) {
+      return core.call(world.now(), ChangeState{{changes.begin(), changes.end()}});
+    });
   }
   void change(Index i, const std::vector<StateChange>& changes) { REQUIRE_FALSE(attempt(i, changes).has_value()); }
   void set(Index i, std::string key, std::string value) { change(i, {set_to(std::move(key), std::move(value))}); }
 
   Values seen(Index reader, Index owner) const {
     Values values;
-    for (const StateView& view : world.peek(reader).states(to_hex(world.id(owner)), "")) {
+    for (const StateView& view : world.peek(reader).read(ReadStates{to_hex(world.id(owner)), ""})) {
       for (const auto& [key, value] : view.values) values[key] = *value;
     }
     return values;
@@ -76,8 +79,9 @@ struct StateLab {
   Values told(Index reader, Index owner) const {
     Values values;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node != reader || r.event.kind != Event::Kind::state_changed || r.event.id != world.id(owner)) continue;
-      for (const StateChange& c : r.event.changes) c.value ? void(values[c.key] = *c.value) : void(values.erase(c.key));
+      if (r.node != reader || r.event.kind != kStateNotice || r.event.id != world.id(owner)) continue;
+      for (const StateChange& c : r.event.details<StateChangeList>())
+        c.value ? void(values[c.key] = *c.value) : void(values.erase(c.key));
     }
     return values;
   }

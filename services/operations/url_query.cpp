@@ -1,4 +1,4 @@
-#include "node/api/url_query.h"
+#include "services/operations/url_query.h"
 
 #include "base/bytes.h"
 #include "base/text.h"

@@ -16,5 +16,8 @@ struct ForeignPool {
   ClusterId cluster{};    // derived from the authority and the pool's label
   std::size_t liars = 1;  // B: a forwarded quorum event needs more signers than this
 };
+// The service's option (CoreOptions::service_options): the pools whose forwarded events this node accepts, at most
+// kForeignPoolsMax. All sites can share one list, so an entry for this node's own cluster is ignored.
+using ForeignPools = std::vector<ForeignPool>;
 
 }  // namespace quorumor

@@ -1,4 +1,4 @@
-#include "node/api/line_queue.h"
+#include "services/operations/line_queue.h"
 
 #include "base/assert.h"
 #include "base/base64.h"

@@ -1,0 +1,20 @@
+#include "services/admission/operations.h"
+
+#include "services/admission/admissions.h"
+#include "services/operations/route_of.h"
+
+namespace quorumor {
+
+Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) const {
+  const Admissions& admissions = services.get<Admissions>();
+  if (admissions.is_silent()) return fail(to_string(BroadcastError::ending));
+  if (!argument.empty()) return misuse("admissions takes no argument");
+  return Result{encode_account(admissions.account())};
+}
+
+const ServiceInterface& admission_interface() {
+  static const ServiceInterface offered{.routes = {route_of<ListAdmissions>()}};
+  return offered;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,27 @@
+// The operations of invitations.
+#pragma once
+
+#include "services/operations/fields.h"
+#include "services/operations/interface.h"
+
+namespace quorumor {
+
+// The credentials that keymasters have signed, as text (account.h).
+struct ListAdmissions {
+  QUORUMOR_FIELDS(ListAdmissions, (api::Text, argument));
+  QUORUMOR_JSON_OBJECT(Result, (api::Text, answer));
+  static constexpr OperationInfo kInfo{
+      .method = "POST",
+      .path = "/v1/services/admission/admissions",
+      .text =
+          "Print the credentials that keymasters have signed, for `authority close --from`. Optional body: "
+          R"(`{"argument": "TEXT"}`. Returns `answer`.)",
+      .command = "admissions",
+      .help = "Print the credentials that keymasters have signed, for `authority close --from`."};
+
+  Fallible<Result> run(const Services& services) const;
+};
+
+const ServiceInterface& admission_interface();
+
+}  // namespace quorumor

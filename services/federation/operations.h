@@ -1,0 +1,44 @@
+// The operations of federation.
+#pragma once
+
+#include "services/operations/fields.h"
+#include "services/operations/interface.h"
+
+namespace quorumor {
+
+class Federation;
+
+// Runs a gateway's step (forwarder.h) as one call of the core. Do not pass it to a call that may be deferred.
+struct GatewayStep {
+  FunctionRef<void(Federation&)> step;
+  using Result = NoResult;
+
+  Fallible<Result> run(const Services& services) const;
+};
+
+namespace api {
+QUORUMOR_JSON_OBJECT(SiteGateway, (Text, name), (Text, id), (Count, live), (Count, failed), (Integer, age_ms));
+// `live` and `failed` are this node's own counts for its own pool. For another pool they are those of the report with
+// the median of `live`, and null without a report. `disagree` is true if the gateways' counts differ.
+QUORUMOR_JSON_OBJECT(Site, (Text, name), (Text, cluster), (bool, own), (optional<Count>, live),
+                     (optional<Count>, failed), (bool, disagree), (vector<SiteGateway>, gateways));
+// `unaccepted`: forwarded events and queries of pools that this node does not accept, since its start.
+QUORUMOR_JSON_OBJECT(Sites, (vector<Site>, sites), (std::uint64_t, unaccepted));
+}  // namespace api
+
+struct ListSites {
+  using Result = api::Sites;
+  static constexpr OperationInfo kInfo{
+      .method = "GET",
+      .path = "/v1/sites",
+      .text =
+          "Returns `sites`: this pool and each accepted one, with `name`, `own`, the `live` and `failed` members "
+          "(null without a report), the report of each of its `gateways`, and whether they `disagree`. "
+          "`unaccepted` counts the forwarded events of other pools."};
+
+  static Fallible<RouteAnswer> serve(const RouteContext& context);
+};
+
+const ServiceInterface& federation_interface();
+
+}  // namespace quorumor

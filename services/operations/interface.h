@@ -1,0 +1,85 @@
+// What a service offers to applications (ServiceDeclaration::interface). The admin API, the command line, the metrics
+// and the handlers read these tables, and know no service by name. docs/ARCHITECTURE.md has an example.
+#pragma once
+
+#include "services/operations/line_queue.h"
+#include "services/operations/notice.h"
+#include "services/operations/operation.h"
+#include "services/operations/url_query.h"
+
+#include <memory>
+
+namespace quorumor {
+
+// The answer to a request that has succeeded. One of the three forms is set.
+struct RouteAnswer {
+  std::string json{};
+  Payload raw{};
+  std::shared_ptr<LineQueue> lines{};
+};
+// A failure becomes the status 400 with `usage`, 404 with `not_found`, and otherwise 409.
+using Respond = std::function<void(const Fallible<RouteAnswer>&)>;
+
+// The running node, for one request.
+class RouteContext {
+ public:
+  struct Named {
+    NodeId id;
+    std::string name;
+  };
+  using Sink = std::function<void(const OperationNews&)>;
+  using Watcher = std::function<void(const Event& event, const Services& services, LineQueue& lines)>;
+
+  virtual const Services& services() const = 0;
+  virtual const std::string& label() const = 0;  // of the cluster
+  virtual WallTime wall_now() const = 0;
+  // The member with this name or id; this node if `member` is empty. Fails with `not_found`.
+  virtual Fallible<Named> find_member(const std::string& member) const = 0;
+  // As Driver::begin.
+  virtual Fallible<void> begin(AnyOperation operation, Sink sink) const = 0;
+  // Calls `watcher` with each later event, until the client has dropped the lines. No event can fall between what a
+  // route has read and this call.
+  virtual void watch(const std::shared_ptr<LineQueue>& lines, Watcher watcher) const = 0;
+
+ protected:
+  ~RouteContext() = default;
+};
+
+struct RequestText {
+  std::string_view query{};
+  std::string_view body{};
+  Payload raw{};  // owns `body` if the route takes bytes; never null then
+};
+
+struct HttpRequest {
+  OperationInfo info{};
+  std::string target{};
+  Payload body{};
+};
+
+// Made by route_of (route_of.h).
+struct ServiceRoute {
+  using Serve = std::function<void(const RouteContext&, const Respond&)>;  // responds once, perhaps later
+
+  OperationInfo info{};
+  std::vector<std::string> fields{};  // of the request
+  bool takes_query = false;
+  bool takes_bytes = false;
+  // Checks a request completely, without a node.
+  Fallible<Serve> (*parse)(const RequestText&) = nullptr;
+  HttpRequest (*from_arguments)(const UrlQuery&) = nullptr;  // only with OperationInfo::command
+};
+
+struct Gauge {
+  std::string_view name;  // without "quorumor_"
+  std::string_view help;
+  std::uint64_t value = 0;
+};
+
+struct ServiceInterface {
+  std::vector<ServiceRoute> routes{};
+  std::vector<NoticeType> notices{};
+  std::vector<Gauge> (*gauges)(const Services&) = nullptr;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,65 @@
+// A notice is an Event of a kind that a service declares. Its typed details are in Event::detail. The NoticeType tells
+// the log, the event stream, handlers and the reference what they need, so none of them knows the service.
+#pragma once
+
+#include "base/failure.h"
+#include "base/function_ref.h"
+#include "membership/parts/output.h"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace boost::json {
+class value;
+}
+
+namespace quorumor {
+
+enum class LogLevel { debug, info, warning, error };
+
+// What a handler's program gets, in addition to the variables of every event (agent/handlers/occasion.h).
+struct HandlerInput {
+  std::vector<std::string>& environment;  // "NAME=VALUE"
+  std::string& input;
+};
+// QUORUMOR_FROM, QUORUMOR_FROM_ID and QUORUMOR_PAYLOAD_SIZE, and the event's payload as standard input.
+void add_sender(const Event& event, const HandlerInput& out);
+
+// A word in a handler's `on`.
+struct NoticeTrigger {
+  std::string_view word;
+  bool (*matches)(const Event& notice, std::string_view topic) = nullptr;  // nullptr: every notice of its type
+  std::string_view topic_form{};                                           // "NAME" for word:NAME; empty: takes none
+  Fallible<void> (*check_topic)(std::string_view topic) = nullptr;         // required with `topic_form`
+};
+
+// What happens to the runs that wait for a slow handler.
+enum class Backlog : std::uint8_t {
+  bounded,          // new ones are dropped when the queue is full
+  stored,           // the same, and they survive a restart; only for notices that agent/handlers/pending_file.h knows
+  newest_few,       // the oldest one is skipped
+  newest_by_topic,  // one for each member and topic, with the newest `large`; a null `large` deletes the topic
+  member            // merged like the changes of the member `id`, whose line is the input
+};
+
+struct NoticeType {
+  Event::Kind kind;       // a fixed number from kFirstNoticeKind on that no other service has
+  std::string_view name;  // in `quorumor events`
+  std::string_view text;  // Markdown, for the reference
+  LogLevel level = LogLevel::warning;
+  std::string (*sentence)(const Event&) = nullptr;  // for the log; nullptr: the event's reason
+  // The field `name` of the event's JSON line, which is null in other events. nullptr: there is no such field.
+  boost::json::value (*json)(const Event&) = nullptr;
+
+  std::vector<NoticeTrigger> triggers{};  // empty: `name`, without a topic
+  Backlog backlog = Backlog::bounded;
+  // Calls `run` for each run of a handler that the notice causes. nullptr: one run, for the notice itself.
+  void (*split)(const Event&, FunctionRef<void(const Event&)> run) = nullptr;
+  void (*fill_input)(const Event&, const HandlerInput&) = nullptr;
+};
+
+// "member n2", or the id if the event has no name.
+std::string member_text(const Event& event);
+
+}  // namespace quorumor

@@ -1,0 +1,34 @@
+// Member state as applications see it: its changes, and the notice that reports them.
+#pragma once
+
+#include "membership/parts/output.h"
+
+#include <map>
+
+namespace quorumor {
+
+// One key of a member's state.
+struct StateChange {
+  std::string key;
+  Payload value{};  // null: the key is deleted
+};
+using StateChangeList = std::vector<StateChange>;
+
+// The state of the member `id` (perhaps this node) has changed. The detail is a StateChangeList, sorted by key. When
+// the member is forgotten or evicted, all its keys are deleted.
+inline constexpr Event::Kind kStateNotice{kFirstNoticeKind + 1};
+
+// Handlers run once for each changed key. This returns an event for one change, with the key as its topic and the value
+// as its `large` payload, which is null after a deletion.
+Event state_key_event(const Event& notice, const StateChange& change);
+
+// A member's state as this node knows it.
+struct StateView {
+  NodeId id{};
+  std::string member{};  // its name
+  Generation generation{};
+  std::uint64_t version = 0;
+  std::map<std::string, Payload, std::less<>> values{};
+};
+
+}  // namespace quorumor
