@@ -3,6 +3,7 @@
 
 #include "base/time.h"
 #include "node/api/json/objects.h"
+#include "services/operations/interface.h"
 
 #include <boost/json/object.hpp>
 
@@ -20,17 +21,6 @@ struct CheckLimits {
   double lost_percent = 1;            // datagrams that the kernel dropped, of those that came
   std::int64_t disk_free_mb = 100;    // in the node's directory
   std::optional<Duration> epoch_age;  // of the newest epoch; empty: of any age
-};
-
-struct CheckResult {
-  std::string subject;  // "quorum"
-  bool is_well = false;
-  std::string text;
-  bool is_warning = false;  // well, but the operator should read it
-
-  static CheckResult warning(std::string subject, std::string text) {
-    return {std::move(subject), true, std::move(text), true};
-  }
 };
 
 // `disk_free`: bytes, empty if unknown.

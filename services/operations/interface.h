@@ -76,10 +76,34 @@ struct Gauge {
   std::uint64_t value = 0;
 };
 
+// One line of `quorumor check`.
+struct CheckResult {
+  std::string subject;  // "quorum"
+  bool is_well = false;
+  std::string text;
+  bool is_warning = false;  // well, but the operator should read it
+
+  static CheckResult warning(std::string subject, std::string text) {
+    return {std::move(subject), true, std::move(text), true};
+  }
+};
+
+// A service's field in GET /v1/status, and what `quorumor status` and `quorumor check` make of it. All are required.
+struct StatusSection {
+  std::string_view key;
+  boost::json::value (*json)(const Services&);  // null: the field is left out
+  const char* title;                            // of its line; at most 11 characters
+  std::string (*line)(const boost::json::value&);
+  CheckResult (*check)(const boost::json::value&);
+};
+
 struct ServiceInterface {
   std::vector<ServiceRoute> routes{};
   std::vector<NoticeType> notices{};
   std::vector<Gauge> (*gauges)(const Services&) = nullptr;
+  std::vector<StatusSection> status{};
+  // A failure delays /readyz. `quorumor wait` asks that route only if the status has a service's section.
+  Fallible<void> (*check_ready)(const Services&) = nullptr;
 };
 
 }  // namespace quorumor

@@ -51,6 +51,8 @@ struct NoticeType {
   std::string (*sentence)(const Event&) = nullptr;  // for the log; nullptr: the event's reason
   // The field `name` of the event's JSON line, which is null in other events. nullptr: there is no such field.
   boost::json::value (*json)(const Event&) = nullptr;
+  // What `quorumor events` prints for that field, in place of the member and the reason.
+  std::string (*line)(const boost::json::value&) = nullptr;
 
   std::vector<NoticeTrigger> triggers{};  // empty: `name`, without a topic
   Backlog backlog = Backlog::bounded;

@@ -36,6 +36,7 @@ std::string url_encoded(std::string_view text) {
 }  // namespace
 
 Fallible<UrlQuery> parse_url_query(std::string_view query, const std::vector<std::string>& known) {
+  if (known.empty() && !query.empty()) return misuse("this path takes no query");
   UrlQuery out;
   while (!query.empty()) {
     const std::string_view pair = query.substr(0, query.find('&'));
