@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service's command gets a subcommand, a route and lines in the reference: command_test.py PROGRAM"""
+"""A service's operation and notice reach the API, the CLI, handlers and the reference: command_test.py PROGRAM"""
 import json
 import sys
 import time
@@ -11,11 +11,10 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests/e2e"), str(ROOT / "scripts/lib")]
 
 import reference  # noqa: E402
-from agents import AdminConnection, Place  # noqa: E402
+from agents import AdminConnection, Place, wait  # noqa: E402
 
 PROGRAM = Path(sys.argv.pop(1)).resolve()
-PATH = "/v1/services/greeting/greet"
-DOC = "Send a greeting to the member with this name."
+PATH = "/v1/greet"
 
 
 class ServiceCommand(unittest.TestCase):
@@ -27,10 +26,14 @@ class ServiceCommand(unittest.TestCase):
         cls.place.node("n1", roles=["keymaster"])
         cls.place.node("n2")
         cls.place.start("n1", bootstrap=True)
-        cls.place.start("n2", join=["n1"])
+        cls.heard = Path(cls.place.path("heard"))
+        settings = Path(cls.place.path("n2.toml"))
+        script = f'echo "$QUORUMOR_EVENT $QUORUMOR_FROM $(cat)" >> {cls.heard}'
+        settings.write_text(f'[[handler]]\non = ["greeted"]\ncommand = ["sh", "-c", {json.dumps(script)}]\n')
+        cls.place.start("n2", join=["n1"], more=["--config", str(settings)])
 
     def greet(self, node, *words):
-        """Tries again while the agent starts or joins, or while the last greeting is too recent."""
+        """Tries again while the agent starts or joins."""
         deadline = time.monotonic() + 60
         while True:
             done = self.place.call("greet", "--dir", self.place.path(node), *words)
@@ -46,18 +49,30 @@ class ServiceCommand(unittest.TestCase):
         response = connection.getresponse()
         return response.status, json.loads(response.read())
 
-    def test_the_command_reaches_the_service_and_is_in_the_reference(self):
-        self.assertEqual(json.loads(self.greet("n2", "n1", "--json")), {"answer": "greeted n1"})
-        self.assertEqual(self.greet("n1", "n2"), "greeted n2\n")
-        self.assertEqual(self.post('{"name": "n2"}'), (400, {"error": 'the only key is "argument"'}))
-        self.assertEqual(self.post('{"argument": 2}'), (400, {"error": '"argument" must be a string'}))
-        time.sleep(1)  # greeting_pause
+    def test_the_result_comes_later_and_a_handler_gets_the_notice(self):
+        self.assertEqual(json.loads(self.greet("n2", "n1", "--json"))["greeted"], "n1")
+        self.assertRegex(self.greet("n1", "n2", "good morning"), r"\Agreeted: n2\nround_trip_ms: \d+\n\Z")
+        wait(lambda: self.heard.exists() and "greeted n1 good morning\n" in self.heard.read_text(), 60, "the handler")
+        self.assertIn("member n1 greets this node", self.place.log("n2"))
+        status, result = self.post('{"member": "n2", "words": "again"}')
+        self.assertEqual((status, list(result)), (200, ["greeted", "round_trip_ms"]))
+
+    def test_a_wrong_request_gets_one_line(self):
+        self.greet("n1", "n2")
+        unknown = "unknown key in the body; known are member, words"
+        self.assertEqual(self.post('{"name": "n2"}'), (400, {"error": unknown}))
+        self.assertEqual(self.post('{"member": 2}'), (400, {"error": '"member" must be a string'}))
         self.assertEqual(self.post(""), (400, {"error": "no other member has that name"}))
         refused = self.place.call("greet", "nobody", "--dir", self.place.path("n1"))
         self.assertEqual(refused.returncode, 2)
         self.assertIn("no other member has that name", refused.stderr)
-        self.assertIn(f"| `POST {PATH}` | {DOC} ", reference.http_api(Path(self.place.path("n1"))))
-        self.assertIn(DOC, self.place.run("--help"))
+
+    def test_the_reference_and_the_help_describe_both(self):
+        self.greet("n1", "n2")
+        page = reference.http_api(Path(self.place.path("n1")))
+        self.assertIn(f"| `POST {PATH}` | Sends `words` to a `member`, and waits for its answer. ", page)
+        self.assertIn("| `greeted` | A member has greeted this node. ", page)
+        self.assertIn("Send a greeting to a member", self.place.run("--help"))
 
 
 if __name__ == "__main__":
