@@ -35,6 +35,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} sees too few members to declare anybody dead"
+      - alert: QuorumorNoViewQuorum
+        expr: quorumor_agreed_view_in_touch == 0 and quorumor_agreed_views == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no view quorum; quorumor status names the missing voters"
+      - alert: QuorumorNoKeymaster
+        expr: quorumor_keymasters_alive == 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no keymaster, so keys cannot rotate and invitations admit nobody"
       - alert: QuorumorEclipsed
         expr: quorumor_eclipsed == 1
         for: 5m

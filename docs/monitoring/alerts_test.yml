@@ -6,6 +6,12 @@ tests:
       # A node that is well in its first twenty minutes, and then loses what each alert is about.
       - {series: 'quorumor_joined{instance="n1"}', values: '1x20 0x20'}
       - {series: 'quorumor_quorum{instance="n1"}', values: '1x20 0x20'}
+      - {series: 'quorumor_agreed_views{instance="n1"}', values: '1x40'}
+      - {series: 'quorumor_agreed_view_in_touch{instance="n1"}', values: '1x20 0x20'}
+      - {series: 'quorumor_keymasters_alive{instance="n1"}', values: '1x20 0x20'}
+      # A node of a cluster without views raises no alert.
+      - {series: 'quorumor_agreed_views{instance="n2"}', values: '0x40'}
+      - {series: 'quorumor_agreed_view_in_touch{instance="n2"}', values: '0x40'}
       - {series: 'quorumor_eclipsed{instance="n1"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="dead"}', values: '0x20 1x20'}
       - {series: 'quorumor_members{instance="n1",state="suspect"}', values: '0x20 1x20'}
@@ -32,7 +38,7 @@ tests:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 36m
         exp_samples:
-          - {labels: '{}', value: 11}  # all, without the two about what has grown: it grows no more
+          - {labels: '{}', value: 13}  # all, without the two about what has grown: it grows no more
   - interval: 1m
     input_series:
       # After twenty minutes, n1 stops, and n2 leaves a text file behind. n3 stays, and db was never an agent.
