@@ -10,6 +10,7 @@ import json
 import os
 import pty
 import random
+import shutil
 import signal
 import subprocess
 import sys
@@ -336,6 +337,56 @@ class State(Case):
         self.assertEqual(self.keys("n1", "life"), [("owner", "life")])
         c.ok("n1", "forget", "owner")
         self.assertEqual(self.keys("n1", "life"), [])
+
+
+class LostDisk(Case):
+    AGENTS = 2
+
+    def start_web(self):
+        """Starts the invited member `web` with an empty directory, always at the same address."""
+        c = self.c
+        shutil.rmtree(c.path("web"), ignore_errors=True)
+        c.start("web", more=[*c.more, "--invitation", c.path("invitation"), "--name", "web"])
+        wait(lambda: (c.ask("web", "status") or {}).get("joined"), PATIENCE)
+        c.follow("web")
+
+    def state(self, reader):
+        listed = json.loads(self.c.ok(reader, "state", "list", "--json"))
+        return {(e["member"], e["key"]): e["value"] for e in listed}
+
+    def send_to_all(self, topic, content):
+        c = self.c
+        c.ok("web", "event", topic, "--file", self.file(content), "--ttl", "10m")
+        for name in c.readers:
+            wait(lambda: c.told(name, topic), PATIENCE)
+            [(_, told)] = c.told(name, topic)
+            is_large = len(content) > 512
+            got = c.ok(name, "payloads", "--get", told["root"]) if is_large else told["payload"].encode()
+            self.assertTrue(got == content, (name, topic))
+
+    def test_a_member_returns_under_its_name_with_new_state_and_events(self):
+        c, first = self.c, noise(100_000)
+        c.run("authority", "invite", "--authority", c.path("authority"), "--uses", "2", "--introduce", c.address("n1"),
+              "--out", c.path("invitation"))
+        c.ok("n1", "state", "set", "bystander", "kept")
+        self.start_web()
+        for key in ("dropped", "changed"):
+            c.ok("web", "state", "set", key, "old")
+        self.send_to_all("before", first)
+        expected = {("n1", "bystander"): "kept", ("web", "dropped"): "old", ("web", "changed"): "old"}
+        wait(lambda: all(self.state(name) == expected for name in c.readers), PATIENCE)
+
+        c.kill("web")
+        self.start_web()
+        c.ok("web", "state", "set", "changed", "new")  # a lower version than the former holder's
+        for topic, content in (("large", noise(100_000)), ("same", first), ("small", b"text")):
+            self.send_to_all(topic, content)
+        expected = {("n1", "bystander"): "kept", ("web", "changed"): "new"}
+        wait(lambda: all(self.state(name) == expected for name in c.readers), PATIENCE)
+        wait(lambda: c.told("web", "before"), PATIENCE)  # as any member that joins during the TTL
+        for name in c.readers:
+            for topic in ("before", "large", "same", "small"):
+                self.assertEqual(len(c.told(name, topic)), 1, (name, topic))
 
 
 class Rate(Case):
