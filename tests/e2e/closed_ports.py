@@ -31,6 +31,9 @@ class ClosedPorts(internet.ClusterTest):
         self.launch(names, self.network.block_udp, names)
         self.check_services()
         self.check_succeeds("b2", "reachability", "--any-path")
+        # Until a member finds that it lacks UDP, the others use it as their only relay. Its crash would cut them off.
+        agents.wait(lambda: all(member["path"] == "tcp" for reader in names
+                                for name, member in self.cluster.states(reader).items() if name != reader), 40)
         self.cluster.crash("b4")
         self.check_nobody_failed(but=["b4"])
 
