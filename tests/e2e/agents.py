@@ -156,8 +156,23 @@ class Place:
 
     def all_alive_of(self, names):
         """Each of these sees all of these alive, whoever else it knows."""
-        return all(self.states(reader).get(n, {}).get("state") == "alive" and self.states(reader)[n]["endpoints"]
-                   for reader in names for n in names)
+        return all(table.get(n, {}).get("state") == "alive" and table[n]["endpoints"]
+                   for table in map(self.states, names) for n in names)
+
+    def stored(self, name, file):
+        """A node's file as `decode` shows it; empty if it is missing, or is being appended to."""
+        done = self.call("decode", os.path.join(self.path(name), file), "--json")
+        return json.loads(done.stdout) if done.returncode == 0 else {}
+
+    def has_stored_members(self, name, count):
+        """True once the node's `members` file has the credentials and addresses of this many other members."""
+        own = self.ask(name, "status")["id"]
+        return sum(m["credential"]["id"] != own and bool(m["body"])
+                   for m in self.stored(name, "members").get("members", [])) >= count
+
+    def serial_at(self, reader, name):
+        """The serial of the member's credential, as the reader knows it."""
+        return (self.ask(reader, f"why?name={name}") or {}).get("serial")
 
     def cluster(self, n, more=()):
         """Forms a cluster of n agents; returns their names and the seconds from the last start to all-see-all."""

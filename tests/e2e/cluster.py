@@ -207,11 +207,15 @@ class Cluster(WithPlace):
         watchdog = Watchdog()
         before = p.states("n1")
         draw = random.Random(3)
+
+        def dropped():
+            return sum(map(int, p.ask("n1", "status")["counters"]["dropped"].values()))
+
         with socket.socket(type=socket.SOCK_DGRAM) as udp:
-            for i in range(3000):
+            for sent in range(1, 3001):
                 udp.sendto(b"\x51" + draw.randbytes(draw.randrange(0, 1400)), ("127.0.0.1", p.ports["n1"]))
-                if i % 20 == 0:
-                    time.sleep(0.002)
+                if sent % 50 == 0:  # more could overflow the socket's buffer, and would not be counted
+                    wait(lambda: dropped() >= sent, 10)
         with socket.create_connection(("127.0.0.1", p.ports["n1"])) as tcp:
             tcp.sendall(draw.randbytes(5000))
         time.sleep(1)
@@ -221,8 +225,6 @@ class Cluster(WithPlace):
             self.assertEqual(m["generation"], after[name]["generation"])
             if not watchdog.stalls:  # else a member may have been suspected, and have refuted that
                 self.assertEqual(m["incarnation"], after[name]["incarnation"])
-        dropped = p.ask("n1", "status")["counters"]["dropped"]
-        self.assertGreater(sum(int(v) for v in dropped.values()), 2500)
 
 
 class ClusterV6(WithPlace):

@@ -299,8 +299,9 @@ class Supervision(Case):
     def test_sigterm_ends_process_1_during_its_start(self):
         outer, agent = self.as_init("--passphrase-file", "-", stdin=subprocess.PIPE)
         self.addCleanup(outer.stdin.close)
-        wait(lambda: outer.poll() is not None or os.kill(agent, signal.SIGTERM), 5)
-        self.assertEqual(outer.returncode, 128 + signal.SIGTERM)
+        with contextlib.suppress(ProcessLookupError):  # the agent ends before `unshare` does
+            wait(lambda: os.kill(agent, signal.SIGTERM), 5)
+        self.assertEqual(outer.wait(10), 128 + signal.SIGTERM)
 
     def test_ready_waits_for_a_busy_service_manager(self):
         path = self.place.path("notify")

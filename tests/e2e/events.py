@@ -73,7 +73,9 @@ def check_restart(place, failures):
     place.start("n3", join=["n1"])
     wait(lambda: place.states("n1")["n3"]["generation"] != before, PATIENCE)
     wait(lambda: place.all_alive_of(["n1", "n3"]), PATIENCE)
-    time.sleep(1)
+    wait(lambda: any(e["reason"] == "restarted" for _, e in reader.events), PATIENCE)
+    broadcast(place, "n1", ["after-restart"])
+    wait(lambda: "after-restart" in user_events(reader), PATIENCE)  # a second notice would have come by now
     told = [e for _, e in reader.events if e["member"] == "n3" and e["reason"] == "restarted"]
     failures.check("a kill -9 and restart on the same port is an event", len(told) == 1)
     where = [e["endpoint"] for _, e in reader.events if e["event"] == "updated"]

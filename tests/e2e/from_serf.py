@@ -240,7 +240,7 @@ def check_a_member_that_crashed(place, used):
     crashed.wait()
     wait(lambda: place.states("n1")["n4"]["state"] == "dead", 30)
     generation = place.states("n1")["n4"]["generation"]
-    time.sleep(1.2)  # the minimum interval: another rotation may have ended just now
+    wait(lambda: place.ask("n1", "keys")["rotation_allowed_in_ms"] == 0, 20)
     rotated = place.run("keys", "rotate", *n1)
     assert "every alive member (3)" in rotated, rotated
     used.run("authority", "force-leave", "n4", "--generation", generation, "--authority", place.path("authority"), "--out",

@@ -10,11 +10,12 @@ import sys
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from agents import Place, wait  # noqa: E402
 
-# The handler records its event, and then waits for as long as the file `hold` exists.
+# The handler records its event, and then waits for as long as the file `hold` exists. The run of "last" never waits,
+# because the next check may create that file before the run has ended.
 CONFIGURATION = """
 [[handler]]
 on = "user:job"
-shell = "cd {root}; cat >> seen; while [ -e hold ]; do sleep 0.05; done"
+shell = "cd {root}; job=$(cat); echo $job >> seen; while [ $job != last ] && [ -e hold ]; do sleep 0.05; done"
 """
 LIMIT = 30  # seconds
 

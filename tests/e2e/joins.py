@@ -74,6 +74,7 @@ def check_shared_secret(program):
     wait(lambda: alive(place, "namesake") == 4, PATIENCE)
     assert place.ask("namesake", "status")["shared_secret"] is True
     assert "member s3" in place.run("join", place.address("s3"), "--dir", place.path("namesake"))
+    wait(lambda: alive(place, "s1") == 4, PATIENCE)
     for command in ("why", "sync", "rtt", "peers"):
         unclear = place.call(command, "s3", "--dir", place.path("s1"))
         assert unclear.returncode == 1 and "live members are called s3" in unclear.stderr, unclear

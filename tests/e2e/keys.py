@@ -80,6 +80,7 @@ class Keys(unittest.TestCase):
             self.assertEqual(status["counters"]["dropped"]["unknown_epoch"], "0", n)
             self.assertEqual(status["counts"]["alive"], 5, n)
             self.assertEqual(status["counters"]["refutations"], "0", n)
+        wait(lambda: not keys_of(p, "n2")["laggards"], 10)  # `rotate` has waited only until n1 knew all holders
         listed = p.run("keys", "list", "--dir", p.path("n2"))
         self.assertRegex(listed, r"(?m)^3 +newest +\d+s +5 of 5 +\d+ +aes-256-gcm +n1$")
         self.assertIn("quorumor_epoch 3\n", p.run("metrics", "--dir", p.path("n2")))
@@ -141,7 +142,8 @@ class Keys(unittest.TestCase):
         self.assertIn("expires in 2 days", p.log("n2"))
         wait(lambda: p.all_alive(names), 20)
         wait(lambda: keys_of(p, "n2")["keymaster"], 5)
-        self.rotate(at="n2")  # with its new role, which the others know of by now
+        wait(lambda: all(p.serial_at(n, "n2") == renewed["serial"] for n in names), 10)
+        self.rotate(at="n2")  # with its new role
         wait(lambda: all(newest(p, n) == 2 for n in names), 5)
         self.fails(["no newer"], "node", "renew", "--dir", p.path("n2"), self.stale(bundle))
 

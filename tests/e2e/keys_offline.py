@@ -6,11 +6,13 @@
 Needs `openssl` beside the standard library, and not root.
 """
 import os
+import select
 import subprocess
 import sys
 import unittest
 
 import cli_offline
+from agents import wait
 from cli_offline import Offline
 
 PASSPHRASE = "tundra-ANVIL-7731-mosaic-plinth-quorum"
@@ -194,9 +196,10 @@ class Orders(Offline):
         read_end, write_end = os.pipe()
         process = subprocess.Popen([cli_offline.PROGRAM, "node", "init", "--dir", "n9", "--passphrase-file", "-"],
                                    cwd=self.at, stdin=read_end, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        os.close(read_end)
+        self.addCleanup(os.close, read_end)
         try:
-            cli_offline.time.sleep(0.3)  # it waits for the passphrase
+            os.write(write_end, b"t")
+            wait(lambda: not select.select([read_end], [], [], 0)[0], 10)  # it has begun to read the passphrase
             with open(f"/proc/{process.pid}/limits", encoding="ascii") as limits:
                 core = next(line for line in limits if line.startswith("Max core file size"))
             self.assertEqual(core.split()[4:6], ["0", "0"])

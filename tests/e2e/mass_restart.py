@@ -36,7 +36,8 @@ def main():
     names, took = place.cluster(count)
     cpu = sum(cpu_seconds(agent.pid) for agent in place.agents.values()) / count
     memory = resident_kib(place.agents["n1"].pid)
-    time.sleep(12)  # what they know is on disk
+    for name in names:
+        wait(lambda: place.has_stored_members(name, count - 1), 60)
     print(f"{count} agents: all see all {took:.1f} s after the last start; {cpu * 1000:.0f} ms of CPU each; the seed has "
           f"{memory / 1024:.1f} MB then, {resident_kib(place.agents['n1'].pid) / 1024:.1f} MB soon after", flush=True)
     killed = names[0::2]

@@ -4,13 +4,15 @@
     networks_test.py
 """
 import os
+import select
 import socket
 import sys
 import threading
-import time
 import unittest
+from unittest import mock
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from agents import wait  # noqa: E402
 from networks import Proxy  # noqa: E402
 
 
@@ -30,7 +32,6 @@ class Peer:
         self.udp.bind(at)
         self.udp.settimeout(1.5)  # of silence: then nothing more comes, on a busy machine either
         self.tcp = socket.create_server(at)
-        self.tcp.settimeout(10)
         threading.Thread(target=self._echo, daemon=True).start()
 
     def _echo(self):
@@ -69,11 +70,16 @@ class TheProxy(unittest.TestCase):
             self.addCleanup(closable.close)
 
     def send(self, count):
-        for i in range(count):
-            self.a.udp.sendto(b"%d" % i, self.b.outer)
-            if i % 50 == 0:
-                time.sleep(0.005)
-        return self.b.received()
+        """Sends in batches that fit the sockets' buffers, so only the proxy loses datagrams."""
+        got = []
+        with mock.patch.object(self.proxy, "passes", wraps=self.proxy.passes) as passes:
+            for sent in range(1, count + 1):
+                self.a.udp.sendto(b"%d" % (sent - 1), self.b.outer)
+                if sent % 50 == 0:
+                    wait(lambda: passes.call_count == sent, 10)
+                    while select.select([self.b.udp], [], [], 0)[0]:
+                        got.append(self.b.udp.recvfrom(2000))
+        return got + self.b.received()
 
     def dial_b(self):
         stream = socket.create_connection(self.b.outer, timeout=2)

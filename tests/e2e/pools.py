@@ -103,7 +103,7 @@ bind = "{p.address("gw")}"
         self.assertEqual(self.members("gw", "--pool", "lan"), ["a", "g"])
         self.refused(2, "no pool 'wna'; the pools are lan, wan", "members", "--dir", p.path("g"), "--pool", "wna")
         self.refused(1, "no agent with pools", "members", "--dir", p.path("a"), "--pool", "wan")
-        shutil.copytree(p.path("g"), p.path("copy"), ignore=shutil.ignore_patterns("agent.sock"))
+        shutil.copytree(p.path("g"), p.path("copy"), ignore=shutil.ignore_patterns("agent.sock", "*.tmp-*"))
         self.refused(1, "no agent runs", "leave", "--dir", p.path("copy"))
 
         self.assertRegex(p.log("g"), r"\[lan\] member a is alive")
@@ -235,6 +235,7 @@ shell = 'echo $QUORUMOR_VIEW $(cut -f1) >> "$QUORUMOR_DIR.views"'
         Path(p.path("agent.toml")).write_text("[bootstrap]\nviews = true\n" + self.HANDLERS)
         names, _ = p.cluster(3, more=["--config", p.path("agent.toml")])
         wait(lambda: all(len("".join(self.lines(f"{n}.views")[-1:]).split()) == 4 for n in names), PATIENCE)
+        wait(lambda: all(self.lines(f"{n}.leaders") for n in names), PATIENCE)  # another handler, with its own queue
         self.assertEqual(self.lines("n1.views")[0], "1.1 n1")
         self.assertEqual(self.lines("n1.leaders"), [">n1 true"])
         self.assertIn("quorumor_agreed_view_is_leader 1", p.run("metrics", "--dir", p.path("n1")))

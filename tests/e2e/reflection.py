@@ -16,16 +16,10 @@ import subprocess
 import sys
 import time
 
-from agents import Place, end_well_on_signals, wait
+from agents import Place, end_well_on_signals, free_port, wait
 
 HOST = "127.77.0.1"
 STRANGER = ("127.88.0.9", 0)
-
-
-def free_udp(host):
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-        s.bind((host, 0))
-        return s.getsockname()[1]
 
 
 def reflect(front, stranger, real, seconds):
@@ -60,7 +54,7 @@ def check_reflection(program, seconds):
         front.bind((HOST, 0))
         stranger = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         stranger.bind(STRANGER)
-        real = (HOST, free_udp(HOST))
+        real = (HOST, free_port(HOST))
         # With protocol 2, n1 would give up UDP, because nothing that it answers arrives.
         place.start("n2", bootstrap=True, more=("--protocol", "1"))
         wait(lambda: (place.ask("n2", "status") or {}).get("joined"), 20)

@@ -10,6 +10,7 @@ import os
 import shutil
 import sys
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import networks  # noqa: E402
@@ -43,6 +44,9 @@ class World(Place):
         self.run("authority", "admit", "--authority", self.path("authority"), "--renew", name, *words, "--out",
                  self.path(name) + ".bundle")
         self.run("node", "renew", "--dir", self.path(name), self.path(name) + ".bundle")
+        serial = self.ask(name, "status")["serial"]
+        wait(lambda: all(self.serial_at(reader, name) == serial for reader in OTHERS), 20)
+        return serial
 
     def is_in_time(self, took):
         return took <= WITHIN * (3 if self.watchdog.stalls else 1)
@@ -80,20 +84,17 @@ def renewed_while_cut_off(world, streams_first):
 def older_credential_restored(world):
     file = os.path.join(world.path("n5"), "credential")
     shutil.copy(file, file + ".old")
-    world.renew("n5")
-    serial = world.ask("n5", "status")["serial"]
+    serial = world.renew("n5")
     wait(lambda: world.all_alive(NAMES), 20)
-    time.sleep(2)
     world.agents["n5"].kill()
     world.agents["n5"].wait()
     os.replace(file + ".old", file)
     world.start("n5", join=["n1"])
     took = until_all_alive(world, 60)
-    now = (world.ask("n5", "status") or {}).get("serial")
-    with open(file, "rb") as credential, open(world.path("n5") + ".bundle", "rb") as bundle:
-        kept = credential.read() == bundle.read()
-    print(f"n5 started with its older credential: alive after {took:.1f} s, serial {now}, kept: {kept}", flush=True)
-    return world.is_in_time(took) and now == serial and kept
+    print(f"n5 started with its older credential: alive after {took:.1f} s", flush=True)
+    wait(lambda: world.ask("n5", "status")["serial"] == serial, 20)
+    wait(lambda: Path(file).read_bytes() == Path(world.path("n5.bundle")).read_bytes(), 20)  # written in the background
+    return world.is_in_time(took)
 
 
 def main():

@@ -23,6 +23,10 @@ DOWN_FOR = 3.0     # seconds between a kill and the restart
 AGAIN = 3          # runs at most: one that breaks a limit while the machine was starved shows nothing
 
 
+def dropped_without_key(status):
+    return int(status["counters"]["dropped"]["unknown_epoch"])
+
+
 class Run:
     def __init__(self, options):
         self.o = options
@@ -36,6 +40,7 @@ class Run:
         self.sent = []     # (moment, payload)
         self.down = {}     # name: moment of its kill
         self.outages = []  # (name, from, until it was seen alive by all again)
+        self.dropped_before_join = {}  # a restarted member gets the keys that it has missed only with its join
         self.done = threading.Event()
         self.commands = []  # (epoch, `keys rotate`)
 
@@ -91,6 +96,7 @@ class Run:
                 self.place.start(name, join=["n1", "n2"], more=["--config", self.config])
             elif self.place.agents[name].poll() is None and (self.place.ask(name, "status") or {}).get("joined"):
                 self.follow(name)
+                self.dropped_before_join[name] = dropped_without_key(self.place.ask(name, "status"))
                 self.outages.append((name, begun, time.monotonic()))
                 del self.down[name]
         return not self.down
@@ -205,7 +211,7 @@ class Run:
             if status is None:
                 self.complain(f"{name} does not answer: {self.place.log(name)[-300:]}")
                 continue
-            dropped = int(status["counters"]["dropped"]["unknown_epoch"])
+            dropped = dropped_without_key(status) - self.dropped_before_join.get(name, 0)
             if dropped:
                 self.complain(f"{name} dropped {dropped} datagrams for want of a key")
 

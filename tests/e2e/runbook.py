@@ -14,7 +14,6 @@ import shlex
 import shutil
 import subprocess
 import sys
-import time
 import unittest
 
 from agents import Place, end_well_on_signals, wait
@@ -145,7 +144,8 @@ class Runbook(unittest.TestCase):
         p.run("authority", "admit", "--authority", p.path("authority"), "--renew", "n3", "--role", "keymaster", "--out",
               p.path("b"))
         p.run("node", "renew", "--dir", p.path("n3"), p.path("b"))
-        time.sleep(11)  # each has written down whom it knows
+        serial = p.ask("n3", "status")["serial"]
+        wait(lambda: all(p.serial_at(n, "n3") == serial and p.has_stored_members(n, 3) for n in names), 60)
         for running, others in (("n1", "n2"), ("n3", "n4")):
             self.end([n for n in names if n not in (running, others)])
             for name in (running, others):
@@ -158,7 +158,9 @@ class Runbook(unittest.TestCase):
                 rotate.stdout.readline()  # announced
                 rotate.kill()
             wait(lambda: self.newest(running) == 2 and self.newest(others) == 2, 10)
-            time.sleep(1)  # rings are written behind: a kill a millisecond later would take the epoch with it
+            # Rings are written in the background, so an earlier kill would lose the epoch.
+            for name in (running, others):
+                wait(lambda: any(e["epoch"] == "2" for e in p.stored(name, "ring")["epochs"]), 20)
         for name in ("n1", "n2"):
             p.start(name, join=["n3"], more=self.more)
         wait(lambda: p.all_alive(names), 30)

@@ -79,8 +79,11 @@ class Serf(Cluster):
     def tags(self, name, change, tag):
         self.place.run("tags", self.rpc[name], f"-{change}", tag)
 
-    def lose_disk(self, name):
+    def prepare_disk(self, name):
         """Without -snapshot, Serf stores nothing."""
+
+    def swap_disk(self, name):
+        pass
 
     def remove(self, name):
         self.place.run("force-leave", self.rpc["lb"], name)
@@ -97,8 +100,8 @@ class Quorumor(Cluster):
     def agent_words(self, name, address, seed, handlers):
         directory = self.place.path(name)
         if not os.path.exists(directory):
-            self.place.run("node", "init", "--dir", directory, "--name", name, "--shared-secret-file",
-                           self.place.path("secret"))
+            self.prepare_disk(name)
+            self.swap_disk(name)
         with open(directory + ".toml", "w", encoding="ascii") as out:
             out.write("tags.role = 'web'\n")
             out.writelines(f"[[handler]]\non = {on.split(',')}\nshell = '{run}'\n" for on, run in handlers.items())
@@ -108,8 +111,14 @@ class Quorumor(Cluster):
     def tags(self, name, change, tag):
         self.place.run("tags", "--dir", self.place.path(name), f"--{change}", tag)
 
-    def lose_disk(self, name):
-        shutil.rmtree(self.place.path(name))
+    def prepare_disk(self, name):
+        """Makes a new identity. On a busy machine, hashing the secret takes longer than detecting a failure."""
+        self.place.run("node", "init", "--dir", self.place.path("spare"), "--name", name, "--shared-secret-file",
+                       self.place.path("secret"))
+
+    def swap_disk(self, name):
+        shutil.rmtree(self.place.path(name), ignore_errors=True)
+        os.rename(self.place.path("spare"), self.place.path(name))
 
     def remove(self, name):
         wait(lambda: self.place.call("forget", name, "--dir", self.place.path("lb")).returncode == 0, 60)
@@ -147,10 +156,11 @@ def run_script(clusters):
     time.sleep(3)  # long enough for a suspicion, too short for a failure
     do("signal", "stalls", signal.SIGCONT)
     for cluster in clusters:  # these two are back before anybody misses them
+        cluster.prepare_disk("diskless")
         cluster.crash("restarts")
         cluster.start("restarts", host["restarts"])
         cluster.crash("diskless")
-        cluster.lose_disk("diskless")
+        cluster.swap_disk("diskless")
         cluster.start("diskless", host["diskless"])
 
     do("leave", "leaves")

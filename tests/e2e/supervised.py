@@ -151,7 +151,7 @@ class Supervised(unittest.TestCase):
     def test_of_two_with_one_identity_the_one_started_last_stays(self):
         p = self.place
         names, _ = p.cluster(3)
-        shutil.copytree(p.path("n3"), p.path("copy"), ignore=shutil.ignore_patterns("agent.sock", "lock"))
+        shutil.copytree(p.path("n3"), p.path("copy"), ignore=shutil.ignore_patterns("agent.sock", "lock", "*.tmp-*"))
         p.start("copy", join=["n1"])
         self.assertEqual(p.agents["n3"].wait(timeout=60), CLONED)
         self.assertIn("another process runs with this node's identity", p.log("n3"))
