@@ -275,7 +275,8 @@ class Proxy:
         return not dropped
 
     async def _pass_stream(self, name, reader, writer):
-        dialler = owner_of(writer.get_extra_info("peername")[1], self.pids())
+        # Reading /proc is slow on a busy machine, and this thread also forwards all datagrams.
+        dialler = await asyncio.to_thread(owner_of, writer.get_extra_info("peername")[1], self.pids())
         if dialler is None or not self.joined(dialler, name):
             return writer.close()
         try:
