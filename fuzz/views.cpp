@@ -3,8 +3,8 @@
 // sets the notes of pings and acks. No input may end a process, or make honest members hold different views under one
 // number.
 #include "services/views/views.h"
-#include "node/core/view_calls.h"
 #include "services/coordinates/coordinate_note.h"
+#include "services/views/operations.h"
 #include "sim/world/authority.h"
 
 #include "path_peer.h"
@@ -28,8 +28,9 @@ void order_views(sim::World& world) {
     members.push_back(ViewMember::of(world.credential(i).credential));
   const ViewPtr first = first_view(kOrderedEraLeast, 100'000, {}, members);
   const ByteVector order = encode_view_order(sign_view_order(world.authority(), world.cluster(), first));
-  QUORUMOR_ASSERT(
-      !sim::bring(world, fuzz::kListener, [&](NodeCore& core) { return take_view_order(core, world.now(), order); }));
+  QUORUMOR_ASSERT(!sim::bring(world, fuzz::kListener, [&](NodeCore& core) {
+    return core.call(world.now(), TakeViewOrder{make_payload(Bytes(order))});
+  }));
   world.run_for(200ms);
 }
 

@@ -5,7 +5,6 @@
 #include "base/typed_text.h"
 #include "node/core/services.h"
 #include "node/io/runtime/event_name.h"
-#include "services/views/chain/ownership.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
@@ -17,7 +16,6 @@ constexpr std::string_view kAll = "*";
 constexpr std::string_view kUser = "user";
 constexpr std::string_view kQuorum = "quorum";
 constexpr std::string_view kQuery = "query";
-constexpr std::string_view kLeader = "leader";
 constexpr std::string_view kSerfWords[] = {"member-join", "member-leave", "member-failed", "member-update",
                                            "member-reap", kUser,          kQuery};
 
@@ -53,22 +51,13 @@ std::vector<std::string> forms_with_topic() {
 
 std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
-  for (const std::string_view word : {kQuorum, kLeader}) out.emplace_back(word);
+  out.emplace_back(kQuorum);
   for (const DeclaredTrigger& trigger : declared_triggers()) out.emplace_back(trigger.word);
-  for (const Event::Kind kind : {Event::Kind::view_changed, Event::Kind::view_alarm, Event::Kind::admission_alarm})
-    out.emplace_back(event_name(kind));
+  out.emplace_back(event_name(Event::Kind::admission_alarm));
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
     out.emplace_back(event_name(static_cast<Event::Kind>(kind)));
   }
   return out;
-}
-
-// A leader that was removed and has returned has a new rank, and begins a new term.
-bool has_new_leader(const Event& event) {
-  if (event.kind != Event::Kind::view_changed || !event.view) return false;
-  if (!event.view_before || event.view_before->number.era != event.view->number.era) return true;
-  const ViewMember *now = leader_of(*event.view), *before = leader_of(*event.view_before);
-  return now->id != before->id || now->rank != before->rank;
 }
 
 Fallible<void> check_topic(const Trigger& trigger) {
@@ -117,7 +106,6 @@ bool Trigger::matches(const Event& event, Vocabulary vocabulary) const {
   }
   if (!topic.empty() && topic != event.topic) return false;
   if (word == kQuorum) return event.kind == Event::Kind::user_event && event.needs_quorum;
-  if (word == kLeader) return has_new_leader(event);
   if (vocabulary != Vocabulary::serf && word == event_name(event.kind)) return true;
   const std::string_view serf = serf_word(event);
   return vocabulary != Vocabulary::own && !serf.empty() && (word == kAll || word == serf);

@@ -1,7 +1,6 @@
 #include "agent/handlers/handlers.h"
 
 #include "node/core/services.h"
-#include "services/views/chain/ownership.h"
 
 #include <boost/asio/post.hpp>
 
@@ -116,8 +115,6 @@ void Handlers::on_event(const Event& event) {
     if (notice->split == nullptr) return offer_if_wanted(event);
     return notice->split(event, [this](const Event& part) { offer_if_wanted(part); });
   }
-  const bool is_about_views = event.kind == Event::Kind::view_changed || event.kind == Event::Kind::view_alarm;
-  if (is_about_views) return offer_if_wanted(event);
   const bool is_wanted = runner_.is_wanted(event);
   if (event.kind == Event::Kind::query) {
     const bool has_room = is_wanted && offer(occasion_of(event, std::nullopt));
@@ -150,12 +147,6 @@ const SharedEnvironment& Handlers::environment() {
 
 bool Handlers::offer(Occasion occasion) {
   occasion.own_environment = environment();
-  if (occasion.event.view) {
-    std::vector<std::string> own = *occasion.own_environment;
-    const bool leads = leader_of(*occasion.event.view)->id == runtime_.core().id();
-    own.emplace_back(leads ? "QUORUMOR_IS_LEADER=true" : "QUORUMOR_IS_LEADER=false");
-    occasion.own_environment = std::make_shared<const std::vector<std::string>>(std::move(own));
-  }
   return runner_.offer(occasion);
 }
 

@@ -36,7 +36,7 @@ std::shared_ptr<Lane> hand_over(Lane& lane, Handler heir) {
 
 void Lane::add(Waiting waiting) {
   const Event::Kind kind = waiting.event.kind;
-  const Backlog backlog = kind == Event::Kind::view_changed ? Backlog::newest_few : backlog_of(kind);
+  const Backlog backlog = backlog_of(kind);
   const auto is_same_kind = [kind](const Waiting& one) { return one.event.kind == kind; };
   if (backlog == Backlog::newest_few && std::count_if(queue.begin(), queue.end(), is_same_kind) >= kNewestFew) {
     queue.erase(std::find_if(queue.begin(), queue.end(), is_same_kind));

@@ -2,7 +2,6 @@
 
 #include "node/core/services.h"
 #include "node/io/runtime/event_name.h"
-#include "services/views/chain/ownership.h"
 
 #include <algorithm>
 
@@ -23,25 +22,6 @@ std::string member_line(const HandlerMember& member) {
 char shell_letter(char c) {
   if (c >= 'a' && c <= 'z') return static_cast<char>(c - 'a' + 'A');
   return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ? c : '_';
-}
-
-void add_view(Occasion& out) {
-  const AgreedView& view = *out.event.view;
-  const ViewMember& leader = *leader_of(view);
-  const ViewPtr& before = out.event.view_before;
-  out.environment.push_back("QUORUMOR_VIEW=" + to_string(view.number));
-  out.environment.push_back("QUORUMOR_VIEW_TOKEN=" + std::to_string(view.number.token()));
-  out.environment.push_back("QUORUMOR_LEADER=" + leader.name);
-  out.environment.push_back("QUORUMOR_LEADER_ID=" + to_hex(leader.id));
-  out.environment.push_back("QUORUMOR_PREVIOUS_LEADER=" + (before ? leader_of(*before)->name : ""));
-  std::vector<const ViewMember*> members;
-  for (const ViewMember& member : view.members) members.push_back(&member);
-  std::sort(members.begin(), members.end(), [](const ViewMember* a, const ViewMember* b) { return a->rank < b->rank; });
-  for (const ViewMember* member : members) {
-    std::string roles;
-    for (const std::string& role : member->roles) roles += (roles.empty() ? "" : ",") + role;
-    out.input += member->name + "\t" + to_hex(member->id) + "\t" + member->zone + "\t" + roles + "\n";
-  }
 }
 
 }  // namespace
@@ -95,8 +75,6 @@ Occasion occasion_of(const Event& event, const std::optional<HandlerMember>& mem
     if (!out.input.empty() && out.input.back() != '\n') out.input += '\n';
   } else if (notice != nullptr && notice->fill_input != nullptr) {
     notice->fill_input(event, {out.environment, out.input});
-  } else if (event.view) {
-    add_view(out);
   } else if (member) {
     out.is_about_member = true;
     out.input = member_line(*member);

@@ -15,13 +15,13 @@
 //  * QUORUMOR_ORIGIN_POOL, QUORUMOR_GATEWAY: for a forwarded event or query, its sender's pool and the member that
 //    forwarded it; else empty
 //  * QUORUMOR_ZONE: the zone that the event or query is limited to; else empty
-//  * QUORUMOR_VIEW, QUORUMOR_VIEW_TOKEN: the number of a new view ("1.17"), and the same as an integer
-//  * QUORUMOR_LEADER, QUORUMOR_LEADER_ID, QUORUMOR_PREVIOUS_LEADER, QUORUMOR_IS_LEADER ("true" or "false")
 //  * QUORUMOR_POOL: the pool in which the event happened; empty without pools
 //  * QUORUMOR_DIR: for commands, the default of --dir
 //  * Standard input: the payload or the value. As in Serf, a query or a user event of at most 512 bytes gets a final
 //    newline if it has none. For events about members: a line for each, with name, address, role and tags ("a=1,b=2"),
-//    separated by tabs. For a view: a line for each member, oldest first, with name, id, zone and roles ("a,b").
+//    separated by tabs.
+//
+// A service adds variables and input for its notices (NoticeType::fill_input).
 #pragma once
 
 #include "agent/handlers/handler.h"

@@ -120,23 +120,6 @@ CheckResult kernel_of(const api::Status& status, double most_percent) {
           "dropped " + std::to_string(lost) + " of " + counted(came, "datagram", "datagrams")};
 }
 
-CheckResult views_of(const api::AgreedViews& views) {
-  if (!views.view || !views.in_touch || views.reason)
-    return {"views", false, views.reason.value_or("this node has no view")};
-  const std::string said = "view " + *views.view + ", led by " + views.leader.value_or("?") + "; " +
-                           std::to_string(views.voters_reachable) + " of " + counted(views.voters, "voter", "voters") +
-                           " reachable, " + std::to_string(views.quorum) + " needed";
-  // A member that joins or returns waits for its view for a while, which is no fault.
-  if (!views.member) {
-    return CheckResult::warning(
-        "views", said + "; this node is not in it yet: a member that returns first waits for view_quarantine");
-  }
-  if (views.voters_reachable == views.quorum && views.voters > 1) {
-    return CheckResult::warning("views", said + "; one more failure stops them");
-  }
-  return {"views", true, said};
-}
-
 std::vector<Endpoint> parse_endpoints(const api::Texts& texts) {
   std::vector<Endpoint> out;
   for (const std::string& each : texts) {
@@ -147,7 +130,7 @@ std::vector<Endpoint> parse_endpoints(const api::Texts& texts) {
 
 }  // namespace
 
-std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
+std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits) {
   const std::int64_t health = status.health;
   std::vector<CheckResult> out{quorum_of(status),
@@ -161,7 +144,7 @@ std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys&
                                disk_of(status, disk_free, limits.disk_free_mb),
                                clock_of(status),
                                kernel_of(status, limits.lost_percent)};
-  if (status.views) out.push_back(views_of(*status.views));
+  for (const auto& [section, value] : sections_of(status)) out.push_back(section->check(*value));
   if (status.earliest_expiry) out.push_back(renewal_of(*status.earliest_expiry, limits.credential_days));
   return out;
 }

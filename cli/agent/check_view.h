@@ -24,7 +24,7 @@ struct CheckLimits {
 };
 
 // `disk_free`: bytes, empty if unknown.
-std::vector<CheckResult> find_faults(const api::Status& status, const api::Keys& keys,
+std::vector<CheckResult> find_faults(const api::Received<api::Status>& status, const api::Keys& keys,
                                      std::optional<std::uint64_t> disk_free, const CheckLimits& limits);
 // Fails if most members have no working path: direct, relayed or TCP. One broken link is not this node's fault, and
 // members that were not probed yet count only in the total. `others`: as for count_paths.

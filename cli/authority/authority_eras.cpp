@@ -6,9 +6,9 @@
 #include "cli/common/number_option.h"
 #include "cli/common/value_options.h"
 #include "node/api/cluster_options.h"
-#include "node/api/json/view_objects.h"
 #include "pki/files/system_rng.h"
 #include "pki/times.h"
+#include "services/views/operations.h"
 
 #include <algorithm>
 #include <limits>
@@ -48,8 +48,9 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
   BOOST_OUTCOME_TRYV(exit_if_joined(dir, status));
   BOOST_OUTCOME_TRYV(learn_from(authority, dir, {.is_quiet = true}));
   api::WholeView view;
-  if (status.views && status.views->view) {
-    BOOST_OUTCOME_TRY(view, ask_for<api::WholeView>(dir, "/v1/view"));
+  const boost::json::value* const section = status.source.if_contains(api::kViewsSection);
+  if (section != nullptr && api::from_json<api::AgreedViews>(*section).view) {
+    BOOST_OUTCOME_TRY(view, call_agent(dir, GetView{}));
   } else {
     BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(dir, "/v1/keys"));
     const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);

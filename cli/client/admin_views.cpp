@@ -3,7 +3,7 @@
 #include "cli/common/suggestions.h"
 #include "cli/common/table.h"
 #include "node/api/event_log.h"
-#include "node/api/json/view_json.h"
+#include "node/core/services.h"
 #include "services/state/operations.h"
 
 #include <boost/json/parse.hpp>
@@ -99,15 +99,6 @@ std::string members_line(const api::Keyed<api::Count>& counts, std::size_t faile
   return out.empty() ? "none" : failed == 0 ? out : out + "; " + std::to_string(failed) + " of them failed";
 }
 
-std::string agreed_views_line(const api::AgreedViews& views) {
-  if (!views.view) return "none yet: " + text(views.reason);
-  std::string out = *views.view + ", " + text(views.size) + (views.size == 1 ? " member" : " members") + ", leader " +
-                    text(views.leader) + (views.member ? "" : "; this node is not in it");
-  if (!views.in_touch) return out + "; NO QUORUM: " + text(views.reason);
-  return out + "; in touch with a quorum (" + text(views.voters_reachable) + " of " + text(views.voters) + " voters, " +
-         text(views.quorum) + " needed)" + (views.reason ? "; " + *views.reason : "");
-}
-
 // What is wrong in the cluster, a line each; none in one that is well.
 std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& s) {
   std::vector<std::pair<const char*, std::string>> out;
@@ -146,8 +137,7 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
 }
 
 // The fields that services add to an event's line, as far as `events` shows them.
-QUORUMOR_JSON_OBJECT(ServiceFields, (std::optional<api::UserEvent>, message), (std::optional<api::ChangedKeys>, state),
-                     (std::optional<api::ViewNews>, view));
+QUORUMOR_JSON_OBJECT(ServiceFields, (std::optional<api::UserEvent>, message), (std::optional<api::ChangedKeys>, state));
 
 std::string payload_text(const api::UserEvent& event) {
   if (event.root) return "[" + format_bytes(event.size.value_or(0)) + ", root " + *event.root + "]";
@@ -175,7 +165,19 @@ std::string seed_line(const api::Seed& seed) {
   return address + ": failed at " + text(seed.failed_at) + ": " + text(seed.failure);
 }
 
-std::string status_text(const api::Status& s) {
+std::vector<std::pair<const StatusSection*, const boost::json::value*>> sections_of(
+    const api::Received<api::Status>& status) {
+  std::vector<std::pair<const StatusSection*, const boost::json::value*>> out;
+  for (const ServiceInterface* offered : declared_interfaces()) {
+    for (const StatusSection& section : offered->status) {
+      const boost::json::value* const value = status.source.if_contains(section.key);
+      if (value != nullptr && value->is_object()) out.emplace_back(&section, value);
+    }
+  }
+  return out;
+}
+
+std::string status_text(const api::Received<api::Status>& s) {
   std::vector<std::pair<const char*, std::string>> lines = {
       {"node", text(s.name) + " (" + text(s.id) + ")"},
       {"zone", text(s.zone)},
@@ -193,7 +195,7 @@ std::string status_text(const api::Status& s) {
   };
   if (s.protocol) lines.push_back({"protocol", protocol_line(*s.protocol)});
   if (const auto line = s.network ? network_line(*s.network) : ""; !line.empty()) lines.push_back({"network", line});
-  if (s.views) lines.push_back({"agreed view", agreed_views_line(*s.views)});
+  for (const auto& [section, value] : sections_of(s)) lines.emplace_back(section->title, section->line(*value));
   if (s.view > 0) {
     lines.push_back({"view", "probes and gossips to " + text(s.view) + " of the members (view_max)"});
   }
@@ -215,10 +217,12 @@ EventView view_event(std::string_view line) {
   if (api::from_json<api::Error>(value).error) return {"", error_of(line), ""};
   const auto event = api::from_json<api::EventLine>(value);
   std::string out = text(event.time) + "  #" + text(event.seq) + "  " + padded(text(event.event), 12);
+  for (const NoticeType& notice : declared_notices()) {
+    const boost::json::value* const field = value.get_object().if_contains(notice.name);
+    if (notice.line == nullptr || field == nullptr || !field->is_object()) continue;
+    return {text(event.event), "", printable(out + "  " + notice.line(*field))};
+  }
   const auto of_services = api::from_json<ServiceFields>(value);
-  if (of_services.view)
-    return {text(event.event), "",
-            printable(out + "  " + of_services.view->view + "  " + view_news_text(*of_services.view))};
   for (const std::string& about : {text(event.member), text(event.endpoint)}) {
     if (about != "-") out += "  " + about;
   }

@@ -4,12 +4,15 @@
 #include "base/failure.h"
 #include "base/text.h"
 #include "node/api/json/objects.h"
+#include "services/operations/interface.h"
 
 #include <algorithm>
 #include <concepts>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace quorumor {
 
@@ -35,7 +38,10 @@ boost::json::value parse_or_null(std::string_view from);
 // The "error" field of a document; if it has none, the start of the text.
 std::string error_of(std::string_view from);
 
-std::string status_text(const api::Status& status);
+// The sections that services have added to a status. The values point into it.
+std::vector<std::pair<const StatusSection*, const boost::json::value*>> sections_of(
+    const api::Received<api::Status>& status);
+std::string status_text(const api::Received<api::Status>& status);
 // The state of one join address.
 std::string seed_line(const api::Seed& seed);
 

@@ -3,9 +3,9 @@
 #include "cli/client/asking.h"
 #include "cli/common/table.h"
 #include "node/api/cluster_options.h"
-#include "node/api/json/view_objects.h"
 #include "pki/files/file.h"
 #include "services/views/chain/view.h"
+#include "services/views/operations.h"
 
 #include <algorithm>
 #include <chrono>
@@ -14,7 +14,7 @@
 namespace quorumor {
 
 Fallible<void> check_voters_remain(const std::string& dir, std::span<const NodeId> members, VoteEnding ending) {
-  const auto answer = ask_for<api::WholeView>(dir, "/v1/view");
+  const auto answer = call_agent(dir, GetView{});
   if (!answer) return success();
   const api::WholeView& view = answer.value();
   if (view.named_voters.empty()) return success();
@@ -44,9 +44,8 @@ Fallible<bool> retire_vote_of(const std::string& dir, bool is_forced) {
   constexpr std::chrono::milliseconds kPause{100};
   const std::chrono::seconds patience{is_forced ? 5 : 60};
   const auto until = std::chrono::steady_clock::now() + patience;
-  const std::string target = is_forced ? "/v1/view/retire?force=true" : "/v1/view/retire";
   for (;; std::this_thread::sleep_for(kPause)) {
-    BOOST_OUTCOME_TRY(const auto answer, ask_for<api::VoteRetirement>(dir, target, "POST"));
+    BOOST_OUTCOME_TRY(const auto answer, call_agent(dir, RetireVote{is_forced}));
     if (answer.retired) return true;
     if (std::chrono::steady_clock::now() >= until) break;
   }

@@ -5,10 +5,9 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
-#include "node/api/json/view_objects.h"
 #include "pki/files/carried.h"
-#include "services/operations/url_query.h"
 #include "services/views/chain/view_chain.h"
+#include "services/views/operations.h"
 
 #include <set>
 
@@ -23,10 +22,10 @@ struct ViewFlags {
   bool json = false, watch = false, self = false;
 };
 
-std::string view_target(const char* path, const ViewFlags& o, UrlQuery query = {}) {
-  query["role"] = o.role;
-  query["zone"] = o.zone;
-  return path + url_query_text(query);
+// Keeps the agent's JSON for --json.
+template <class Operation>
+Fallible<api::Received<typename Operation::Result>> ask_about_view(const ViewFlags& o, const Operation& operation) {
+  return ask_for<typename Operation::Result>(o.dir, request_of(operation).target);
 }
 
 // The answer is still that of an agreed view, but newer views may exist.
@@ -76,7 +75,7 @@ std::string members_only_in(const api::WholeView& one, const api::WholeView& oth
 
 Fallible<int> watch_views(const ViewFlags& o) {
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow(view_target("/v1/view", o, {{"watch", "true"}})));
+  BOOST_OUTCOME_TRYV(client.follow(request_of(GetView{o.role, o.zone, true}).target));
   api::WholeView before;
   for (std::uint64_t seen = 0; o.count == 0 || seen < o.count; ++seen) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
@@ -99,10 +98,10 @@ Fallible<void> check_chain_place(const CarriedOut& out) {
 
 Fallible<int> export_view_chain(const ViewFlags& o) {
   BOOST_OUTCOME_TRYV(check_chain_place(o.chain));
-  BOOST_OUTCOME_TRY(const std::string file, ask_agent(o.dir, "GET", "/v1/view/chain"));
-  const auto chain = decode_view_chain(as_bytes(file));
+  BOOST_OUTCOME_TRY(const Payload file, call_agent(o.dir, ExportViews{}));
+  const auto chain = decode_view_chain(bytes_of(file));
   if (!chain) return fail("the agent's chain does not decode; use the same version of quorumor as the agent");
-  BOOST_OUTCOME_TRYV(write_carried(o.chain, "VIEWS", as_bytes(file)));
+  BOOST_OUTCOME_TRYV(write_carried(o.chain, "VIEWS", bytes_of(file)));
   const ViewNumber first = chain->first->number;
   const ViewNumber last{first.era, first.count + static_cast<std::uint32_t>(chain->steps.size())};
   const std::string said = "Wrote views " + to_string(first) + " to " + to_string(last) +
@@ -115,13 +114,13 @@ Fallible<int> export_view_chain(const ViewFlags& o) {
 Fallible<int> show_view(const ViewFlags& o) {
   if (o.watch) return watch_views(o);
   if (!o.chain.place.empty()) return export_view_chain(o);
-  BOOST_OUTCOME_TRY(const auto view, ask_for<api::WholeView>(o.dir, view_target("/v1/view", o)));
+  BOOST_OUTCOME_TRY(const auto view, ask_about_view(o, GetView{o.role, o.zone}));
   warn_if_out_of_touch(view);
   return print_answer(o.json, whole_view_text(view), view.source);
 }
 
 Fallible<int> show_leader(const ViewFlags& o) {
-  BOOST_OUTCOME_TRY(const auto leader, ask_for<api::ViewLeader>(o.dir, view_target("/v1/leader", o)));
+  BOOST_OUTCOME_TRY(const auto leader, ask_about_view(o, GetLeader{o.role, o.zone}));
   warn_if_out_of_touch(leader);
   if (o.self && !leader.self && !o.json) warn("this node is not the leader");
   const int printed = print_answer(o.json, printable(leader.leader) + "\n", leader.source);
@@ -130,8 +129,7 @@ Fallible<int> show_leader(const ViewFlags& o) {
 
 Fallible<int> show_owners(const ViewFlags& o) {
   if (o.key.empty()) return misuse("KEY is empty");
-  const std::string target = view_target("/v1/owners", o, {{"key", o.key}, {"replicas", text(o.replicas)}});
-  BOOST_OUTCOME_TRY(const auto answer, ask_for<api::KeyOwners>(o.dir, target));
+  BOOST_OUTCOME_TRY(const auto answer, ask_about_view(o, GetOwners{o.key, text(o.replicas), o.role, o.zone}));
   warn_if_out_of_touch(answer);
   if (answer.owners.size() < o.replicas) {
     warn("view " + printable(answer.view) + " has only " + text(answer.owners.size()) + " of " + text(o.replicas) +

@@ -53,7 +53,7 @@ std::string still_missing(const WaitOptions& o) {
   const std::size_t failed = o.state == "alive" ? status.value().failed.alive : 0;
   const auto found = static_cast<std::int64_t>(api::value_at(status.value().counts, o.state) - failed);
   if (found < o.members) return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;
-  if (!status.value().views) return {};
+  if (sections_of(status.value()).empty()) return {};
   const auto ready = ask_agent(o.dir, "GET", "/readyz");
   return ready ? std::string() : ready.error().message;
 }

@@ -12,6 +12,7 @@
 #include "pki/authority_record.h"
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
+#include "services/views/operations.h"
 
 #include <algorithm>
 #include <set>
@@ -223,7 +224,7 @@ Fallible<int> publish_era(const OrderOptions& o) {
     BOOST_OUTCOME_TRYV(check_quorum_lives(o, *order->first.view));
   }
   BOOST_OUTCOME_TRYV(hand_in(o, order->features, o.force ? "/v1/enable?force=true" : "/v1/enable"));
-  BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/view/order", as_text(encode_view_order(order->first))));
+  BOOST_OUTCOME_TRYV(call_agent(o.dir, TakeViewOrder{make_payload(Bytes(encode_view_order(order->first)))}));
   const std::string view = to_string(order->first.view->number);
   return print_answer(o.json, "Views continue from view " + view + " here, and every member will hear of it.\n",
                       {{"accepted", true}, {"view", view}});

@@ -10,7 +10,6 @@
 #include "node/api/metrics.h"
 #include "node/api/runtime_admin.h"
 #include "node/api/service_routes.h"
-#include "node/api/view_routes.h"
 #include "node/core/services.h"
 #include "node/io/store/first_release.h"
 #include "wire/event_names.h"
@@ -238,7 +237,7 @@ Reply list_notices(const Context& /*c*/) {
 // --- probes: they get the node as const, and no parameter (docs/adr/0124) ---
 
 AdminAnswer metrics(const RuntimeAdmin& admin) {
-  return {200, metrics_text(admin.view(), admin.gauges(), admin.view_gauges()), kMetricsContentType};
+  return {200, metrics_text(admin.view(), admin.gauges()), kMetricsContentType};
 }
 Reply v1_metrics(const Context& c) { return metrics(c.admin); }
 
@@ -250,7 +249,7 @@ AdminAnswer readiness(const RuntimeAdmin& admin) {
   if (is_leaving && is_leaving()) return admin_error(503, "this node is leaving the cluster");
   const StatusView status = admin.view();
   if (!status.stats.joined) return admin_error(503, "this node has not joined; `quorumor status` says why");
-  if (!status.views.is_ready) return admin_error(503, "this node is not in the agreed view yet");
+  if (const auto ready = admin.check_services_ready(); !ready) return admin_error(503, ready.error().message);
   return ok(R"({"ok":true})");
 }
 
@@ -284,7 +283,6 @@ std::vector<AdminCommand> data_commands() {
 std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
   const auto add = [&table](std::vector<AdminCommand> rows) { std::ranges::move(rows, std::back_inserter(table)); };
   add(data_commands());
-  add(route::view_commands());
   add(route::service_commands());
   return table;
 }

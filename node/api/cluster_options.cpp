@@ -9,7 +9,6 @@
 namespace quorumor {
 namespace {
 
-constexpr std::size_t kDecimals = 6;
 constexpr std::uint32_t kBetaMaxPpm = 333'333;
 constexpr int kExponentMin = 2;
 constexpr int kExponentMax = 18;
@@ -25,8 +24,8 @@ Fallible<std::uint32_t> parse_beta(const std::string& text, const std::string& w
   const std::size_t point = text.find('.');
   const std::string whole = text.substr(0, point);
   std::string decimals = point == std::string::npos ? "0" : text.substr(point + 1);
-  if (whole != "0" || !is_digits(decimals) || decimals.size() > kDecimals) return wrong;
-  decimals.resize(kDecimals, '0');
+  if (whole != "0" || !is_digits(decimals) || decimals.size() > kBetaDecimals) return wrong;
+  decimals.resize(kBetaDecimals, '0');
   std::uint32_t ppm = 0;
   std::from_chars(decimals.data(), decimals.data() + decimals.size(), ppm);
   if (ppm > kBetaMaxPpm) return wrong;
@@ -61,13 +60,6 @@ Fallible<std::uint8_t> parse_epsilon(const std::string& text, const std::string&
   const int power = static_cast<int>(whole.size()) - 1 - static_cast<int>(one) + exponent;
   if (power > -kExponentMin || power < -kExponentMax) return wrong;
   return static_cast<std::uint8_t>(-power);
-}
-
-std::string beta_text(std::uint32_t ppm) {
-  std::string decimals = std::to_string(ppm);
-  decimals.insert(0, kDecimals - std::min(kDecimals, decimals.size()), '0');
-  while (decimals.size() > 1 && decimals.back() == '0') decimals.pop_back();
-  return "0." + decimals;
 }
 
 Fallible<Suite> parse_suite(const std::string& text, const std::string& what) {

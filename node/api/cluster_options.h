@@ -2,6 +2,7 @@
 // text, from a flag or a file, and are never converted to binary floating point.
 #pragma once
 
+#include "base/beta_text.h"
 #include "base/failure.h"
 #include "crypto/keys/announcement.h"
 
@@ -14,8 +15,6 @@ namespace quorumor {
 Fallible<std::uint32_t> parse_beta(const std::string& text, const std::string& what = "--beta");
 // "1e-4" or "0.0001" -> 4: a power of ten from 1e-2 to 1e-18.
 Fallible<std::uint8_t> parse_epsilon(const std::string& text, const std::string& what = "--epsilon");
-// The shortest text that parse_beta reads as this value: "0.1".
-std::string beta_text(std::uint32_t ppm);
 // "chacha20-poly1305" or "aes-256-gcm".
 Fallible<Suite> parse_suite(const std::string& text, const std::string& what);
 const char* suite_text(Suite suite) noexcept;

@@ -4,7 +4,6 @@
 #include "base/utf8.h"
 #include "node/api/json/objects.h"
 #include "node/api/json/requests.h"
-#include "node/api/json/view_json.h"
 #include "node/core/services.h"
 #include "node/io/runtime/boot.h"
 #include "pki/files/file.h"
@@ -43,7 +42,6 @@ std::string event_json(std::uint64_t sequence, WallTime at, const Event& event) 
   for (const NoticeType& notice : declared_notices()) {
     if (notice.json != nullptr) line[notice.name] = notice.kind == event.kind ? notice.json(event) : nullptr;
   }
-  line["view"] = event.view ? api::to_json(view_news_of(*event.view, event.view_before.get())) : nullptr;
   return valid_utf8(boost::json::serialize(line));
 }
 
@@ -131,12 +129,6 @@ Sentence sentence_of_user_event(const Event& event, const std::string& member) {
 Sentence sentence_of_query(const Event& event, const std::string& member) {
   return {LogLevel::info,
           "query " + event.topic + " of " + member + route_text(event.origin_pool, event.gateway, event.zone)};
-}
-
-Sentence sentence_of_view(const Event& event) {
-  if (!event.view) return {LogLevel::info, "a new view"};
-  const api::ViewNews news = view_news_of(*event.view, event.view_before.get());
-  return {LogLevel::info, "view " + news.view + ": " + view_news_text(news)};
 }
 
 std::string fault_of_peer(Refusal refusal) {
@@ -242,11 +234,9 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
       return {LogLevel::info, "left the cluster" + why};
     case Event::Kind::user_event: return sentence_of_user_event(event, member);
     case Event::Kind::query: return sentence_of_query(event, member);
-    case Event::Kind::view_changed: return sentence_of_view(event);
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};
-    case Event::Kind::view_alarm:
     case Event::Kind::admission_alarm:
     case Event::Kind::clock_warning: return {LogLevel::warning, event.reason};
     case Event::Kind::authority_endorsed:
@@ -269,6 +259,7 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::member_failed: return {LogLevel::warning, member + " has failed" + why};
     case Event::Kind::member_recovered: return {LogLevel::info, member + " has recovered" + why};
     case Event::Kind::member_cloned: return {LogLevel::warning, member + kCloned};
+    default: break;
   }
   return {LogLevel::warning, "unknown event" + why};
 }

@@ -66,20 +66,6 @@ void add_network(Text& out, const NetworkView& network) {
   out.single("relay_clients", "Members that use this node as a relay.", network.relays_for);
 }
 
-void add_views(Text& out, const ViewGauges& views) {
-  out.single("agreed_views", "1 if the cluster agrees on views.", views.is_on ? 1 : 0);
-  out.single("agreed_view_era", "The era of this node's view; 0: it has none.", views.era);
-  out.single("agreed_view_number", "The number of this node's view within its era.", views.count);
-  out.single("agreed_view_members", "Members of this node's view.", views.members);
-  out.single("agreed_view_voters", "Voters that decide the next view.", views.voters);
-  out.single("agreed_view_voters_needed", "Voters that must agree on the next view.", views.quorum);
-  out.single("agreed_view_voters_reachable", "Voters that this node can reach, itself included.",
-             views.voters_reachable);
-  out.single("agreed_view_in_touch", "1 if this node is in touch with a quorum of the voters.", views.in_touch ? 1 : 0);
-  out.single("agreed_view_is_member", "1 if this node is in its view.", views.is_member ? 1 : 0);
-  out.single("agreed_view_is_leader", "1 if this node leads its view.", views.is_leader ? 1 : 0);
-}
-
 std::string_view take_metrics_line(std::string_view& text) {
   const std::string_view line = text.substr(0, text.find('\n'));
   text.remove_prefix(std::min(line.size() + 1, text.size()));
@@ -123,7 +109,7 @@ std::string merge_metrics(const std::vector<std::string>& texts) {
   return out;
 }
 
-std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services, const ViewGauges& views) {
+std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services) {
   Text out;
   add_counters(out, view);
   out.gauge("members", "Members by state, this node included, without those that have lapsed.");
@@ -168,7 +154,6 @@ std::string metrics_text(const StatusView& view, std::span<const Gauge> of_servi
   out.single("address_conflicts", "Pairs of members that claim one address.", view.stats.address_conflicts.size());
   add_network(out, view.stats.network);
   for (const Gauge& gauge : of_services) out.single(std::string(gauge.name), gauge.help, gauge.value);
-  add_views(out, views);
   out.single("key_memory_unlocked_bytes", "Memory for keys that the kernel did not lock: it may be written to swap.",
              view.secret_memory.unlocked);
   out.single("revocations", "Revocations held.", view.stats.revocations);

@@ -9,15 +9,8 @@ namespace quorumor {
 
 inline constexpr std::string_view kMetricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-// All are 0 without agreed views.
-struct ViewGauges {
-  bool is_on = false, in_touch = false, is_member = false, is_leader = false;
-  std::uint64_t era = 0, count = 0;
-  std::size_t members = 0, voters = 0, quorum = 0, voters_reachable = 0;
-};
-
 // Without a final newline, like every answer of the admin API.
-std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services = {}, const ViewGauges& views = {});
+std::string metrics_text(const StatusView& view, std::span<const Gauge> of_services = {});
 // Adds the label `pool` to every series of a metrics_text. Requires: a valid name (base/names.h).
 std::string label_metrics(std::string_view text, std::string_view pool);
 // One text with the series of all these texts. The format allows each family only once, with its series together.

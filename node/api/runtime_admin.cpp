@@ -3,11 +3,9 @@
 #include "node/api/admin_socket.h"
 #include "node/api/json/answers.h"
 #include "node/core/services.h"
-#include "node/core/view_calls.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "quorumor/version.h"
-#include "services/views/chain/ownership.h"
 
 #include <unistd.h>
 
@@ -42,7 +40,6 @@ Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   for (const Watch& one : watches_) {
     if (const auto lines = one.lines.lock()) one.watcher(event, runtime_.core().services(), *lines);
   }
-  view_readers_.on_event(runtime_.core(), event);
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
@@ -91,19 +88,12 @@ std::vector<Gauge> RuntimeAdmin::gauges() const {
   return out;
 }
 
-ViewGauges RuntimeAdmin::view_gauges() const {
-  const ViewStatus status = view_status(runtime_.core());
-  if (!status.view) return {.is_on = status.is_on};
-  return {.is_on = status.is_on,
-          .in_touch = status.in_touch,
-          .is_member = status.is_member,
-          .is_leader = status.is_confirmed && leader_of(*status.told)->id == runtime_.core().id(),
-          .era = status.view->number.era,
-          .count = status.view->number.count,
-          .members = status.view->members.size(),
-          .voters = status.view->voters.size(),
-          .quorum = status.view->quorum(),
-          .voters_reachable = status.voters_reachable};
+Fallible<void> RuntimeAdmin::check_services_ready() const {
+  for (const ServiceInterface* offered : declared_interfaces()) {
+    if (offered->check_ready == nullptr) continue;
+    BOOST_OUTCOME_TRYV(offered->check_ready(runtime_.core().services()));
+  }
+  return success();
 }
 
 StatusView RuntimeAdmin::view() const {
@@ -137,7 +127,12 @@ StatusView RuntimeAdmin::view() const {
   }
   out.secret_memory = secret_memory();
   out.clock = clock_;
-  out.views = view_status(core);
+  for (const ServiceInterface* offered : declared_interfaces()) {
+    for (const StatusSection& section : offered->status) {
+      const boost::json::value value = section.json(core.services());
+      if (!value.is_null()) out.sections[section.key] = value;
+    }
+  }
   if (program_.handlers) out.handlers = program_.handlers();
   std::vector<std::string> seeds = join_;
   for (const std::string& address : runtime_.introducers()) {

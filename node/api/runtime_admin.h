@@ -10,7 +10,6 @@
 #include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/seed_news.h"
-#include "node/api/view_readers.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/runtime.h"
 #include "services/operations/interface.h"
@@ -56,10 +55,9 @@ class RuntimeAdmin {
   const Program& program() const noexcept { return program_; }
   const EventRing& events() const noexcept { return events_; }
   void watch(const std::shared_ptr<LineQueue>& lines, RouteContext::Watcher watcher);  // as RouteContext::watch
-  ViewReaders& view_readers() noexcept { return view_readers_; }
   StatusView view() const;
   std::vector<Gauge> gauges() const;  // of services
-  ViewGauges view_gauges() const;
+  Fallible<void> check_services_ready() const;
 
   // Shutdown, in this order: stop_accepting; close the runtime, which releases the directory; finish, which closes open
   // connections within a second and calls `done` on the loop. So when a command's stream ends, it may start the next
@@ -80,7 +78,6 @@ class RuntimeAdmin {
     RouteContext::Watcher watcher;
   };
   std::vector<Watch> watches_;  // at most one for each connection, and those that have ended since the last `watch`
-  ViewReaders view_readers_;
   SeedNews seed_news_;
   std::optional<ClockWarning> clock_;
   std::unique_ptr<AdminServer> server_;

@@ -711,8 +711,6 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::left: return {"leave_done", "leave-done"};
     case Event::Kind::user_event: return {"user_event", "user-event"};
     case Event::Kind::query: return {"query"};
-    case Event::Kind::view_changed: return {"view"};
-    case Event::Kind::view_alarm: return {"view_alarm", "view-alarm"};
     case Event::Kind::admission_alarm: return {"admission_alarm", "admission-alarm"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
@@ -728,6 +726,7 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::member_recovered: return {"recovered"};
     case Event::Kind::member_cloned: return {"cloned"};
     case Event::Kind::undeliverable: return {"undeliverable"};
+    default: break;
   }
   const DeclaredNotice* const declared = declared_notice(kind);
   return declared != nullptr ? EventNames{declared->word.c_str(), declared->in_traces.c_str()} : EventNames{"unknown"};

@@ -200,21 +200,21 @@ class Facade final : public Node {
 
   // A view never changes, so these four work on the caller's thread.
   std::optional<ViewInfo> view() const override {
-    const auto [status, self] = views();
-    return status.is_confirmed ? std::optional(to_view(*status.told, self)) : std::nullopt;
+    const ViewStatus status = views();
+    return status.is_confirmed ? std::optional(to_view(*status.told, status.self)) : std::nullopt;
   }
 
   std::optional<LeaderInfo> leader(const AmongOptions& among) const override {
-    const auto [status, self] = views();
-    return status.is_confirmed ? to_leader(*status.told, self, among) : std::nullopt;
+    const ViewStatus status = views();
+    return status.is_confirmed ? to_leader(*status.told, status.self, among) : std::nullopt;
   }
 
   OwnersInfo owners(const std::string& key, std::size_t replicas, const AmongOptions& among) const override {
-    const auto [status, self] = views();
-    return status.is_confirmed ? to_owners(*status.told, self, key, replicas, among) : OwnersInfo{};
+    const ViewStatus status = views();
+    return status.is_confirmed ? to_owners(*status.told, status.self, key, replicas, among) : OwnersInfo{};
   }
 
-  QuorumInfo quorum() const override { return to_quorum(views().first); }
+  QuorumInfo quorum() const override { return to_quorum(views()); }
 
   KeysInfo keys() const override {
     return ask([this] { return keys_of(driver_.core()); });
@@ -311,8 +311,8 @@ class Facade final : public Node {
     return found.value();
   }
 
-  std::pair<ViewStatus, NodeId> views() const {
-    return ask([this] { return std::pair(view_status(driver_.core()), driver_.core().id()); });
+  ViewStatus views() const {
+    return ask([this] { return driver_.core().read(ReadViewStatus{}); });
   }
 
   // The sink never runs for a closed node, where `run` may hold a lock that `wake` takes.

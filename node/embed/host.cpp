@@ -5,6 +5,7 @@
 #include "node/embed/told_views.h"
 #include "services/messages/operations.h"
 #include "services/state/state_change.h"
+#include "services/views/view_notices.h"
 
 #include <algorithm>
 
@@ -70,13 +71,13 @@ void Host::tell(const Event& event, WallTime at) {
     if (callbacks_->on_state) guard("on_state", [&] { callbacks_->on_state(to_state_update(event)); });
     return;
   }
+  if (const NewView* const news = new_view_in(event)) {
+    if (callbacks_->on_view) guard("on_view", [&] { callbacks_->on_view(to_view(*news->view, driver().core().id())); });
+    return;
+  }
   switch (event.kind) {
     case Event::Kind::user_event: return tell_event(event);
     case Event::Kind::query: return callbacks_->on_question ? tell_question(event) : tell_query(event);
-    case Event::Kind::view_changed:
-      if (!callbacks_->on_view) return;
-      guard("on_view", [&] { callbacks_->on_view(to_view(*event.view, driver().core().id())); });
-      return;
     case Event::Kind::left:
       leave_ = event.reason == "acknowledged" ? Leave::acknowledged : Leave::unacknowledged;
       wake();

@@ -1,8 +1,8 @@
 // Converts agreed views into the embedding library's types. `self` is this node's id.
 #pragma once
 
-#include "node/core/view_calls.h"
 #include "quorumor/node.h"
+#include "services/views/operations.h"
 
 namespace quorumor {
 

@@ -16,8 +16,6 @@ NOTICES = {
     "user_event": "An event arrived.",
     "query": "A query arrived.",
     "undeliverable": "A quorum event of this node got no quorum, a payload came too late, or a leave cut off data.",
-    "view": "This node holds a new agreed view. `member` is its leader.",
-    "view_alarm": "Agreed views have stopped at this node, or a voter has contradicted itself.",
     "admission_alarm": "A keymaster has admitted two nodes under one number.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",

@@ -1,6 +1,7 @@
 #include "services/views/fork_watch.h"
 
 #include "defense/quorum/committee.h"
+#include "services/views/view_notices.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>
@@ -30,7 +31,7 @@ void ForkWatch::on_other_view(const Member& member, bool is_orphaned) {
   others_[member.id()] = {s_.now, is_orphaned};
   if (!is_news || log_.is_orphaned()) return;
   quiet_until_ = s_.now + kKeptPeriods * s_.config.probe_interval;
-  s_.event(Event::Kind::view_alarm, member, alarm());
+  s_.event(kViewAlarm, member, alarm());
 }
 
 void ForkWatch::on_period() {

@@ -1,5 +1,7 @@
 #include "services/views/view_leave.h"
 
+#include "services/views/view_notices.h"
+
 #include <algorithm>
 
 namespace quorumor {
@@ -53,7 +55,7 @@ void ViewLeave::warn_if_still_voter(const Situation& situation) {
     return;
   if (is_needed(situation) && s_.now + 2 * view_timeout(s_.config) < *began_at_ + s_.config.leave_linger) return;
   has_warned_ = true;
-  s_.event(Event::Kind::view_alarm, *s_.self,
+  s_.event(kViewAlarm, *s_.self,
            "this node could not hand over its vote, and is still a voter of view " + to_string(view_->number) +
                "; the views may need it, so start it again with its directory");
 }

@@ -2,12 +2,28 @@
 #include "base/text.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/state/self_claim.h"
+#include "services/views/view_objects.h"
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
 
 #include <algorithm>
 
 namespace quorumor {
+
+ViewStatus Views::status() const {
+  ViewStatus out{.self = s_.id(), .is_on = is_on(), .view = view(), .reason = trouble()};
+  out.is_forked = log_.is_orphaned() || forks_.has_fork();
+  out.is_ready = is_ready_ || !is_on();
+  out.is_relieved = is_relieved();
+  if (!view()) return out;
+  out.is_member = view()->find(out.self) != nullptr;
+  out.is_voter = view()->voter_index(out.self).has_value();
+  out.voters_reachable = voters_reachable();
+  out.told = told_;
+  out.is_confirmed = told_ != nullptr;
+  out.in_touch = is_confirmed() && out.voters_reachable >= view()->quorum();
+  return out;
+}
 
 bool Views::is_reachable(const ViewVoter& voter) const {
   return !log_.is_orphaned() && evidence_.is_reachable(voter) && !able_.is_unable(voter.id);
@@ -77,7 +93,18 @@ std::string Views::trouble() const {
 // Where everybody votes, a leave gives up the vote anyway.
 bool Views::is_relieved() const { return !view() || view()->voting != Voting::named || leave_.is_relieved(); }
 
-Fallible<void> Views::retire(bool is_forced) {
+Fallible<void> Views::retire(bool is_forced, Ticket ticket) {
+  BOOST_OUTCOME_TRYV(give_up_vote(is_forced));
+  retirement_ = ticket;
+  return success();
+}
+
+void Views::answer_retirement() {
+  if (retirement_ == kNoTicket) return;
+  s_.out.push(OperationNews{std::exchange(retirement_, kNoTicket), api::VoteRetirement{is_relieved()}});
+}
+
+Fallible<void> Views::give_up_vote(bool is_forced) {
   if (s_.silent || s_.leaving) return fail("this node is about to end; start it again, and then retire it");
   if (!view()) return is_on() && !is_forced ? Fallible<void>(fail(trouble() + ", or give --force")) : success();
   if (view()->voting != Voting::named || leave_.is_going()) return success();

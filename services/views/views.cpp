@@ -4,6 +4,7 @@
 #include "membership/parts/sampler.h"
 #include "membership/state/transitions.h"
 #include "services/views/chain/ownership.h"
+#include "services/views/operations.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>
@@ -37,7 +38,8 @@ constexpr ServiceDeclaration Views::kDeclaration{.name = "views",
                                                  .budgets = kViewsBudgets,
                                                  .counters = kViewCounters,
                                                  .settings = kViewSettings,
-                                                 .file = kViewsFile};
+                                                 .file = kViewsFile,
+                                                 .interface = views_interface};
 
 Votes::Votes(const ServiceHost& host)
     : file(host, host.own_slot), restored(decode_vote_file(host.cluster, host.own_file)) {}
@@ -147,10 +149,11 @@ void Views::send(const NodeId& to, const ViewMessage& message) {
 }
 
 void Views::on_call_end() {
-  if (!is_started_ || s_.silent) return;
+  if (!is_started_ || s_.silent) return answer_retirement();
   const bool is_due = due_ ? s_.now >= *due_ : is_on();
   const bool begins_leave = view() && leave_.is_going() && !leave_.has_begun();
   if (std::exchange(votes_.has_news, false) || has_news_ || is_due || begins_leave) advance();
+  answer_retirement();
 }
 
 // --- the work of a call ---
@@ -216,7 +219,7 @@ void Views::watch_quorum() {
   // A node that has just started has not heard the others yet.
   if (has_alarmed_ || s_.leaving || s_.now < *out_of_touch_since_ + transitions_.window_min()) return;
   has_alarmed_ = true;
-  s_.event(Event::Kind::view_alarm, *s_.self, trouble());
+  s_.event(kViewAlarm, *s_.self, trouble());
 }
 
 void Views::begin_confirmation() {
@@ -335,12 +338,11 @@ void Views::begin_voting() {
 void Views::report(const ViewPtr& before) {
   const ViewMember& leader = *leader_of(*view());
   Event event;
-  event.kind = Event::Kind::view_changed;
+  event.kind = kViewNotice;
   event.id = leader.id;
   event.name = leader.name;
   event.reason = "view " + to_string(view()->number);
-  event.view = view();
-  event.view_before = before;
+  event.detail = NewView{view(), before, leader.id == s_.id()};
   event.is_unconfirmed = !is_confirmed();
   if (is_confirmed()) told_ = view();
   s_.out.push(std::move(event));

@@ -14,6 +14,7 @@
 #include "services/views/view_leave.h"
 #include "services/views/view_log.h"
 #include "services/views/view_poll.h"
+#include "services/views/view_status.h"
 #include "services/views/voter.h"
 
 namespace quorumor {
@@ -40,22 +41,19 @@ class Views final : public Service {
 
   explicit Views(const ServiceHost& host);
 
-  // See node/core/view_calls.h.
+  // See operations.h and view_status.h.
+  ViewStatus status() const;
   bool is_on() const noexcept;
   const ViewPtr& view() const noexcept { return log_.view(); }
   const ViewVoting* voter() const noexcept { return voter_.get(); }  // nullptr: this node does not vote
   std::size_t voters_reachable() const;
   bool is_reachable(const ViewVoter& voter) const;  // and able to vote
   bool is_confirmed() const noexcept { return !confirmers_; }
-  const ViewPtr& told() const noexcept { return told_; }  // the view that applications last heard of
-  bool is_forked() const noexcept { return log_.is_orphaned() || forks_.has_fork(); }
-  bool is_ready() const noexcept { return is_ready_ || !is_on(); }
-  bool is_relieved() const;
   std::string name_of(const ViewVoter& voter) const;
   std::string trouble() const;  // empty if there is none
   ByteVector export_chain() const;
   Fallible<void> take_order(Bytes encoded);
-  Fallible<void> retire(bool is_forced);
+  Fallible<void> retire(bool is_forced, Ticket ticket);
 
   // For the simulator's liars.
   const ViewChange& wanted() const noexcept { return planner_.wanted(); }
@@ -102,6 +100,9 @@ class Views final : public Service {
   void notify_some();
   // view_operator.cpp
   std::string missing_voters() const;
+  bool is_relieved() const;
+  Fallible<void> give_up_vote(bool is_forced);
+  void answer_retirement();
   // view_exchange.cpp
   bool is_on_other_side(const Member& sender, const ViewNumber& held, Bytes digest_start);
   void on_other_view(const Member& sender, bool is_orphaned);
@@ -149,8 +150,9 @@ class Views final : public Service {
   std::optional<Instant> out_of_touch_since_;
   bool has_alarmed_ = false;
   std::optional<std::set<NodeId>> confirmers_;  // other voters of the view, while it is unconfirmed
-  ViewPtr told_;
-  bool was_deciding_ = false;  // at the last period
+  ViewPtr told_;                                // the view that applications last heard of
+  Ticket retirement_ = kNoTicket;               // of the RetireVote in this call
+  bool was_deciding_ = false;                   // at the last period
   bool is_ready_ = false;
   std::optional<Instant> joined_at_;
 };

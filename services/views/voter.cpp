@@ -1,5 +1,6 @@
 #include "services/views/voter.h"
 
+#include "services/views/view_notices.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>
@@ -94,7 +95,7 @@ bool ViewVoting::may_add(const NodeId& id) const {
 void ViewVoting::raise_alarm(const Member& sender, agreement::Round round) {
   if (!contradicted_.insert(sender.id()).second) return;
   ++p_.counters["view_contradictions"];
-  p_.node.event(Event::Kind::view_alarm, sender,
+  p_.node.event(kViewAlarm, sender,
                 std::string(sender.credential->credential.name) + " has contradicted itself in round " +
                     std::to_string(round) + " of view " + to_string(view_->number.next()) +
                     "; unless it was restored from a backup, revoke it");

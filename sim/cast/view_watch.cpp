@@ -1,7 +1,7 @@
 #include "sim/cast/view_watch.h"
 
 #include "node/core/services.h"
-#include "node/core/view_calls.h"
+#include "services/views/operations.h"
 #include "services/views/views.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ std::optional<ViewMessage> view_message_in(const Message* message) {
 }
 
 ViewPtr view_of(const World& world, World::Index node) {
-  return world.is_running(node) ? view_status(world.peek(node)).view : nullptr;
+  return world.is_running(node) ? world.peek(node).read(ReadViewStatus{}).view : nullptr;
 }
 
 bool has_lost_votes(const World& world, World::Index node) {
@@ -22,8 +22,9 @@ bool has_lost_votes(const World& world, World::Index node) {
 }
 
 bool ViewHistory::note(const Stage& stage, const Recorded& r) {
-  if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return false;
-  return views_.try_emplace(r.event.view->number, r.event.view).second;
+  if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return false;
+  const ViewPtr& view = r.event.details<NewView>().view;
+  return views_.try_emplace(view->number, view).second;
 }
 
 void ViewHistory::on_phase(Phase phase) {

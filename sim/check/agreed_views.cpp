@@ -1,6 +1,7 @@
 // The promises of agreed views that members' events show. Nothing is promised once a view has had more faulty voters
 // than it tolerates (ViewHistory::is_within_bounds).
 #include "services/views/view_limits.h"
+#include "services/views/view_notices.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/view_watch.h"
 #include "sim/check/parts.h"
@@ -34,11 +35,11 @@ class OneView final : public ViewChecker {
   std::string_view promise() const noexcept override { return "one-view"; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return;
-    const AgreedView& view = *r.event.view;
+    if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return;
+    const AgreedView& view = *r.event.details<NewView>().view;
     const std::string holds = name_of(stage, r.node) + " holds view " + to_string(view.number);
-    if (r.event.view_before && r.event.view_before->number >= view.number) {
-      complain(stage, r.node, r.node, holds + " after " + to_string(r.event.view_before->number));
+    if (const ViewPtr& before = r.event.details<NewView>().before; before && before->number >= view.number) {
+      complain(stage, r.node, r.node, holds + " after " + to_string(before->number));
     }
     if (history_.note(stage, r)) first_holders_[view.number] = r.node;
     if (history_.find(view.number)->digest == view.digest) return;
@@ -59,9 +60,9 @@ class CurrentViews final : public ViewChecker {
   std::string_view promise() const noexcept override { return "current-views"; }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node)) return;
+    if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return;
     history_.note(stage, r);
-    const AgreedView& view = *r.event.view;
+    const AgreedView& view = *r.event.details<NewView>().view;
     auto& held = held_since_[r.node];
     held.erase(held.upper_bound(view.number), held.end());  // a disk has lost them
     held.try_emplace(view.number, r.at);
@@ -98,7 +99,7 @@ class NoFalseRemoval final : public ViewChecker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (!history_.note(stage, r)) return;
-    const AgreedView& view = *r.event.view;
+    const AgreedView& view = *r.event.details<NewView>().view;
     for (const World::Index member : history_.removed_by(stage.world, view)) {
       const ViewPtr before = history_.before(view);
       if (!is_reachable(stage, *before, member) || !history_.is_within_bounds(stage, before->number)) continue;
@@ -150,7 +151,7 @@ class ViewsCatchUp final : public ViewChecker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     if (!history_.note(stage, r)) return;
-    for (const World::Index member : history_.removed_by(stage.world, *r.event.view)) {
+    for (const World::Index member : history_.removed_by(stage.world, *r.event.details<NewView>().view)) {
       // A signed leave brings no quarantine, unless a fault has kept it from the voters.
       const Cast::Role& role = stage.cast[member];
       const bool has_left = role.left || (role.running && look_into(stage.world, member).leaving);

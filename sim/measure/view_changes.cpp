@@ -1,5 +1,6 @@
 // The sequence of agreed views in the measured time: how often it changes, whom it removes, and what that costs. Bytes
 // are those of whole datagrams; frames that a relay carries are not counted.
+#include "services/views/view_notices.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/view_watch.h"
 #include "sim/measure/parts.h"
@@ -22,14 +23,15 @@ class ViewChanges final : public Measure {
   }
 
   void on_event(const Stage& stage, const Recorded& r) override {
-    if (r.event.kind != Event::Kind::view_changed || !stage.cast.is_honest(r.node) || phase_ > Phase::measured) return;
-    const AgreedView& view = *r.event.view;
+    if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node) || phase_ > Phase::measured) return;
+    const auto& news = r.event.details<NewView>();
+    const AgreedView& view = *news.view;
     if (history_.note(stage, r)) {
       sizes_.insert(view.members.size());
       if (phase_ == Phase::measured) on_change(stage, view);
     }
     const auto change = changes_.find(view.number);
-    if (change != changes_.end() && !stage.cast[r.node].at_fault && r.event.view_before) change->second.last = r.at;
+    if (change != changes_.end() && !stage.cast[r.node].at_fault && news.before) change->second.last = r.at;
   }
 
   void on_datagram(const Stage& stage, World::Index from, const Transmit& t) override {

@@ -1,7 +1,7 @@
 // The steps that operations share: waiting, choosing machines, and stopping them.
 #include "sim/run/operator.h"
 
-#include "node/core/view_calls.h"
+#include "services/views/operations.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/view_watch.h"
 #include "sim/run/run_parts.h"
@@ -74,13 +74,12 @@ void Operator::start_remaining() {
 void Operator::on_event(const Recorded& r) {
   if (!cast_.is_honest(r.node)) return;
   const Event& event = r.event;
-  if (event.kind == Event::Kind::view_changed && (!newest_view_ || newest_view_->number < event.view->number)) {
-    newest_view_ = event.view;
-  }
+  const NewView* const news = new_view_in(event);
+  if (news != nullptr && (!newest_view_ || newest_view_->number < news->view->number)) newest_view_ = news->view;
   const auto since = leaving_since_.find(r.node);
   if (event.kind != Event::Kind::left || since == leaving_since_.end()) return;
   const bool is_early = r.at < since->second + scenario_.cluster.config.leave_linger;
-  if (is_early && !view_status(world_.peek(r.node)).is_voter) left_without_vote_.insert(r.node);
+  if (is_early && !world_.peek(r.node).read(ReadViewStatus{}).is_voter) left_without_vote_.insert(r.node);
 }
 
 void Operator::on_fault(Instant until) {
@@ -154,7 +153,8 @@ std::optional<Operator::Index> Operator::any_of(const Machines& machines) {
 }
 
 bool Operator::is_ready(Index machine) const {
-  return cast_.is_reader(machine) && look_into(world_, machine).joined && view_status(world_.peek(machine)).is_ready;
+  return cast_.is_reader(machine) && look_into(world_, machine).joined &&
+         world_.peek(machine).read(ReadViewStatus{}).is_ready;
 }
 
 bool Operator::has_role(Index machine, std::string_view role) const {
@@ -171,7 +171,7 @@ bool Operator::is_agreed() const {
     ++running;
     if (!look_into(world_, i).joined) return false;
     if (!newest_view_) continue;
-    const ViewStatus status = view_status(world_.peek(i));
+    const ViewStatus status = world_.peek(i).read(ReadViewStatus{});
     if (!status.in_touch || !status.is_member || status.view->number != newest_view_->number) return false;
   }
   return running > 0 && (!newest_view_ || newest_view_->members.size() == running) && world_.all_alive();

@@ -1,5 +1,5 @@
 // The operations that start, stop, add and remove machines.
-#include "node/core/view_calls.h"
+#include "services/views/operations.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
 #include "sim/run/run_parts.h"
@@ -82,11 +82,11 @@ void Operator::retire(Index voter) {
   const Instant began = world_.now();
   const std::uint64_t boot = world_.boot(voter);
   run_.note("retire-voter", voter);
-  if (bring(world_, voter, [this](NodeCore& core) { return retire_voter(core, world_.now(), false); })) {
+  if (bring(world_, voter, [this](NodeCore& core) { return core.call(world_.now(), RetireVote{}); })) {
     return run_.note(std::string(is_calm_since(began) ? kOverdue : "gave up on ") + "`leave --retire`", voter);
   }
   const bool is_over = expect("the retirement", {voter}, [&](Index i) {
-    return world_.boot(i) != boot || view_status(world_.peek(i)).is_relieved;
+    return world_.boot(i) != boot || world_.peek(i).read(ReadViewStatus{}).is_relieved;
   });
   if (world_.boot(voter) != boot) return;
   if (!is_over) {

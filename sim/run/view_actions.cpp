@@ -1,6 +1,6 @@
 // The authority's orders for agreed views and other features.
-#include "node/core/view_calls.h"
 #include "services/views/chain/view_order.h"
+#include "services/views/operations.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 
@@ -41,7 +41,7 @@ void Run::order_views(const std::vector<Index>& told) {
     note("order-views", i);
     enable_features(i, kViews);
     world_.act(i, [&](NodeCore& core) {
-      const auto taken = take_view_order(core, world_.now(), order);
+      const auto taken = core.call(world_.now(), TakeViewOrder{make_payload(Bytes(order))});
       return taken ? taken.value() : std::span<const Output>();
     });
   }

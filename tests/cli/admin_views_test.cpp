@@ -125,7 +125,7 @@ TEST_CASE("the status of a real agent") {
   s.version = "1.0";
   s.uptime = 61s;
   s.not_after = wall_from_seconds(86'400);
-  const auto object = read_answer<api::Status>(status_json(s));
+  const auto object = read_answer<api::Received<api::Status>>(status_json(s));
   REQUIRE(object);
   const std::string text = status_text(object.value());
   for (const char* part :
@@ -137,7 +137,7 @@ TEST_CASE("the status of a real agent") {
   s.stats.quorum = {3, 1, 0, false};
   s.now = wall_from_seconds(90'000);
   s.stats.joined = false;
-  const std::string worse = status_text(read_answer<api::Status>(status_json(s)).value());
+  const std::string worse = status_text(read_answer<api::Received<api::Status>>(status_json(s)).value());
   for (const char* part :
        {"not joined", "no liar is tolerated: one accuser is enough; no quorum", "EXPIRED at 1970-01-02"}) {
     CAPTURE(part);
@@ -147,7 +147,7 @@ TEST_CASE("the status of a real agent") {
 
 TEST_CASE("the status has a network line only for a node that is hidden or relays") {
   StatusView s;
-  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
+  const auto shown = [&s] { return status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()); };
   CHECK(shown().find("network") == std::string::npos);
   s.stats.network.relays_for = 2;
   CHECK(shown().find("network     relay for 2 members\n") != std::string::npos);
@@ -158,7 +158,7 @@ TEST_CASE("the status has a network line only for a node that is hidden or relay
 
 TEST_CASE("the status tells of a disk that fails, or has failed, and of no other") {
   StatusView s;
-  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
+  const auto shown = [&s] { return status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()); };
   CHECK(shown().find("disk") == std::string::npos);
   s.disk.last = DiskTrouble::Last{"cannot write /n1/ring", wall_from_seconds(60)};
   CHECK(shown().find("disk        writes again; failed last at 1970-01-01T00:01:00.000Z: cannot write /n1/ring\n") !=
@@ -170,7 +170,7 @@ TEST_CASE("the status tells of a disk that fails, or has failed, and of no other
 
 TEST_CASE("the status tells of a view, and of a table without room for all members, and else of neither") {
   StatusView s;
-  const auto shown = [&s] { return status_text(read_answer<api::Status>(status_json(s)).value()); };
+  const auto shown = [&s] { return status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()); };
   CHECK(shown().find("view") == std::string::npos);
   CHECK(shown().find("room") == std::string::npos);
   s.stats.view = 44;
@@ -196,7 +196,8 @@ TEST_CASE("the status says plainly how many liars are tolerated") {
     CAPTURE(c.line);
     StatusView s;
     s.stats.quorum = c.quorum;
-    CHECK(status_text(read_answer<api::Status>(status_json(s)).value()).find(c.line) != std::string::npos);
+    CHECK(status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()).find(c.line) !=
+          std::string::npos);
   }
 }
 

@@ -26,7 +26,8 @@ struct Told {
   CheckLimits limits;
 
   std::vector<CheckResult> findings() const {
-    return find_faults(api::from_json<api::Status>(status), api::from_json<api::Keys>(keys), disk_free, limits);
+    return find_faults(api::from_json<api::Received<api::Status>>(status), api::from_json<api::Keys>(keys), disk_free,
+                       limits);
   }
   std::string faults() const {
     std::string out;

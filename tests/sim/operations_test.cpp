@@ -1,4 +1,5 @@
 // Operations in the simulator: what the operator does, and that each checker reports a broken promise.
+#include "services/views/view_notices.h"
 #include "sim/cast/view_watch.h"
 #include "sim/run/runner.h"
 #include "sim/run/swarm.h"
@@ -54,8 +55,8 @@ bool breaks(const RunResult& result, std::string_view promise, std::string_view 
 
 void report_view(World& world, World::Index reader, ViewPtr view) {
   Event event;
-  event.kind = Event::Kind::view_changed;
-  event.view = std::move(view);
+  event.kind = kViewNotice;
+  event.detail = NewView{std::move(view)};
   const Output output = event;
   world.act(reader, [&](NodeCore&) { return std::span(&output, 1); });
 }

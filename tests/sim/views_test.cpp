@@ -1,4 +1,5 @@
 // Agreed views in the simulator: the figures, the adversaries, and that each checker reports a broken promise.
+#include "services/views/view_notices.h"
 #include "services/views/view_roles.h"
 #include "sim/adversary/adversary.h"
 #include "sim/cast/view_watch.h"
@@ -46,9 +47,9 @@ bool reports(const RunResult& result, std::string_view promise, std::string_view
 // `reader` reports a next view without `removed`, which nobody has decided.
 void report_removal(World& world, World::Index reader, World::Index removed) {
   Event event;
-  event.kind = Event::Kind::view_changed;
-  event.view_before = view_of(world, reader);
-  event.view = apply_change(*event.view_before, {.removed = {{world.id(removed)}}});
+  event.kind = kViewNotice;
+  const ViewPtr before = view_of(world, reader);
+  event.detail = NewView{apply_change(*before, {.removed = {{world.id(removed)}}}), before};
   const Output output = event;
   world.act(reader, [&](NodeCore&) { return std::span(&output, 1); });
 }

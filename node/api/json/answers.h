@@ -8,7 +8,6 @@
 #include "node/api/log_ring.h"
 #include "node/core/core.h"
 #include "node/core/explanation.h"
-#include "node/core/view_calls.h"
 #include "node/io/driver_counters.h"
 #include "node/io/runtime/disk_trouble.h"
 #include "node/io/runtime/event_name.h"
@@ -73,7 +72,7 @@ struct StatusView {
   std::vector<SeedStatus> seeds;
   HandlerCounters handlers;
   std::optional<ClockWarning> clock;
-  ViewStatus views;
+  boost::json::object sections;  // of services (StatusSection)
 };
 std::string status_json(const StatusView& view);
 

@@ -55,10 +55,7 @@ QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
 // `observed` is this node's address as members see it, unless the node advertises that address.
 QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
                      (Count, relays_for));
-// `view` is "ERA.COUNT", and `token` the same as one number. `reason` says why there is no view or no quorum.
-QUORUMOR_JSON_OBJECT(AgreedViews, (optional<Text>, view), (optional<std::uint64_t>, token), (optional<Text>, leader),
-                     (Count, size), (bool, member), (bool, voter), (bool, in_touch), (Count, voters),
-                     (Count, voters_reachable), (Count, quorum), (optional<Text>, reason));
+// The sections of services follow (StatusSection).
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
                      (Integer, health), (bool, often_accused), (Keyed<Count>, counts), (optional<Census>, census),
@@ -71,7 +68,7 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
                      (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
-                     (Omittable<MemberExpiry>, earliest_expiry), (Omittable<AgreedViews>, views));
+                     (Omittable<MemberExpiry>, earliest_expiry));
 
 // --- POST /v1/renew ---
 
@@ -158,9 +155,6 @@ QUORUMOR_JSON_OBJECT(Rotated, (bool, accepted), (U64, epoch));
 
 // --- the lines of GET /v1/events, GET /v1/log and POST /v1/query ---
 
-// A new agreed view: the first names that were `added` and `removed` since the view before, and how many `more`.
-QUORUMOR_JSON_OBJECT(ViewNews, (Text, view), (std::uint64_t, token), (Text, digest), (Count, size), (Text, leader),
-                     (bool, leader_changed), (Texts, added), (Texts, removed), (Count, more));
 QUORUMOR_JSON_OBJECT(Cause, (Text, kind), (Texts, accusers), (Count, needed));
 // Every key is always there, so that scripts need not ask which event has which. The fields of services follow
 // (NoticeType::json).

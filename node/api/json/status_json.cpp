@@ -5,7 +5,6 @@
 #include "node/api/expiry_watch.h"
 #include "node/api/json/answers.h"
 #include "node/api/json/objects.h"
-#include "node/api/json/view_json.h"
 
 namespace quorumor {
 namespace {
@@ -152,8 +151,9 @@ std::string status_json(const StatusView& view) {
   if (const auto& clock = view.clock) {
     out.clock_warning = api::ClockWarning{to_text_ms(clock->at), api::to_ms(view.now - clock->at), clock->message};
   }
-  if (view.views.is_on) out.views = agreed_views_of(view.views);
-  return api::json_text(out);
+  boost::json::object whole = api::to_object(out);
+  whole.insert(view.sections.begin(), view.sections.end());
+  return boost::json::serialize(whole);
 }
 
 std::string credential_text(const Credential& credential, WallTime now) {

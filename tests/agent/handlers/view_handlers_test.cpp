@@ -3,6 +3,7 @@
 
 #include "samples.h"
 #include "services/views/chain/view.h"
+#include "services/views/view_notices.h"
 
 #include <doctest/doctest.h>
 
@@ -22,9 +23,8 @@ ViewPtr view_of(std::string_view letters, std::uint32_t era = 1) {
 }
 
 Event view_news(ViewPtr before, ViewPtr now) {
-  Event out = member_news(Event::Kind::view_changed, "");
-  out.view_before = std::move(before);
-  out.view = std::move(now);
+  Event out = member_news(kViewNotice, "");
+  out.detail = NewView{std::move(now), std::move(before)};
   return out;
 }
 
@@ -44,7 +44,7 @@ TEST_CASE("`view` matches each view, `leader` only a new leader or era, and `*` 
 TEST_CASE("a view's handler gets the number, both leaders, and the members by age") {
   const Occasion o = occasion_of(view_news(view_of("c"), view_of("ba", 2)), std::nullopt);
   for (const char* variable : {"QUORUMOR_EVENT=view", "QUORUMOR_VIEW=2.1", "QUORUMOR_VIEW_TOKEN=8589934593",
-                               "QUORUMOR_LEADER=b", "QUORUMOR_PREVIOUS_LEADER=c"}) {
+                               "QUORUMOR_LEADER=b", "QUORUMOR_PREVIOUS_LEADER=c", "QUORUMOR_IS_LEADER=false"}) {
     CAPTURE(variable);
     CHECK(std::count(o.environment.begin(), o.environment.end(), variable) == 1);
   }
@@ -58,5 +58,5 @@ TEST_CASE("a slow handler skips the oldest views, and no other event") {
   for (std::uint32_t era = 1; era <= 20; ++era) lane.add({view_news(nullptr, view_of("a", era)), nullptr});
   REQUIRE(lane.queue.size() == 17);
   CHECK(lane.take().event.topic == "deploy");
-  CHECK(lane.take().event.view->number.era == 5);
+  CHECK(lane.take().event.details<NewView>().view->number.era == 5);
 }

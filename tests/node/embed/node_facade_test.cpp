@@ -2,6 +2,7 @@
 
 #include "node/embed/library_words.h"
 #include "node/io/runtime/event_name.h"
+#include "services/views/view_notices.h"
 
 #include <unistd.h>
 
@@ -312,7 +313,7 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     std::istringstream words{line.substr(5, line.find("  ", 5) - 5)};
     for (std::string word; words >> word;) documented.insert(word);
   }
-  std::set<std::string> real{"note", "error", "stopped", event_name(Event::Kind::view_alarm),
+  std::set<std::string> real{"note", "error", "stopped", event_name(kViewAlarm),
                              event_name(Event::Kind::admission_alarm)};
   for (int i = 0; i <= static_cast<int>(Event::Kind::member_cloned); ++i) {
     const auto kind = static_cast<Event::Kind>(i);

@@ -183,5 +183,5 @@ TEST_CASE("named voters: a member that was away does not follow steps that only 
   for (const ViewsLab::Index i : lab.running()) lab.views(i).set_filter({});
   const ViewNumber present = lab.view(heir)->number;
   REQUIRE(lab.within(20s, [&] { return lab.view(2)->number == present; }));
-  CHECK(decode_view_chain(export_views(lab.world.peek(2)))->first->number == present);
+  CHECK(decode_view_chain(lab.chain(2))->first->number == present);
 }

@@ -155,7 +155,7 @@ TEST_CASE("operations: applications hear of the view again when the quorum retur
   for (const ViewsLab::Index i : {1U, 2U}) lab.world.set_pause(i, false);
   REQUIRE(lab.settle(30s));
   REQUIRE(lab.told(0).size() == 1);
-  CHECK(lab.told(0)[0].view_before == nullptr);
+  CHECK(lab.told(0)[0].details<NewView>().before == nullptr);
 }
 
 TEST_CASE("operations: after two bootstraps all raise an alarm, and one half stops for good") {

@@ -2,8 +2,8 @@
 // number.
 #pragma once
 
-#include "node/core/view_calls.h"
 #include "services/views/chain/ownership.h"
+#include "services/views/operations.h"
 #include "services/views/view_roles.h"
 #include "services/views/views.h"
 #include "sim/world/authority.h"
@@ -45,8 +45,8 @@ struct ViewsLab {
   ~ViewsLab() {
     std::map<ViewNumber, Digest> held;
     for (const sim::Recorded& r : world.events()) {
-      if (r.event.kind != Event::Kind::view_changed) continue;
-      const AgreedView& seen = *r.event.view;
+      if (r.event.kind != kViewNotice) continue;
+      const AgreedView& seen = *r.event.details<NewView>().view;
       if (held.try_emplace(seen.number, seen.digest).first->second != seen.digest)
         FAIL_CHECK("two views of one number");
     }
@@ -74,12 +74,15 @@ struct ViewsLab {
         sign_view_order(world.authority(), world.cluster(), first_view(era, 100'000, {}, members)));
   }
   std::optional<Failure> give(Index to, const ByteVector& signed_order) {
-    return sim::bring(world, to, [&](NodeCore& core) { return take_view_order(core, world.now(), signed_order); });
+    return sim::bring(world, to, [&](NodeCore& core) {
+      return core.call(world.now(), TakeViewOrder{make_payload(Bytes(signed_order))});
+    });
   }
 
   NodeParts& parts(Index i) { return CoreAccess::impl(world.core(i)).state; }
   Views& views(Index i) { return parts(i).services.get<Views>(); }
-  ViewStatus status(Index i) const { return view_status(world.peek(i)); }
+  ViewStatus status(Index i) const { return world.peek(i).read(ReadViewStatus{}); }
+  ByteVector chain(Index i) const { return to_vector(bytes_of(world.peek(i).read(ExportViews{}).value())); }
   ViewPtr view(Index i) const { return CoreAccess::impl(world.peek(i)).state.services.get<Views>().view(); }
   bool has(Index reader, Index member) const { return view(reader)->find(world.id(member)) != nullptr; }
   Index proposer(std::uint32_t round) const {
@@ -121,7 +124,7 @@ struct ViewsLab {
     }
   }
   std::optional<Failure> retire(Index i, bool is_forced = false) {
-    return sim::bring(world, i, [&](NodeCore& core) { return retire_voter(core, world.now(), is_forced); });
+    return sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), RetireVote{is_forced}); });
   }
   // All running members are in touch with a quorum, and hold one view of exactly themselves.
   bool settle(Duration limit) {
@@ -137,7 +140,7 @@ struct ViewsLab {
   std::vector<Event> told(Index i) const {
     std::vector<Event> out;
     for (const sim::Recorded& r : world.events()) {
-      if (r.node == i && r.event.view && !r.event.is_unconfirmed) out.push_back(r.event);
+      if (r.node == i && r.event.kind == kViewNotice && !r.event.is_unconfirmed) out.push_back(r.event);
     }
     return out;
   }

@@ -18,7 +18,7 @@ TEST_CASE("views: a bootstrap of 20 takes few views, and the founder leads") {
   const Index late = lab.add();
   REQUIRE(lab.agree_on(21, 5s));
   CHECK(leader_of(*lab.view(late))->name == "n0");
-  const auto chain = decode_view_chain(export_views(lab.world.peek(late)));
+  const auto chain = decode_view_chain(lab.chain(late));
   REQUIRE(chain.has_value());
   const auto checked = check_view_chain(*chain, lab.world.authority().public_key());
   REQUIRE(checked.has_value());
@@ -29,7 +29,7 @@ TEST_CASE("views: they are off unless switched on, and an order reaches all memb
   ViewsLab lab(6, Start::off);
   lab.world.run_for(5s);
   CHECK_FALSE(lab.status(1).is_on);
-  CHECK(export_views(lab.world.peek(1)).empty());
+  CHECK_FALSE(lab.world.peek(1).read(ExportViews{}).has_value());
   CHECK(lab.world.disk(1).file(slot_of(*Views::kDeclaration.file)).empty());
   ByteVector forged = lab.order(2);
   forged[10] ^= std::byte{1};
@@ -90,7 +90,7 @@ TEST_CASE("views: an orderly shrink keeps them down to one member, and the clust
     REQUIRE(lab.agree_on(6 - i, 500ms));
   }
   CHECK(lab.status(6).in_touch);
-  CHECK(lab.world.count(Event::Kind::view_alarm) == 0);
+  CHECK(lab.world.count(kViewAlarm) == 0);
   lab.add();
   CHECK(lab.agree_on(2, 6s));
 }
@@ -178,11 +178,11 @@ TEST_CASE("views: a former leader that restarts is told of no view until it has 
   CHECK(lab.view(former)->number > stored);
   std::vector<Event> told;
   for (const sim::Recorded& r : lab.world.events()) {
-    if (r.node == former && r.event.view && !r.event.is_unconfirmed) told.push_back(r.event);
+    if (r.node == former && r.event.kind == kViewNotice && !r.event.is_unconfirmed) told.push_back(r.event);
   }
   REQUIRE(told.size() == 1);
   CHECK(told[0].id != lab.world.id(former));
-  CHECK(told[0].view_before == nullptr);
+  CHECK(told[0].details<NewView>().before == nullptr);
 }
 
 TEST_CASE("views: a node that missed the order which made it leader is not told that it leads") {
@@ -196,7 +196,7 @@ TEST_CASE("views: a node that missed the order which made it leader is not told 
   lab.world.start(0);
   REQUIRE(lab.world.run_until([&] { return lab.status(0).in_touch; }, 30s));
   for (const sim::Recorded& r : lab.world.events()) {
-    if (r.node == 0 && r.event.view && !r.event.is_unconfirmed) CHECK(r.event.id != lab.world.id(0));
+    if (r.node == 0 && r.event.kind == kViewNotice && !r.event.is_unconfirmed) CHECK(r.event.id != lab.world.id(0));
   }
 }
 
@@ -231,13 +231,14 @@ TEST_CASE("views: a founder that lost its disk does not begin them again") {
   lab.world.start(0);
   REQUIRE(lab.agree_on(4, 5s));
   REQUIRE(lab.within(2s, [&] { return !lab.told(0).empty(); }));
-  for (const sim::Recorded& r : lab.world.events()) CHECK((!r.event.view || r.event.view->members.size() == 4));
+  for (const sim::Recorded& r : lab.world.events())
+    CHECK((r.event.kind != kViewNotice || r.event.details<NewView>().view->members.size() == 4));
 }
 
 TEST_CASE("views: without a quorum they stop and say why, and the authority restarts them") {
   ViewsLab lab(7);
   for (Index i = 3; i < 7; ++i) lab.world.crash(i);
-  REQUIRE(lab.within(60s, [&] { return lab.world.count(Event::Kind::view_alarm) == 3; }));
+  REQUIRE(lab.within(60s, [&] { return lab.world.count(kViewAlarm) == 3; }));
   CHECK(lab.view(0)->number == ViewNumber{2, 1});
   CHECK_FALSE(lab.status(0).in_touch);
   CHECK(lab.status(0).reason.starts_with(
@@ -311,7 +312,7 @@ TEST_CASE("views: a member that missed more steps than the others keep starts fr
     lab.world.start(2);
     REQUIRE(lab.agree_on(3, 20s));
   }
-  REQUIRE(decode_view_chain(export_views(lab.world.peek(0)))->first->number.count > 2);
+  REQUIRE(decode_view_chain(lab.chain(0))->first->number.count > 2);
   lab.world.start(3);
   CHECK(lab.agree_on(4, 20s));
 }

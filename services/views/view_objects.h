@@ -1,7 +1,7 @@
-// The JSON objects of the routes for agreed views (node/api/view_routes.h).
+// The JSON objects of agreed views.
 #pragma once
 
-#include "node/api/json/objects.h"
+#include "services/operations/fields.h"
 
 namespace quorumor::api {
 
@@ -27,5 +27,15 @@ QUORUMOR_JSON_OBJECT(ViewLeader, (Text, leader), (Text, id), (bool, self), (Text
 // GET /v1/owners. The primary comes first.
 QUORUMOR_JSON_OBJECT(KeyOwners, (vector<ViewEntry>, owners), (Text, view), (std::uint64_t, token), (bool, in_touch),
                      (optional<Text>, reason));
+
+// The section of GET /v1/status.
+// `view` is "ERA.COUNT", and `token` the same as one number. `reason` says why there is no view or no quorum.
+QUORUMOR_JSON_OBJECT(AgreedViews, (optional<Text>, view), (optional<std::uint64_t>, token), (optional<Text>, leader),
+                     (Count, size), (bool, member), (bool, voter), (bool, in_touch), (Count, voters),
+                     (Count, voters_reachable), (Count, quorum), (optional<Text>, reason));
+inline constexpr std::string_view kViewsSection = "views";
+// A new agreed view: the first names that were `added` and `removed` since the view before, and how many `more`.
+QUORUMOR_JSON_OBJECT(ViewNews, (Text, view), (std::uint64_t, token), (Text, digest), (Count, size), (Text, leader),
+                     (bool, leader_changed), (Texts, added), (Texts, removed), (Count, more));
 
 }  // namespace quorumor::api
