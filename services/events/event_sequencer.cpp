@@ -1,5 +1,6 @@
 #include "services/events/event_sequencer.h"
 
+#include "membership/streams/channels.h"
 #include "services/events/forwarding.h"
 
 #include <algorithm>
@@ -84,6 +85,7 @@ EventSequencer::HeldMap::iterator EventSequencer::end_of(const NodeId& origin) {
 
 bool EventSequencer::is_ready(const EventKey& key, const Held& held) {
   if (held.until <= s_.now) return true;
+  if (!s_.joined && key.origin != s_.id() && s_.services.channels().connections().size() > 0) return false;
   if (has_earlier(awaited_, key) || (held.was_overtaken && has_earlier(overtaken_, key))) return false;
   const EventsTaken* const taken = taken_of(held.event);
   return taken == nullptr || held.event.sequence <= taken->told;

@@ -8,6 +8,8 @@
 //   delivered late; its sequence shows that.
 // * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
 //   that a joiner hears may wait in vain for earlier ones that ended long ago. A query waits half its TTL at most.
+// * While a starting node's first sync is under way, events of other members wait that long for its end, because it
+//   may bring earlier ones.
 // * An event also waits that long for earlier events that were taken and lack their payload, in any generation and
 //   also if they are history. An event that was overtaken delays only other overtaken ones.
 // * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones
@@ -30,7 +32,8 @@ class EventSequencer {
   static constexpr std::size_t kMost = 256;
   static constexpr Duration kPatience = 2s;
 
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsQuotas>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsQuotas, ReadsJoined,
+                                ReadsServices>;
 
   EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, EventGate& gate)
       : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum) {}

@@ -198,7 +198,10 @@ void Events::on_awaited_frame(const Member& sender, const Message& message) {
 
 void Events::on_effect(const Effect& effect) {
   if (std::holds_alternative<EventsHeld>(effect)) order.tell_ready();
-  if (const auto* const ended = std::get_if<StreamEnded>(&effect)) handover_.on_stream_ended(*ended);
+  if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
+    handover_.on_stream_ended(*ended);
+    order.tell_ready();  // it may have been the first sync
+  }
 }
 
 void Events::on_timer() {

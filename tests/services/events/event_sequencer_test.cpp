@@ -80,6 +80,27 @@ TEST_CASE("who joins late is told the live events of a burst as they were sent")
   CHECK(std::is_sorted(told.begin(), told.end()));
 }
 
+TEST_CASE("a gossiped event waits for the end of the first sync, which may bring earlier ones") {
+  OrderLab lab;
+  NodeCore& node = lab.f.node();
+  CoreAccess::impl(node).state.joined = false;
+  std::vector<StreamId> dials;
+  const auto note_dials = [&dials](std::span<const Output> outputs) {
+    for (const Output& output : outputs) {
+      const auto* const request = std::get_if<StreamRequest>(&output);
+      if (request != nullptr && request->action == StreamRequest::Action::dial) dials.push_back(request->id);
+    }
+  };
+  note_dials(node.join(lab.f.now(), std::array{Endpoint::v6({std::byte{0xfd}}, 7947)}));
+  note_dials(node.on_timer(lab.f.now()));
+  REQUIRE_FALSE(dials.empty());
+  CHECK(lab.say(3, lab.header(3, 2)));
+  CHECK(lab.say(3, lab.header(3, 1)));
+  CHECK(lab.heard.empty());
+  for (const StreamId dial : dials) lab.hear(node.on_stream(lab.f.now(), dial, StreamEvent{}));
+  CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
+}
+
 TEST_CASE("an event waits for those before it, and not for another origin's") {
   OrderLab lab;
   CHECK(lab.say(3, lab.header(3, 3)));
