@@ -75,8 +75,13 @@ bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration>
     probes += session->purpose == Purpose::probe ? 1 : 0;
   }
   const bool is_spare = purpose == Purpose::probe && !last_probe && connections_.size() >= most / 2;
-  Connection* const connection =
-      is_spare && probes >= most / 8 ? nullptr : connections_.dial(to, *this, purpose != Purpose::probe);
+  // A sync seeks a member, by any path. A join seeks an address, so its tunnel must lead to that very address.
+  const auto is_reached_elsewhere = [&](const Member* member) {
+    return member->is_live() && endpoint_of(s_, *member) == to && s_.contacts[*member].proven != to;
+  };
+  const bool may_tunnel = purpose == Purpose::sync ||
+                          (purpose == Purpose::join && std::ranges::none_of(s_.table.all(), is_reached_elsewhere));
+  Connection* const connection = is_spare && probes >= most / 8 ? nullptr : connections_.dial(to, *this, may_tunnel);
   if (connection == nullptr) return false;
   if (deadline) connection->deadline = std::min(connection->deadline, s_.now + *deadline);
   add(*connection, purpose, purpose == Purpose::join ? SyncCause::seed : SyncCause::digests);

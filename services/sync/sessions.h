@@ -42,7 +42,7 @@ class Sessions final : public StreamProber, private ConnectionUser {
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesRing, UsesTable,
                                 UsesContacts, ReadsFloors, ReadsVerdicts, UsesQuotas, UsesQueue, UsesCounters,
                                 ReadsJoined, UsesSyncs, UsesGrafts, UsesPace, UsesProvisional, UsesForeign, UsesOutputs,
-                                UsesEffects, UsesOldKey, ReadsSoftware, ReadsServices>;
+                                UsesEffects, UsesOldKey, ReadsSoftware, ReadsServices, ReadsAddresses>;
 
   Sessions(const Needs& needs, Connections& connections, Reaper& reaper, Intake& intake, FrameIntake& frames);
   ~Sessions();

@@ -123,6 +123,7 @@ def check_claimed_seed(program):
     place.node("liar")
     place.start("liar", join=["n1"], more=["--advertise", nobody])
     wait(lambda: place.states("n2").get("liar", {}).get("endpoints") == [nobody], PATIENCE)
+    wait(lambda: place.states("n2")["liar"]["path"] in ("punched", "relayed"), PATIENCE)  # a tunnel could reach it
     done = place.call("join", nobody, "--dir", place.path("n2"))
     assert done.returncode == 1 and "liar" not in done.stdout, done
     assert "n1" in place.run("join", place.address("n1"), "--dir", place.path("n2"))
