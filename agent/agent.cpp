@@ -1,6 +1,6 @@
 #include "agent/agent.h"
 
-#include "agent/enrolment.h"
+#include "agent/enrolment/enrolment.h"
 #include "agent/harden.h"
 #include "agent/heap_trimmer.h"
 #include "agent/init_duties.h"

@@ -1,10 +1,10 @@
 #include "agent/pool_node.h"
 
 #include "agent/agent.h"
+#include "agent/enrolment/waiting_routes.h"
 #include "agent/reload.h"
 #include "agent/runtime_settings.h"
 #include "agent/system_database.h"
-#include "agent/waiting_routes.h"
 #include "base/duration_text.h"
 #include "node/api/admin_socket.h"
 #include "node/io/address_problem.h"

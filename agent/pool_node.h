@@ -6,7 +6,7 @@
 // and its admin socket, and has no runtime.
 #pragma once
 
-#include "agent/enrolment.h"
+#include "agent/enrolment/enrolment.h"
 #include "agent/handlers/handlers.h"
 #include "agent/log.h"
 #include "agent/serf/rpc_port.h"

@@ -21,8 +21,8 @@
 #include "pki/era_order.h"
 #include "pki/files/passphrase_source.h"
 #include "pki/handover.h"
-#include "pki/invitations.h"
-#include "pki/learning.h"
+#include "pki/invitations/invitations.h"
+#include "pki/invitations/learning.h"
 
 #include <optional>
 

@@ -19,7 +19,7 @@
 
 #include "base/failure.h"
 #include "crypto/identity/credential.h"
-#include "pki/ledger_invitation.h"
+#include "pki/invitations/ledger_invitation.h"
 #include "wire/records.h"
 
 #include <map>

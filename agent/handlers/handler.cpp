@@ -53,7 +53,6 @@ std::vector<std::string> all_words() {
   std::vector<std::string> out(std::begin(kSerfWords), std::end(kSerfWords));
   out.emplace_back(kQuorum);
   for (const DeclaredTrigger& trigger : declared_triggers()) out.emplace_back(trigger.word);
-  out.emplace_back(event_name(Event::Kind::admission_alarm));
   for (int kind = 0; kind <= static_cast<int>(Event::Kind::member_cloned); ++kind) {
     out.emplace_back(event_name(static_cast<Event::Kind>(kind)));
   }

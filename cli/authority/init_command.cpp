@@ -1,6 +1,6 @@
 // `quorumor init`: the authority and the first node of a new cluster. Each step keeps what an earlier run has made, so
 // a second run loses nothing, and completes a run that was cut off.
-#include "agent/enrolment.h"
+#include "agent/enrolment/enrolment.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"

@@ -1,9 +1,9 @@
 #include "cli/client/admin_client.h"
 
+#include "agent/enrolment/waiting_objects.h"
 #include "cli/client/admin_views.h"
 #include "cli/client/embedded_node.h"
 #include "node/api/admin_socket.h"
-#include "node/api/json/waiting_objects.h"
 #include "pki/files/file.h"
 
 #include <poll.h>

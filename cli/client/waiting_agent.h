@@ -1,8 +1,8 @@
 // The two commands that work on an agent that waits for admission: `status` and `leave`.
 #pragma once
 
+#include "agent/enrolment/waiting_objects.h"
 #include "base/failure.h"
-#include "node/api/json/waiting_objects.h"
 
 #include <optional>
 #include <string>

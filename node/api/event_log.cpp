@@ -7,6 +7,7 @@
 #include "node/core/services.h"
 #include "node/io/runtime/boot.h"
 #include "pki/files/file.h"
+#include "services/revocation/eviction.h"
 
 namespace quorumor {
 namespace {
@@ -237,7 +238,6 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::undeliverable: return {LogLevel::warning, "not delivered: " + event.reason};
     case Event::Kind::epoch_began: return {LogLevel::info, "a new cluster key is in use" + why};
     case Event::Kind::epoch_retired: return {LogLevel::info, "an old cluster key is retired" + why};
-    case Event::Kind::admission_alarm:
     case Event::Kind::clock_warning: return {LogLevel::warning, event.reason};
     case Event::Kind::authority_endorsed:
       return {LogLevel::warning, "a standby authority may admit and revoke from now on" + why +

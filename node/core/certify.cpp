@@ -45,7 +45,7 @@ ByteVector certify(const Certified& own, const Transitions& transitions, const M
   };
   if (subject.state == MemberState::evicted) {
     const Rumor by = own.verdicts.eviction_of(subject.id());
-    if (by.kind == kClosureRumor) return {};  // a certificate has no such verdict
+    if (by.kind != RumorKind::proof && by.kind != RumorKind::revocation) return {};  // no certificate can state it
     take(by.kind == RumorKind::proof ? Verdict::proof : Verdict::revocation, by);
   } else if (subject.state == MemberState::left) {
     out.verdict = Verdict::leave;

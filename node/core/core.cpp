@@ -399,8 +399,7 @@ Result<std::span<const Output>, VerdictError> NodeCore::Impl::settle_order() {
 }
 
 Result<std::span<const Output>, VerdictError> NodeCore::revoke(Instant now, Bytes record) {
-  const bool is_closure = is_signed_record(record) && decode_closure(content_of(record));
-  return impl_->bring(now, is_closure ? kClosureRumor : RumorKind::revocation, record);
+  return impl_->bring(now, RumorKind::revocation, record);
 }
 
 Result<std::span<const Output>, VerdictError> NodeCore::force_leave(Instant now, Bytes record) {
@@ -711,7 +710,6 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::left: return {"leave_done", "leave-done"};
     case Event::Kind::user_event: return {"user_event", "user-event"};
     case Event::Kind::query: return {"query"};
-    case Event::Kind::admission_alarm: return {"admission_alarm", "admission-alarm"};
     case Event::Kind::epoch_began: return {"epoch_began", "epoch-began"};
     case Event::Kind::epoch_retired: return {"epoch_retired", "epoch-retired"};
     case Event::Kind::clock_warning: return {"clock_warning", "clock-warning"};

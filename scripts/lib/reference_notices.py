@@ -16,7 +16,6 @@ NOTICES = {
     "user_event": "An event arrived.",
     "query": "A query arrived.",
     "undeliverable": "A quorum event of this node got no quorum, a payload came too late, or a leave cut off data.",
-    "admission_alarm": "A keymaster has admitted two nodes under one number.",
     "joined": "This node joined the cluster.",
     "join_failed": "A seed did not answer.",
     "join_refused": "A seed refused this node.",

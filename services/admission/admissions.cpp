@@ -36,7 +36,8 @@ Admissions::Admissions(const ServiceHost& host)
       counters_(host.own_counters),
       sender_(host.sender),
       admitter_(host, host.own_slot, host.own_file, counters_["members_admitted"]),
-      issued_(host.services.get<Issued>()) {}
+      issued_(host.services.get<Issued>()),
+      verdicts_(host.services.get<AdmissionVerdicts>()) {}
 
 void Admissions::on_start() {
   s_.services.channels().connections().add_user(*this);
@@ -60,11 +61,7 @@ void Admissions::on_call_end() {
   }
 }
 
-void Admissions::announce(Bytes credential) {
-  const Rumor rumor{kLatestAdmissionRumor, credential, {}};
-  RumorOffer offer{rumor, nullptr, {}};
-  s_.services.owner_of(rumor.kind)->on_rumor(offer);
-}
+void Admissions::announce(Bytes credential) { verdicts_.take({kLatestAdmissionRumor, credential, {}}); }
 
 bool Admissions::on_petition(Connection& connection, std::span<const Rumor> records) {
   if (records.size() != 1 || records.front().kind != kApplicationRecord) return false;

@@ -13,6 +13,7 @@
 #include "membership/streams/connections.h"
 #include "membership/table/per_member.h"
 #include "services/admission/account.h"
+#include "services/admission/admission_verdicts.h"
 #include "services/admission/admitter.h"
 #include "services/admission/issued.h"
 
@@ -93,6 +94,7 @@ class Admissions final : public Service, private ConnectionUser {
   Sender& sender_;
   Admitter admitter_;
   Issued& issued_;
+  AdmissionVerdicts& verdicts_;
   bool announces_ = false;
   std::map<StreamId, Waiting> waiting_;                         // at most streams_max
   std::map<std::pair<PublicKey, PublicKey>, GrantUse> grants_;  // by invitation and keymaster; at most kGrantsMost

@@ -6,8 +6,8 @@
 // ends the attempts: anybody who knows the cluster's id can answer at an introducer's address.
 #pragma once
 
-#include "crypto/identity/invitation_token.h"
 #include "services/admission/decision.h"
+#include "services/admission/token/invitation_token.h"
 #include "wire/stream.h"
 
 #include <optional>

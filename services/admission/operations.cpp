@@ -13,7 +13,10 @@ Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) c
 }
 
 const ServiceInterface& admission_interface() {
-  static const ServiceInterface offered{.routes = {route_of<ListAdmissions>()}};
+  static const ServiceInterface offered{.routes = {route_of<ListAdmissions>()},
+                                        .notices = {{.kind = kAdmissionAlarm,
+                                                     .name = "admission_alarm",
+                                                     .text = "A keymaster has admitted two nodes under one number."}}};
   return offered;
 }
 

@@ -1,10 +1,13 @@
-// The operations of invitations.
+// The operations and the notice of invitations.
 #pragma once
 
 #include "services/operations/fields.h"
 #include "services/operations/interface.h"
 
 namespace quorumor {
+
+// A keymaster has admitted two nodes under one number. The reason names them.
+inline constexpr Event::Kind kAdmissionAlarm{kFirstNoticeKind + 4};
 
 // The credentials that keymasters have signed, as text (account.h).
 struct ListAdmissions {

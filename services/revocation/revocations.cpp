@@ -2,11 +2,10 @@
 
 #include "defense/proof/equivocation.h"
 #include "membership/parts/cluster_features.h"
-#include "membership/parts/twins.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/state/signed_by.h"
-#include "membership/table/keymasters.h"
 #include "membership/table/renewal.h"
+#include "services/revocation/eviction.h"
 #include "wire/event_names.h"
 
 namespace quorumor {
@@ -17,40 +16,8 @@ namespace {
 // a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
 constexpr Duration kVerdictInterval = 1s;
 
-constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation,  RumorKind::force_leave, RumorKind::proof,
-                                        RumorKind::endorsement, RumorKind::features,    kClosureRumor,
-                                        kRepeatRumor,           kLatestAdmissionRumor};
-
-RumorKey closure_key(const Rumor& closure) noexcept {
-  RumorKey key = announcement_key(hash("quorumor closure", {closure.content()}));
-  key.kind = kClosureRumor;
-  return key;
-}
-
-// A node without a key does not know the features yet, and gets the verdicts before the keys.
-bool lacks_protocol_3(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
-  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
-}
-
-std::string repeat_alarm(const Repeat& repeat, const Member* keymaster) {
-  const std::string who = keymaster != nullptr ? "the keymaster " + std::string(keymaster->credential->credential.name)
-                                               : std::string("a keymaster");
-  return who + " has admitted both " + repeat[0].credential.name + " and " + repeat[1].credential.name +
-         " under one id, so its share of the invitation is closed; renew the one that should stay with `quorumor "
-         "authority renew NAME --from NODEDIR --authority DIR --out FILE`, and revoke the keymaster unless it was "
-         "restored from a backup";
-}
-
-std::string reason_of(const Rumor& record) {
-  if (record.kind == RumorKind::proof) {
-    const auto proof = decode_proof(record.content());
-    return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});
-  }
-  if (record.kind == kClosureRumor) return kVoided;
-  const auto decoded = decode_revocation(record.content());
-  const std::string given = decoded ? decoded.value().reason : std::string();
-  return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
-}
+constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
+                                        RumorKind::endorsement, RumorKind::features};
 
 // Members of protocol 1 would refuse such a proof, and blame this node for forwarding it.
 bool quotes_new_event(const Proof& proof) {
@@ -86,6 +53,7 @@ void Revocations::on_call_end() {
 // --- the boot ----------------------------------------------------------------------------------------------------
 
 void Revocations::restore(const std::vector<VerdictRecord>& records, const std::vector<ByteVector>& endorsements) {
+  QUORUMOR_ASSERT(further_ != nullptr);
   s_.authorities.endorse_all(endorsements_of(records));
   s_.verdicts.note_endorsed(s_.authorities);
   Authorities then = s_.authorities;
@@ -102,18 +70,14 @@ void Revocations::restore(const std::vector<VerdictRecord>& records, const std::
       s_.verdicts.add(decoded.value(), digest, r.record);
     } else if (r.kind == RumorKind::proof) {
       restore_proof(r.record);
-    } else if (r.kind == kClosureRumor) {
-      if (const auto decoded = decode_closure(rumor.content())) hold_closure(decoded.value(), rumor);
-    } else if (r.kind == kRepeatRumor) {
-      if (const auto decoded = decode_repeat(r.record)) hold_repeat(*decoded, rumor);
-    } else if (r.kind == kLatestAdmissionRumor) {
-      if (const auto decoded = decode_admission_record(r.record)) hold_latest(*decoded);
     } else if (r.kind == RumorKind::features) {
       if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
-    } else {
+    } else if (r.kind == RumorKind::force_leave) {
       const auto decoded = decode_force_leave(rumor.content());
       if (!decoded || s_.verdicts.judge(decoded.value()) != Verdicts::Fit::news) continue;
       if (check(SignDomain::force_leave, rumor) == IntakeResult::accepted) s_.verdicts.add(decoded.value(), r.record);
+    } else {
+      further_->restore(rumor);
     }
   }
 }
@@ -130,12 +94,6 @@ void Revocations::restore_proof(const ByteVector& record) {
 }
 
 void Revocations::on_ring() {
-  // A liar may have sent these before the first key, and older releases cannot read a file that has one.
-  if (lacks_protocol_3(s_)) {
-    const std::size_t before = s_.verdicts.size();
-    s_.verdicts.expire_latest(WallTime::max());
-    unwritten_ = unwritten_ || s_.verdicts.size() != before;
-  }
   for (const Keyring::Entry& entry : s_.ring.entries()) {
     s_.verdicts.note_announced(entry.announcement.announcement.revocations);
   }
@@ -160,11 +118,14 @@ IntakeResult Revocations::take(const Rumor& rumor) {
     case RumorKind::endorsement: return endorsement(rumor);
     case RumorKind::features: return feature_order(rumor);
     case RumorKind::proof: return proof(rumor);
-    default: break;
+    default: return further_->take(rumor);
   }
-  if (rumor.kind == kRepeatRumor) return repeat(rumor);
-  if (rumor.kind == kLatestAdmissionRumor) return latest_admission(rumor);
-  return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
+}
+
+IntakeResult Revocations::refuse_as_full() noexcept {
+  full_ = true;
+  ++counters_["verdicts_over_limit"];
+  return IntakeResult::refused;
 }
 
 IntakeResult Revocations::check(SignDomain domain, const Rumor& rumor) {
@@ -177,7 +138,7 @@ IntakeResult Revocations::revocation(const Rumor& rumor) {
   const Digest digest = revocation_digest(rumor.content());
   const Verdicts::Fit fit = s_.verdicts.judge(decoded.value(), digest);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return refuse_as_full();
   if (const auto checked = check(SignDomain::revocation, rumor); checked != IntakeResult::accepted) return checked;
 
   const NodeId id = decoded.value().id;
@@ -197,7 +158,7 @@ IntakeResult Revocations::force_leave(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   const Verdicts::Fit fit = s_.verdicts.judge(decoded.value());
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return refuse_as_full();
   if (const auto checked = check(SignDomain::force_leave, rumor); checked != IntakeResult::accepted) return checked;
 
   const NodeId id = decoded.value().id;
@@ -232,119 +193,19 @@ IntakeResult Revocations::feature_order(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-IntakeResult Revocations::hold_closure(const Closure& closure, const Rumor& rumor) {
-  const Verdicts::Fit fit = s_.verdicts.judge(closure);
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
-  const IntakeResult checked = check(SignDomain::closure, rumor);
-  if (checked == IntakeResult::accepted) s_.verdicts.add(closure, to_vector(rumor.record));
-  return checked;
-}
-
-IntakeResult Revocations::closure(const Rumor& rumor) {
-  const auto decoded = decode_closure(rumor.content());
-  if (!decoded || admits_protocol_1(s_)) return IntakeResult::refused;
-  if (const auto held = hold_closure(decoded.value(), rumor); held != IntakeResult::accepted) return held;
-  unwritten_ = true;
-  s_.queue.push(closure_key(rumor), rumor);
-  for (Member* const member : s_.table.all()) {
-    if (!member->credential->credential.is_invited) continue;
-    bind(*member);
-    apply(*member);
-  }
-  return IntakeResult::accepted;
-}
-
-IntakeResult Revocations::hold_repeat(const Repeat& repeat, const Rumor& rumor) {
-  const Verdicts::Fit fit = s_.verdicts.judge_repeat(repeat[0].credential.id);
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
-  const IntakeResult checked =
-      note_check(s_.counters, is_genuine(s_.authorities, repeat[0]) && is_genuine(s_.authorities, repeat[1]));
-  if (checked != IntakeResult::accepted) return checked;
-  s_.verdicts.add_repeat(repeat[0].credential.id, repeat[0].admitted, to_vector(rumor.record));
-  ++counters_["admissions_repeated"];
-  return checked;
-}
-
-IntakeResult Revocations::repeat(const Rumor& rumor) {
-  const auto decoded = decode_repeat(rumor.record);
-  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
-  const Admitted& admitted = decoded->front().admitted;
-  const bool was_open = s_.verdicts.repeat_under(grant_of(decoded->front().record)).empty() &&
-                        s_.verdicts.closure_over(admitted.invitation, admitted.number).record.empty();
-  if (const auto held = hold_repeat(*decoded, rumor); held != IntakeResult::accepted) return held;
-  const NodeId& id = decoded->front().credential.id;
-  unwritten_ = true;
-  s_.queue.push({kRepeatRumor, {}, id}, rumor);
-  Member* const member = s_.table.find(id);
-  if (member != nullptr) bind(*member);
-  // A joiner is told of repeats that were settled long ago, and a liar can repeat every number of its share.
-  const Member* const keymaster = find_keymaster(s_.table, admitted.keymaster);
-  if (member == s_.self || (was_open && (s_.joined || keymaster == s_.self))) {
-    Event alarm;
-    alarm.kind = Event::Kind::admission_alarm;
-    alarm.reason = repeat_alarm(*decoded, keymaster);
-    s_.out.push(std::move(alarm));
-  }
-  return IntakeResult::accepted;
-}
-
-IntakeResult Revocations::hold_latest(const AdmissionRecord& admission) {
-  const WallTime expired = s_.wall_now() - kClockTolerance;
-  const Verdicts::Fit fit = s_.verdicts.judge_latest(admission.admitted);
-  if (fit == Verdicts::Fit::known || admission.credential.not_after < expired) return IntakeResult::known;
-  s_.verdicts.expire_latest(expired);
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
-  const IntakeResult checked = note_check(s_.counters, is_genuine(s_.authorities, admission));
-  if (checked != IntakeResult::accepted) return checked;
-  s_.verdicts.add_latest(admission.admitted, admission.credential.not_after, admission.record);
-  return checked;
-}
-
-IntakeResult Revocations::latest_admission(const Rumor& rumor) {
-  const auto decoded = decode_admission_record(rumor.record);
-  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
-  if (const auto held = hold_latest(*decoded); held != IntakeResult::accepted) return held;
-  unwritten_ = true;
-  RumorKey key = announcement_key(hash("quorumor grant", {decoded->admitted.invitation, decoded->admitted.keymaster}));
-  key.kind = kLatestAdmissionRumor;
-  if (s_.joined) s_.queue.push(key, rumor);
-  return IntakeResult::accepted;
-}
-
-// Any member can make such a proof from a repeat. Members may hold one from before protocol 3: once the authority has
-// revoked its keymaster, the others take it too, so that their digests agree. A node that has not joined may
-// not know of protocol 3 yet. It gets a valid proof again with a later sync, unless the proof evicts the node itself.
-bool Revocations::is_replaced_by_alarm(const Proof& proof) const {
-  if (proof.kind != RumorKind::credential) return false;
-  const auto accused = accused_by(proof);
-  if (!accused || s_.verdicts.revoked_through(accused->id) >= accused->serial) return false;
-  return has_all(cluster_features(s_), kProtocol3) || (accused->id != s_.id() && !(s_.joined && lacks_protocol_3(s_)));
-}
-
-// A keymaster that lies can sign a second key for an invited member's id. What that key signs proves nothing against
-// the member.
-bool Revocations::is_against_twin(const Proof& proof) const {
-  const auto accused = decode_credential(content_of(proof.credential));
-  if (!accused || !accused.value().admitted) return false;
-  const Member* const held = s_.table.find(accused.value().id);
-  return held != nullptr && held->credential->credential.identity != accused.value().identity;
-}
-
 // Cheapest first: contents that do not contradict each other cost no signature check. But an announcement's link is
 // hashed last.
 IntakeResult Revocations::proof(const Rumor& rumor) {
   const auto decoded = decode_proof(rumor.record);
-  if (decoded && is_replaced_by_alarm(decoded.value())) return IntakeResult::known;
-  if (!decoded || is_against_twin(decoded.value())) return IntakeResult::refused;
+  if (!decoded) return IntakeResult::refused;
+  if (const auto early = further_->screen(decoded.value())) return *early;
   if (admits_protocol_1(s_) && quotes_new_event(decoded.value())) return IntakeResult::known;
   const bool is_hashed = is_of_draw(decoded.value());
   const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
   if (!conviction) return copy(decoded.value(), rumor);
   const Verdicts::Fit fit = s_.verdicts.judge(*conviction);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return refuse_as_full();
   if (const auto checked = check(decoded.value(), conviction->key); checked != IntakeResult::accepted) return checked;
   // To find that nothing is wrong costs more than a signature check: it counts as a forgery of whoever sends it.
   if (is_hashed && !conviction_of(decoded.value())) return IntakeResult::forged;
@@ -367,7 +228,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
   if (!copied) return IntakeResult::refused;
   const Verdicts::Fit fit = s_.verdicts.judge(*copied);
   if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+  if (fit == Verdicts::Fit::full) return refuse_as_full();
   Member* const member = s_.table.find(copied->id);
   if (member == nullptr && copied->is_invited) return IntakeResult::known;  // the key may not be that member's
   Gcra& used = member != nullptr ? copies_.own(*member) : copies_of_unknown_;
@@ -424,7 +285,7 @@ IntakeResult Revocations::endorsement(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   switch (s_.authorities.endorse(rumor.record)) {
     case Authorities::Fit::known: return IntakeResult::known;
-    case Authorities::Fit::full: return full_ = true, ++counters_["verdicts_over_limit"], IntakeResult::refused;
+    case Authorities::Fit::full: return refuse_as_full();
     case Authorities::Fit::refused: return note_check(s_.counters, false);
     case Authorities::Fit::news: note_check(s_.counters, true); break;
   }
@@ -449,6 +310,9 @@ void Revocations::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> 
 
 std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
   if (s_.silent) return VerdictError::ending;
+  if (const auto order = kind == RumorKind::revocation ? further_->order_of(record) : std::nullopt) {
+    return order->error ? order->error : publish({order->key.kind, record, {}}, order->key, order->domain);
+  }
   if (!is_record_size(kind, record.size())) return VerdictError::malformed;
   const Rumor rumor{kind, record, {}};
   NodeId about{};
@@ -459,13 +323,6 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
     about = decoded.value().id;
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
-  } else if (kind == kClosureRumor) {
-    if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
-    const auto decoded = decode_closure(rumor.content());
-    if (!decoded) return VerdictError::malformed;
-    if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) about = s_.id();
-    key = closure_key(rumor);
-    domain = SignDomain::closure;
   } else if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(rumor.content());
     if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
@@ -480,6 +337,10 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     about = key.about = decoded.value().id;
   }
   if (about == s_.id()) return VerdictError::own;
+  return publish(rumor, key, domain);
+}
+
+std::optional<VerdictError> Revocations::publish(const Rumor& rumor, const RumorKey& key, SignDomain domain) {
   switch (take(rumor)) {
     case IntakeResult::accepted: ++s_.counters.rumors_accepted; return std::nullopt;
     case IntakeResult::known:
@@ -507,22 +368,12 @@ std::optional<VerdictError> Revocations::endorse(std::span<const ByteVector> rec
 
 // --- what follows ------------------------------------------------------------------------------------------------
 
-// What is held of the member's id becomes evidence about it.
 void Revocations::bind(Member& member) {
   for (const HeldCredential* const held : {&*member.credential, member.renewal()}) {
     if (held == nullptr) continue;
     s_.verdicts.note_credential(member.id(), held->credential.identity, held->credential.serial);
   }
-  if (member.credential->credential.is_invited) {
-    const Credential credential = member.credential->whole();
-    if (credential.admitted) s_.verdicts.note_admission(member.id(), *credential.admitted);
-    const bool is_repeated = has_open_repeat(s_.verdicts, credential);
-    if (member.credential->credential.is_repeated != is_repeated) {
-      HeldCredential marked(credential, member.credential->record);
-      marked.credential.is_repeated = is_repeated;
-      member.credential = std::move(marked);
-    }
-  }
+  further_->bind(member);
   const Serial through = s_.verdicts.evicted_through(member.id());
   const Generation left = s_.verdicts.force_left_through(member.id());
   if (through != Serial{}) member.own_evidence().learn_eviction(through);
@@ -537,7 +388,7 @@ void Revocations::apply(Member& member) {
     if (member.state == MemberState::evicted) return;
     // Nothing of it is told any more, before what evicts it is.
     s_.queue.erase_about(member.id());
-    transitions_.on_verdict(member, reason_of(s_.verdicts.eviction_of(member.id())));
+    transitions_.on_verdict(member, eviction_reason(s_.verdicts.eviction_of(member.id())));
     transitions_.on_accuser_gone(member.id(), "its accuser is evicted");
     s_.effects.post(MemberEvicted{member.id()});
     s_.snapshot_dirty = true;
@@ -551,7 +402,7 @@ void Revocations::apply_to_self() {
   if (is_revoked(*s_.self)) {
     s_.silent = true;
     s_.effects.post(MemberEvicted{s_.id()});
-    s_.event(Event::Kind::revoked, *s_.self, reason_of(s_.verdicts.eviction_of(s_.id())));
+    s_.event(Event::Kind::revoked, *s_.self, eviction_reason(s_.verdicts.eviction_of(s_.id())));
   } else if (is_force_left(*s_.self) && !s_.leaving) {
     self_.outlive(s_.verdicts.force_left_through(s_.id()));
   }

@@ -32,11 +32,7 @@
 // * Feature order (wire/features.h): held, persisted and spread like a verdict. From then on this node refuses the
 //   members that lack one of its features, and so never sends them the order.
 //
-// * Closure of an invitation (wire/closure.h): held, persisted and spread like a verdict. The invited members that it
-//   does not list are evicted as by a revocation.
-//
-// * Repeat and latest admission (wire/admission_records.h): held, persisted and spread like verdicts, with protocol 3.
-//   A repeat raises an alarm, and replaces the proof against a keymaster that has signed one number twice.
+// * Further kinds of verdicts belong to another service (further_verdicts.h).
 //
 // An attacker can still: withhold the record from a revoked thief, which then keeps sending, but no member answers it.
 // Each forged record costs one signature check, and one more for each endorsed key; nothing else changes.
@@ -49,21 +45,15 @@
 #include "membership/state/self_claim.h"
 #include "membership/state/transitions.h"
 #include "membership/table/per_member.h"
+#include "services/revocation/further_verdicts.h"
 #include "services/revocation/verdict_file.h"
 
 namespace quorumor {
 
-// What the reason of an eviction by a proof begins with.
-inline constexpr const char* kProven = "proven to have signed";
-// The reason of an eviction by a closure.
-inline constexpr const char* kVoided = "revoked by the authority: its invitation was closed without it";
-
 class Revocations final : public Service {
  public:
-  static constexpr ServiceCounter kCounters[] = {{"verdicts_over_limit",
-                                                  "Revocations and forced leaves dropped because the list is full."},
-                                                 {"admissions_repeated",
-                                                  "Admission numbers that a keymaster has given to two nodes."}};
+  static constexpr ServiceCounter kCounters[] = {
+      {"verdicts_over_limit", "Revocations and forced leaves dropped because the list is full."}};
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, UsesAuthorities, ReadsSelf, ReadsRing, UsesTable,
                                 UsesVerdicts, UsesQueue, UsesCounters, ReadsAblation, ReadsJoined, ReadsLeaving,
@@ -80,7 +70,6 @@ class Revocations final : public Service {
   void on_start() override;
 
   // --- rumors ---
-  // Requires: a kind of kDeclaration.
   IntakeResult take(const Rumor& rumor);
   IntakeResult on_rumor(RumorOffer& offer) override { return take(offer.rumor); }
   // Two verified records of a member contradict each other: makes the proof, and treats it like one that others send.
@@ -97,6 +86,17 @@ class Revocations final : public Service {
   // A record that was already held is spread again. Empty on success.
   std::optional<VerdictError> command(RumorKind kind, Bytes record);
   std::optional<VerdictError> endorse(std::span<const ByteVector> records);
+
+  // --- for FurtherVerdicts ---
+  // Call it once, while the services are constructed.
+  void extend(FurtherVerdicts& further) noexcept { further_ = &further; }
+  // Checks the authority's signature, and counts the check.
+  IntakeResult check(SignDomain domain, const Rumor& rumor);
+  IntakeResult refuse_as_full() noexcept;
+  void note_change() noexcept { unwritten_ = true; }
+  // `bind` turns the verdicts on the member's id into evidence about it, and `apply` changes its state accordingly.
+  void bind(Member& member);
+  void apply(Member& member);
 
   // --- epochs ---
   bool knows(const Digest& revocation) const noexcept { return s_.verdicts.knows(revocation); }
@@ -120,27 +120,18 @@ class Revocations final : public Service {
   IntakeResult endorsement(const Rumor& rumor);
   IntakeResult feature_order(const Rumor& rumor);
   IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
-  IntakeResult closure(const Rumor& rumor);
-  IntakeResult hold_closure(const Closure& closure, const Rumor& rumor);
-  IntakeResult repeat(const Rumor& rumor);
-  IntakeResult hold_repeat(const Repeat& repeat, const Rumor& rumor);
-  IntakeResult latest_admission(const Rumor& rumor);
-  IntakeResult hold_latest(const AdmissionRecord& admission);
-  bool is_replaced_by_alarm(const Proof& proof) const;
-  bool is_against_twin(const Proof& proof) const;
   IntakeResult proof(const Rumor& rumor);
-  IntakeResult check(SignDomain domain, const Rumor& rumor);
   IntakeResult copy(const Proof& proof, const Rumor& rumor);
   IntakeResult check(const Proof& proof, const PublicKey& key);
   void restore_proof(const ByteVector& record);
-  void bind(Member& member);
-  void apply(Member& member);
+  std::optional<VerdictError> publish(const Rumor& rumor, const RumorKey& key, SignDomain domain);
   void apply_to_self();
 
   Needs s_;
   OwnCounters<kCounters> counters_;
   SelfClaim& self_;
   Transitions& transitions_;
+  FurtherVerdicts* further_ = nullptr;
   static constexpr Rate kCopies{1, 10min, 3}, kCopiesOfUnknown{1, 10s, 64};
   PerMember<Gcra> copies_{s_.table};
   Gcra copies_of_unknown_;

@@ -1,12 +1,11 @@
 #include "node/io/runtime/boot.h"
 
 #include "crypto/primitives/drbg.h"
-#include "defense/proof/equivocation.h"
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
 #include "pki/files/system_rng.h"
-#include "services/revocation/revocations.h"
+#include "services/revocation/eviction.h"
 
 #include <algorithm>
 
@@ -35,32 +34,6 @@ Failure revoked(std::string message) {
   return out;
 }
 
-// Nothing unless the record binds this credential and is signed as it must be.
-std::optional<Failure> find_eviction(const Authorities& authorities, const VerdictRecord& held, const Credential& own) {
-  const Rumor rumor{held.kind, held.record, {}};
-  if (held.kind == RumorKind::revocation) {
-    const auto revocation = decode_revocation(rumor.content());
-    if (!revocation || revocation.value().id != own.id || revocation.value().serial < own.serial) return std::nullopt;
-    if (!authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) return std::nullopt;
-    const std::string& reason = revocation.value().reason;
-    return revoked("the authority has revoked the credential of this node, '" + own.name + "'" +
-                   (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, reason));
-  }
-  if (held.kind == kClosureRumor && own.admitted) {
-    const auto closure = decode_closure(rumor.content());
-    if (!closure || !closure.value().voids(*own.admitted)) return std::nullopt;
-    if (!authorities.verify(SignDomain::closure, rumor.content(), rumor.signature())) return std::nullopt;
-    return revoked("this node, '" + own.name + "', is " + kVoided + "; " + way_back_of_revoked(own.name, kVoided));
-  }
-  if (held.kind != RumorKind::proof) return std::nullopt;
-  const auto proof = decode_proof(rumor.content());
-  const auto conviction = proof ? conviction_of(proof.value()) : std::nullopt;
-  const bool is_own = conviction && conviction->id == own.id && conviction->key == own.identity;
-  if (!is_own || !verify_proof(authorities, proof.value())) return std::nullopt;
-  return revoked("the identity key of this node, '" + own.name + "', is " + kProven + " " + misdeed(proof.value()) +
-                 "; " + way_back_of_revoked(own.name, kProven));
-}
-
 // An evicted node would only fall silent again, at every start. After a revocation a credential of a higher serial goes
 // on; after a proof, only one for another key.
 Fallible<void> check_not_evicted(const CoreOptions& core) {
@@ -68,7 +41,7 @@ Fallible<void> check_not_evicted(const CoreOptions& core) {
   authorities.endorse_all(endorsements_of(core.verdicts));
   authorities.endorse_all(core.endorsements);
   for (const VerdictRecord& held : core.verdicts) {
-    if (const auto found = find_eviction(authorities, held, core.credential.credential)) return *found;
+    if (const auto found = own_eviction(authorities, held, core.credential.credential)) return revoked(*found);
   }
   return success();
 }
@@ -197,21 +170,6 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
 }
 
 }  // namespace
-
-std::string way_back_of_revoked(const std::string& name, std::string_view reason) {
-  if (reason.find(kProven) != std::string_view::npos) {
-    return "its identity key is out for good: make a new identity (quorumor node init --dir NEWDIR), and have "
-           "the authority admit it with --name " +
-           name + " --replace FILE";
-  }
-  if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
-  if (reason.find("replaced by ") != std::string_view::npos) {
-    return "another identity has its name now; to use this machine again, make a new identity (quorumor node init "
-           "--dir NEWDIR), and have the authority admit it under another name";
-  }
-  return "only your authority can take that back: quorumor authority admit --renew " + name +
-         " --pardon --out FILE --authority DIR, then quorumor node install --dir NODEDIR FILE";
-}
 
 std::vector<std::string> usable_introducers(const Introducers& told, std::vector<std::string>& notes) {
   std::vector<std::string> out;

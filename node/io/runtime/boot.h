@@ -33,9 +33,6 @@ Fallible<Boot> boot(const RuntimeOptions& options, WallTime wall);
 // The same checks as far as they need no credential, for a node that will apply to `cluster` (reservation.h).
 Fallible<HeldDirectory> boot_without_credential(const RuntimeOptions& options, const ClusterId& cluster, WallTime wall);
 
-// What the operator of a revoked node can do; `reason` is the revocation's.
-std::string way_back_of_revoked(const std::string& name, std::string_view reason);
-
 // Each text is HOST:PORT. Numeric addresses are checked and added to `numeric`, names to `named`.
 Fallible<void> sort_seeds(const std::vector<std::string>& texts, std::vector<Endpoint>& numeric,
                           std::vector<HostPort>& named);

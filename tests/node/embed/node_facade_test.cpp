@@ -2,6 +2,7 @@
 
 #include "node/embed/library_words.h"
 #include "node/io/runtime/event_name.h"
+#include "services/admission/operations.h"
 #include "services/views/view_notices.h"
 
 #include <unistd.h>
@@ -313,8 +314,7 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     std::istringstream words{line.substr(5, line.find("  ", 5) - 5)};
     for (std::string word; words >> word;) documented.insert(word);
   }
-  std::set<std::string> real{"note", "error", "stopped", event_name(kViewAlarm),
-                             event_name(Event::Kind::admission_alarm)};
+  std::set<std::string> real{"note", "error", "stopped", event_name(kViewAlarm), event_name(kAdmissionAlarm)};
   for (int i = 0; i <= static_cast<int>(Event::Kind::member_cloned); ++i) {
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));

@@ -121,7 +121,8 @@ TEST_CASE("a repeated number is an alarm that closes the share and evicts nobody
     for (const World::Index reader : {kSecondKeymaster, kMember, kOther}) lab.forget(reader, first);
   }
   const InvitedNode twin = lab.repeat_number();
-  CHECK(lab.world.count(Event::Kind::admission_alarm) >= 4);
+  CHECK(lab.world.count(kAdmissionAlarm) >= 4);
+  CHECK(std::string_view(event_name(kAdmissionAlarm)) == "admission_alarm");
   CHECK(lab.ask(lab.token, "late", "web-3") == Outcome::closed);
   CHECK(lab.ask(lab.invite(1, "second"), "late", "web-3") == Outcome::admitted);
 
@@ -209,7 +210,7 @@ TEST_CASE("a grant raises one alarm, however many of its numbers are repeated") 
     test::offer(lab.world, kOther, kRepeatRumor, repeat_of(forge("a"), forge("b")));
   }
   lab.world.run_for(5s);
-  CHECK(lab.world.count(Event::Kind::admission_alarm) == 4);
+  CHECK(lab.world.count(kAdmissionAlarm) == 4);
 }
 
 TEST_CASE("a repeat of a renewed member's number raises the alarm") {

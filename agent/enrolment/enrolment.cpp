@@ -1,7 +1,7 @@
-#include "agent/enrolment.h"
+#include "agent/enrolment/enrolment.h"
 
+#include "agent/enrolment/application_stream.h"
 #include "base/duration_text.h"
-#include "node/io/application_stream.h"
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/carried.h"

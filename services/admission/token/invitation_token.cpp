@@ -1,4 +1,4 @@
-#include "crypto/identity/invitation_token.h"
+#include "services/admission/token/invitation_token.h"
 
 #include "base/assert.h"
 #include "base/codec.h"

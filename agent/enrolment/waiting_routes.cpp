@@ -1,4 +1,4 @@
-#include "agent/waiting_routes.h"
+#include "agent/enrolment/waiting_routes.h"
 
 namespace quorumor {
 

@@ -1,7 +1,7 @@
-#include "pki/learning.h"
+#include "pki/invitations/learning.h"
 
 #include "crypto/identity/record.h"
-#include "pki/invitations.h"
+#include "pki/invitations/invitations.h"
 
 #include <algorithm>
 #include <chrono>

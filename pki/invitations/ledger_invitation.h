@@ -4,7 +4,7 @@
 //   | pattern str8 | zone str8 | admission count u16 | {number u16 | digest 16 | time i64 s} ...
 #pragma once
 
-#include "crypto/identity/invitation_token.h"
+#include "services/admission/token/invitation_token.h"
 #include "wire/closure.h"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "node/io/application_stream.h"
+#include "agent/enrolment/application_stream.h"
 
 #include "node/io/tls/streams.h"
 #include "pki/files/system_rng.h"

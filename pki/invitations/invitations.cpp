@@ -1,4 +1,4 @@
-#include "pki/invitations.h"
+#include "pki/invitations/invitations.h"
 
 #include "base/text.h"
 

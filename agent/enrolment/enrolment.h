@@ -5,12 +5,12 @@
 // invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
 #pragma once
 
+#include "agent/enrolment/waiting_objects.h"
 #include "agent/settings.h"
 #include "base/failure.h"
-#include "crypto/identity/invitation_token.h"
-#include "node/api/json/waiting_objects.h"
 #include "node/api/log_ring.h"
 #include "services/admission/applicant.h"
+#include "services/admission/token/invitation_token.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

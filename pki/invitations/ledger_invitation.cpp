@@ -1,4 +1,4 @@
-#include "pki/ledger_invitation.h"
+#include "pki/invitations/ledger_invitation.h"
 
 #include "base/codec.h"
 

@@ -2,8 +2,8 @@
 // Every other request gets 503 and the reason.
 #pragma once
 
+#include "agent/enrolment/waiting_objects.h"
 #include "node/api/admin_api.h"
-#include "node/api/json/waiting_objects.h"
 
 #include <functional>
 

@@ -1,0 +1,68 @@
+#include "services/revocation/eviction.h"
+
+#include "defense/proof/equivocation.h"
+#include "wire/closure.h"
+
+namespace quorumor {
+namespace {
+
+// The beginning of the reason of an eviction by a proof.
+constexpr const char* kProven = "proven to have signed";
+// The reason of an eviction by a closure.
+constexpr const char* kVoided = "revoked by the authority: its invitation was closed without it";
+
+}  // namespace
+
+std::string eviction_reason(const Rumor& record) {
+  if (record.kind == RumorKind::proof) {
+    const auto proof = decode_proof(record.content());
+    return std::string(kProven) + " " + misdeed(proof ? proof.value() : Proof{});
+  }
+  if (record.kind == kClosureRumor) return kVoided;
+  const auto decoded = decode_revocation(record.content());
+  const std::string given = decoded ? decoded.value().reason : std::string();
+  return given.empty() ? "revoked by the authority" : "revoked by the authority: " + given;
+}
+
+std::string way_back_of_revoked(const std::string& name, std::string_view reason) {
+  if (reason.find(kProven) != std::string_view::npos) {
+    return "its identity key is out for good: make a new identity (quorumor node init --dir NEWDIR), and have "
+           "the authority admit it with --name " +
+           name + " --replace FILE";
+  }
+  if (reason.find(kVoided) != std::string_view::npos) return "start it with a new invitation and an empty directory";
+  if (reason.find("replaced by ") != std::string_view::npos) {
+    return "another identity has its name now; to use this machine again, make a new identity (quorumor node init "
+           "--dir NEWDIR), and have the authority admit it under another name";
+  }
+  return "only your authority can take that back: quorumor authority admit --renew " + name +
+         " --pardon --out FILE --authority DIR, then quorumor node install --dir NODEDIR FILE";
+}
+
+std::optional<std::string> own_eviction(const Authorities& authorities, const VerdictRecord& held,
+                                        const Credential& own) {
+  const Rumor rumor{held.kind, held.record, {}};
+  if (held.kind == RumorKind::revocation) {
+    const auto revocation = decode_revocation(rumor.content());
+    if (!revocation || revocation.value().id != own.id || revocation.value().serial < own.serial) return std::nullopt;
+    if (!authorities.verify(SignDomain::revocation, rumor.content(), rumor.signature())) return std::nullopt;
+    const std::string& reason = revocation.value().reason;
+    return "the authority has revoked the credential of this node, '" + own.name + "'" +
+           (reason.empty() ? "" : " (" + reason + ")") + "; " + way_back_of_revoked(own.name, reason);
+  }
+  if (held.kind == kClosureRumor && own.admitted) {
+    const auto closure = decode_closure(rumor.content());
+    if (!closure || !closure.value().voids(*own.admitted)) return std::nullopt;
+    if (!authorities.verify(SignDomain::closure, rumor.content(), rumor.signature())) return std::nullopt;
+    return "this node, '" + own.name + "', is " + kVoided + "; " + way_back_of_revoked(own.name, kVoided);
+  }
+  if (held.kind != RumorKind::proof) return std::nullopt;
+  const auto proof = decode_proof(rumor.content());
+  const auto conviction = proof ? conviction_of(proof.value()) : std::nullopt;
+  const bool is_own = conviction && conviction->id == own.id && conviction->key == own.identity;
+  if (!is_own || !verify_proof(authorities, proof.value())) return std::nullopt;
+  return "the identity key of this node, '" + own.name + "', is " + kProven + " " + misdeed(proof.value()) + "; " +
+         way_back_of_revoked(own.name, kProven);
+}
+
+}  // namespace quorumor
