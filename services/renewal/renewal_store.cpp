@@ -29,7 +29,7 @@ bool RenewalStore::is_news(const Credential& credential) const {
 
 void RenewalStore::put(const Credential& credential, Bytes record) {
   entries_.insert_or_assign(credential.id, Entry{credential.serial, credential.not_after, to_vector(record)});
-  changed_.set(bucket_of(credential.id));
+  changed_.set(RenewalBuckets::of(credential.id));
 }
 
 bool RenewalStore::erase_if(FunctionRef<bool(const NodeId&, const Entry&)> goes) {
@@ -44,13 +44,12 @@ void RenewalStore::refresh() {
   for (std::size_t bucket = 0; bucket < kRenewalBuckets; ++bucket) {
     if (!changed_[bucket]) continue;
     listed.clear();
-    auto it = entries_.lower_bound(NodeId{static_cast<std::byte>(bucket * 4)});
-    for (; it != entries_.end() && bucket_of(it->first) == bucket; ++it) {
+    RenewalBuckets::for_each(entries_, RenewalBuckets::Set().set(bucket), [&](const NodeId& id, const Entry& entry) {
       ByteArray<8> serial;
-      store_le(serial.data(), it->second.serial.value);
-      listed.insert(listed.end(), it->first.begin(), it->first.end());
+      store_le(serial.data(), entry.serial.value);
+      listed.insert(listed.end(), id.begin(), id.end());
       listed.insert(listed.end(), serial.begin(), serial.end());
-    }
+    });
     digests_[bucket] = listed.empty() ? RenewalDigest{} : short_digest("quorumor renewal bucket", listed);
   }
   digest_ = short_digest("quorumor renewal summary", std::as_bytes(std::span(digests_)));

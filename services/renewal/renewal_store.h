@@ -8,12 +8,14 @@
 #pragma once
 
 #include "base/function_ref.h"
+#include "membership/streams/buckets.h"
 #include "wire/renewals.h"
 
-#include <bitset>
 #include <map>
 
 namespace quorumor {
+
+using RenewalBuckets = Buckets<kRenewalBuckets, BucketBits::high, RenewalDigest>;
 
 class RenewalStore {
  public:
@@ -23,9 +25,6 @@ class RenewalStore {
     ByteVector record;
   };
   using Entries = std::map<NodeId, Entry>;
-
-  static std::size_t bucket_of(const NodeId& id) noexcept { return std::to_integer<std::size_t>(id[0]) / 4; }
-  static_assert(kRenewalBuckets == 256 / 4);
 
   // True if `put` would change the store.
   bool is_news(const Credential& credential) const;
@@ -46,7 +45,7 @@ class RenewalStore {
   Entries entries_;
   RenewalDigests digests_{};
   RenewalDigest digest_{};
-  std::bitset<kRenewalBuckets> changed_;
+  RenewalBuckets::Set changed_;
 };
 
 }  // namespace quorumor

@@ -132,14 +132,8 @@ void Renewals::on_channel_closed(const NodeId& peer) {
 
 void Renewals::on_ask(const Member& peer, const RenewalMessage& message) {
   if (!peers_.own(peer).answers.take(s_.now, kAnswers)) return;
-  Answer planned;
-  const RenewalDigests& own = store_.digests();
-  for (std::size_t i = 0; i < kRenewalBuckets; ++i) {
-    planned.buckets[i] = own[i] != message.digests[i];
-    if (planned.buckets[i] && message.digests[i] != RenewalDigest{}) planned.asks_back = true;
-  }
-  if (message.type == RenewalMessage::Type::ask_back) planned.asks_back = false;
-  answers_[peer.id()] = planned;
+  const auto [differing, wanted] = RenewalBuckets::compare(store_.digests(), message.digests);
+  answers_[peer.id()] = {.buckets = differing, .asks_back = wanted.any() && message.type == RenewalMessage::Type::ask};
   answer(peer);
 }
 
@@ -153,7 +147,7 @@ void Renewals::answer(const Member& peer) {
     planned.next = it->first;
     RenewalMessage batch;
     for (std::size_t size = 1; it != end && size + 2 + it->second.record.size() <= kChannelMessageMax; ++it) {
-      if (!planned.buckets[RenewalStore::bucket_of(it->first)]) continue;
+      if (!planned.buckets[RenewalBuckets::of(it->first)]) continue;
       batch.credentials.emplace_back(it->second.record);
       size += 2 + it->second.record.size();
     }

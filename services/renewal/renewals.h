@@ -71,7 +71,7 @@ class Renewals final : public Service {
     Gcra asks, answers;
   };
   struct Answer {
-    std::bitset<kRenewalBuckets> buckets;
+    RenewalBuckets::Set buckets;
     NodeId next{};  // the first id that is not sent yet
     bool asks_back = false;
   };

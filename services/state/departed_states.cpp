@@ -77,7 +77,7 @@ bool DepartedStates::ask(const Member& peer, std::uint64_t comparison) {
     holdings.pop_back();
   }
   std::ranges::sort(holdings, {}, &StateHolding::owner);
-  if (holdings.empty() || requests_.send(peer, 0, std::move(holdings)) != StateRequests::Sent::yes) return false;
+  if (holdings.empty() || requests_.send(peer, {}, std::move(holdings)) != StateRequests::Sent::yes) return false;
   peers_.own(peer).asked = is_whole ? comparison : 0;
   return true;
 }

@@ -16,11 +16,11 @@ void StateHandover::on_lost(const Member& member) { on_held(member, {}); }
 
 void StateHandover::offer(const Member& peer) {
   if (store_.find(s_.id()) == nullptr) return;  // the first change is still being written
-  requests_.send(peer, 0, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
+  requests_.send(peer, {}, {StateHolding{s_.id(), {}, store_.rank(s_.id()).version}});
 }
 
 bool StateHandover::is_offer(const Member& peer, const StateRequest& request) noexcept {
-  return request.buckets == 0 && request.holdings.size() == 1 && request.holdings[0].owner == peer.id();
+  return request.buckets.none() && request.holdings.size() == 1 && request.holdings[0].owner == peer.id();
 }
 
 void StateHandover::on_request(const Member& peer, const StateRequest& request) {
@@ -28,7 +28,7 @@ void StateHandover::on_request(const Member& peer, const StateRequest& request) 
   const StateRank held = store_.rank(peer.id());
   if (held.generation == peer.core->core.at.generation && held.version >= request.holdings[0].after) return;
   if (!peers_[peer].offers.allows(s_.now, kOffers)) return;
-  if (requests_.send(peer, 0, {store_.holding(peer.id())}) != StateRequests::Sent::yes) return;
+  if (requests_.send(peer, {}, {store_.holding(peer.id())}) != StateRequests::Sent::yes) return;
   peers_.own(peer).offers.take(s_.now, kOffers);
   ++counters_["state_pulls"];
 }

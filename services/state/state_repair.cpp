@@ -47,57 +47,42 @@ MessageResult StateRepair::on_summary(const Member& sender, Bytes payload) {
   if (!peers_.own(sender).summaries.take(s_.now, kSummaries)) return MessageResult::taken;
   const StateSummary own = summary(theirs->salt);
   departed_.on_digest(sender, theirs->departed);
-  const std::size_t own_bucket = state_bucket_of(s_.id());
+  const std::size_t own_bucket = StateBuckets::of(s_.id());
   if (theirs->hashes[own_bucket] == own.hashes[own_bucket] && store_.is_compared(s_.id())) {
     handover_.on_held(sender, store_.rank(s_.id()));
   }
-  StateBuckets differing = 0;
-  for (std::size_t i = 0; i < kStateBuckets; ++i) {
-    // The sender has nothing to give in an empty bucket.
-    if (theirs->hashes[i] != own.hashes[i] && theirs->hashes[i] != 0) differing |= state_bucket_bit(i);
-  }
-  if (differing == 0) {
+  const StateBuckets::Set wanted = StateBuckets::compare(own.hashes, theirs->hashes).wanted;
+  if (wanted.none()) {
     candidates_.erase(sender.id());
     pause_ = std::max(pause_ / 2, kPauseMin);
     return MessageResult::taken;
   }
   if (candidates_.empty()) settled_at_ = s_.now + kSettle;
-  candidates_.insert_or_assign(sender.id(), Candidate{differing, s_.now});
+  candidates_.insert_or_assign(sender.id(), Candidate{wanted, s_.now});
   return MessageResult::taken;
 }
 
 // --- reconciliation ---
 
-StateBuckets StateRepair::worth_asking(const Candidate& candidate) const noexcept {
+StateBuckets::Set StateRepair::worth_asking(const Candidate& candidate) const noexcept {
   if (!asked_at_ || s_.now >= *asked_at_ + kPauseMax) return candidate.buckets;
-  StateBuckets buckets = candidate.buckets;
-  for (std::size_t i = 0; i < kStateBuckets; ++i) {
+  StateBuckets::Set buckets = candidate.buckets;
+  for (std::size_t i = 0; i < StateBuckets::kCount; ++i) {
     const auto changed_at = store_.changed_at(i);
-    if (changed_at && *changed_at + kBusy > candidate.heard_at) buckets &= ~state_bucket_bit(i);
+    if (changed_at && *changed_at + kBusy > candidate.heard_at) buckets[i] = false;
   }
   return buckets;
 }
 
 // In a large cluster one request cannot list the heads of all buckets. It then takes the buckets that fit, from a
 // random one on.
-bool StateRepair::ask(const Member& peer, StateBuckets buckets) {
-  std::array<std::size_t, kStateBuckets> sizes{};
-  for (const auto& [owner, held] : store_.all()) ++sizes[state_bucket_of(owner)];
-  const auto first = static_cast<std::size_t>(s_.secret_rng.below(kStateBuckets));
-  StateBuckets chosen = 0;
-  std::size_t listed = 0;
-  for (std::size_t i = 0; i < kStateBuckets; ++i) {
-    const std::size_t bucket = (first + i) % kStateBuckets;
-    const bool fits = chosen == 0 || listed + sizes[bucket] <= StateRequest::kHoldingsMax;
-    if ((buckets & state_bucket_bit(bucket)) == 0 || !fits) continue;
-    chosen |= state_bucket_bit(bucket);
-    listed += sizes[bucket];
-  }
+bool StateRepair::ask(const Member& peer, StateBuckets::Set buckets) {
+  const auto first = static_cast<std::size_t>(s_.secret_rng.below(StateBuckets::kCount));
+  const StateBuckets::Set chosen = StateBuckets::fitting(store_.all(), buckets, first, StateRequest::kHoldingsMax);
   std::vector<StateHolding> holdings;
-  for (const auto& [owner, held] : store_.all()) {
-    const bool is_chosen = (chosen & state_bucket_bit(state_bucket_of(owner))) != 0;
-    if (is_chosen && holdings.size() < StateRequest::kHoldingsMax) holdings.push_back(store_.holding(owner));
-  }
+  StateBuckets::for_each(store_.all(), chosen, [&](const NodeId& owner, const StateStore::Held& /*held*/) {
+    if (holdings.size() < StateRequest::kHoldingsMax) holdings.push_back(store_.holding(owner));
+  });
   return requests_.send(peer, chosen, std::move(holdings)) == StateRequests::Sent::yes;
 }
 
@@ -125,7 +110,7 @@ void StateRepair::on_timer() {
   const auto due = next_deadline();
   if (!due || s_.now < *due) return;
   if (partner_) return end_turn();
-  std::erase_if(candidates_, [this](const auto& entry) { return worth_asking(entry.second) == 0; });
+  std::erase_if(candidates_, [this](const auto& entry) { return worth_asking(entry.second).none(); });
   if (candidates_.empty()) return;
   const auto place = static_cast<std::ptrdiff_t>(s_.secret_rng.below(candidates_.size()));
   const auto drawn = candidates_.extract(std::next(candidates_.begin(), place));

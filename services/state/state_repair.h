@@ -59,13 +59,13 @@ class StateRepair {
     bool awaits_greeting = false;
   };
   struct Candidate {
-    StateBuckets buckets = 0;
+    StateBuckets::Set buckets;
     Instant heard_at{};
   };
 
   StateSummary summary(std::uint64_t salt) const;
-  StateBuckets worth_asking(const Candidate& candidate) const noexcept;
-  bool ask(const Member& peer, StateBuckets buckets);
+  StateBuckets::Set worth_asking(const Candidate& candidate) const noexcept;
+  bool ask(const Member& peer, StateBuckets::Set buckets);
   void end_turn();
 
   Needs s_;

@@ -5,7 +5,8 @@
 
 namespace quorumor {
 
-StateRequests::Sent StateRequests::send(const Member& peer, StateBuckets buckets, std::vector<StateHolding> holdings) {
+StateRequests::Sent StateRequests::send(const Member& peer, StateBuckets::Set buckets,
+                                        std::vector<StateHolding> holdings) {
   const auto earlier = open_.find(peer.id());
   if (earlier != open_.end() && s_.now < earlier->second.until) return Sent::busy;
   const StateMessage message{StateMessage::Type::request,

@@ -27,7 +27,7 @@ class StateRequests {
   explicit StateRequests(const ServiceHost& host) : s_(host) {}
 
   // `busy`: the member is still answering another request.
-  Sent send(const Member& peer, StateBuckets buckets, std::vector<StateHolding> holdings);
+  Sent send(const Member& peer, StateBuckets::Set buckets, std::vector<StateHolding> holdings);
   // Takes a message of an answer. One that breaks the rules ends the request.
   Step on_answer(const NodeId& peer, const StateMessage& message);
   void close(const NodeId& peer) { open_.erase(peer); }

@@ -2,13 +2,11 @@
 
 #include "membership/streams/channels.h"
 
-#include <bit>
-
 namespace quorumor {
 
 void StateServer::on_request(const Member& peer, const StateRequest& request) {
   const auto items = static_cast<std::uint32_t>(request.holdings.size() / 8);
-  const auto buckets = static_cast<std::uint32_t>(std::popcount(request.buckets));
+  const auto buckets = static_cast<std::uint32_t>(request.buckets.count());
   Answer answer{.size_max = request.size_max};
   if (spent_.own(peer).take(s_.now, kBytes, kRequestCost + items + kBucketCost * buckets)) {
     answer.planned = plan(request);
@@ -18,14 +16,14 @@ void StateServer::on_request(const Member& peer, const StateRequest& request) {
 }
 
 std::deque<StateHolding> StateServer::plan(const StateRequest& request) const {
-  if (request.buckets == 0) return {request.holdings.begin(), request.holdings.end()};
+  if (request.buckets.none()) return {request.holdings.begin(), request.holdings.end()};
   std::deque<StateHolding> planned;
   auto listed = request.holdings.begin();
   for (const auto& [owner, held] : store_.all()) {
     while (listed != request.holdings.end() && listed->owner < owner) ++listed;
     if (listed != request.holdings.end() && listed->owner == owner) {
       planned.push_back(*listed);
-    } else if ((request.buckets & state_bucket_bit(state_bucket_of(owner))) != 0 && store_.is_compared(owner)) {
+    } else if (request.buckets[StateBuckets::of(owner)] && store_.is_compared(owner)) {
       planned.push_back({owner});
     }
   }

@@ -106,7 +106,7 @@ void StateStore::put_own(SignedHead head, StateImage image, std::uint64_t start)
 void StateStore::put(Held held) {
   const NodeId owner = held.head.owner;
   held_.insert_or_assign(owner, std::move(held));
-  changed_at_[state_bucket_of(owner)] = s_.now;
+  changed_at_[StateBuckets::of(owner)] = s_.now;
 }
 
 const StateStore::Held* StateStore::mark_spread(const NodeId& owner) {
@@ -130,7 +130,7 @@ void StateStore::check(const Member& owner) {
 void StateStore::drop(const Member& owner) {
   const auto gone = held_.extract(owner.id());
   if (!gone) return;
-  changed_at_[state_bucket_of(owner.id())] = s_.now;
+  changed_at_[StateBuckets::of(owner.id())] = s_.now;
   report(owner, gone.mapped().head.version, gone.mapped().image.changes_to({}));
 }
 

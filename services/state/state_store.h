@@ -77,7 +77,7 @@ class StateStore {
   Needs s_;
   StateCounters counters_;
   std::map<NodeId, Held> held_;
-  std::array<std::optional<Instant>, kStateBuckets> changed_at_{};
+  std::array<std::optional<Instant>, StateBuckets::kCount> changed_at_{};
 };
 
 }  // namespace quorumor

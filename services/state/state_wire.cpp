@@ -7,7 +7,7 @@ namespace quorumor {
 namespace {
 
 void write_state_request(const StateRequest& request, Writer& writer) {
-  writer.u32(request.buckets);
+  writer.u32(static_cast<std::uint32_t>(request.buckets.to_ulong()));
   writer.u32(request.size_max);
   for (const StateHolding& holding : request.holdings) {
     writer.raw(holding.owner);
@@ -83,7 +83,7 @@ void StateSummary::add(const NodeId& owner, const StateRank& rank) noexcept {
   store_le(key.data(), salt);
   store_le(tag.data(), rank.tag_high);
   store_le(tag.data() + 8, rank.tag_low);
-  std::uint16_t& sum = hashes[state_bucket_of(owner)];
+  std::uint16_t& sum = hashes[StateBuckets::of(owner)];
   sum = static_cast<std::uint16_t>(sum + siphash(key, tag));
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/strong.h"
 #include "crypto/primitives/sign.h"
+#include "membership/streams/buckets.h"
 #include "services/state/state_image.h"
 #include "wire/channel_frame.h"
 
@@ -47,20 +48,14 @@ StateRank rank_of(const StateHead& head);
 
 // --- anti-entropy ---
 
-inline constexpr std::size_t kStateBuckets = 32;
-using StateBuckets = std::uint32_t;  // a set: one bit for each bucket
-
-inline std::size_t state_bucket_of(const NodeId& owner) noexcept {
-  return std::to_integer<std::size_t>(owner[0]) % kStateBuckets;
-}
-inline StateBuckets state_bucket_bit(std::size_t bucket) noexcept { return StateBuckets{1} << bucket; }
+using StateBuckets = Buckets<32, BucketBits::low, std::uint16_t>;
 
 // Short hashes of the heads that a node holds. Each summary has a new salt, so a collision does not last.
 struct StateSummary {
-  static constexpr std::size_t kEncodedSize = 8 + 2 * kStateBuckets;
+  static constexpr std::size_t kEncodedSize = 8 + 2 * StateBuckets::kCount;
 
   std::uint64_t salt = 0;
-  std::array<std::uint16_t, kStateBuckets> hashes{};
+  StateBuckets::Hashes hashes{};
   std::uint64_t departed = 0;  // DepartedStates::digest; it follows the hashes unless it is 0
 
   void add(const NodeId& owner, const StateRank& rank) noexcept;
@@ -91,7 +86,7 @@ struct StateHolding {
 struct StateRequest {
   static constexpr std::size_t kHoldingsMax = 576;
 
-  StateBuckets buckets = 0;
+  StateBuckets::Set buckets{};
   std::uint32_t size_max = 0;            // of a larger state only the head is sent
   std::vector<StateHolding> holdings{};  // ascending by owner
 };
