@@ -68,10 +68,10 @@ Decision Admitter::decide(const Application& application, Bytes record) {
     if (is_name_taken(application.name)) return {Outcome::name_taken, digest};
     if (!book_.has_room(grant, s_.wall_now())) return {Outcome::busy, digest};
     entry = &book_.add(application, digest, number, s_.wall_now());
-    is_unwritten_ = true;
+    file_.mark_changed();
     ++admitted_;
   }
-  if (is_unwritten_) s_.out.push(Persist{file_slot_, true, book_.encode(s_.cluster)});
+  if (!file_.is_on_disk()) file_.write(book_.encode(s_.cluster), true);
   ByteVector credential = sign_admission(s_.identity, s_.cluster, record, entry->number, entry->at);
   if (is_new) {
     if (unwritten_.size() == AdmissionBook::kRecentMost) unwritten_.erase(unwritten_.begin());
@@ -81,7 +81,7 @@ Decision Admitter::decide(const Application& application, Bytes record) {
 }
 
 std::vector<ByteVector> Admitter::on_written(bool on_disk) {
-  is_unwritten_ = !on_disk;
+  file_.on_written(on_disk);
   return on_disk ? std::exchange(unwritten_, {}) : std::vector<ByteVector>();
 }
 

@@ -2,6 +2,7 @@
 // admission under one number would close this node's share, or without protocol 3 convict this node.
 #pragma once
 
+#include "membership/parts/durable_file.h"
 #include "membership/parts/needs.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
@@ -25,7 +26,7 @@ class Admitter {
   // `file`: empty, or a sound book.
   Admitter(const Needs& needs, Persist::What file_slot, Bytes file, std::uint64_t& admitted)
       : s_(needs),
-        file_slot_(file_slot),
+        file_(needs, file_slot),
         book_(AdmissionBook::decode(s_.cluster, file).value_or(AdmissionBook())),
         admitted_(admitted) {}
 
@@ -44,10 +45,9 @@ class Admitter {
   bool is_name_taken(std::string_view name) const;
 
   Needs s_;
-  Persist::What file_slot_;
+  DurableFile file_;
   AdmissionBook book_;
   std::uint64_t& admitted_;
-  bool is_unwritten_ = false;
   std::vector<ByteVector> unwritten_;  // at most AdmissionBook::kRecentMost
   Instant admits_from_ = Instant::max();
 };

@@ -18,7 +18,7 @@ constexpr ServiceDeclaration Issued::kDeclaration{.name = "issued",
 
 Issued::Issued(const ServiceHost& host)
     : s_(host),
-      file_slot_(host.own_slot),
+      file_(host, host.own_slot, {.is_awaited = false}),
       records_(decode(host.cluster, host.own_file).value_or(std::vector<AdmissionRecord>())) {}
 
 void Issued::add(AdmissionRecord admission) {
@@ -34,11 +34,11 @@ void Issued::add(AdmissionRecord admission) {
   }
   if (kept.size() > kRecordsMax) kept.erase(kept.begin());
   records_ = std::move(kept);
-  is_unwritten_ = true;
+  file_.mark_changed();
 }
 
 void Issued::on_call_end() {
-  if (std::exchange(is_unwritten_, false)) s_.out.push(Persist{file_slot_, false, encode(s_.cluster, records_)});
+  if (file_.is_due()) file_.write(encode(s_.cluster, records_));
 }
 
 ByteVector Issued::encode(const ClusterId& cluster, const std::vector<AdmissionRecord>& records) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "crypto/primitives/container.h"
+#include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
 #include "wire/admission_records.h"
 
@@ -33,9 +34,8 @@ class Issued final : public Service {
 
  private:
   Needs<ReadsClock, ReadsCluster, ReadsTable, ReadsFloors, UsesOutputs> s_;
-  Persist::What file_slot_;
+  DurableFile file_;
   std::vector<AdmissionRecord> records_;
-  bool is_unwritten_ = false;
 };
 
 }  // namespace quorumor

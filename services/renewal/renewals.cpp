@@ -11,7 +11,10 @@
 namespace quorumor {
 
 Renewals::Renewals(const ServiceHost& host)
-    : s_(host), file_slot_(host.own_slot), sender_(host.sender), counters_(host.own_counters) {
+    : s_(host),
+      file_(host, host.own_slot, {.is_awaited = false, .delay = kWritePause}),
+      sender_(host.sender),
+      counters_(host.own_counters) {
   const auto stored = decode_renewals(host.own_file);
   if (!stored || stored->cluster != s_.cluster) return;
   for (const Bytes record : stored->credentials) {
@@ -40,7 +43,7 @@ void Renewals::put(const Credential& credential, Bytes record) {
   ++version_;
   eager_rounds_ = kEagerRounds;
   round_at_ = std::min(round_at_, s_.now + kEagerPause / 4);
-  if (!write_at_) write_at_ = s_.now + kWritePause;
+  file_.mark_changed();
 }
 
 void Renewals::take_verified(std::span<const Bytes> credentials) {
@@ -53,15 +56,14 @@ void Renewals::prune() {
   const bool has_changed = store_.erase_if([this](const NodeId& id, const RenewalStore::Entry& entry) {
     return s_.wall_now() > entry.not_after + kClockTolerance || s_.verdicts.is_evicted(id, entry.serial);
   });
-  if (has_changed && !write_at_) write_at_ = s_.now + kWritePause;
+  if (has_changed) file_.mark_changed();
 }
 
 void Renewals::on_timer() {
-  if (write_at_ && s_.now >= *write_at_) {
-    write_at_.reset();
+  if (file_.is_due()) {
     RenewalList list{s_.cluster};
     for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
-    s_.out.push(Persist{file_slot_, false, encode_renewals(list)});
+    file_.write(encode_renewals(list));
   }
   if (store_.all().empty() || s_.now < round_at_) return;
   prune();
@@ -73,7 +75,7 @@ void Renewals::on_timer() {
 }
 
 std::optional<Instant> Renewals::next_deadline() const {
-  std::optional<Instant> next = write_at_;
+  std::optional<Instant> next = file_.due_at();
   if (!store_.all().empty()) keep_earlier(next, round_at_);
   return next;
 }

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "base/gcra.h"
+#include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
 #include "services/renewal/renewal_store.h"
 
@@ -26,7 +27,7 @@ class Renewals final : public Service {
   static constexpr Duration kEagerPause = 1s;
   static constexpr unsigned kEagerRounds = 10;
   static constexpr std::size_t kFanout = 3;
-  static constexpr Duration kWritePause = 1s;  // between two writes of the file
+  static constexpr Duration kWritePause = 1s;  // from a change to the write of the file
   static constexpr Rate kAsks{1, 15s, 3};      // to one member
   static constexpr Rate kAnswers{1, 15s, 4};   // likewise
   static constexpr std::uint8_t kChannel = 80;
@@ -87,7 +88,7 @@ class Renewals final : public Service {
   void on_batch(const Member& peer, const RenewalMessage& message);
 
   Needs s_;
-  Persist::What file_slot_;
+  DurableFile file_;
   Sender& sender_;
   std::span<std::uint64_t> counters_;
   RenewalStore store_;
@@ -98,7 +99,7 @@ class Renewals final : public Service {
   std::uint64_t version_ = 0;
   unsigned eager_rounds_ = 0;
   Instant round_at_;
-  std::optional<Instant> write_at_, batch_at_;  // batch_at_: the last batch with news
+  std::optional<Instant> batch_at_;  // of the last batch with news
 };
 
 }  // namespace quorumor

@@ -12,10 +12,6 @@ namespace quorumor {
 
 namespace {
 
-// What others have sent of the authority's words is written at most this often: a cluster that has many learns them in
-// a burst, and the whole file is written each time. Whoever forgets the last second hears of it again by the next sync.
-constexpr Duration kVerdictInterval = 1s;
-
 constexpr RumorKind kVerdictRumors[] = {RumorKind::revocation, RumorKind::force_leave, RumorKind::proof,
                                         RumorKind::endorsement, RumorKind::features};
 
@@ -40,14 +36,12 @@ constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
                                                                           Persist::What::verdicts}};
 
 void Revocations::persist(bool before_sending) {
-  if (!std::exchange(unwritten_, false)) return;
-  write_at_ = s_.now + kVerdictInterval;
-  s_.out.push(Persist{Persist::What::verdicts, before_sending,
-                      encode_verdicts(s_.cluster, s_.verdicts, s_.authorities.endorsements())});
+  if (!file_.is_changed()) return;
+  file_.write(encode_verdicts(s_.cluster, s_.verdicts, s_.authorities.endorsements()), before_sending);
 }
 
 void Revocations::on_call_end() {
-  if (s_.now >= write_at_ || s_.silent) persist(false);
+  if (file_.is_due() || s_.silent) persist(false);
 }
 
 // --- the boot ----------------------------------------------------------------------------------------------------
@@ -144,7 +138,7 @@ IntakeResult Revocations::revocation(const Rumor& rumor) {
   const NodeId id = decoded.value().id;
   s_.verdicts.add(decoded.value(), digest, to_vector(rumor.record));
   s_.effects.post(RevocationHeld{});
-  unwritten_ = true;
+  file_.mark_changed();
   if (Member* member = s_.table.find(id)) {
     bind(*member);
     apply(*member);
@@ -163,7 +157,7 @@ IntakeResult Revocations::force_leave(const Rumor& rumor) {
 
   const NodeId id = decoded.value().id;
   s_.verdicts.add(decoded.value(), to_vector(rumor.record));
-  unwritten_ = true;
+  file_.mark_changed();
   s_.queue.push({RumorKind::force_leave, id, {}}, rumor);
   if (Member* member = s_.table.find(id)) {
     bind(*member);
@@ -187,7 +181,7 @@ IntakeResult Revocations::feature_order(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   if (const auto held = hold_feature_order(decoded.value(), rumor); held != IntakeResult::accepted) return held;
   s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
-  unwritten_ = true;
+  file_.mark_changed();
   s_.queue.push(key_of(decoded.value()), rumor);
   self_.adapt();
   return IntakeResult::accepted;
@@ -211,7 +205,7 @@ IntakeResult Revocations::proof(const Rumor& rumor) {
   if (is_hashed && !conviction_of(decoded.value())) return IntakeResult::forged;
 
   s_.verdicts.add(*conviction, to_vector(rumor.record));
-  unwritten_ = true;
+  file_.mark_changed();
   if (Member* member = s_.table.find(conviction->id)) {
     bind(*member);
     apply(*member);
@@ -238,7 +232,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
   if (const auto checked = check(proof, key); checked != IntakeResult::accepted) return checked;
   used.take(s_.now, rate);
   s_.verdicts.add(*copied, to_vector(rumor.record));
-  unwritten_ = true;
+  file_.mark_changed();
   s_.queue.push({RumorKind::proof, copied->id, {}}, rumor);
   if (member == nullptr) return IntakeResult::accepted;
   const bool is_present = member->core && member->core->core.at.generation <= copied->generation;
@@ -290,7 +284,7 @@ IntakeResult Revocations::endorsement(const Rumor& rumor) {
     case Authorities::Fit::news: note_check(s_.counters, true); break;
   }
   s_.verdicts.note_endorsed(s_.authorities);
-  unwritten_ = true;
+  file_.mark_changed();
   s_.queue.push(key_of(*decoded), rumor);
   s_.event(Event::Kind::authority_endorsed, *s_.self, "key " + to_hex(decoded->key));
   return IntakeResult::accepted;

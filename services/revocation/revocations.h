@@ -40,6 +40,7 @@
 
 #include "base/gcra.h"
 #include "membership/parts/authority_errors.h"
+#include "membership/parts/durable_file.h"
 #include "membership/parts/intake_result.h"
 #include "membership/parts/service.h"
 #include "membership/state/self_claim.h"
@@ -93,7 +94,7 @@ class Revocations final : public Service {
   // Checks the authority's signature, and counts the check.
   IntakeResult check(SignDomain domain, const Rumor& rumor);
   IntakeResult refuse_as_full() noexcept;
-  void note_change() noexcept { unwritten_ = true; }
+  void note_change() noexcept { file_.mark_changed(); }
   // `bind` turns the verdicts on the member's id into evidence about it, and `apply` changes its state accordingly.
   void bind(Member& member);
   void apply(Member& member);
@@ -111,8 +112,8 @@ class Revocations final : public Service {
   void persist(bool before_sending);
   void on_call_end() override;
   // A verdict is true whatever the disk says: it stays in force, and is written again.
-  void on_written(bool on_disk) override { unwritten_ = unwritten_ || !on_disk; }
-  std::optional<Instant> next_deadline() const override { return unwritten_ ? std::optional(write_at_) : std::nullopt; }
+  void on_written(bool on_disk) override { file_.on_written(on_disk); }
+  std::optional<Instant> next_deadline() const override { return file_.due_at(); }
 
  private:
   IntakeResult revocation(const Rumor& rumor);
@@ -135,8 +136,8 @@ class Revocations final : public Service {
   static constexpr Rate kCopies{1, 10min, 3}, kCopiesOfUnknown{1, 10s, 64};
   PerMember<Gcra> copies_{s_.table};
   Gcra copies_of_unknown_;
-  bool unwritten_ = false;
-  Instant write_at_;
+  // The whole file is written each time, and records arrive in bursts. The next sync restores what a crash loses.
+  DurableFile file_{s_, Persist::What::verdicts, {.is_awaited = false, .pause = 1s}};
   bool full_ = false;  // the last take was refused for lack of room
 };
 
