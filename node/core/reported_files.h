@@ -1,8 +1,9 @@
 // The queued writes whose result a driver reports to NodeCore::on_written. With that result, a service can wait for the
 // disk while the protocol goes on.
 //
-//  * The driver reports the first attempt at the newest queued content of a file. It reports neither a write that a
-//    newer one has replaced, nor a retry. So a service with one write at a time gets exactly one result for each.
+//  * Each write gets one result: that of the first attempt at its content, or at newer content. A retry gets none.
+//  * A service that needs the results has one write at a time (membership/parts/durable_file.h). If writes pile up, the
+//    driver reports the excess as failed at once, and stores the newest content all the same.
 //  * Other inputs may reach the core before the result.
 #pragma once
 

@@ -102,7 +102,6 @@ void Persister::queue(Persist::What what, Bytes bytes) {
   }
   slot.bytes.insert(slot.bytes.end(), bytes.begin(), bytes.end());
   slot.order = ++order_;
-  slot.is_reported = false;
   if (!slot.busy) begin(kind);
 }
 
@@ -158,7 +157,6 @@ void Persister::on_written(std::size_t kind, std::uint64_t order, const Fallible
   } else {
     retry_later();
   }
-  if (!std::exchange(slot.is_reported, true) && report_ && !closed_) report_(static_cast<Persist::What>(kind), result);
 }
 
 void Persister::retry_later() {

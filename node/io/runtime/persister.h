@@ -36,9 +36,6 @@ class Persister : public std::enable_shared_from_this<Persister> {
   // nothing is queued, or if kWaitersMost calls already wait.
   using Done = std::function<void(const Fallible<void>& result)>;
   void when_written(Persist::What what, Done done);
-  // Calls `report` with the result of the first attempt at the newest queued content of a kind. It may call `queue`.
-  using Report = std::function<void(Persist::What what, const Fallible<void>& result)>;
-  void report_to(Report report) { report_ = std::move(report); }
   // Calls `first` before each write of this kind, on the writing thread. If `first` fails, so does that write.
   void write_before(Persist::What what, std::function<Fallible<void>()> first);
   // Writes what is still queued and stops the helper thread; nothing is written afterwards.
@@ -53,10 +50,9 @@ class Persister : public std::enable_shared_from_this<Persister> {
     Done done;
   };
   struct Slot {
-    ByteVector bytes;          // the newest content not yet on disk; wiped when replaced, because a ring is secret
-    std::uint64_t order = 0;   // order number of `bytes`; 0: none
-    bool busy = false;         // the helper thread is writing this kind
-    bool is_reported = false;  // `bytes` has had its first attempt
+    ByteVector bytes;         // the newest content not yet on disk; wiped when replaced, because a ring is secret
+    std::uint64_t order = 0;  // order number of `bytes`; 0: none
+    bool busy = false;        // the helper thread is writing this kind
     std::vector<Waiter> waiters;
   };
   void begin(std::size_t kind);
@@ -69,7 +65,6 @@ class Persister : public std::enable_shared_from_this<Persister> {
   HelperThread& helper_;
   DriverCounters& counters_;
   Tell tell_;
-  Report report_;
   DiskTrouble trouble_;
   std::vector<bool> failing_;  // the last write of this kind failed
   Duration retry_;

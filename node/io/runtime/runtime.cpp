@@ -97,7 +97,6 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
     });
   };
   persister_ = std::make_shared<Persister>(loop_, helper_, booted.directory, counters_, fail);
-  persister_->report_to([this](Persist::What what, const Fallible<void>& result) { on_queued_write(what, result); });
   tag_writer_ = std::make_shared<TagWriter>(loop_, helper_, tags_, [this] { tell_tags(); });
   resolver_ = std::make_shared<SeedResolver>(
       loop_,
@@ -196,8 +195,16 @@ void Runtime::carry_out_call(std::span<const Output> outputs, Written& written) 
   if (started_ && !closed_) watch_for_features();
 }
 
+// The result is posted because the persister may give it while the core's outputs are carried out.
+void Runtime::carry_out_one(const Persist& persist) {
+  persister_->queue(persist.what, persist.bytes);
+  if (!is_reported_file(persist.what)) return;
+  persister_->when_written(persist.what, [this, what = persist.what](const Fallible<void>& result) {
+    post([this, what, result] { on_queued_write(what, result); });
+  });
+}
+
 void Runtime::on_queued_write(Persist::What what, const Fallible<void>& result) {
-  if (!is_reported_file(what)) return;
   if (!result) disk_error_ = result.error().message;
   call([&](NodeCore& core, Instant now) { return core.on_written(now, what, result.has_value()); });
 }

@@ -153,7 +153,7 @@ class Runtime final : public Driver {
   void carry_out_one(const StreamRequest& request);
   void carry_out_one(const Event& event);
   void carry_out_one(const OperationNews& news) { tell_caller(news); }
-  void carry_out_one(const Persist& persist) { persister_->queue(persist.what, persist.bytes); }
+  void carry_out_one(const Persist& persist);
   void on_queued_write(Persist::What what, const Fallible<void>& result);
   void tell_tags();
   void note(const std::string& line) override;

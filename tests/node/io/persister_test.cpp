@@ -207,22 +207,25 @@ TEST_CASE("the members file is written only after the write that must come befor
   persister->close();
 }
 
-TEST_CASE("only the first attempt at the newest queued content is reported") {
+TEST_CASE("a waiter hears of the first attempt only, and the retry stores the content") {
   Persisting p;
   const auto persister = p.make(5ms);
   std::vector<std::string> told;
-  persister->report_to([&](What, const Fallible<void>& result) { told.push_back(result ? p.ring() : "failed"); });
+  const auto done = [&](const Fallible<void>& result) { told.push_back(result ? p.ring() : "failed"); };
   Held held{p.helper};
   persister->queue(What::ring, as_bytes("one"));
   persister->queue(What::ring, as_bytes("two"));
+  persister->when_written(What::ring, done);
   held.go.set_value();
   REQUIRE(run_until(p.loop, [&] { return !told.empty(); }));
   std::filesystem::remove(p.path / "ring");
   std::filesystem::create_directories(p.path / "ring" / "in the way");
   persister->queue(What::ring, as_bytes("three"));
+  persister->when_written(What::ring, done);
   REQUIRE(run_until(p.loop, [&] { return p.counters.write_failures >= 2; }));
   std::filesystem::remove_all(p.path / "ring");
   REQUIRE(run_until(p.loop, [&] { return !persister->trouble().failing; }));
   CHECK(told == std::vector<std::string>{"two", "failed"});
+  CHECK(p.ring() == "three");
   persister->close();
 }
