@@ -4,7 +4,7 @@
 #include "node/api/fake_handler.h"
 
 #include "cli/client/http_response.h"
-#include "node/api/admin_session.h"
+#include "node/api/admin_server.h"
 #include "target.h"
 #include "text_mutator.h"
 
@@ -43,15 +43,12 @@ std::string ask(Bytes request, std::size_t cut, Agent agent) {
   handler.refuses = agent == Agent::troubled;
   EventRing events(kEventsHeld);
   events.add(WallTime{}, some_event("reason"));
-  const bool is_refused = agent == Agent::full;
-  const auto shared =
-      std::make_shared<AdminShared>(AdminShared{handler.with(events), {}, {}, is_refused ? 1U : 0U, {}});
-  Socket client(loop), server(loop);
-  boost::asio::local::connect_pair(client, server);
+  const HttpLimits limits{.connections = agent == Agent::full ? 0U : 1U};
+  HttpServer server(loop, admin_socket_options(limits), handler.with(events));
+  Socket client(loop), accepted(loop);
+  boost::asio::local::connect_pair(client, accepted);
   client.non_blocking(true);
-  const auto session = std::make_shared<AdminSession>(std::move(server), shared, is_refused);
-  shared->sessions.insert(session);
-  session->begin();
+  server.serve(std::move(accepted));
   std::string answers;
   boost::system::error_code gone;  // it closed after the first piece
   for (const Bytes piece : {request.first(cut), request.subspan(cut)}) {
@@ -61,16 +58,16 @@ std::string ask(Bytes request, std::size_t cut, Agent agent) {
   if (agent == Agent::troubled) {
     for (std::size_t n = 0; n < request.size() % (3 * kEventsHeld); ++n) {
       events.add(WallTime{}, some_event());
-      session->on_ring_grown();
+      server.announce();
     }
-    session->finish();
+    server.finish([] {});
     answers += take_answers(loop, client);
   }
   client.shutdown(Socket::shutdown_send, gone);
   answers += take_answers(loop, client);
-  session->close();
+  client.close(gone);  // ends a request that waits for its answer
   take_answers(loop, client);
-  QUORUMOR_ASSERT(shared->sessions.empty() && shared->refused == 0);
+  QUORUMOR_ASSERT(server.connections() == 0);
   return answers;
 }
 

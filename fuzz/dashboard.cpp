@@ -1,10 +1,16 @@
-// The head of an HTTP request to the dashboard, with and without a token. Whatever it holds, only the listed routes
+// An HTTP request to the dashboard, with and without a token. Whatever it holds, only the listed routes
 // reach the agent, and none does without the token.
 #include "base/names.h"
 #include "cli/dashboard/gate.h"
+#include "node/api/http_server.h"
 #include "target.h"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/local/connect_pair.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
+
 #include <set>
+#include <utility>
 
 using namespace quorumor;
 
@@ -16,18 +22,33 @@ bool is_listed(std::string_view target) {
   return plain.contains(target) || (target.starts_with(kWhy) && is_valid_member_name(target.substr(kWhy.size())));
 }
 
-}  // namespace
-
-FUZZ_TARGET(dashboard) {
+void check_decisions(std::string_view head, const ServedRequest& request) {
   constexpr std::string_view kToken = "0123456789abcdef";
-  const std::string_view head = as_text(input);
   const dashboard::Gate guarded{false, {"ops.example.com"}, dashboard::token_digest(kToken)};
   for (const dashboard::Gate& gate : {dashboard::Gate{}, guarded}) {
-    const auto action = dashboard::decide(gate, head).action;
+    const auto action = dashboard::decide(gate, request);
     if (std::holds_alternative<dashboard::Refused>(action)) continue;
     QUORUMOR_ASSERT(head.starts_with("GET ") || head.starts_with("HEAD "));
     if (std::holds_alternative<dashboard::Asset>(action)) continue;
     QUORUMOR_ASSERT(!gate.token || head.find(kToken) != std::string_view::npos);
     if (const auto* const ask = std::get_if<dashboard::AskAgent>(&action)) QUORUMOR_ASSERT(is_listed(ask->target));
   }
+}
+
+}  // namespace
+
+FUZZ_TARGET(dashboard) {
+  boost::asio::io_context loop;
+  HttpServer server(loop, dashboard::http_options(), [input](const ServedRequest& request) {
+    check_decisions(as_text(input), request);
+    return AdminAnswer{};
+  });
+  boost::asio::local::stream_protocol::socket client(loop), accepted(loop);
+  boost::asio::local::connect_pair(client, accepted);
+  server.serve(std::move(accepted));
+  boost::system::error_code ignored;
+  client.non_blocking(true);
+  client.write_some(boost::asio::buffer(input.data(), input.size()), ignored);
+  client.shutdown(boost::asio::socket_base::shutdown_send, ignored);
+  loop.poll();
 }

@@ -2,7 +2,6 @@
 
 #include "base/utf8.h"
 #include "node/io/asio_endpoint.h"
-#include "node/io/close_on_exec.h"
 
 #include <boost/asio/post.hpp>
 
@@ -18,7 +17,6 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, const AuthKey& key, 
 
 void Connection::begin() {
   boost::system::error_code error;
-  close_on_exec(socket_);
   peer_ = from_asio(socket_.remote_endpoint(error)).to_string();
   socket_.set_option(boost::asio::ip::tcp::no_delay(true), error);
   socket_.set_option(boost::asio::socket_base::keep_alive(true), error);

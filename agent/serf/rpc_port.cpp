@@ -2,6 +2,7 @@
 
 #include "agent/serf/commands.h"
 #include "node/io/asio_endpoint.h"
+#include "node/io/listener.h"
 #include "node/io/store/host_port.h"
 #include "node/io/tcp_listener.h"
 
@@ -18,19 +19,8 @@ using ErrorCode = boost::system::error_code;
 struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
   Impl(boost::asio::io_context& loop, const AuthKey& auth_key) : acceptor(loop), timer(loop), key(auth_key) {}
 
-  void accept() {
-    is_accepting = true;
-    acceptor.async_accept([self = shared_from_this()](ErrorCode error, Tcp::socket socket) {
-      if (!self->acceptor.is_open()) return;
-      self->is_accepting = false;
-      self->arm();
-      if (error) return;  // out of descriptors, most likely: the next tick tries again
-      self->admit(std::move(socket));
-      self->accept();
-    });
-  }
-
   void admit(Tcp::socket socket) {
+    arm();
     forget_closed();
     if (clients.size() == kConnectionsMax) {
       const auto stranger = std::find_if(clients.begin(), clients.end(), [](auto& c) { return !c->is_admitted(); });
@@ -55,11 +45,10 @@ struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
     if (std::exchange(is_armed, true)) return;
     timer.expires_after(ClientStreams::kTick);
     timer.async_wait([self = shared_from_this()](ErrorCode /*error*/) {
-      if (!self->acceptor.is_open()) return;
+      if (!self->listener) return;
       self->is_armed = false;
       self->forget_closed();
       self->commands->on_tick();
-      if (!self->is_accepting) self->accept();
       if (!self->clients.empty()) self->arm();
     });
   }
@@ -67,18 +56,21 @@ struct RpcPort::Impl : std::enable_shared_from_this<RpcPort::Impl> {
   void close_sockets() {
     ErrorCode ignored;
     acceptor.close(ignored);
+    listener.reset();
     for (const Client& client : clients) client->close();
     clients.clear();
     commands.reset();
   }
 
-  Tcp::acceptor acceptor;
+  Tcp::acceptor acceptor;  // until the listener takes it
+  std::shared_ptr<Listener<Tcp>> listener{};
+  std::string address{};
   boost::asio::steady_timer timer;
   AuthKey key;
   std::function<void(const std::string&)> warn{};
   std::optional<Commands> commands{};
   std::vector<Client> clients{};  // oldest first
-  bool is_accepting = false, is_armed = false;
+  bool is_armed = false;
 };
 
 RpcPort::RpcPort(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -101,18 +93,18 @@ Fallible<std::unique_ptr<RpcPort>> RpcPort::open(boost::asio::io_context& loop, 
     return fail("--serf-rpc '" + address + "': cannot listen: " + error.message() +
                 "; stop Serf if it has this port, or give a free port at an address of this machine");
   }
+  ErrorCode ignored;
+  impl->address = from_asio(impl->acceptor.local_endpoint(ignored)).to_string();
   return std::unique_ptr<RpcPort>(new RpcPort(std::move(impl)));
 }
 
-std::string RpcPort::address() const {
-  ErrorCode ignored;
-  return from_asio(impl_->acceptor.local_endpoint(ignored)).to_string();
-}
+std::string RpcPort::address() const { return impl_->address; }
 
 void RpcPort::serve(const ServedNode& node) {
   impl_->warn = node.warn;
   impl_->commands.emplace(node);
-  impl_->accept();
+  const auto admit = [impl = impl_.get()](Tcp::socket socket) { impl->admit(std::move(socket)); };
+  impl_->listener = Listener<Tcp>::start(std::move(impl_->acceptor), admit);
 }
 
 void RpcPort::on_event(const Event& event) { impl_->commands->streams().on_event(event); }

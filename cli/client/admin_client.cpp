@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kAgentRefused = "the agent refused: ";
 constexpr std::chrono::seconds kPatience{5};
-constexpr std::chrono::seconds kDiskPatience{65};  // longer than AdminLimits::disk
+constexpr std::chrono::seconds kDiskPatience{65};  // longer than HttpLimits::disk
 
 // Started with --dir alone, an agent with pools would run one of them, without its rules.
 std::string how_to_start(const std::string& directory) {

@@ -5,17 +5,21 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
-
 #include <algorithm>
+#include <chrono>
 
 namespace quorumor::dashboard {
 namespace {
 
-namespace http = boost::beast::http;
-using Action = decltype(Decision::action);
-using RequestParser = http::request_parser<http::empty_body>;
+// Trusted Types make the browser refuse innerHTML and similar sinks, so members' text cannot become markup.
+constexpr std::string_view kCommonHeaders =
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+    "require-trusted-types-for 'script'; trusted-types 'none'\r\n"
+    "Cross-Origin-Resource-Policy: same-origin\r\n"
+    "X-Content-Type-Options: nosniff\r\n"
+    "Referrer-Policy: no-referrer\r\n"
+    "Cache-Control: no-store\r\n";
 
 constexpr std::string_view kApiPrefix = "/api/";
 constexpr std::string_view kAgentRoutes[] = {"status", "members", "keys", "peers"};
@@ -39,7 +43,7 @@ bool is_authorized(const Gate& gate, std::string_view authorization) {
          token_digest(authorization.substr(kScheme.size())) == *gate.token;
 }
 
-Action find_route(std::string_view route) {
+Decision find_route(std::string_view route) {
   if (route == "events") return ListEvents{};
   const bool is_listed = std::find(std::begin(kAgentRoutes), std::end(kAgentRoutes), route) != std::end(kAgentRoutes);
   const bool is_why = route.starts_with(kWhyRoute) && is_valid_member_name(route.substr(kWhyRoute.size()));
@@ -47,7 +51,7 @@ Action find_route(std::string_view route) {
   return Refused{404, "no such route; the dashboard has status, members, keys, peers, events and why?name=NAME"};
 }
 
-Action find_asset(std::string_view target) {
+Decision find_asset(std::string_view target) {
   const std::string_view path = target.substr(0, target.find('?'));
   for (const Asset& asset : assets()) {
     if (asset.path == (path == "/" ? "/index.html" : path)) return asset;
@@ -55,35 +59,35 @@ Action find_asset(std::string_view target) {
   return Refused{404, "no such page; open /"};
 }
 
-Action action_for(const Gate& gate, const RequestParser& parser) {
-  const auto& request = parser.get();
-  if (request.count(http::field::host) != 1) return Refused{400, "the request must have one Host header"};
-  if (!is_own_host(gate, request[http::field::host])) {
-    return Refused{403, "this is not the dashboard's host name; open its numeric address, or add --allow-host NAME"};
-  }
-  if (request.method() != http::verb::get && request.method() != http::verb::head) {
-    return Refused{405, "the dashboard is read-only; use GET"};
-  }
-  if (!parser.is_done()) return Refused{413, "a request to the dashboard must not have a body"};
-  const std::string_view target = request.target();
-  if (!target.starts_with(kApiPrefix)) return find_asset(target);
-  if (!is_authorized(gate, request[http::field::authorization])) {
-    return Refused{401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN"};
-  }
-  return find_route(target.substr(kApiPrefix.size()));
-}
-
 }  // namespace
 
 Digest token_digest(std::string_view token) noexcept { return hash("quorumor dashboard token", {as_bytes(token)}); }
 
-Decision decide(const Gate& gate, std::string_view head) {
-  RequestParser parser;
-  parser.header_limit(kRequestMax);
-  boost::beast::error_code error;
-  parser.put(boost::asio::const_buffer(head.data(), head.size()), error);
-  if (error || !parser.is_header_done()) return {Refused{400, "not an HTTP/1.1 request"}};
-  return {action_for(gate, parser), parser.get().method() != http::verb::head};
+HttpOptions http_options() {
+  return {.limits = {.header = 16 * 1024,  // browsers send the cookies of all servers on localhost
+                     .connections = 64,
+                     .idle = std::chrono::seconds{5},
+                     .answer = std::chrono::seconds{30},
+                     .drain = 64 * 1024},
+          .reads_body = false,
+          .headers = kCommonHeaders,
+          .when_header_too_large = admin_error(431, "the request is larger than 16 KiB; clear this host's cookies"),
+          .when_malformed = admin_error(400, "not an HTTP/1.1 request")};
+}
+
+Decision decide(const Gate& gate, const ServedRequest& request) {
+  if (!request.host) return Refused{400, "the request must have one Host header"};
+  if (!is_own_host(gate, *request.host)) {
+    return Refused{403, "this is not the dashboard's host name; open its numeric address, or add --allow-host NAME"};
+  }
+  if (request.method != "GET" && request.method != "HEAD") return Refused{405, "the dashboard is read-only; use GET"};
+  if (request.has_unread_body) return Refused{413, "a request to the dashboard must not have a body"};
+  const std::string_view target = request.target;
+  if (!target.starts_with(kApiPrefix)) return find_asset(target);
+  if (!is_authorized(gate, request.authorization)) {
+    return Refused{401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN"};
+  }
+  return find_route(target.substr(kApiPrefix.size()));
 }
 
 }  // namespace quorumor::dashboard

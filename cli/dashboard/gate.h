@@ -9,6 +9,7 @@
 
 #include "cli/dashboard/page/assets.h"
 #include "crypto/primitives/hash.h"
+#include "node/api/http_server.h"
 
 #include <optional>
 #include <string>
@@ -17,8 +18,6 @@
 #include <vector>
 
 namespace quorumor::dashboard {
-
-inline constexpr std::size_t kRequestMax = 16 * 1024;  // bytes; browsers send the cookies of all servers on localhost
 
 struct Gate {
   bool is_loopback = true;           // if not, Host may be any numeric address
@@ -35,15 +34,14 @@ struct AskAgent {
 };
 struct ListEvents {};
 
-struct Decision {
-  std::variant<Refused, Asset, AskAgent, ListEvents> action{};
-  bool has_body = true;  // false for HEAD
-};
+using Decision = std::variant<Refused, Asset, AskAgent, ListEvents>;
 
 // Tokens are compared by their digests, so the time of a comparison reveals nothing about the token.
 Digest token_digest(std::string_view token) noexcept;
 
-// `head`: the request line and the headers, with the empty line that ends them.
-Decision decide(const Gate& gate, std::string_view head);
+// The limits and response headers of the dashboard's server.
+HttpOptions http_options();
+
+Decision decide(const Gate& gate, const ServedRequest& request);
 
 }  // namespace quorumor::dashboard

@@ -5,22 +5,16 @@
 #include "cli/dashboard/gate.h"
 #include "node/api/address.h"
 #include "node/api/admin_socket.h"
+#include "node/api/http_server.h"
 #include "node/io/asio_endpoint.h"
 #include "node/io/blocked_signals.h"
-#include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
 #include "node/io/tcp_listener.h"
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/read_until.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
-#include <boost/beast/http/status.hpp>
 
 #include <algorithm>
-#include <array>
 #include <thread>
 
 namespace quorumor::dashboard {
@@ -28,32 +22,6 @@ namespace {
 
 using Tcp = boost::asio::ip::tcp;
 using SocketError = boost::system::error_code;
-
-constexpr std::size_t kConnectionsMax = 64;
-constexpr std::size_t kDrainMax = 64 * 1024;  // bytes
-constexpr std::chrono::seconds kRequestTime{5}, kAnswerTime{30}, kDrainTime{1};
-constexpr std::chrono::milliseconds kAcceptRetry{100};
-
-// Trusted Types make the browser refuse innerHTML and similar sinks, so members' text cannot become markup.
-constexpr std::string_view kCommonHeaders =
-    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
-    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'; trusted-types 'none'\r\n"
-    "Cross-Origin-Resource-Policy: same-origin\r\n"
-    "X-Content-Type-Options: nosniff\r\n"
-    "Referrer-Policy: no-referrer\r\n"
-    "Cache-Control: no-store\r\n"
-    "Connection: close\r\n";
-
-std::string response_head(unsigned status, std::string_view type, std::size_t length) {
-  namespace http = boost::beast::http;
-  std::string out = "HTTP/1.1 " + std::to_string(status) + " ";
-  out.append(std::string_view(http::obsolete_reason(http::int_to_status(status))));
-  out.append("\r\nContent-Type: ").append(type).append("\r\nContent-Length: " + std::to_string(length) + "\r\n");
-  if (status == 401) out += "WWW-Authenticate: Bearer\r\n";
-  if (status == 405) out += "Allow: GET, HEAD\r\n";
-  return out.append(kCommonHeaders).append("\r\n");
-}
 
 struct Binding {
   Endpoint address{};
@@ -84,129 +52,33 @@ Fallible<Binding> binding_of(const ServerSettings& settings) {
                 "token)` and add --token-file token");
 }
 
+AdminAnswer to_http(const JsonAnswer& json) {
+  return {.status = json.status, .allow = json.status == 405 ? "GET, HEAD" : "", .raw = json.body};
+}
+
 }  // namespace
 
-class Connection : public std::enable_shared_from_this<Connection> {
- public:
-  Connection(Tcp::socket socket, const Gate& gate, AgentLink& agent)
-      : socket_(std::move(socket)), deadline_(socket_.get_executor()), gate_(gate), agent_(agent) {}
-
-  void begin() {
-    close_after(kRequestTime);
-    boost::asio::async_read_until(socket_, boost::asio::dynamic_buffer(received_, kRequestMax), "\r\n\r\n",
-                                  [self = shared_from_this()](SocketError error, std::size_t size) {
-                                    self->on_request(error, size);
-                                  });
-  }
-  void close() {
-    SocketError ignored;
-    socket_.close(ignored);
-    deadline_.cancel();
-  }
-  bool is_closed() const { return !socket_.is_open(); }
-
- private:
-  void close_after(std::chrono::seconds time) {
-    deadline_.expires_after(time);
-    deadline_.async_wait([self = shared_from_this()](SocketError error) {
-      if (!error) self->close();
-    });
-  }
-
-  void on_request(SocketError error, std::size_t size) {
-    close_after(kAnswerTime);
-    if (error == boost::asio::error::not_found) {
-      return send_json(error_answer(431, "the request is larger than 16 KiB; clear this host's cookies"));
-    }
-    if (error) return close();
-    const Decision decision = decide(gate_, std::string_view(received_).substr(0, size));
-    has_body_ = decision.has_body;
-    std::visit([this](const auto& action) { serve(action); }, decision.action);
-  }
-
-  void serve(const Refused& refused) { send_json(error_answer(refused.status, refused.message)); }
-  void serve(const Asset& asset) { send(200, asset.type, asset.content); }
-  void serve(const ListEvents& /*request*/) { send_json(agent_.events()); }
-  void serve(const AskAgent& request) {
-    agent_.get(request.target, [self = shared_from_this()](const JsonAnswer& answer) { self->send_json(answer); });
-  }
-
-  void send_json(const JsonAnswer& answer) {
-    json_ = answer.body;
-    send(answer.status, "application/json", *json_);
-  }
-
-  // Requires: `body` lives as long as this connection.
-  void send(unsigned status, std::string_view type, std::string_view body) {
-    head_ = response_head(status, type, body.size());
-    const std::array<boost::asio::const_buffer, 2> parts{boost::asio::buffer(head_),
-                                                         boost::asio::const_buffer(body.data(),
-                                                                                   has_body_ ? body.size() : 0)};
-    boost::asio::async_write(socket_, parts, [self = shared_from_this()](SocketError error, std::size_t) {
-      error ? self->close() : self->drain();
-    });
-  }
-
-  // Closing with unread input would reset the connection, and the client might lose the answer.
-  void drain() {
-    SocketError ignored;
-    socket_.shutdown(Tcp::socket::shutdown_send, ignored);
-    json_.reset();
-    close_after(kDrainTime);
-    boost::asio::async_read(socket_, boost::asio::dynamic_buffer(received_, kDrainMax),
-                            [self = shared_from_this()](SocketError, std::size_t) { self->close(); });
-  }
-
-  Tcp::socket socket_;
-  boost::asio::steady_timer deadline_;
-  const Gate& gate_;
-  AgentLink& agent_;
-  std::string received_, head_;
-  std::shared_ptr<const std::string> json_;
-  bool has_body_ = true;
-};
-
 struct Server::Impl {
-  struct Client {
-    boost::asio::ip::address from;
-    std::shared_ptr<Connection> connection;
-  };
-
-  void accept() {
-    acceptor.async_accept(peer, [this](SocketError error, Tcp::socket socket) {
-      if (!error) {
-        admit(std::move(socket));
-        return accept();
-      }
-      retry.expires_after(kAcceptRetry);  // out of descriptors, most likely
-      retry.async_wait([this](SocketError) { accept(); });
+  AdminAnswer answer(const ServedRequest& request) {
+    const Decision decision = decide(gate, request);
+    if (const auto* const refused = std::get_if<Refused>(&decision)) {
+      return to_http(error_answer(refused->status, refused->message));
+    }
+    if (const auto* const asset = std::get_if<Asset>(&decision)) {
+      return {.content_type = asset->type, .raw = make_payload(std::string(asset->content))};
+    }
+    if (std::holds_alternative<ListEvents>(decision)) return to_http(agent.events());
+    // The link may answer at once, and `later` must not be called before this function returns.
+    agent.get(std::get<AskAgent>(decision).target, [this, later = request.later](const JsonAnswer& json) {
+      boost::asio::post(loop, [later, json] { later(to_http(json)); });
     });
-  }
-
-  void admit(Tcp::socket socket) {
-    close_on_exec(socket);
-    std::erase_if(clients, [](const Client& client) { return client.connection->is_closed(); });
-    if (clients.size() >= kConnectionsMax) make_room();
-    clients.push_back({peer.address(), std::make_shared<Connection>(std::move(socket), gate, agent)});
-    clients.back().connection->begin();
-  }
-
-  void make_room() {
-    std::map<boost::asio::ip::address, std::size_t> held;
-    for (const Client& client : clients) ++held[client.from];
-    const auto holds_fewer = [&held](const Client& a, const Client& b) { return held[a.from] < held[b.from]; };
-    const auto oldest = std::max_element(clients.begin(), clients.end(), holds_fewer);
-    oldest->connection->close();
-    clients.erase(oldest);
+    return {.is_deferred = true};
   }
 
   boost::asio::io_context loop{1};
   Gate gate;
   AgentLink agent{loop};
-  Tcp::acceptor acceptor{loop};
-  Tcp::endpoint peer;  // of the connection being accepted
-  boost::asio::steady_timer retry{loop};
-  std::vector<Client> clients;  // oldest first
+  HttpServer http{loop, http_options(), [this](const ServedRequest& request) { return answer(request); }};
   std::string url;
   std::thread thread;
 };
@@ -223,19 +95,19 @@ Fallible<std::unique_ptr<Server>> Server::start(const ServerSettings& settings,
   BOOST_OUTCOME_TRY(Binding binding, binding_of(settings));
   std::unique_ptr<Server> server(new Server);
   Impl& impl = *server->impl_;
-  SocketError error = listen_on_tcp(impl.acceptor, to_asio<Tcp>(binding.address));
+  Tcp::acceptor acceptor(impl.loop);
+  SocketError error = listen_on_tcp(acceptor, to_asio<Tcp>(binding.address));
   if (error && settings.listen.empty()) {
     binding.address.port = 0;
-    error = listen_on_tcp(impl.acceptor, to_asio<Tcp>(binding.address));
+    error = listen_on_tcp(acceptor, to_asio<Tcp>(binding.address));
   }
   if (error) {
     return fail("cannot listen on " + binding.address.to_string() + ": " + error.message() +
                 "; give --listen a free port at an address of this machine");
   }
   impl.gate = std::move(binding.gate);
-  impl.url = "http://" + from_asio(impl.acceptor.local_endpoint(error)).to_string() + "/";
+  impl.url = "http://" + impl.http.accept_from(std::move(acceptor)) + "/";
   BOOST_OUTCOME_TRYV(server->show(node_directory));
-  impl.accept();
   const BlockedSignals blocked;
   impl.thread = std::thread([&impl] { impl.loop.run(); });
   return server;

@@ -31,7 +31,7 @@ struct AdminAnswer {
   std::shared_ptr<LineQueue> queue{};     // instead of a body: stream these lines
   Payload raw{};                          // instead of a body: exactly these bytes, without a final newline
   bool is_deferred = false;               // the request waits: send nothing yet
-  bool ends_by_itself = false;  // with is_deferred: the wait has its own timeout, so AdminLimits::disk does not apply
+  bool ends_by_itself = false;  // with is_deferred: the wait has its own timeout, so HttpLimits::disk does not apply
 };
 AdminAnswer admin_error(unsigned status, std::string_view message);
 

@@ -1,4 +1,5 @@
-#include "node/api/admin_session.h"
+#include "node/api/admin_server.h"
+
 #include "node/io/close_on_exec.h"
 
 #include <boost/asio/local/stream_protocol.hpp>
@@ -8,6 +9,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace quorumor {
 
@@ -17,8 +19,6 @@ using local = asio::local::stream_protocol;
 namespace {
 
 constexpr int kBacklog = 16;
-constexpr std::chrono::milliseconds kAcceptRetry{100};
-constexpr std::chrono::milliseconds kFinishTime{1000};
 
 Failure os_failure(const std::filesystem::path& path, const char* what) {
   return fail(path.string() + ": " + what + ": " + std::strerror(errno));
@@ -62,112 +62,42 @@ Fallible<void> listen_at(local::acceptor& acceptor, const std::filesystem::path&
 
 }  // namespace
 
-struct AdminServer::Impl : std::enable_shared_from_this<AdminServer::Impl> {
-  Impl(asio::io_context& loop, std::shared_ptr<AdminShared> state)
-      : acceptor(loop), timer(loop), socket(loop), shared(std::move(state)) {}
-
-  void accept() {
-    acceptor.async_accept(socket, [self = shared_from_this()](boost::system::error_code error) {
-      if (self->closed) return;
-      if (!error) {
-        self->begin_session();
-        return self->accept();
-      }
-      // Out of descriptors, most likely: the connection waits in the backlog.
-      self->timer.expires_after(kAcceptRetry);
-      self->timer.async_wait([self](boost::system::error_code stopped) {
-        if (!stopped && !self->closed) self->accept();
-      });
-    });
-  }
-
-  void begin_session() {
-    local::socket taken = std::exchange(socket, local::socket(acceptor.get_executor()));
-    close_on_exec(taken);
-    const std::size_t served = shared->sessions.size() - shared->refused;
-    const bool refused = served >= shared->limits.connections;
-    if (refused && shared->refused >= shared->limits.refused) return;  // closes `taken`
-    if (refused) ++shared->refused;
-    auto session = std::make_shared<AdminSession>(std::move(taken), shared, refused);
-    shared->sessions.insert(session);
-    session->begin();
-  }
-
-  template <class Call>
-  void each_session(Call call) {
-    const auto copy = shared->sessions;  // a call may end its session
-    for (const auto& session : copy) call(*session);
-  }
-
-  void stop_accepting() {
-    if (std::exchange(closed, true)) return;
-    boost::system::error_code ignored;
-    acceptor.close(ignored);
-    timer.cancel();
-    unlink(path.c_str());
-  }
-
-  void close_all() {
-    stop_accepting();
-    shared->on_closed = nullptr;
-    each_session([](AdminSession& s) { s.close(); });
-  }
-
-  void finish(std::function<void()> done) {
-    stop_accepting();
-    on_done = std::move(done);
-    shared->on_closed = [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->check_done();
-    };
-    each_session([](AdminSession& s) { s.finish(); });
-    timer.expires_after(kFinishTime);
-    timer.async_wait([self = shared_from_this()](boost::system::error_code stopped) {
-      if (!stopped) self->each_session([](AdminSession& s) { s.close(); });
-    });
-    check_done();
-  }
-
-  void check_done() {
-    if (!shared->sessions.empty() || !on_done) return;
-    timer.cancel();
-    asio::post(acceptor.get_executor(), std::exchange(on_done, nullptr));
-  }
-
-  local::acceptor acceptor;
-  asio::steady_timer timer;
-  local::socket socket;
-  std::shared_ptr<AdminShared> shared;
-  std::filesystem::path path;
-  std::function<void()> on_done;
-  bool closed = false;
-};
-
-AdminServer::AdminServer(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-AdminServer::~AdminServer() {
-  impl_->on_done = nullptr;
-  impl_->close_all();
+HttpOptions admin_socket_options(const HttpLimits& limits) {
+  return {.limits = limits,
+          .keeps_alive = true,
+          .is_raw = takes_raw_body,
+          .is_message = sends_message,
+          .when_full = admin_error(503, "too many connections to the admin socket")};
 }
+
+AdminServer::AdminServer(asio::io_context& loop, std::filesystem::path path, AdminHandler handler,
+                         const HttpLimits& limits)
+    : path_(std::move(path)), http_(loop, admin_socket_options(limits), std::move(handler)) {}
+
+AdminServer::~AdminServer() { stop_accepting(); }
 
 Fallible<std::unique_ptr<AdminServer>> AdminServer::start(asio::io_context& loop, const std::filesystem::path& path,
-                                                          AdminHandler handler, const AdminLimits& limits) {
-  auto shared = std::make_shared<AdminShared>(AdminShared{std::move(handler), limits, {}, 0, {}});
-  auto impl = std::make_shared<Impl>(loop, std::move(shared));
-  BOOST_OUTCOME_TRY(listen_at(impl->acceptor, path));
-  impl->path = path;
-  impl->accept();
-  return std::unique_ptr<AdminServer>(new AdminServer(std::move(impl)));
+                                                          AdminHandler handler, const HttpLimits& limits) {
+  local::acceptor acceptor(loop);
+  BOOST_OUTCOME_TRY(listen_at(acceptor, path));
+  std::unique_ptr<AdminServer> server(new AdminServer(loop, path, std::move(handler), limits));
+  const auto serve = [to = &server->http_](local::socket socket) { to->serve(std::move(socket)); };
+  server->listener_ = Listener<local>::start(std::move(acceptor), serve);
+  return server;
 }
 
-void AdminServer::set_handler(AdminHandler handler) { impl_->shared->handler = std::move(handler); }
+void AdminServer::set_handler(AdminHandler handler) { http_.set_handler(std::move(handler)); }
+void AdminServer::announce() { http_.announce(); }
 
-void AdminServer::announce() {
-  impl_->each_session([](AdminSession& s) { s.on_ring_grown(); });
+void AdminServer::stop_accepting() {
+  if (std::exchange(listener_, nullptr)) unlink(path_.c_str());
 }
 
-void AdminServer::stop_accepting() { impl_->stop_accepting(); }
-void AdminServer::finish(std::function<void()> done) { impl_->finish(std::move(done)); }
+void AdminServer::finish(std::function<void()> done) {
+  stop_accepting();
+  http_.finish(std::move(done));
+}
 
-std::size_t AdminServer::connections() const { return impl_->shared->sessions.size(); }
+std::size_t AdminServer::connections() const { return http_.connections(); }
 
 }  // namespace quorumor

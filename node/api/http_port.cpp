@@ -1,15 +1,14 @@
 #include "node/api/http_port.h"
 
 #include "node/api/address.h"
-#include "node/api/admin_session.h"
 #include "node/io/asio_endpoint.h"
-#include "node/io/close_on_exec.h"
 #include "node/io/store/host_port.h"
 #include "node/io/tcp_listener.h"
 
 #include <boost/asio/ip/tcp.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <utility>
 #include <vector>
@@ -19,11 +18,8 @@ namespace {
 
 using HttpTcp = boost::asio::ip::tcp;
 
-constexpr AdminLimits kHttpLimits{.body = 1024,
-                                  .raw_body = 1024,
-                                  .idle = std::chrono::seconds{5},
-                                  .keeps_alive = false};
-constexpr std::chrono::milliseconds kHttpAcceptRetry{100};
+constexpr HttpLimits kHttpLimits{.body = 1024, .connections = kHttpConnectionsMax, .idle = std::chrono::seconds{5}};
+constexpr std::string_view kReusedPaths[] = {"/metrics", "/healthz", "/readyz"};
 constexpr std::chrono::milliseconds kAnswerReuse{100};
 constexpr std::string_view kAnyHost = "0.0.0.0";
 
@@ -40,16 +36,20 @@ Fallible<void> listen_for_http(HttpTcp::acceptor& acceptor, const std::string& a
               "; give a free port at an address of this machine");
 }
 
-// Only 200 and 503 are kept. They come from the table's probes alone, so clients cannot make the map grow.
-AdminHandler reusing_answers(AdminHandler handler) {
+// Only answers for kReusedPaths are kept, so clients cannot make the map grow. The status does not identify a probe: a
+// node that waits for admission answers every path with 503.
+HttpHandler answering_probes(AdminHandler handler) {
   using Steady = std::chrono::steady_clock;
   std::map<std::string, std::pair<Steady::time_point, AdminAnswer>> empty;
-  return [ask = std::move(handler), kept = std::move(empty)](const AdminRequest& request) mutable {
-    const std::string key = std::string(request.method) + " " + std::string(request.target);
-    const auto found = kept.find(key);
+  return [ask = std::move(handler), kept = std::move(empty)](const ServedRequest& request) mutable {
+    const std::string_view method = request.method == "HEAD" ? "GET" : request.method;
+    const std::string path(request.target.substr(0, request.target.find('?')));
+    const bool is_reused = method == "GET" && std::ranges::count(kReusedPaths, path) != 0;
+    const auto found = is_reused ? kept.find(path) : kept.end();
     if (found != kept.end() && Steady::now() < found->second.first) return found->second.second;
-    AdminAnswer out = ask({request.method, request.target, request.body, {}, Entrance::http_port});
-    if (out.status == 200 || out.status == 503) kept[key] = {Steady::now() + kAnswerReuse, out};
+    AdminAnswer out = ask({method, path, request.body, {}, Entrance::http_port});
+    if (out.allow == "GET") out.allow = "GET, HEAD";
+    if (is_reused) kept[path] = {Steady::now() + kAnswerReuse, out};
     return out;
   };
 }
@@ -63,77 +63,16 @@ Fallible<std::string> complete_http_address(const std::string& text, const std::
   return is_any ? out.substr(kAnyHost.size()) : out;
 }
 
-struct HttpPort::Impl : std::enable_shared_from_this<HttpPort::Impl> {
-  struct Client {
-    boost::asio::ip::address from;
-    std::shared_ptr<AdminSession> session;
-  };
-
-  Impl(boost::asio::io_context& loop, AdminHandler handler)
-      : acceptor(loop),
-        timer(loop),
-        shared(std::make_shared<AdminShared>(AdminShared{std::move(handler), kHttpLimits, {}, 0, {}})) {}
-
-  void accept() {
-    acceptor.async_accept(peer, [self = shared_from_this()](boost::system::error_code error, HttpTcp::socket socket) {
-      if (!self->acceptor.is_open()) return;
-      if (!error) {
-        self->begin_session(std::move(socket));
-        return self->accept();
-      }
-      self->timer.expires_after(kHttpAcceptRetry);  // out of descriptors, most likely
-      self->timer.async_wait([self](boost::system::error_code stopped) {
-        if (!stopped && self->acceptor.is_open()) self->accept();
-      });
-    });
-  }
-
-  void begin_session(HttpTcp::socket socket) {
-    close_on_exec(socket);
-    std::erase_if(clients, [](const Client& client) { return client.session->is_closed(); });
-    if (clients.size() >= kHttpConnectionsMax) make_room();
-    clients.push_back({peer.address(), std::make_shared<AdminSession>(std::move(socket), shared, false)});
-    clients.back().session->begin();
-  }
-
-  void make_room() {
-    std::map<boost::asio::ip::address, std::size_t> held;
-    for (const Client& client : clients) ++held[client.from];
-    const auto holds_fewer = [&held](const Client& a, const Client& b) { return held[a.from] < held[b.from]; };
-    const auto oldest = std::max_element(clients.begin(), clients.end(), holds_fewer);
-    oldest->session->close();
-    clients.erase(oldest);
-  }
-
-  HttpTcp::acceptor acceptor;
-  HttpTcp::endpoint peer;  // of the connection being accepted
-  boost::asio::steady_timer timer;
-  std::shared_ptr<AdminShared> shared;
-  std::vector<Client> clients;  // oldest first
-};
-
-HttpPort::HttpPort(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-HttpPort::~HttpPort() {
-  boost::system::error_code ignored;
-  impl_->acceptor.close(ignored);
-  try {
-    for (const Impl::Client& client : impl_->clients) client.session->close();
-  } catch (...) {  // a timer that cannot be cancelled ends with its loop
-  }
-}
+HttpPort::HttpPort(boost::asio::io_context& loop, AdminHandler handler)
+    : http_(loop, {.limits = kHttpLimits}, answering_probes(std::move(handler))) {}
 
 Fallible<std::unique_ptr<HttpPort>> HttpPort::open(boost::asio::io_context& loop, const std::string& address,
                                                    AdminHandler handler) {
-  auto impl = std::make_shared<Impl>(loop, reusing_answers(std::move(handler)));
-  BOOST_OUTCOME_TRYV(listen_for_http(impl->acceptor, address));
-  impl->accept();
-  return std::unique_ptr<HttpPort>(new HttpPort(std::move(impl)));
-}
-
-std::string HttpPort::address() const {
-  boost::system::error_code ignored;
-  return from_asio(impl_->acceptor.local_endpoint(ignored)).to_string();
+  HttpTcp::acceptor acceptor(loop);
+  BOOST_OUTCOME_TRYV(listen_for_http(acceptor, address));
+  std::unique_ptr<HttpPort> port(new HttpPort(loop, std::move(handler)));
+  port->address_ = port->http_.accept_from(std::move(acceptor));
+  return port;
 }
 
 }  // namespace quorumor

@@ -5,11 +5,11 @@
 //  * If all places are taken, a new connection replaces the oldest one of the address that holds the most. So slow
 //    clients cannot lock out a probe, which a refusal of new connections would allow.
 //  * An answer is reused for a moment, because counting a large member table costs much more than asking for it.
+//  * HEAD is answered like GET, and a query is ignored: load balancers and Prometheus send both.
 #pragma once
 
 #include "node/api/admin_server.h"
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -27,14 +27,14 @@ class HttpPort {
   // Blocks while a host name is resolved. Calls `handler` only on the loop, and never after its own destruction.
   static Fallible<std::unique_ptr<HttpPort>> open(boost::asio::io_context& loop, const std::string& address,
                                                   AdminHandler handler);
-  ~HttpPort();
 
-  std::string address() const;  // HOST:PORT, as bound
+  std::string address() const { return address_; }  // HOST:PORT, as bound
 
  private:
-  struct Impl;
-  explicit HttpPort(std::shared_ptr<Impl> impl);
-  std::shared_ptr<Impl> impl_;
+  HttpPort(boost::asio::io_context& loop, AdminHandler handler);
+
+  HttpServer http_;
+  std::string address_;
 };
 
 }  // namespace quorumor

@@ -10,7 +10,7 @@ struct Input {
   std::string_view query;
   std::string_view body;
 };
-// A parser of `RawInput` makes the route's body a payload, of up to AdminLimits::raw_body bytes.
+// A parser of `RawInput` makes the route's body a payload, of up to HttpLimits::raw_body bytes.
 struct RawInput {
   std::string_view query;
   Payload body;  // never null

@@ -247,7 +247,7 @@ class Facade final : public Node {
   bool dispatch(std::size_t most) override { return mailbox()->dispatch(most); }
 
  private:
-  static constexpr Duration kDiskWait = 60s;  // as for a command (AdminLimits::disk)
+  static constexpr Duration kDiskWait = 60s;  // as for a command (HttpLimits::disk)
   static constexpr Duration kHoldersPause = 50ms;
 
   std::shared_ptr<Mailbox> mailbox() const {

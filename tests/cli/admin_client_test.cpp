@@ -26,7 +26,7 @@ namespace {
 
 // A server on a thread of its own; the client under test blocks on this one.
 struct Served {
-  explicit Served(const AdminLimits& limits = {}) {
+  explicit Served(const HttpLimits& limits = {}) {
     char name[] = "/tmp/quorumor-client-XXXXXX";
     REQUIRE(mkdtemp(name) != nullptr);
     directory = name;

@@ -7,17 +7,6 @@
 #include <utility>
 
 namespace quorumor {
-namespace {
-
-// Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
-void hang_up_on_callers(const std::shared_ptr<Binding>& port) {
-  port->acceptor.async_accept(
-      [weak = std::weak_ptr(port)](boost::system::error_code error, boost::asio::ip::tcp::socket /*closed*/) {
-        if (const auto held = weak.lock(); held && !error) hang_up_on_callers(held);
-      });
-}
-
-}  // namespace
 
 Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const RuntimeOptions& options,
                                         const ClusterId& cluster) {
@@ -34,8 +23,10 @@ Fallible<Reservation> Reservation::make(boost::asio::io_context& loop, const Run
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop, options.bind));
   for (Binding& binding : bindings) {
     bound.push_back(binding.at);
+    // Another applicant may have this node's address in its `join` list, and must not wait for a handshake.
+    const auto hang_up = [](boost::asio::ip::tcp::socket /*closed*/) {};
+    out.listeners_.push_back(Listener<boost::asio::ip::tcp>::start(std::move(binding.acceptor), hang_up));
     out.ports_.push_back(std::make_shared<Binding>(std::move(binding)));
-    hang_up_on_callers(out.ports_.back());
   }
   BOOST_OUTCOME_TRYV(choose_advertised(options.advertise, bound, seeds));
   return out;
@@ -49,6 +40,7 @@ std::vector<std::string> Reservation::listening() const {
 }
 
 std::shared_ptr<HeldDirectory> Reservation::hand_over() && {
+  listeners_.clear();
   ports_.clear();
   return std::move(held_);
 }

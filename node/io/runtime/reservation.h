@@ -4,7 +4,10 @@
 // reservation does every step of Runtime::start that can fail and needs no credential, before the node applies.
 #pragma once
 
+#include "node/io/listener.h"
 #include "node/io/runtime/runtime.h"
+
+#include <boost/asio/ip/tcp.hpp>
 
 #include <memory>
 #include <string>
@@ -29,6 +32,7 @@ class Reservation {
 
   std::shared_ptr<HeldDirectory> held_;
   std::vector<std::shared_ptr<Binding>> ports_;
+  std::vector<std::shared_ptr<Listener<boost::asio::ip::tcp>>> listeners_;
 };
 
 }  // namespace quorumor

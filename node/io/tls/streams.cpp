@@ -36,11 +36,6 @@ struct Streams::Private {
   TlsContexts contexts;
 };
 
-struct Streams::Listener {
-  tcp::acceptor acceptor;
-  asio::steady_timer pause;
-};
-
 Fallible<std::shared_ptr<Streams>> Streams::make(asio::io_context& loop, const StreamsOptions& options,
                                                  DriverCounters& counters, Deliver deliver, IsKnown is_known) {
   BOOST_OUTCOME_TRY(TlsContexts contexts, make_tls_contexts());
@@ -63,37 +58,16 @@ Streams::Streams(Private&& made, asio::io_context& loop, const StreamsOptions& o
 Streams::~Streams() { close(); }
 
 void Streams::accept_from(tcp::acceptor listening) {
-  auto listener = std::make_shared<Listener>(Listener{std::move(listening), asio::steady_timer{loop_}});
-  listeners_.push_back(listener);
-  accept(listener);
+  if (closed_) return;
+  const auto on_accepted = [self = weak_from_this()](tcp::socket socket) {
+    if (const auto streams = self.lock()) streams->take(std::move(socket));
+  };
+  const AcceptFailures failures{kAcceptPause, [this] { ++counters_.accept_failures; }};
+  listeners_.push_back(Listener<tcp>::start(std::move(listening), on_accepted, failures));
 }
 
 void Streams::stop_accepting(const Endpoint& at) {
-  std::erase_if(listeners_, [&at](const std::shared_ptr<Listener>& listener) {
-    error_code ignored;
-    if (from_asio(listener->acceptor.local_endpoint(ignored)) != at) return false;
-    listener->acceptor.close(ignored);
-    return true;
-  });
-}
-
-void Streams::accept(const std::shared_ptr<Listener>& listener) {
-  if (closed_ || !listener->acceptor.is_open()) return;
-  listener->acceptor.async_accept([self = weak_from_this(), listener](const error_code& error, tcp::socket socket) {
-    if (const auto streams = self.lock()) streams->on_accepted(listener, error, std::move(socket));
-  });
-}
-
-void Streams::on_accepted(const std::shared_ptr<Listener>& listener, const error_code& error, tcp::socket socket) {
-  if (closed_ || !listener->acceptor.is_open()) return;
-  if (!error) take(std::move(socket));
-  if (!error || error == asio::error::connection_aborted) return accept(listener);
-  ++counters_.accept_failures;
-  listener->pause.expires_after(kAcceptPause);
-  listener->pause.async_wait([self = weak_from_this(), listener](const error_code& cancelled) {
-    const auto streams = self.lock();
-    if (streams && !cancelled) streams->accept(listener);
-  });
+  std::erase_if(listeners_, [&at](const auto& listener) { return from_asio(listener->local_endpoint()) == at; });
 }
 
 void Streams::take(tcp::socket socket) {
@@ -201,11 +175,7 @@ void Streams::on_gone(StreamId id) {
 void Streams::close() {
   if (closed_) return;
   closed_ = true;
-  for (const auto& listener : listeners_) {
-    error_code ignored;
-    listener->acceptor.close(ignored);
-    listener->pause.cancel();
-  }
+  listeners_.clear();
   for (const auto& [id, entry] : streams_) entry.stream->abandon();
   streams_.clear();
 }

@@ -4,14 +4,14 @@
 // Contract with the core: events of one stream id arrive in order; after `closed` the core makes no more requests for
 // the id, and after the core's `close` it gets no more events for the id. A dial that fails, or for which there is no
 // room, ends in `closed`. No event is delivered from within carry_out.
-// If file descriptors run out, accepting pauses for a second: otherwise the pending connection would wake the loop
-// again and again.
+// If file descriptors run out, accepting pauses for a second.
 #pragma once
 
 #include "base/failure.h"
 #include "defense/quota/stream_admission.h"
 #include "node/io/clock.h"
 #include "node/io/driver_counters.h"
+#include "node/io/listener.h"
 #include "node/io/tls/handshake_budget.h"
 #include "node/io/tls/tls_stream.h"
 
@@ -54,7 +54,6 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   ~Streams();
 
  private:
-  struct Listener;
   struct Entry {
     std::shared_ptr<TlsStream> stream;
     bool stranger = false;  // inbound, and the peer has not authenticated
@@ -63,9 +62,6 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   void on_event(StreamId id, const StreamEvent& event) override;
   void on_gone(StreamId id) override;
   void on_dial_failure(const Endpoint& to, DialFailure failure) override;
-  void accept(const std::shared_ptr<Listener>& listener);
-  void on_accepted(const std::shared_ptr<Listener>& listener, const boost::system::error_code& error,
-                   boost::asio::ip::tcp::socket socket);
   void take(boost::asio::ip::tcp::socket socket);
   void dial(const StreamRequest& request);
   void refuse_dial(StreamId id);
@@ -79,7 +75,7 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   Deliver deliver_;
   IsKnown is_known_;
   std::unique_ptr<Private> tls_;
-  std::vector<std::shared_ptr<Listener>> listeners_;
+  std::vector<std::shared_ptr<Listener<boost::asio::ip::tcp>>> listeners_;
   std::unordered_map<StreamId, Entry> streams_;    // bounded by admission_
   std::vector<StreamId> undialled_;                // dials whose `closed` event is still to be delivered
   std::map<Endpoint, DialFailure> dial_failures_;  // at most kDialFailuresMost

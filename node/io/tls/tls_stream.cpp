@@ -35,7 +35,6 @@ void TlsStream::connect(const Endpoint& to) {
 }
 
 void TlsStream::accept(const Endpoint& from) {
-  close_on_exec(socket());
   peer_ = from;
   arm(times_.handshake);
   handshake(asio::ssl::stream_base::server);

@@ -178,7 +178,7 @@ TEST_CASE("sixteen connections are served, a few more are told, the rest closed;
 }
 
 TEST_CASE("who is idle, or sends a request for ever, is closed") {
-  AdminLimits limits;
+  HttpLimits limits;
   limits.idle = std::chrono::milliseconds{300};
   World world(limits);
   Client silent(world);
@@ -194,7 +194,7 @@ TEST_CASE("who is idle, or sends a request for ever, is closed") {
 }
 
 TEST_CASE("who does not take its answer is closed") {
-  AdminLimits limits;
+  HttpLimits limits;
   limits.idle = std::chrono::milliseconds{300};
   World world(limits);
   world.handler.members_json = std::string(3'000'000, 'm');
@@ -223,7 +223,7 @@ TEST_CASE("a request that waits for the disk is answered with the write's result
 }
 
 TEST_CASE("a request whose disk does not answer gets one error, and its late result is dropped") {
-  AdminLimits limits;
+  HttpLimits limits;
   limits.disk = std::chrono::milliseconds{10};
   World world(limits);
   world.handler.is_disk_slow = true;

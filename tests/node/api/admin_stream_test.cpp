@@ -40,7 +40,7 @@ TEST_CASE("since replays what the ring holds, then follows") {
 }
 
 TEST_CASE("an open stream outlives the idle deadline, and ends with its client") {
-  AdminLimits limits;
+  HttpLimits limits;
   limits.idle = std::chrono::milliseconds{300};
   World world(limits);
   Client follower(world);
@@ -82,7 +82,7 @@ TEST_CASE("a slow reader is dropped with a last line that says where to go on; o
 }
 
 TEST_CASE("a slow reader that takes nothing at all is closed") {
-  AdminLimits limits;
+  HttpLimits limits;
   limits.idle = std::chrono::milliseconds{300};
   World world(limits, 8);
   Client slow(world);

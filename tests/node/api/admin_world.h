@@ -35,7 +35,7 @@ struct Directory {
 };
 
 struct World {
-  explicit World(const AdminLimits& limits = {}, std::size_t ring_size = 64) : ring(ring_size) {
+  explicit World(const HttpLimits& limits = {}, std::size_t ring_size = 64) : ring(ring_size) {
     auto started = AdminServer::start(loop, socket(), handler.with(ring), limits);
     REQUIRE(started);
     server = std::move(started).value();

@@ -76,7 +76,7 @@ TEST_CASE("a sender that closes only its sending side gets the answer, unless it
 }
 
 TEST_CASE("waiting messages leave connections for other requests") {
-  static_assert(AdminLimits{}.messages < AdminLimits{}.connections);
+  static_assert(HttpLimits{}.messages < HttpLimits{}.connections);
   World world({.messages = 1});
   const std::string message = post("/v1/send?member=n2&name=m", "x");
   Client first(world), second(world), third(world);
