@@ -19,6 +19,9 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   # CMake's default options have an absolute path that ccache does not make relative.
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ collects its garbage at twice this size (KiB), which most units never reach. The generated code is the same.
+  add_compile_options(--param=ggc-min-heapsize=524288)
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
