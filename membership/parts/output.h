@@ -23,8 +23,6 @@
 
 namespace quorumor {
 
-struct AgreedView;  // services/views/chain/view.h
-
 struct Transmit {
   Endpoint to;
   Bytes datagram;
@@ -114,10 +112,7 @@ struct Event {
     member_failed,       // the member stopped answering this node's own probes, or is dead; its state may not change
     member_recovered,    // the member was failed, and no longer is: it is neither gone nor silent
     member_cloned,       // two processes ran as the member `id`, as the one that continues reports (self_claim.h)
-    query,               // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
-    view_changed = 34,   // this node holds the new `view`, whose leader is the member `id`
-    view_alarm,          // views have stopped, or a voter has contradicted itself; the reason says which
-    admission_alarm      // a keymaster has admitted two nodes under one number; the reason names them
+    query                // of the member `id` (perhaps this node); the driver answers with NodeCore::answer
   } kind = Kind::joined;
   NodeId id{};
   std::string name;
@@ -143,8 +138,6 @@ struct Event {
   std::string zone{};
   // user_event, query: the pool of the origin, and the member that has forwarded it. Both are empty for this pool.
   std::string origin_pool{}, gateway{};
-  // view_changed:
-  std::shared_ptr<const AgreedView> view{}, view_before{};  // `view_before`: null for this process's first view
   bool is_unconfirmed = false;  // for the simulator's checkers; applications do not hear of it
   std::any detail{};            // of a service's notice; its kind says of which type
 

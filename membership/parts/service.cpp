@@ -9,7 +9,7 @@ void Services::add(const ServiceDeclaration& declaration, Service& service) {
   for (const MessageRule& rule : declaration.messages) {
     QUORUMOR_ASSERT(receiver_of(rule.kind) == nullptr);
     receivers_.push_back({rule.kind, std::nullopt, &service});
-    if (rule.budget != nullptr) receivers_.back().budget = quotas_.channel_of(*rule.budget);
+    if (rule.budget != nullptr) receivers_.back().budget = quotas_->channel_of(*rule.budget);
   }
   for (const Entry& entry : entries_) {
     QUORUMOR_ASSERT(!declaration.stream_channel || declaration.stream_channel != entry.declaration->stream_channel);

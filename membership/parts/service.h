@@ -170,7 +170,7 @@ class Services {
     Service* service;
   };
 
-  explicit Services(const Quotas& quotas) : quotas_(quotas) {}
+  explicit Services(const Quotas& quotas) : quotas_(&quotas) {}
 
   // Requires: no other service has one of its kinds. Both arguments must outlive all calls.
   void add(const ServiceDeclaration& declaration, Service& service);
@@ -208,7 +208,7 @@ class Services {
   Service& find(const ServiceDeclaration& declaration) const noexcept;
   const Receiver* receiver_of(MessageKind kind) const noexcept;
 
-  const Quotas& quotas_;
+  const Quotas* quotas_;
   std::vector<Entry> entries_;
   std::vector<Receiver> receivers_;
   Channels* channels_ = nullptr;

@@ -259,7 +259,6 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::member_failed: return {LogLevel::warning, member + " has failed" + why};
     case Event::Kind::member_recovered: return {LogLevel::info, member + " has recovered" + why};
     case Event::Kind::member_cloned: return {LogLevel::warning, member + kCloned};
-    default: break;
   }
   return {LogLevel::warning, "unknown event" + why};
 }

@@ -724,7 +724,6 @@ EventNames names_of(Event::Kind kind) noexcept {
     case Event::Kind::member_recovered: return {"recovered"};
     case Event::Kind::member_cloned: return {"cloned"};
     case Event::Kind::undeliverable: return {"undeliverable"};
-    default: break;
   }
   const DeclaredNotice* const declared = declared_notice(kind);
   return declared != nullptr ? EventNames{declared->word.c_str(), declared->in_traces.c_str()} : EventNames{"unknown"};

@@ -7,7 +7,7 @@ namespace quorumor {
 
 Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) const {
   const Admissions& admissions = services.get<Admissions>();
-  if (admissions.is_silent()) return fail(to_string(BroadcastError::ending));
+  if (admissions.is_silent()) return fail("this node is leaving, or its credential no longer holds");
   if (!argument.empty()) return misuse("admissions takes no argument");
   return Result{encode_account(admissions.account())};
 }

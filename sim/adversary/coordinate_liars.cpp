@@ -20,10 +20,7 @@ class CoordinateForger : public Scheme, private Service {
   void prepare(Index liar) override {
     Services& services = CoreAccess::impl(world().core(liar)).state.services;
     on_stop([&world = world(), liar, boot = world().boot(liar), honest = services] {
-      if (world.boot(liar) != boot) return;
-      Services* const now = &CoreAccess::impl(world.core(liar)).state.services;
-      std::destroy_at(now);
-      std::construct_at(now, honest);
+      if (world.boot(liar) == boot) CoreAccess::impl(world.core(liar)).state.services = honest;
     });
     services.add(kForger, *this);
   }
