@@ -470,8 +470,10 @@ Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId
 Fallible<std::span<const Output>> NodeCore::call(Instant now, const AnyOperation& operation, Ticket ticket) {
   impl_->begin(now);
   BOOST_OUTCOME_TRY(std::any result, operation.start(impl_->state.services, ticket));
+  impl_->end();
+  // Last, so that the driver knows by then whether the call's writes have failed.
   if (result.has_value() && ticket != kNoTicket) impl_->state.out.push(OperationNews{ticket, std::move(result)});
-  return impl_->end();
+  return impl_->state.out.list();
 }
 
 const Services& NodeCore::services() const noexcept { return impl_->state.services; }

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Agreed views with real agents: agreed_views.py QUORUMOR [CLASS[.TEST]]..."""
+import contextlib
 import json
 import os
 import subprocess
@@ -258,6 +259,17 @@ class Commands(Case):
         self.refused(2, "--from", *signing, c.path("none"))
         self.refused(1, "no node named", *signing, c.path("none"), "n9")
         self.refused(1, "give another name", *signing, c.path("authority/key"), "n1")
+
+        def block_file():  # the agent may write it again in between
+            stored = Path(c.path("n1")) / "views"
+            stored.unlink(missing_ok=True)
+            with contextlib.suppress(FileExistsError):
+                stored.mkdir()
+            return stored.is_dir()
+
+        self.order("third", "--from", c.path("n4"))
+        wait(block_file, 10)
+        self.refused(1, "the order is not on disk", "start-views", c.path("third"), *here)
 
 
 if __name__ == "__main__":
