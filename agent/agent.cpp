@@ -1,6 +1,6 @@
 #include "agent/agent.h"
 
-#include "agent/enrolment/enrolment.h"
+#include "agent/federation_settings.h"
 #include "agent/harden.h"
 #include "agent/heap_trimmer.h"
 #include "agent/init_duties.h"
@@ -14,6 +14,7 @@
 #include "membership/parts/frame_streams.h"
 #include "node/api/admin_socket.h"
 #include "node/api/http_port.h"
+#include "node/enrolment/enrolment.h"
 #include "node/io/gateway/gateway.h"
 
 #include <boost/asio/signal_set.hpp>
@@ -228,11 +229,13 @@ Fallible<void> Agent::start() {
     for_frames += frame_streams_max(settings.config.streams_max);
     descriptors += settings.config.streams_max + kDescriptorsBeside;
     if (!settings.serf_rpc.empty()) descriptors += serf::kConnectionsMax + 2;
+    if (!settings.read_only_dir.empty()) descriptors += ReadOnlySocket::kDescriptorsMax;
     add_node(settings);
   }
   BOOST_OUTCOME_TRY(harden_process(descriptors, for_frames));
   BOOST_OUTCOME_TRYV(orphans_.start());
   for (const std::string& line : misspelt_variables(process_environment())) note(LogLevel::warning, "note", line);
+  for (const std::string& line : missing_root_warnings(options_.settings)) note(LogLevel::warning, "gateway", line);
   for (const auto& node : nodes_) {
     BOOST_OUTCOME_TRYV(admin_socket_path(node->directory()));  // before a cluster is started
   }

@@ -2,6 +2,7 @@
 
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/health_check_settings.h"
 #include "agent/pool_settings.h"
 #include "agent/serf/access.h"
 #include "agent/variables.h"
@@ -21,9 +22,10 @@ using Kind = TomlValue::Kind;
 constexpr std::string_view kBootstrapName = "bootstrap";
 constexpr std::string_view kTagsName = "tags";
 constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName};
-constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable};
+constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable};
 constexpr const char* kAllTables =
-    "; the tables are [tags], [events], [keys], [bootstrap] and [[handler]], and for sites [[pool]], [[forward]] and "
+    "; the tables are [tags], [events], [keys], [bootstrap], [[health_check]] and [[handler]], and for sites [[pool]], "
+    "[[forward]] and "
     "[[accept]]";
 constexpr std::size_t kKeyMax = 64;  // of an unknown key, in a message
 
@@ -135,7 +137,7 @@ void apply(const std::vector<GivenSetting>& all, EffectiveSettings& out, Problem
       handlers.add(e);
       continue;
     }
-    if (array_of(e) == kForwardTable || array_of(e) == kAcceptTable) continue;
+    if (array_of(e) == kForwardTable || array_of(e) == kAcceptTable || array_of(e) == kHealthCheckTable) continue;
     const bool is_empty = e.table.empty() && e.value.kind == Kind::table;
     if (is_empty && (is_known_table(e.key) || e.key == kTagsName)) continue;
     if (e.table == kTagsName && e.element == 0) {
@@ -241,6 +243,7 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
   check_together(file.empty() ? "" : file.front().file, out, unset, problems);
   check_addresses(out, unset, problems);
   read_federation(file, out.settings, problems);
+  out.settings.health_checks = read_health_checks(file, problems);
   return out;
 }
 
@@ -250,6 +253,7 @@ EffectiveSettings resolve_pools(const std::vector<PoolInput>& inputs, Problems& 
     EffectiveSettings pool = resolve_node(input.file, input.flags, problems);
     const bool is_first = &input == &inputs.front();
     if (is_first) out = pool;
+    if (!is_first) pool.settings.health_checks.clear();
     pool.settings.pool = input.name;
     std::erase_if(pool.settings.handlers, [&](const Handler& one) { return !one.serves(input.name, is_first); });
     out.settings.pools.push_back(std::move(pool.settings));

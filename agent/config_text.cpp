@@ -2,6 +2,7 @@
 
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/health_check_settings.h"
 #include "agent/pool_settings.h"
 
 #include "base/text.h"
@@ -50,11 +51,26 @@ constexpr const char* kHandlerExample =
     "# command = [\"/usr/local/bin/notify\", \"--urgent\"]\n"
     "# timeout = \"30s\"\n";
 
+constexpr const char* kHealthChecksDoc =
+    "Checks of the services on this machine, a [[health_check]] for each, 16 at most (docs/HEALTH.md). `quorumor "
+    "members --healthy NAME` selects by their results on any member. A check has a `name`, and one of `http` (a URL), "
+    "`tcp` (HOST:PORT), `command` and `shell`. It passes after `rise` good runs in a row, and fails after `fall` bad "
+    "ones. `interval` and `timeout` take 100ms to 1h. SIGHUP applies changes.";
+constexpr const char* kHealthCheckExample =
+    "#\n"
+    "# [[health_check]]\n"
+    "# name = \"web\"\n"
+    "# http = \"http://127.0.0.1:8080/health\"\n"
+    "# interval = \"2s\"\n"
+    "# timeout = \"2s\"\n"
+    "# rise = 2\n"
+    "# fall = 3\n";
+
 constexpr const char* kPoolsDoc =
     "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/SITES.md). A pool has a name, and "
     "takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings above "
-    "the tables apply to every pool; dir, bind, advertise, join, invitation and serf_rpc apply only to the "
-    "first.";
+    "the tables apply to every pool; dir, bind, advertise, join, invitation, root, serf_rpc, read_only_dir and "
+    "[[health_check]] apply only to the first.";
 constexpr const char* kPoolsExample =
     "#\n"
     "# [[pool]]\n"
@@ -79,7 +95,9 @@ constexpr const char* kForwardExample =
 constexpr const char* kAcceptDoc =
     "The pools whose forwarded events and queries this agent believes, an [[accept]] for each. Every member needs the "
     "list, also one without [[pool]]. `quorumor authority show` prints a pool's label and key. A forwarded quorum "
-    "event needs more signers than `liars`.";
+    "event needs more signers than `liars`. With `root`, the fingerprint of that pool's root, the agent follows the "
+    "pool "
+    "to a new authority; `authority` stays the key that founded the pool.";
 constexpr const char* kAcceptExample =
     "#\n"
     "# [[accept]]\n"
@@ -168,7 +186,7 @@ std::string effective_text(const EffectiveSettings& effective) {
     out += "\n[[pool]]\nname = " + toml_quote(all.pools[i].pool) + "\n" +
            settings_with_origins(all.pools[i], effective.pool_origins[i], Part::pool);
   }
-  return out + handlers_text(all.handlers) + federation_text(all);
+  return out + handlers_text(all.handlers) + health_checks_text(all.health_checks) + federation_text(all);
 }
 
 std::string example_text() {
@@ -194,6 +212,7 @@ std::string example_text() {
   }
   out += "\n\n" + commented(kTagsDoc) + kTagsExample;
   out += "\n\n" + commented(handlers_doc()) + kHandlerExample;
+  out += "\n\n" + commented(kHealthChecksDoc) + kHealthCheckExample;
   out += "\n\n" + commented(kPoolsDoc) + kPoolsExample;
   out += "\n\n" + commented(kForwardDoc) + kForwardExample;
   return out + "\n\n" + commented(kAcceptDoc) + kAcceptExample;

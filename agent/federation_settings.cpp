@@ -7,6 +7,7 @@
 #include "base/typed_text.h"
 #include "services/events/event_rules.h"
 #include "services/federation/foreign_pool.h"
+#include "services/succession/order/root_text.h"
 
 #include <algorithm>
 #include <functional>
@@ -130,6 +131,11 @@ void read_accept(FederationTable& table, std::vector<AcceptSetting>& all) {
     out.liars = *liars;
     return {};
   });
+  table.optional("root", [&out](const TomlValue& value) -> std::string {
+    out.root = parse_root_fingerprint(value.text);
+    if (value.kind == TomlValue::Kind::text && (out.root || trim(value.text).empty())) return {};
+    return std::string("takes ") + kRootTextRule + ", in quotes; " + kRootTextSource;
+  });
   if (!table.finish()) return;
   for (const AcceptSetting& other : all) {
     if (other.name == out.name) return table.refuse("repeats the name '" + out.name + "'; choose another one");
@@ -155,6 +161,19 @@ void read_federation(const std::vector<GivenSetting>& file, AgentSettings& out, 
                  [&out](FederationTable& table) { read_accept(table, out.accepted); });
 }
 
+std::vector<std::string> missing_root_warnings(const AgentSettings& settings) {
+  const auto has_root = [](const AcceptSetting& pool) { return pool.root.has_value(); };
+  std::vector<std::string> out;
+  if (settings.forwards.empty() || std::ranges::none_of(settings.accepted, has_root)) return out;
+  for (const AcceptSetting& pool : settings.accepted) {
+    if (pool.root) continue;
+    out.push_back("the [[accept]] '" + pool.name +
+                  "' has no root, so a thief of that pool's authority key can stop this gateway from relaying a new "
+                  "authority; if that pool has a root, set root there to its fingerprint");
+  }
+  return out;
+}
+
 std::string federation_text(const AgentSettings& settings) {
   std::string out;
   for (const ForwardRule& one : settings.forwards) {
@@ -164,6 +183,7 @@ std::string federation_text(const AgentSettings& settings) {
   for (const AcceptSetting& one : settings.accepted) {
     out += "\n[[accept]]\nname = " + toml_quote(one.name) + "\nlabel = " + toml_quote(one.label) +
            "\nauthority = " + toml_quote(to_hex(one.authority)) + "\nliars = " + std::to_string(one.liars) + "\n";
+    if (one.root) out += "root = " + toml_quote(to_hex(*one.root)) + "\n";
   }
   return out;
 }

@@ -44,6 +44,21 @@ std::optional<std::string> program_problem(const std::string& program) {
 
 }  // namespace
 
+std::optional<std::string> read_command(const TomlEntry& entry, std::vector<std::string>& command) {
+  const bool is_shell = entry.key == "shell";
+  if (is_shell ? entry.value.kind != Kind::text : !is_text_or_texts(entry.value)) {
+    return is_shell ? "takes a line for /bin/sh" : "takes a program, or an array of the program and its arguments";
+  }
+  command = texts_of(entry.value);
+  if (command.empty() || command.front().empty()) return "is empty; name a program";
+  if (is_shell) command = {kShell, "-c", entry.value.text};
+  return program_problem(command.front());
+}
+
+std::string command_line_text(const std::vector<std::string>& command) {
+  return "command = " + array_text(command) + "\n";
+}
+
 std::optional<std::string> HandlerReader::set_on(Handler& handler, const TomlValue& value) {
   if (!is_text_or_texts(value))
     return "takes an event or an array of events, such as [\"member-failed\", \"user:deploy\"]";
@@ -71,14 +86,7 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
   }
   if (entry.key == "command" || entry.key == "shell") {
     if (!handler.command.empty()) return "cannot be combined with command; set one of the two";
-    const bool is_shell = entry.key == "shell";
-    if (is_shell ? entry.value.kind != Kind::text : !is_text_or_texts(entry.value)) {
-      return is_shell ? "takes a line for /bin/sh" : "takes a program, or an array of the program and its arguments";
-    }
-    handler.command = texts_of(entry.value);
-    if (handler.command.empty() || handler.command.front().empty()) return "is empty; name a program";
-    if (is_shell) handler.command = {kShell, "-c", entry.value.text};
-    return program_problem(handler.command.front());
+    return read_command(entry, handler.command);
   }
   const auto near = suggest(entry.key, {"on", "command", "shell", "timeout", "pool"});
   return "unknown key" +
@@ -117,8 +125,8 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
   for (const Handler& handler : handlers) {
     std::vector<std::string> on;
     for (const Trigger& trigger : handler.on) on.push_back(trigger.text());
-    out += "\n[[handler]]\non = " + array_text(on) + "\ncommand = " + array_text(handler.command) +
-           "\ntimeout = " + toml_quote(to_text(handler.timeout)) + "\n";
+    out += "\n[[handler]]\non = " + array_text(on) + "\n" + command_line_text(handler.command) +
+           "timeout = " + toml_quote(to_text(handler.timeout)) + "\n";
     if (!handler.pools.empty()) out += "pool = " + array_text(handler.pools) + "\n";
   }
   return out;

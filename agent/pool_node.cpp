@@ -9,11 +9,13 @@
 #include "node/api/admin_socket.h"
 #include "node/io/address_problem.h"
 #include "quorumor/version.h"
+#include "services/state/operations.h"
 
 #include <boost/asio/post.hpp>
 
 #include <unistd.h>
 
+#include <filesystem>
 #include <utility>
 
 namespace quorumor {
@@ -23,6 +25,10 @@ constexpr Duration kLeaveSlack = 2s;  // beyond the core's own deadline: then th
 
 LogLevel log_level_of(const AgentSettings& settings) {
   return parse_log_level(settings.log_level).value_or(LogLevel::info);
+}
+
+EnrolmentOptions enrolment_options(const AgentSettings& settings, bool bootstrap) {
+  return {settings.dir, settings.invitation, settings.name, bootstrap};
 }
 
 }  // namespace
@@ -65,24 +71,27 @@ Fallible<void> PoolNode::open(bool bootstrap, const std::string& release) {
   if (!settings_.serf_rpc.empty()) {  // before a cluster is started
     BOOST_OUTCOME_TRY(serf_, serf::RpcPort::open(loop_, settings_.serf_rpc, settings_.serf_rpc_auth_file));
   }
+  if (!settings_.read_only_dir.empty()) {
+    const auto ask = [this](const AdminRequest& request) { return answer(request); };
+    BOOST_OUTCOME_TRY(read_only_, ReadOnlySocket::open(loop_, settings_.read_only_dir, settings_.dir, ask));
+  }
   if (!settings_.asn_database.empty()) {
     BOOST_OUTCOME_TRY(system_of_, open_system_database(settings_.asn_database));
   }
   release_ = release;
-  if (!needs_admission(settings_)) return start(options_to_start(bootstrap));
-  if (bootstrap) return misuse("--invitation joins a running cluster, and --bootstrap starts a new one; leave one out");
-  return wait_for_admission();
+  const EnrolmentOptions invited = enrolment_options(settings_, bootstrap);
+  return needs_admission(invited) ? wait_for_admission(invited) : start(options_to_start(bootstrap));
 }
 
 RuntimeOptions PoolNode::options_to_start(bool bootstrap) const {
   RuntimeOptions out = runtime_options(settings_, bootstrap);
   out.release = release_;
   out.system_of = system_of_;
-  if (out.join.empty()) out.join = seeds_from_invitation(settings_);
+  if (out.join.empty()) out.join = seeds_from_invitation(enrolment_options(settings_, bootstrap));
   return out;
 }
 
-Fallible<void> PoolNode::wait_for_admission() {
+Fallible<void> PoolNode::wait_for_admission(const EnrolmentOptions& invited) {
   Enrolment::Hooks hooks;
   hooks.note = [this](LogLevel level, const std::string& line) {
     note(level, "invitation", line);
@@ -90,7 +99,7 @@ Fallible<void> PoolNode::wait_for_admission() {
   };
   hooks.is_other_pool = hooks_.is_other_pool;
   hooks.on_over = [this](const Fallible<std::optional<Bundle>>& result) { on_enrolment_over(result); };
-  BOOST_OUTCOME_TRY(enrolment_, Enrolment::make(loop_, settings_, std::move(hooks)));
+  BOOST_OUTCOME_TRY(enrolment_, Enrolment::make(loop_, invited, settings_.join, std::move(hooks)));
   BOOST_OUTCOME_TRY(reservation_, Reservation::make(loop_, options_to_start(false), enrolment_->cluster()));
   BOOST_OUTCOME_TRYV(Handlers::check_stored(reservation_->directory()));
   BOOST_OUTCOME_TRY(const PublicKey identity, reservation_->directory().public_key());
@@ -104,7 +113,13 @@ Fallible<void> PoolNode::wait_for_admission() {
 AdminAnswer PoolNode::answer(const AdminRequest& request) {
   if (admin_) return admin_->answer(request);
   if (!enrolment_) return admin_error(503, std::string(api::kNotAdmitted) + ", and its agent is stopping");
-  api::WaitingStatus status = enrolment_->status();
+  api::WaitingStatus status;
+  status.cluster = to_hex(enrolment_->cluster());
+  status.label = enrolment_->label();
+  status.name = enrolment_->name();
+  status.admission = api::Application{enrolment_->invitation(), settings_.invitation, to_text(enrolment_->expires()),
+                                      enrolment_->reason()};
+  status.seeds = enrolment_->addresses();
   status.listening = reservation_->listening();
   status.version = kVersionText;
   status.pid = ::getpid();
@@ -155,7 +170,8 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
                                 .log = &recent_,
                                 .is_leaving = [this] { return is_leaving_; },
                                 .pool = name(),
-                                .reword = hooks_.reword};
+                                .reword = hooks_.reword,
+                                .health_checks = [this] { return own_checks(); }};
   if (waiting_server_) {
     admin_ = RuntimeAdmin::take_over(std::move(waiting_server_), *runtime_, settings_.dir, settings_.join,
                                      std::move(program));
@@ -166,8 +182,8 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
   std::string where;
   for (const Endpoint& e : runtime_->listening()) where += (where.empty() ? "" : ", ") + e.to_string();
   note(LogLevel::info, "start",
-       "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of " +
-           runtime_->label() + " listens on " + where);
+       "quorumor " + std::string(kVersionText) + ": member " + runtime_->credential().name + " of the cluster '" +
+           runtime_->label() + "' listens on " + where);
   if (serf_) {
     const auto warn = [this](const std::string& line) { note(LogLevel::warning, "serf_rpc", line); };
     serf_->serve({*admin_, settings_.handlers, settings_.config.gossip_interval, warn});
@@ -181,11 +197,50 @@ Fallible<void> PoolNode::resume() {
   BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
+  start_checks();
   return success();
 }
 
+void PoolNode::start_checks() {
+  std::error_code error;
+  const std::filesystem::path directory = std::filesystem::absolute(settings_.dir, error);
+  std::vector<std::string> environment{"QUORUMOR_DIR=" + (error ? settings_.dir : directory.string())};
+  checks_ = std::make_unique<HealthChecks>(loop_, std::move(environment),
+                                           [this](const CheckStatus& status) { on_check(status); });
+  if (settings_.health_checks.empty()) return;
+  checks_->replace(settings_.health_checks);
+  publish_checks();
+}
+
+void PoolNode::on_check(const CheckStatus& status) {
+  note(status.is_passing ? LogLevel::info : LogLevel::warning, "health_check",
+       "health check " + status.name + " is " + check_word(status.is_passing) + ": " + status.reason);
+  publish_checks();
+}
+
+void PoolNode::publish_checks() {
+  SetChecks operation;
+  for (const CheckStatus& status : checks_->statuses()) operation.results.emplace(status.name, status.is_passing);
+  if (const auto done = runtime_->begin(std::move(operation)); !done) {
+    note(LogLevel::error, "health_check", "health checks are not published: " + done.error().message);
+  }
+}
+
+void PoolNode::warn_of_unpublished_checks() {
+  if (settings_.health_checks.empty()) return;
+  const Stats stats = runtime_->core().stats();
+  if (stats.joined && !has_all(stats.features, kProtocol3)) note(LogLevel::warning, "note", kChecksNeedProtocol3);
+}
+
+std::vector<api::OwnCheck> PoolNode::own_checks() const {
+  if (!checks_) return {};
+  return api::list_of(checks_->statuses(), [](const CheckStatus& status) {
+    return api::OwnCheck{status.name, check_word(status.is_passing), status.reason};
+  });
+}
+
 void PoolNode::on_error(const std::string& line) {
-  const bool is_too_old = runtime_ && !has_all(kSupportedFeatures, runtime_->core().verdicts().features());
+  const bool is_too_old = runtime_ && !check_supported("this cluster", runtime_->core().verdicts().features());
   if (!is_too_old) return note(LogLevel::error, "error", line);
   log_.write_last(LogLevel::error, "error", line);
   end(kExitFailed);
@@ -205,6 +260,12 @@ void PoolNode::reload(const AgentSettings& now) {
   settings_.log_level = now.log_level;
   settings_.handlers = now.handlers;
   if (news.has_new_handlers && handlers_) handlers_->replace(settings_.handlers);
+  settings_.health_checks = now.health_checks;
+  if (news.has_new_checks && checks_) {
+    checks_->replace(settings_.health_checks);
+    publish_checks();
+    warn_of_unpublished_checks();
+  }
   if (news.has_new_tags) {
     const Fallible<void> changed = runtime_ ? runtime_->configure_tags(now.tags) : check_tags(now.tags);
     news.has_new_tags = changed.has_value();
@@ -233,6 +294,7 @@ void PoolNode::begin_leave(const char* why) {
     end(kExitLeft);
     return hooks_.on_waiting();
   }
+  if (runtime_->core().asks_for_term()) return end(kExitLeft);  // no member would hear its leave
   leave_timer_.expires_after(settings_.config.leave_linger + kLeaveSlack);
   leave_timer_.async_wait([this](boost::system::error_code error) {
     if (error) return;
@@ -255,6 +317,7 @@ void PoolNode::end(int code) {
 // In this order: a client that follows the events and sees their end may start the next agent at once.
 void PoolNode::finish() {
   hooks_.on_closing();
+  read_only_.reset();
   if (!has_started()) {
     serf_.reset();
     waiting_server_->stop_accepting();
@@ -271,6 +334,7 @@ void PoolNode::finish() {
 }
 
 void PoolNode::close() {
+  read_only_.reset();
   serf_.reset();
   admin_.reset();
   waiting_server_.reset();
@@ -285,6 +349,7 @@ void PoolNode::finish_handlers() {
 }
 
 void PoolNode::close_runtime() {
+  checks_.reset();
   const Fallible<std::size_t> kept = handlers_->suspend();
   if (!kept) {
     log_.write_last(LogLevel::error, "handler", "handler queue: " + kept.error().message);
@@ -298,8 +363,10 @@ void PoolNode::close_runtime() {
 void PoolNode::on_event(const Event& event, WallTime at) {
   const Sentence sentence = admin_->on_event(event, at);
   note(sentence.level, event_name(event.kind), sentence.text, event.name);
+  if (read_only_) read_only_->announce();
   if (serf_) serf_->on_event(event);
   handlers_->on_event(event);
+  if (event.kind == Event::Kind::joined) warn_of_unpublished_checks();
   if (event.kind == Event::Kind::clone_alarm) end(kExitCloned);
   if (event.kind == Event::Kind::revoked) end(kExitRevoked);
   if (event.kind == Event::Kind::left) end(kExitLeft);

@@ -6,13 +6,15 @@
 // and its admin socket, and has no runtime.
 #pragma once
 
-#include "agent/enrolment/enrolment.h"
 #include "agent/handlers/handlers.h"
+#include "agent/health/health_checks.h"
 #include "agent/log.h"
+#include "agent/read_only_socket.h"
 #include "agent/serf/rpc_port.h"
 #include "agent/settings.h"
 #include "node/api/expiry_watch.h"
 #include "node/api/runtime_admin.h"
+#include "node/enrolment/enrolment.h"
 #include "node/io/runtime/reservation.h"
 
 #include <boost/asio/steady_timer.hpp>
@@ -40,7 +42,7 @@ class PoolNode {
   void note(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
   // Adds a line for `quorumor monitor` only.
   void remember(LogLevel level, std::string_view key, const std::string& text, std::string_view member = {});
-  // Runs the stored handlers. Call it once all nodes are open, before the loop runs.
+  // Runs the stored handlers, and starts the health checks. Call it once all nodes are open, before the loop runs.
   Fallible<void> resume();
   void reload(const AgentSettings& now);
   void warn_of_expiry();
@@ -64,13 +66,18 @@ class PoolNode {
 
  private:
   RuntimeOptions options_to_start(bool bootstrap) const;
-  Fallible<void> wait_for_admission();
+  Fallible<void> wait_for_admission(const EnrolmentOptions& invited);
   void on_enrolment_over(const Fallible<std::optional<Bundle>>& result);
   Fallible<void> start_admitted(const std::optional<Bundle>& bundle);
   Fallible<void> start(const RuntimeOptions& options);
   void on_event(const Event& event, WallTime at);
   void on_error(const std::string& line);
   void on_handler(const HandlerReport& report);
+  void start_checks();
+  void on_check(const CheckStatus& status);
+  void publish_checks();
+  void warn_of_unpublished_checks();
+  std::vector<api::OwnCheck> own_checks() const;
   void on_renewed();
   void arm_limit_timer();
   void end(int code);
@@ -94,8 +101,10 @@ class PoolNode {
   std::unique_ptr<AdminServer> waiting_server_;  // until admin_ takes it over
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<Handlers> handlers_;
+  std::unique_ptr<HealthChecks> checks_;  // null unless the node runs
   std::unique_ptr<RuntimeAdmin> admin_;
   std::unique_ptr<serf::RpcPort> serf_;  // null: off, or closed
+  std::optional<ReadOnlySocket> read_only_;
   bool is_leaving_ = false;
   bool is_finishing_ = false;
   bool is_limit_armed_ = false;

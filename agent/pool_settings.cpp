@@ -12,8 +12,9 @@ namespace quorumor {
 namespace {
 
 bool is_unshared_setting(const TomlEntry& e) {
-  return e.table.empty() && (e.key == "dir" || e.key == "bind" || e.key == "advertise" || e.key == "join" ||
-                             e.key == "invitation" || e.key == "serf_rpc");
+  return e.table.empty() &&
+         (e.key == "dir" || e.key == "bind" || e.key == "advertise" || e.key == "join" || e.key == "invitation" ||
+          e.key == "serf_rpc" || e.key == "read_only_dir" || e.key == "root");
 }
 
 void name_pool(const GivenSetting& given, std::vector<PoolInput>& pools, PoolInput& pool, Problems& problems) {

@@ -22,6 +22,7 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
   out.join = missing_in(running.join, now.join);
   out.has_new_tags = running.tags != now.tags;
   out.has_new_handlers = running.handlers != now.handlers;
+  out.has_new_checks = running.health_checks != now.health_checks;
   for (const Setting& setting : all_settings()) {
     const bool is_of_cluster = setting.table() == "bootstrap";  // counts where a cluster is started, and nowhere else
     if (is_of_cluster || setting.key() == "log_level" || setting.text(running) == setting.text(now)) continue;
@@ -38,6 +39,7 @@ std::string to_sentence(const Reload& reload, const AgentSettings& now) {
   if (!reload.join.empty()) out += "; joins by " + comma_list(reload.join) + " too";
   if (reload.has_new_tags) out += "; the tags have changed";
   if (reload.has_new_handlers) out += "; handlers: " + std::to_string(now.handlers.size());
+  if (reload.has_new_checks) out += "; health checks: " + std::to_string(now.health_checks.size());
   if (!reload.deferred.empty()) {
     out += "; restart the agent to apply the other changes: " + comma_list(reload.deferred);
   }

@@ -2,6 +2,7 @@
 
 #include "crypto/identity/cluster.h"
 #include "services/federation/foreign_pool.h"
+#include "services/succession/terms.h"
 
 namespace quorumor {
 
@@ -20,9 +21,10 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   out.events = {settings.quorum_events, settings.refused_events};
   ForeignPools accepted;
   for (const AcceptSetting& pool : settings.accepted) {
-    accepted.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars});
+    accepted.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars, pool.root});
   }
   out.service_options.emplace_back(std::move(accepted));
+  out.service_options.emplace_back(PinnedRoot{array_from_hex<sizeof(Digest)>(settings.root)});
   return out;
 }
 

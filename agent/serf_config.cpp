@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "node/api/address.h"
+#include "node/io/store/host_port.h"
 #include "pki/files/file.h"
 #include "services/operations/described.h"
 
@@ -18,6 +19,7 @@ namespace {
 constexpr std::size_t kSerfFilesMax = 256;
 constexpr std::size_t kSerfValuesMax = 512;  // keys, addresses, tags and handlers of all files
 constexpr std::size_t kSerfNameShown = 100;
+constexpr std::uint16_t kSerfPort = 7946;
 constexpr const char* kSerfKeyFile = "/etc/quorumor/serf-rpc.key";
 
 constexpr std::string_view kSerfTexts[] = {"node_name",        "role",     "bind",     "interface", "advertise",
@@ -210,6 +212,15 @@ class SerfConversion {
     return address;
   }
 
+  // In Serf, a seed without a port has the port of `bind`.
+  std::string with_port_of_bind(const std::string& seed) const {
+    const std::string bind = text("bind");
+    const auto own = parse_host_port(bind.starts_with(':') ? "0.0.0.0" + bind : bind, "bind", kSerfPort);
+    if (!own || own.value().port == kSerfPort) return seed;
+    const auto full = complete_address(seed, "seed", PortZero::refused, own.value().port);
+    return full ? full.value() : seed;
+  }
+
   void add_addresses() {
     std::string bind = text("bind");
     if (bind.starts_with(':')) bind.insert(0, "0.0.0.0");
@@ -220,7 +231,8 @@ class SerfConversion {
     set(interface.empty() || !is_any ? "bind" : "interface", "bind", moved("bind", bind));
     set("advertise", "advertise", moved("advertise", text("advertise")));
     for (const auto& [key, seed] : given_.seeds) {
-      const std::string line = "  " + toml_quote(moved(key, seed.substr(seed.find('/') + 1))) + ",\n";
+      const std::string address = with_port_of_bind(seed.substr(seed.find('/') + 1));
+      const std::string line = "  " + toml_quote(moved(key, address)) + ",\n";
       if (draft_.seeds.find(line) == std::string::npos) add(key + " '" + shown_name(seed) + "'", &Draft::seeds, line);
     }
   }

@@ -11,6 +11,7 @@
 #include "node/api/http_port.h"
 #include "node/core/services.h"
 #include "services/events/event_rules.h"
+#include "services/succession/order/root_text.h"
 
 #include <array>
 #include <charconv>
@@ -28,6 +29,7 @@ constexpr std::string_view kHttp = "http";
 constexpr std::string_view kSerfRpc = "serf_rpc";
 constexpr std::string_view kNetworks = "networks";
 constexpr std::string_view kAsnDatabase = "asn_database";
+constexpr std::string_view kRootSetting = "root";
 constexpr std::size_t kQuotedMax = 64;  // of a wrong value, in a message
 
 constexpr Setting kAgentSettings[] = {
@@ -53,6 +55,10 @@ constexpr Setting kAgentSettings[] = {
      "with it. Later starts work without the file. \"\" for none."},
     {"", "name", &AgentSettings::name,
      "The name under which an invitation admits this node. \"\" for the host name, in lower case."},
+    {"", kRootSetting, &AgentSettings::root,
+     "The root whose orders may replace this cluster's authority (docs/ROOT.md). It overrides a root that the node has "
+     "learnt. Under a shared secret, only this setting gives a node a root. \"\" for the root that the authority "
+     "names."},
     {"", kNetworks, &AgentSettings::networks,
      "Ranges of addresses whose machines share a fate, such as one range for each of your sites. When this node "
      "contacts several members at once, it spreads them over these ranges, as it does over zones and networks. In a "
@@ -74,6 +80,10 @@ constexpr Setting kAgentSettings[] = {
     {"", "serf_rpc_auth_file", &AgentSettings::serf_rpc_auth_file,
      "The file (mode 0600) with the key that clients of serf_rpc must send. Without it, every user of this machine "
      "can use the port. \"\" for none."},
+    {"", "read_only_dir", &AgentSettings::read_only_dir,
+     "A directory for a second, read-only admin socket, such as /run/quorumor. Users in the directory's group can give "
+     "it as --dir to `quorumor render`, `members` and other commands that only read. It serves no keys, logs, events "
+     "or messages. \"\" for none."},
     {"", "log", &AgentSettings::log,
      "The format of log lines on stderr: text for people, json for log collectors, journal for systemd, "
      "which adds the time and can filter by level: journalctl -p warning."},
@@ -148,7 +158,7 @@ std::vector<Setting> make_all() {
 // An empty text is a value: none.
 bool may_be_empty(std::string_view table, std::string_view key) {
   return table == kKeys || key == kAsnDatabase || key == kHttp || key.starts_with(kSerfRpc) || key == "invitation" ||
-         key == "name";
+         key == "name" || key == "read_only_dir" || key == kRootSetting;
 }
 
 // The words that a setting of text is limited to; none: any text.
@@ -257,6 +267,7 @@ std::string Setting::takes() const {
     return ((*core)->is_duration() ? "a duration from " : "a whole number from ") + (*core)->range();
   }
   if (table_ == kEvents) return "a name or an array of names";
+  if (key_ == kRootSetting) return kRootTextRule;
   if (key_ == kNetworks) return "an address range or an array of them, such as 10.1.0.0/16";
   if (std::holds_alternative<std::vector<std::string> AgentSettings::*>(member_)) {
     return "an address or an array of addresses";
@@ -337,6 +348,14 @@ Problem Setting::set_patterns(AgentSettings& out, const TomlValue& value) const 
   return std::nullopt;
 }
 
+Problem Setting::set_root(AgentSettings& out, const TomlValue& value) const {
+  const auto fingerprint = parse_root_fingerprint(value.text);
+  if (!fingerprint && !trim(value.text).empty())
+    return quoted(value.text) + " is not " + takes() + "; " + kRootTextSource;
+  out.root = fingerprint ? to_hex(*fingerprint) : "";
+  return std::nullopt;
+}
+
 Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
   std::string text = value.text;
   if (const auto words = words_of(key_); !words.empty()) {
@@ -401,6 +420,7 @@ Problem Setting::set(AgentSettings& out, const TomlValue& value, const std::stri
   if (value.kind != Kind::text && (value.kind != Kind::texts || !is_list)) return placed(mistyped(value));
   if (table_ == kEvents) return placed(set_patterns(out, value));
   if (key_ == kNetworks) return placed(set_networks(out, value));
+  if (key_ == kRootSetting) return placed(set_root(out, value));
   if (is_list || key_ == "advertise") return set_address(out, value, what);
   if ((key_ == kHttp || key_ == kSerfRpc) && !value.text.empty()) {
     auto address =

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "agent/handlers/handler.h"
+#include "agent/health/health_check.h"
 #include "agent/toml/toml_document.h"
 #include "crypto/keys/announcement.h"
 #include "membership/parts/config_keys.h"
@@ -23,6 +24,7 @@ struct AcceptSetting {
   std::string name{}, label{};
   PublicKey authority{};
   std::size_t liars = 0;
+  std::optional<Digest> root{};
   bool operator==(const AcceptSetting&) const = default;
 };
 
@@ -34,7 +36,9 @@ struct AgentSettings {
   std::string asn_database;                                          // a file; empty: none
   std::string http;                                                  // [HOST]:PORT, completed; empty: no port
   std::string serf_rpc, serf_rpc_auth_file;                          // HOST:PORT, completed, and a file; empty: none
+  std::string read_only_dir;                                         // empty: no read-only socket
   std::string invitation, name;                                      // empty: none; the host name
+  std::string root;  // a fingerprint in lower-case hex; empty: the root that the node learns
   std::string log = "text", log_level = "info";
   std::string passphrase_file, passphrase_credential;      // empty: none; at most one of the two
   std::vector<std::string> quorum_events, refused_events;  // patterns of names (services/events/event_rules.h)
@@ -45,6 +49,7 @@ struct AgentSettings {
   std::vector<Handler> handlers;      // handler_settings.h
   std::vector<ForwardRule> forwards;  // federation_settings.h, as the next
   std::vector<AcceptSetting> accepted;
+  std::vector<HealthCheck> health_checks;  // health_check_settings.h; only the first pool has them
   // The complete settings of each [[pool]], with its own handlers only. With pools, the fields above are those of the
   // first pool, but have all handlers.
   std::vector<AgentSettings> pools;
@@ -80,6 +85,7 @@ class Setting {
   std::optional<std::string> set_address(AgentSettings& out, const TomlValue& value, const std::string& what) const;
   std::optional<std::string> set_networks(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_patterns(AgentSettings& out, const TomlValue& value) const;
+  std::optional<std::string> set_root(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_word(AgentSettings& out, const TomlValue& value) const;
   std::optional<std::string> set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const;
   std::optional<std::string> mistyped(const TomlValue& value) const;

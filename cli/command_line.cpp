@@ -4,14 +4,20 @@
 #include "cli/common/cli11.h"
 #include "cli/common/commands.h"
 #include "cli/common/mistakes.h"
+#include "cli/common/path_option.h"
 #include "cli/common/suggestions.h"
 #include "cli/common/value_options.h"
 #include "cli/dashboard/dashboard_command.h"
+#include "cli/lead/lead_command.h"
 #include "cli/manual/manual_commands.h"
+#include "cli/render/render_command.h"
+#include "cli/root/root_commands.h"
 #include "quorumor/version.h"
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -38,6 +44,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_config_command(app, chosen);
   add_member_commands(app, chosen);
   add_view_commands(app, chosen);
+  add_lead_command(app, chosen);
   add_client_commands(app, chosen);
   add_event_command(app, chosen);
   add_query_command(app, chosen);
@@ -49,9 +56,11 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_sync_command(app, chosen);
   add_watch_commands(app, chosen);
   add_dashboard_command(app, chosen);
+  add_render_command(app, chosen);
   add_service_commands(app, chosen);
   add_key_commands(app, chosen);
   add_authority_commands(app, chosen);
+  add_root_commands(app, chosen);
   add_node_commands(app, chosen);
   add_order_commands(app, chosen);
   add_audit_command(app, chosen);
@@ -96,12 +105,13 @@ void add_words(CLI::App& app, Chosen& chosen, const Program& program) {
 void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
-      {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners"}},
+      {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners", "lead"}},
       {"Monitor a node", {"status", "check", "metrics", "monitor", "events", "dashboard"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
-      {"Send and share data", {"event", "query", "send", "state", "payloads"}},
+      {"Send and share data", {"event", "query", "send", "state", "payloads", "render"}},
       {"Manage keys and admission",
-       {"keys", "evict", "authority", "node", "renew", "revoke", "close", "force-leave", "enable", "start-views"}},
+       {"keys", "evict", "authority", "root", "succeed", "node", "renew", "revoke", "close", "force-leave", "enable",
+        "start-views"}},
       {"Get help", {"version", "help", "completion", "man-pages"}}};
   for (const auto& [task, commands] : groups) {
     for (const char* const command : commands) app.get_subcommand(command)->group(task);
@@ -119,8 +129,31 @@ Chosen printing(const std::string& text, std::FILE* stream, int code) {
   };
 }
 
-// With --pool, the words are parsed again once `pool_directory` is known.
-Chosen parse_words(const std::vector<std::string>& words, const Program& program, const std::string& pool_directory) {
+constexpr const char* kPackagedDirectory = "/var/lib/quorumor";  // of the systemd unit
+
+// The --dir of a command that uses an existing node, or nullptr.
+CLI::Option* node_directory_of(CLI::App& command) {
+  CLI::Option* const dir = command.get_option_no_throw("--dir");
+  return dir != nullptr && dir->get_envname() == kDirectoryVariable && command.get_name() != "init" ? dir : nullptr;
+}
+
+// An empty QUORUMOR_DIR usually comes from a mistake in a script, so it does not mean the packaged agent.
+bool means_packaged_agent(CLI::App& parsed) {
+  if (!parsed.get_subcommands().empty()) return means_packaged_agent(*parsed.get_subcommands().front());
+  const CLI::Option* const dir = node_directory_of(parsed);
+  std::error_code ignored;
+  return dir != nullptr && dir->empty() && std::getenv(kDirectoryVariable) == nullptr &&
+         std::filesystem::is_directory(kPackagedDirectory, ignored);
+}
+
+void choose_packaged_agent(CLI::App& app) {
+  if (CLI::Option* const dir = node_directory_of(app)) dir->add_result(std::string(kPackagedDirectory));
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; })) choose_packaged_agent(*command);
+}
+
+// The words are parsed again if they mean the packaged agent, and with --pool once `pool_directory` is known.
+Chosen parse_words(const std::vector<std::string>& words, const Program& program, const std::string& pool_directory,
+                   bool is_packaged = false) {
   std::vector<const char*> pointers;
   pointers.reserve(words.size());
   for (const std::string& word : words) pointers.push_back(word.c_str());
@@ -136,6 +169,7 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
   group_commands(app);
   read_values_as_typed(app);
   app.footer(kExamples);  // last, so that the commands do not inherit it
+  if (is_packaged) choose_packaged_agent(app);
   if (const auto mistake = find_mistake(app, argc, argv)) return refusal(*mistake);
   try {
     parse_as_typed(app, {words.begin() + std::min(argc, 1), words.end()});
@@ -144,6 +178,7 @@ Chosen parse_words(const std::vector<std::string>& words, const Program& program
     const int code = app.exit(success, out, out);
     return printing(out.str(), stdout, code);
   } catch (const CLI::ParseError& error) {
+    if (!is_packaged && means_packaged_agent(app)) return parse_words(words, program, pool_directory, true);
     return refusal(usage_failure(app, error));
   }
   learn_suggestions(app);

@@ -4,6 +4,7 @@
 #include "cli/common/answer.h"
 #include "crypto/primitives/secret.h"
 #include "node/io/store/core_dumps.h"
+#include "node/io/tls/openssl_secrets.h"
 #include "quorumor/version.h"
 #include "wire/limits.h"
 
@@ -39,6 +40,7 @@ int main(int argc, char** argv) {
   // A reader that went away and a file that grew over its limit are errors to report, not reasons to die.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
+  quorumor::make_openssl_wipe();
   quorumor::crypto_init();
   // Every command: `node` and `authority` hold keys too, and their children (`dev`) harden themselves.
   if (const auto hardened = quorumor::forbid_core_dumps(); !hardened) return quorumor::report(hardened.error());

@@ -25,5 +25,12 @@ find_path(QUORUMOR_MSGPUCK_INCLUDE_DIR msgpuck.h REQUIRED)
 mark_as_advanced(QUORUMOR_MSGPUCK_INCLUDE_DIR)
 add_library(Msgpuck::headers INTERFACE IMPORTED)
 target_include_directories(Msgpuck::headers INTERFACE ${QUORUMOR_MSGPUCK_INCLUDE_DIR})
+find_path(QUORUMOR_MUSTACHE_INCLUDE_DIR kainjow/mustache.hpp REQUIRED)
+mark_as_advanced(QUORUMOR_MUSTACHE_INCLUDE_DIR)
+add_library(Mustache::headers INTERFACE IMPORTED)
+target_include_directories(Mustache::headers INTERFACE ${QUORUMOR_MUSTACHE_INCLUDE_DIR})
 find_package(Re2 REQUIRED)
+# Optional: keys in PKCS#11 tokens need these headers.
+find_path(QUORUMOR_P11_KIT_INCLUDE_DIR p11-kit/p11-kit.h PATH_SUFFIXES p11-kit-1)
+mark_as_advanced(QUORUMOR_P11_KIT_INCLUDE_DIR)
 find_package(MaxMindDB)  # optional: the setting asn_database needs it

@@ -71,6 +71,7 @@ install(FILES
   DESTINATION ${package_dir} COMPONENT development)
 
 install(FILES examples/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor/examples COMPONENT runtime)
+install(FILES packaging/systemd/agent.toml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorumor COMPONENT runtime)
 install(TARGETS quorumor RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
 # OPTIONAL, here and below: a build of only the agent and the libraries can still be installed.
 install(TARGETS quorumor-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime OPTIONAL)

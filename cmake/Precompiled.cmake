@@ -1,7 +1,7 @@
 # Precompiled headers. Parsing the standard library and membership/parts takes about a third of the time of a typical unit.
 #
 # A target gets the header of the highest room that it links. Targets with equal options share one compiled header.
-# Builds without QUORUMOR_PRECOMPILE, and clang-tidy, still find a missing #include.
+# Builds without QUORUMOR_PRECOMPILE, and clang-tidy outside tests/, still find a missing #include.
 # Only clang uses them: g++ 12 warns falsely about the bounds of a precompiled std::string.
 
 set(precompiled_standard <algorithm> <deque> <functional> <map> <set>)

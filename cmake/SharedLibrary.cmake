@@ -6,7 +6,7 @@ endif()
 
 # Raise this when a struct or the virtual functions of quorumor/node.h differ from the last released library, and
 # rename the package in packaging/debian.
-set(quorumor_abi 0)
+set(quorumor_abi 1)
 
 # CMake wants a source file, but all code comes from the archives.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/shared_library.cpp CONTENT "")

@@ -16,10 +16,14 @@ using namespace quorumor;
 
 namespace {
 
+bool names_member(std::string_view target, std::string_view route) {
+  return target.starts_with(route) && is_valid_member_name(target.substr(route.size()));
+}
+
 bool is_listed(std::string_view target) {
-  constexpr std::string_view kWhy = "/v1/why?name=";
-  const std::set<std::string_view> plain{"/v1/status", "/v1/members", "/v1/keys", "/v1/peers"};
-  return plain.contains(target) || (target.starts_with(kWhy) && is_valid_member_name(target.substr(kWhy.size())));
+  const std::set<std::string_view> plain{"/v1/status", "/v1/members", "/v1/keys",
+                                         "/v1/peers",  "/v1/sites",   "/v1/lease"};
+  return plain.contains(target) || names_member(target, "/v1/why?name=");
 }
 
 void check_decisions(std::string_view head, const ServedRequest& request) {
@@ -32,6 +36,9 @@ void check_decisions(std::string_view head, const ServedRequest& request) {
     if (std::holds_alternative<dashboard::Asset>(action)) continue;
     QUORUMOR_ASSERT(!gate.token || head.find(kToken) != std::string_view::npos);
     if (const auto* const ask = std::get_if<dashboard::AskAgent>(&action)) QUORUMOR_ASSERT(is_listed(ask->target));
+    if (const auto* const ask = std::get_if<dashboard::AskAgentForState>(&action)) {
+      QUORUMOR_ASSERT(names_member(ask->target, "/v1/state?member=") && (gate.token || !ask->shows_values));
+    }
   }
 }
 

@@ -4,6 +4,7 @@
 // encodes to the same bytes.
 #include "authority.h"
 #include "base/codec.h"
+#include "base/text.h"
 #include "certificate.h"
 #include "cli/inspect/certificate_view.h"
 #include "crypto/identity/authority.h"
@@ -16,6 +17,7 @@
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
 #include "pki/authority_formats.h"
+#include "pki/authority_key.h"
 #include "pki/authority_log.h"
 #include "pki/authority_record.h"
 #include "pki/files/pem_identity.h"
@@ -23,6 +25,7 @@
 #include "pki/files/seed_file.h"
 #include "pki/ledger.h"
 #include "pki/stored_json.h"
+#include "pki/succession/root_order.h"
 #include "reasons.h"
 #include "sealed_box.h"
 #include "services/admission/account.h"
@@ -214,6 +217,8 @@ void read_token(Bytes bytes) {
 }
 
 void read_order(Bytes bytes) {
+  if (const auto root = decode_root_order(bytes))
+    QUORUMOR_ASSERT(decode_root_order(encode_root_order(*root)).has_value());
   if (const auto order = orders.note(decode_record(bytes, "FILE"))) {
     QUORUMOR_ASSERT(equal(encode_record(order.value()), bytes));
     QUORUMOR_ASSERT(is_record_size(order.value().kind(), order.value().rumor().size()));
@@ -300,7 +305,17 @@ void read_box(Bytes bytes) {
   QUORUMOR_ASSERT(!refused && refused.error() == PassphraseError::damaged);
 }
 
+// An accepted URI is printable, holds no PIN, and reads the same when it is stored again.
+void read_key_uri(Bytes bytes) {
+  const auto uri = key_uri_of(bytes, "FILE");
+  if (!uri || uri.value().empty()) return;
+  QUORUMOR_ASSERT(one_line(uri.value()) == uri.value() && uri.value().find("pin-value") == std::string::npos);
+  QUORUMOR_ASSERT(key_uri_of(as_bytes(uri.value()), "FILE").value() == uri.value());
+}
+
+// The input is also read as the key file beside the description.
 void read_description(Bytes bytes) {
+  read_key_uri(bytes);
   const auto description = descriptions.note(decode_description(as_text(bytes)));
   if (description) QUORUMOR_ASSERT(equal(as_bytes(encode_description(*description)), bytes));
 }

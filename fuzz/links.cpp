@@ -1,6 +1,7 @@
-// One node's links while its peers come, go and restart: a list of operations, two bytes each. Whatever happens in
-// between, a fresh frame opens, and no frame opens twice: attackers record frames, and keep them for the moment when a
-// mark is lost. Nothing opens from a peer whose key is of small order, which gives everybody the same secret.
+// One node's links while its peers come, go, restart and renew keys: a list of operations, two bytes each. Whatever
+// happens in between, a fresh frame opens, and no frame opens twice: attackers record frames, and keep them for the
+// moment when a mark is lost. Nothing opens from a peer whose key is of small order, which gives everybody the same
+// secret.
 #include "base/codec.h"
 #include "envelope_keys.h"
 #include "sim/memo/memo.h"
@@ -30,15 +31,18 @@ class Machine {
 
   void step(unsigned what, std::size_t argument) {
     const std::size_t i = argument % std::size(peers_);
-    switch (what % 10) {
+    switch (what % 13) {
       case 0: return remove(i);
       case 1: return restart(i);
       case 2: return own_.set_active_max(1 + argument % 3);
-      case 3: return renew();
+      case 3: return replace_own();
       case 4: return replay(argument);
       case 5: return keep(i, argument);
       case 6: return answer(i, argument);
       case 7: return spoil(i, argument);
+      case 10: return renew_own(argument);
+      case 11: return renew_peer(i, argument);
+      case 12: return own_.wipe_keys_below(own_.key_number());
       default: return deliver(i, argument);
     }
   }
@@ -62,7 +66,8 @@ class Machine {
     const auto envelope = own_.read(ring_, head.value(), frame.bytes);
     QUORUMOR_ASSERT(envelope);
     const NodeId id = fuzz::id_of(fuzz::kSenders[frame.from]);
-    const Links::Peer from{own_.find(id), id, peers_[frame.from].key};  // the key matters without a link
+    const Peer& peer = peers_[frame.from];
+    const Links::Peer from{own_.find(id), id, peer.key, peer.links->key_number()};  // the key matters without a link
     ByteArray<limits::kDatagram> buffer;
     const auto opened = own_.open(envelope.value(), from, frame.bytes, buffer);
     QUORUMOR_ASSERT(!opened || own_.id_of(opened.value().link) == id);
@@ -72,14 +77,15 @@ class Machine {
   void remove(std::size_t i) {
     const Links::Handle link = own_.find(fuzz::id_of(fuzz::kSenders[i]));
     if (link != Links::kNone) own_.remove(link);
-    own_.forget_epochs_not_in(ring_);  // it holds them all, so no mark goes
+    peers_[i].links->switch_to_newest();  // only the link knew its former key
+    own_.forget_epochs_not_in(ring_);     // it holds them all, so no mark goes
   }
 
   void restart(std::size_t i) {
     Peer& peer = peers_[i];
     const std::string_view name = fuzz::kSenders[i];
     peer.links = std::make_unique<Links>(cluster_, fuzz::id_of(name), session_of(name, ++peer.boots));
-    peer.to_own = peer.links->put(own_id_, own_.session_key());
+    peer.to_own = peer.links->put(own_id_, own_.session_key(), own_.key_number());
     peer.key = peer.links->session_key();
     QUORUMOR_ASSERT(own_.put(fuzz::id_of(name), peer.key) != Links::kNone);
   }
@@ -95,9 +101,24 @@ class Machine {
     restart(i);
   }
 
-  void renew() {
+  void renew_own(std::size_t argument) {
+    own_.renew(session_of("own", ++boots_));
+    for (Peer& peer : peers_) peer.links->renew_peer(peer.to_own, own_.session_key(), own_.key_number());
+    if (argument % 2 != 0) own_.switch_to_newest();
+  }
+
+  void renew_peer(std::size_t i, std::size_t argument) {
+    Peer& peer = peers_[i];
+    const Links::Handle link = own_.put(fuzz::id_of(fuzz::kSenders[i]), peer.key, peer.links->key_number());
+    peer.links->renew(session_of(fuzz::kSenders[i], ++peer.boots));
+    peer.key = peer.links->session_key();
+    own_.renew_peer(link, peer.key, peer.links->key_number());
+    if (argument % 2 != 0) peer.links->switch_to_newest();
+  }
+
+  void replace_own() {
     own_.set_session(session_of("own", ++boots_));
-    for (Peer& peer : peers_) peer.links->put(own_id_, own_.session_key());
+    for (Peer& peer : peers_) peer.links->put(own_id_, own_.session_key(), own_.key_number());
     for (Frame& frame : frames_) frame.is_spent = true;  // they are for a key that is gone
   }
 

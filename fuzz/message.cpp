@@ -4,6 +4,7 @@
 
 #include "message_mutator.h"
 #include "reasons.h"
+#include "services/crashes/crash_hint.h"
 #include "target.h"
 
 using namespace quorumor;
@@ -16,6 +17,9 @@ auto messages = fuzz::Reasons::of<DecodeError>("decode_message", {kAligned});
 void check_message(Bytes plain) {
   Message first;
   if (!messages.note(decode_message(plain, first))) return;
+  if (const auto hint = decode_crash_hint(first.payload)) {
+    QUORUMOR_ASSERT(std::ranges::equal(encode_crash_hint(*hint), first.payload));
+  }
   // A sender may leave out words that we always write: then ours can be too long for a datagram.
   const std::size_t size = test::size_with_rumors(first);
   test::DatagramBuffer out;

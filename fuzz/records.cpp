@@ -75,7 +75,7 @@ void check_announcement(Bytes content) {
   const auto statement = statement_of(content);
   QUORUMOR_ASSERT(decode_statement(statement).value() == static_cast<const AnnouncementHead&>(a));
   QUORUMOR_ASSERT(may_follow(a.parameters, a.parameters));
-  QUORUMOR_ASSERT(may_follow(a.parameters, {}) == may_follow({}, a.parameters));
+  QUORUMOR_ASSERT(may_follow(a.parameters, {}) == (!a.is_post_quantum() && may_follow({}, a.parameters)));
   const SigningKey& key = fuzz::authority();
   const Signature signature = sign_announcement(key, kCluster, a).signature;
   QUORUMOR_ASSERT(verify_announcement(key.public_key(), kCluster, content, signature));

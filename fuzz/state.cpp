@@ -1,5 +1,5 @@
 // The decoders of member state, chosen by the first byte. Whatever one accepts must encode to the same bytes, or to the
-// same image. The last choice is a list of changes: a copy that follows by deltas must match a plain map.
+// same image. One choice is a list of changes: a copy that follows by deltas must match a plain map.
 #include "crypto/primitives/container.h"
 #include "input.h"
 #include "services/state/state_change.h"
@@ -27,10 +27,17 @@ void check_channel_message(Bytes input) {
   if (const auto message = decode_state_message(input)) QUORUMOR_ASSERT(equal(encode_state_message(*message), input));
 }
 
+void check_results(Bytes input) {
+  const auto results = decode_check_results(input);
+  if (!results) return;
+  QUORUMOR_ASSERT(input.size() <= kCheckResultsSizeMax && equal(bytes_of(encode_check_results(*results)), input));
+}
+
 // An accepted image must be one that this node can pass on and store.
 void check_image(const std::optional<StateImage>& image) {
   if (!image) return;
   QUORUMOR_ASSERT(image->delta_size(0) <= state_delta_max(image->size()));
+  check_results(bytes_of(image->checks()));
   const auto again = decode_state_file({}, encode_state_file({}, *image));
   QUORUMOR_ASSERT(again && again->root() == image->root() && again->changes_to(*image).empty());
 }
@@ -41,7 +48,7 @@ void check_delta(Bytes input) {
 }
 
 // The input is tried as it is, and with a valid checksum.
-void check_file(Bytes input) {
+void check_state_file(Bytes input) {
   check_image(decode_state_file({}, input));
   ByteVector file(input.size() + sizeof(Digest));
   ContainerWriter writer(file, as_text(input));
@@ -73,8 +80,8 @@ void check_changes(Bytes input) {
 }  // namespace
 
 FUZZ_TARGET(state) {
-  static constexpr void (*kChecks[])(Bytes) = {check_head,  check_summary, check_channel_message,
-                                               check_delta, check_file,    check_changes};
+  static constexpr void (*kChecks[])(Bytes) = {check_head,       check_summary, check_channel_message, check_delta,
+                                               check_state_file, check_changes, check_results};
   const std::size_t chosen = fuzz::choose(input, std::size(kChecks));
   kChecks[chosen](input);
 }

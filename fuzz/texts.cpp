@@ -5,6 +5,7 @@
 #include "agent/config_text.h"
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
+#include "agent/health_check_settings.h"
 #include "agent/pool_list.h"
 #include "agent/variables.h"
 #include "crypto/identity/authority.h"
@@ -43,7 +44,8 @@ std::string settings_text(const AgentSettings& settings) {
   }
   for (const auto& [key, value] : settings.tags) out += "tags." + key + "=" + value + "\n";
   for (const AgentSettings& pool : settings.pools) out += "pool " + pool.pool + "\n" + settings_text(pool);
-  return out + handlers_text(settings.handlers) + federation_text(settings);
+  return out + handlers_text(settings.handlers) + health_checks_text(settings.health_checks) +
+         federation_text(settings);
 }
 
 void read_configuration(std::string_view text) {
@@ -157,9 +159,13 @@ std::vector<fuzz::TomlKey> configuration_keys() {
   for (const char* name : {"on", "command", "shell", "timeout", "pool"}) {
     out.push_back({"[[handler]]", name, std::string(handlers_doc())});
   }
+  for (const char* name : {"name", "command", "shell", "tcp", "http", "interval", "timeout", "rise", "fall"}) {
+    out.push_back(
+        {"[[health_check]]", name, "web 127.0.0.1:80 http://localhost/health?a http://[::1]:80 100ms 1h 1 100"});
+  }
   for (const char* name : {"name", "dir", "bind", "preset", "tags.role"}) out.push_back({"[[pool]]", name, "lan wan"});
   for (const char* name : {"from", "to", "events", "queries"}) out.push_back({"[[forward]]", name, "lan wan"});
-  for (const char* name : {"name", "label", "authority", "liars"}) out.push_back({"[[accept]]", name, ""});
+  for (const char* name : {"name", "label", "authority", "liars", "root"}) out.push_back({"[[accept]]", name, ""});
   for (const Setting& s : all_settings()) out.push_back({head_of(s.table(), false), std::string(s.key()), s.takes()});
   return out;
 }

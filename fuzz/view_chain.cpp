@@ -1,7 +1,9 @@
-// The decoders of views, steps, orders, chains, changes and the files `views` and `votes`, chosen by the first byte.
-// Whatever one accepts must encode again. A change is applied to any view, and must keep the bounds on its voters.
+// The decoders of views, steps, orders, chains, changes, the files `views` and `votes`, and messages of the lease,
+// chosen by the first byte. Whatever one accepts must encode again. A change is applied to any view, and must keep the
+// bounds on its voters.
 #include "services/views/chain/view_chain.h"
 #include "input.h"
+#include "services/lease/lease_message.h"
 #include "services/views/view_log.h"
 #include "services/views/vote_file.h"
 #include "target.h"
@@ -70,10 +72,15 @@ void check_votes(Bytes input) {
   QUORUMOR_ASSERT(again && again->state.locked == votes->state.locked && again->proposed == votes->proposed);
 }
 
+void check_lease(Bytes input) {
+  if (const auto message = decode_lease_message(input)) QUORUMOR_ASSERT(equal(encode_lease_message(*message), input));
+}
+
 }  // namespace
 
 FUZZ_TARGET(view_chain) {
-  constexpr std::array kChecks{check_view, check_step, check_order, check_chain, check_change, check_log, check_votes};
+  constexpr std::array kChecks{check_view,   check_step, check_order, check_chain,
+                               check_change, check_log,  check_votes, check_lease};
   const std::size_t chosen = fuzz::choose(input, kChecks.size());
   kChecks[chosen](input);
 }

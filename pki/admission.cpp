@@ -110,7 +110,7 @@ Fallible<LedgerEntry> plan_admission(const Ledger& ledger, const Admission& a, W
   if (known == nullptr && !ledger.has_room(now)) {
     return fail("the ledger is full (" + std::to_string(kLedgerEntriesMax) +
                 " nodes) and no credential has expired; wait for the next expiry and admit with fewer --days from then "
-                "on, or use another cluster label");
+                "on, or leave retired members behind in a new term; see `quorumor root --help`");
   }
 
   const Revocation* revoked = known == nullptr ? nullptr : ledger.find_revocation(known->id);

@@ -3,15 +3,16 @@
 #include "base/assert.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "crypto/identity/passphrase.h"
 #include "crypto/identity/record.h"
 #include "pki/authority_formats.h"
 #include "pki/authority_key.h"
 #include "pki/authority_log.h"
+#include "pki/own_ledger.h"
 #include "wire/renewals.h"
 
 #include <algorithm>
 #include <set>
+#include <type_traits>
 
 namespace quorumor {
 namespace {
@@ -23,7 +24,8 @@ constexpr const char* kKey = "key";
 constexpr const char* kLedger = "ledger";
 constexpr const char* kEra = "era";
 constexpr const char* kBadClock = "the clock is outside 1970 to 2200; set the clock";
-constexpr std::size_t kSmallFileMax = 4096;  // the description, and the key sealed or not
+constexpr const char* kNeedsNewTerm = "; begin a new term, which starts afresh: see `quorumor root --help`";
+constexpr std::size_t kSmallFileMax = 4096;  // the description and the era
 
 // A new authority's directory, or why there cannot be one here.
 Fallible<void> make_place(const fs::path& path) {
@@ -80,13 +82,26 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
                                                         const Passphrase& passphrase, Rng& secret_rng,
                                                         std::optional<SigningKey> given) {
+  if (!given) return create_with(path, label, {}, passphrase, secret_rng);
   BOOST_OUTCOME_TRYV(check_label(label));
   BOOST_OUTCOME_TRYV(make_place(path));
-  const SigningKey key = given ? std::move(*given) : SigningKey::generate(secret_rng);
-  BOOST_OUTCOME_TRY(const auto stored, seal_key(key, passphrase, secret_rng));
-  const PublicKey& root = key.public_key();
-  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), given.has_value()});
+  BOOST_OUTCOME_TRY(const auto stored, seal_key(*given, KeyRole::authority, passphrase, secret_rng));
+  const PublicKey& root = given->public_key();
+  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), true});
   BOOST_OUTCOME_TRYV(out.write(stored.view(), Ledger(out.cluster())));
+  return out;
+}
+
+Fallible<AuthorityDirectory> AuthorityDirectory::create_with(const fs::path& path, const std::string& label,
+                                                             const std::string& key_uri, const Passphrase& passphrase,
+                                                             Rng& secret_rng) {
+  BOOST_OUTCOME_TRYV(check_label(label));
+  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
+  const PublicKey& root = made.key.public_key();
+  AuthorityDirectory out(path, {label, root, Authorities(root, make_cluster_id(root, label)), false});
+  out.key_warning_ = made.warning;
+  BOOST_OUTCOME_TRYV(out.write(made.stored.view(), Ledger(out.cluster())));
   return out;
 }
 
@@ -103,10 +118,12 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
   if (label == from.own_.label)
     return misuse("--label '" + label + "' is the label of " + from.path_.string() + " itself");
   BOOST_OUTCOME_TRY(auto stored, from.key_file());
-  const bool must_open = passphrase.has_value() || !is_passphrase_box(stored.view());
-  if (must_open) {
+  const KeyForm form = key_form_of(stored.view());
+  if (passphrase || form == KeyForm::plain) {
     BOOST_OUTCOME_TRY(const auto key, from.key(passphrase));
-    BOOST_OUTCOME_TRY(stored, seal_key(key, passphrase, secret_rng));
+    if (form != KeyForm::token) {
+      BOOST_OUTCOME_TRY(stored, seal_key(key, KeyRole::authority, passphrase, secret_rng));
+    }
   }
   BOOST_OUTCOME_TRYV(make_place(path));
   const PublicKey& root = from.own_.key;
@@ -117,28 +134,55 @@ Fallible<AuthorityDirectory> AuthorityDirectory::create_from(const fs::path& pat
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::endorse(const fs::path& path, const SigningKey& key,
-                                                         const Passphrase& passphrase, WallTime now,
-                                                         Rng& secret_rng) const {
+                                                         const Passphrase& passphrase, WallTime now, Rng& secret_rng,
+                                                         const std::string& key_uri) const {
   Authorities chain = own_.authorities;
   if (chain.full()) {
     return fail(path_.string() + " is the last of a chain of " + std::to_string(kEndorsedMax) +
-                " standby authorities, and no node takes more; endorse from an earlier one");
+                " standby authorities, and no node takes more; endorse from an earlier one, or begin a new term: see " +
+                "`quorumor root --help`");
   }
   if (now < WallTime{} || now > kEndorsementTimeMax) return fail(kBadClock);
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
+  BOOST_OUTCOME_TRY(const auto own, read_own_ledger(path_, cluster()));
   BOOST_OUTCOME_TRYV(make_place(path));
-  const SigningKey fresh = SigningKey::generate(secret_rng);
-  BOOST_OUTCOME_TRY(const auto stored, seal_key(fresh, passphrase, secret_rng));
-  const auto signed_for = chain.endorse(sign_endorsement(key, cluster(), {fresh.public_key(), now}));
+  BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
+  const PublicKey& fresh = made.key.public_key();
+  if (chain.holds(fresh)) return fail("that key is already an authority of this cluster; name another token or object");
+  const auto signed_for = chain.endorse(sign_endorsement(key, cluster(), {fresh, now}));
   QUORUMOR_ASSERT(signed_for == Authorities::Fit::news);
-  AuthorityDirectory out(path, {own_.label, fresh.public_key(), std::move(chain), own_.has_shared_secret});
-  BOOST_OUTCOME_TRYV(out.write(stored.view(), known));
+  AuthorityDirectory out(path, {own_.label, fresh, std::move(chain), own_.has_shared_secret});
+  out.key_warning_ = made.warning;
+  BOOST_OUTCOME_TRYV(out.write(made.stored.view(), known, own));
+  return out;
+}
+
+Fallible<AuthorityDirectory> AuthorityDirectory::create_successor(const fs::path& path, const TermPlan& plan,
+                                                                  const std::string& key_uri,
+                                                                  const Passphrase& passphrase, Rng& secret_rng,
+                                                                  const Handover<SuccessionPtr>& hand_over) {
+  BOOST_OUTCOME_TRYV(make_place(path));
+  BOOST_OUTCOME_TRY(const NewKey made, make_key(key_uri, KeyRole::authority, passphrase, secret_rng));
+  if (made.existed && !plan.takes_existing_key) {
+    return fail(
+        "the token holds this key already, and all that it has signed would count in the new term; name another "
+        "object, or add --unused-key if it has signed nothing");
+  }
+  BOOST_OUTCOME_TRY(const SuccessionPtr order, sign_term_plan(plan, made.key));
+  AuthorityDirectory out(path, {plan.before.label, made.key.public_key(), order->head().authorities(), false});
+  out.key_warning_ = made.warning;
+  BOOST_OUTCOME_TRY(const Finish finish, hand_over(order));
+  BOOST_OUTCOME_TRYV(out.write(made.stored.view(), plan.members.ledger));
+  if (const auto finished = finish(); !finished) {
+    out.remove_files();
+    return finished.error();
+  }
   return out;
 }
 
 Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from, WallTime now) const {
-  if (!is_standby() || from.cluster() != cluster() || from.own_.key == own_.key) {
+  if (!is_standby() || from.cluster() != cluster() || !from.term().is_same_term(term()) || from.own_.key == own_.key) {
     return fail(path_.string() + " holds an authority that is not a standby of " + from.path_.string() +
                 "; give --out another directory");
   }
@@ -149,7 +193,16 @@ Fallible<void> AuthorityDirectory::refresh(const AuthorityDirectory& from, WallT
     return fail("the ledger of " + path_.string() + " has '" + *beyond + "', which is missing in " +
                 from.path_.string() + ": the standby was used since, so continue with the standby");
   }
-  return write_ledger(newer);
+  BOOST_OUTCOME_TRY(const auto own, read_own_ledger(from.path_, cluster()));
+  BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
+  BOOST_OUTCOME_TRYV(write_ledger(newer));
+  if (!term().root.empty() || from.term().root.empty()) return success();
+  AuthorityDescription then = own_;
+  // A standby that this one does not know may have named the root.
+  if (then.authorities.endorse(from.authorities().term_record()) != Authorities::Fit::news) {
+    then.authorities.endorse_all(from.authorities().chain());
+  }
+  return write_description(then);
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::open(const fs::path& path) {
@@ -179,36 +232,51 @@ Fallible<FileLock> AuthorityDirectory::lock() const {
 
 // The description comes last: until it is there, this is no authority. What a failure leaves is taken away
 // again, so that the command can be repeated.
-Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger) const {
+Fallible<void> AuthorityDirectory::write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own) const {
   auto written = write_file_atomically(path_ / kKey, key_file, Privacy::secret);
   if (written) written = write_ledger(ledger);
-  if (written) written = write_file_atomically(path_ / kAuthority, as_bytes(encode_description(own_)), Privacy::secret);
-  if (written) return success();
+  if (written) written = write_own_ledger(path_, own);
+  if (written) written = write_description(own_);
+  if (!written) remove_files();
+  return written;
+}
+
+void AuthorityDirectory::remove_files() const {
   std::error_code ignored;
   for (const char* name : {kAuthority, kKey, kLedger}) fs::remove(path_ / name, ignored);
-  return written;
+}
+
+Fallible<void> AuthorityDirectory::write_description(const AuthorityDescription& description) const {
+  return write_file_atomically(path_ / kAuthority, as_bytes(encode_description(description)), Privacy::secret);
 }
 
 Fallible<WipedBytes> AuthorityDirectory::key_file() const {
   const fs::path file = path_ / kKey;
-  BOOST_OUTCOME_TRY(auto bytes, read_file(file, kSmallFileMax, Privacy::secret));
+  BOOST_OUTCOME_TRY(auto bytes, read_file(file, kKeyFileBytesMax, Privacy::secret));
   if (!bytes) return needs_restore(file.string() + " is missing");
   return WipedBytes(std::move(*bytes));
 }
 
 Fallible<bool> AuthorityDirectory::is_sealed() const {
   BOOST_OUTCOME_TRY(const auto stored, key_file());
-  return is_passphrase_box(stored.view());
+  return key_form_of(stored.view()) == KeyForm::sealed;
+}
+
+Fallible<std::string> AuthorityDirectory::key_uri() const {
+  BOOST_OUTCOME_TRY(const auto stored, key_file());
+  return key_uri_of(stored.view(), path_ / kKey);
 }
 
 Fallible<SigningKey> AuthorityDirectory::key(const Passphrase& passphrase) const {
   const fs::path file = path_ / kKey;
   BOOST_OUTCOME_TRY(const auto stored, key_file());
-  BOOST_OUTCOME_TRY(auto key, open_key(stored.view(), passphrase, file));
-  if (key.public_key() != own_.key) {
-    return needs_restore(file.string() + " is not the key that " + (path_ / kAuthority).string() + " names");
+  BOOST_OUTCOME_TRY(auto key, open_key(stored.view(), KeyRole::authority, passphrase, file));
+  if (key.public_key() == own_.key) return key;
+  if (key_form_of(stored.view()) == KeyForm::token) {
+    return fail("the token holds another key than the authority in " + path_.string() +
+                "; connect the right token, or correct the URI in " + file.string());
   }
-  return key;
+  return needs_restore(file.string() + " is not the key that " + (path_ / kAuthority).string() + " names");
 }
 
 Fallible<Ledger> AuthorityDirectory::ledger() const {
@@ -218,9 +286,15 @@ Fallible<Ledger> AuthorityDirectory::ledger() const {
   return Ledger::parse(cluster(), as_text(*bytes), file.string());
 }
 
+Fallible<Ledger> AuthorityDirectory::own_ledger() const {
+  BOOST_OUTCOME_TRY(auto own, read_own_ledger(path_, cluster()));
+  if (own) return std::move(*own);
+  return ledger();
+}
+
 Fallible<void> AuthorityDirectory::write_ledger(const Ledger& ledger) const {
   const std::string lines = ledger.serialize();
-  if (lines.size() > kLedgerBytesMax) return fail("the ledger is full; move the nodes to a new cluster label");
+  if (lines.size() > kLedgerBytesMax) return fail(std::string("the ledger is full") + kNeedsNewTerm);
   return write_file_atomically(path_ / kLedger, as_bytes(lines), Privacy::secret);
 }
 
@@ -228,17 +302,19 @@ Fallible<WipedBytes> AuthorityDirectory::backup() const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(auto stored, key_file());
   BOOST_OUTCOME_TRY(auto known, ledger());
-  if (!is_passphrase_box(stored.view())) {
+  BOOST_OUTCOME_TRYV(key_uri());
+  if (key_form_of(stored.view()) == KeyForm::plain) {
     BOOST_OUTCOME_TRYV(key(std::nullopt));  // no backup of a damaged key
   }
-  return encode_backup({own_, std::move(stored), std::move(known)});
+  BOOST_OUTCOME_TRY(auto own, read_own_ledger(path_, cluster()));
+  return encode_backup({own_, std::move(stored), std::move(known), std::move(own)});
 }
 
 Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, Bytes backup, const std::string& file) {
   BOOST_OUTCOME_TRY(const auto read, decode_backup(backup, file));
   AuthorityDirectory out(path, read.description);
   BOOST_OUTCOME_TRYV(make_place(path));
-  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger));
+  BOOST_OUTCOME_TRYV(out.write(read.key_file.view(), read.ledger, read.own_ledger));
   return out;
 }
 
@@ -246,20 +322,37 @@ Fallible<AuthorityDirectory> AuthorityDirectory::restore(const fs::path& path, B
 
 template <class T>
 Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& after, WallTime now,
-                                          const Handover<T>& hand_over, const T& what) const {
+                                          const Handover<T>& hand_over, const T& what,
+                                          const Revocation* revoked) const {
   if (after.revocations().size() > kLedgerEntriesMax) {
-    return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) +
-                " revocations, which is its limit; move the nodes to a new cluster label");
+    return fail("the ledger holds " + std::to_string(kLedgerEntriesMax) + " revocations, which is its limit" +
+                kNeedsNewTerm);
   }
+  const bool is_news = before != after;
+  BOOST_OUTCOME_TRY(const auto own_before, read_own_ledger(path_, cluster()));
+  std::optional<Ledger> own = own_before;
+  if (std::is_same_v<T, Learned>) {
+    if (!own && is_news) own = before;
+  } else if (own) {
+    add_own_decision(*own, before, after, now);
+  }
+  // The authority may repeat a revocation that it has learnt, which changes nothing in the ledger.
+  if (own && revoked != nullptr) own->put(*revoked);
   Finish finish;
   if (hand_over) {
     BOOST_OUTCOME_TRY(finish, hand_over(what));
   }
-  const bool is_news = before != after;
-  if (is_news) {
-    BOOST_OUTCOME_TRYV(write_ledger(after));
+  if (own != own_before) {
+    BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
   }
-  auto finished = finish ? finish() : Fallible<void>(success());
+  const auto written = is_news ? write_ledger(after) : Fallible<void>(success());
+  auto finished = written && finish ? finish() : written;
+  if (!finished && own != own_before) {
+    if (const auto undone = write_own_ledger(path_, own_before); !undone) {
+      finished = fail(finished.error().message + "; " + undone.error().message);
+    }
+  }
+  if (!written) return finished;
   if (!is_news) return finished;
   if (finished) {
     add_to_authority_log(path_, before, after, now);
@@ -273,7 +366,7 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
 }
 
 Bundle AuthorityDirectory::issue(const LedgerEntry& entry, const Introducers& told, const SigningKey& key) const {
-  return {root(), label(), issue_credential(key, cluster(), credential_of(entry)), authorities().endorsements(),
+  return {root(), label(), issue_credential(key, cluster(), credential_of(entry)), authorities().chain(),
           told.empty() ? ByteVector() : sign_introducers(key, cluster(), entry.id, told)};
 }
 
@@ -423,9 +516,16 @@ Fallible<std::vector<ViewMember>> AuthorityDirectory::view_members(const std::ve
   return members;
 }
 
+Fallible<std::uint32_t> AuthorityDirectory::last_era() const {
+  BOOST_OUTCOME_TRY(const auto stored, read_file(path_ / kEra, kSmallFileMax, Privacy::secret));
+  const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");
+  if (last && *last <= kEraMax) return *last;
+  return fail((path_ / kEra).string() + " is damaged; delete it, and give --era a number above all that were used");
+}
+
 Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, const SigningKey& key, WallTime now,
                                                    Rng& rng, const Handover<EraOrder>& hand_over) const {
-  const Features needed = kViews | (request.voting == Voting::named ? kProtocol3 : 0);
+  const Features needed = kViews | (request.voting == Voting::named || request.lease != kLeaseDefault ? kProtocol3 : 0);
   const FeatureOrder features{needed, wall_from_seconds(unix_seconds(now))};
   if (!is_valid(features)) return fail(kBadClock);
   BOOST_OUTCOME_TRY(const auto guard, lock());
@@ -436,16 +536,17 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
         "none of these members has the role voter; grant it with `quorumor authority admit --authority DIR "
         "--renew NAME --role keymaster --role voter --out FILE`; --role replaces all of a member's roles");
   }
-  BOOST_OUTCOME_TRY(const auto stored, read_file(path_ / kEra, kSmallFileMax, Privacy::secret));
-  const auto last = parse_unsigned<std::uint32_t>(stored ? as_text(*stored) : "0");
-  if (!last || *last > kEraMax) {
-    return fail((path_ / kEra).string() + " is damaged; delete it, and give --era a number above all that were used");
+  BOOST_OUTCOME_TRY(const std::uint32_t last, last_era());
+  // A term's first era belongs to the bootstrap or to the root's order.
+  const std::uint32_t era = std::max({last + 1, request.era_least, first_era_of(term().number) + 1});
+  if (!is_era_of_term(era, authorities())) {
+    return fail("the eras of term " + std::to_string(term().number) + " end at " +
+                std::to_string(first_era_of(term().number + 1) - 1) + kNeedsNewTerm);
   }
-  const std::uint32_t era = std::max({*last + 1, request.era_least, kOrderedEraLeast});
   if (era > kEraMax) return fail("all eras are used; move the nodes to a new cluster label");
   Digest seed{};
   rng.fill(seed);
-  ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members), request.voting);
+  ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members), request.voting, request.lease);
   if (!view) return fail("a view has 1 to " + std::to_string(kViewMembersMax) + " members");
   const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
   Finish finish;
@@ -457,6 +558,44 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
     BOOST_OUTCOME_TRYV(finish());
   }
   return order;
+}
+
+Fallible<RootOrder> AuthorityDirectory::name_root(const Root& named, const SigningKey& key,
+                                                  const Handover<RootOrder>& hand_over) const {
+  if (own_.has_shared_secret) {
+    return fail("under a shared secret every member could sign this order; set root = \"" +
+                to_hex(named.fingerprint()) + "\" in each node's configuration instead");
+  }
+  BOOST_OUTCOME_TRY(const auto guard, lock());
+  BOOST_OUTCOME_TRY(const auto before, open(path_));
+  AuthorityDescription then = before.own_;
+  const Root& held = before.term().root;
+  if (!held.empty() && held != named) {
+    return fail("this cluster has the root " + to_hex(held.fingerprint()) +
+                " already; only that root can name another, with --new-root of `quorumor root propose`");
+  }
+  if (held.empty()) {
+    if (std::ranges::any_of(named.keys, [this](const PublicKey& one) { return authorities().holds(one); })) {
+      return fail("an authority's key cannot be a root key; make one with `quorumor root keygen --key FILE`");
+    }
+    BOOST_OUTCOME_TRY(const std::uint32_t era, last_era());
+    BOOST_OUTCOME_TRYV(check_era_allows_root(era));
+    const auto fit = then.authorities.endorse(sign_term(key, cluster(), {.authority = root(), .root = named}));
+    QUORUMOR_ASSERT(fit == Authorities::Fit::news);
+  }
+  const RootOrder order{label(), then.authorities};
+  Finish finish;
+  if (hand_over) {
+    BOOST_OUTCOME_TRY(finish, hand_over(order));
+  }
+  BOOST_OUTCOME_TRYV(write_description(then));
+  const auto finished = finish ? finish() : Fallible<void>(success());
+  if (finished) return order;
+  if (const auto undone = write_description(before.own_); !undone) {
+    return fail(finished.error().message + "; the authority still records the root (" + undone.error().message +
+                "); fix both, then run the same command again");
+  }
+  return finished.error();
 }
 
 Fallible<NodeId> AuthorityDirectory::find_member(const std::string& word) const {
@@ -507,7 +646,7 @@ Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std
     BOOST_OUTCOME_TRY(const auto closures, close_grants(then, entry->identity, voids_unknown, revocation.at));
     BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
   }
-  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order));
+  BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order, &revocation));
   return order;
 }
 
@@ -529,7 +668,7 @@ Fallible<InvitationToken> AuthorityDirectory::invite(const InvitationRequest& re
   }
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
-  InvitationToken out{root(), label(), authorities().endorsements(), SigningKey::generate(secret_rng), {}, {}};
+  InvitationToken out{root(), label(), authorities().chain(), SigningKey::generate(secret_rng), {}, {}};
   BOOST_OUTCOME_TRY(const auto planned, plan_invitation(known, request, out.key.public_key(), now));
   for (const auto& range : planned.ranges) out.grants.push_back(sign_grant(key, cluster(), planned.grant(range)));
   out.introducers = sign_introducers(key, cluster(), invitation_id(planned.key), request.told);
@@ -554,6 +693,9 @@ Fallible<AuthorityRecord> AuthorityDirectory::close(const std::string& invitatio
 }
 
 Fallible<Learned> AuthorityDirectory::learn(const Evidence& evidence, WallTime now) const {
+  if (evidence.term) {
+    BOOST_OUTCOME_TRYV(check_same_term(term(), path_.string(), *evidence.term, "the node"));
+  }
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   Authorities signers = authorities();

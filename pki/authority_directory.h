@@ -1,15 +1,16 @@
 // The offline directory of an authority: mode 0700, files 0600.
 //   authority    JSON: label, public key, cluster id. Used by `show` without a passphrase. For a standby also the root
 //                authority's key, from which the cluster id is derived, and the endorsements from the root to the
-//                standby's key
-//   key          authority_key.h
+//                standby's key. If the cluster has a root (crypto/identity/term.h), also the term record
+//   key          the key, or its PKCS#11 URI (authority_key.h)
 //   ledger       the nodes that it has admitted (ledger.h)
+//   own-ledger   the same without what it has learnt from nodes (own_ledger.h)
 //   log          what it has done, for people (authority_log.h)
 //   era          the latest era of agreed views that it has signed; missing if there is none
 //   lock         held while the ledger changes
 //
 // Anybody who can read the key controls the cluster; without the key or the ledger, no node can be admitted any more.
-// So creating or restoring an authority never overwrites anything here, and a backup contains the first three files. A
+// So creating or restoring an authority never overwrites anything here, and a backup contains the first four files. A
 // standby (crypto/identity/authorities.h) has the same kind of directory, and all commands of an authority work with
 // it.
 #pragma once
@@ -23,6 +24,8 @@
 #include "pki/handover.h"
 #include "pki/invitations/invitations.h"
 #include "pki/invitations/learning.h"
+#include "pki/succession/root_order.h"
+#include "pki/succession/term_plan.h"
 
 #include <optional>
 
@@ -55,6 +58,7 @@ struct EraRequest {
   std::uint32_t beta_ppm = 0;
   std::uint32_t era_least = 0;  // above the cluster's present era, if that is known
   Voting voting = Voting::everybody;
+  std::chrono::milliseconds lease = kLeaseDefault;
 };
 
 class AuthorityDirectory {
@@ -66,17 +70,27 @@ class AuthorityDirectory {
   static Fallible<AuthorityDirectory> create(const std::filesystem::path& path, const std::string& label,
                                              const Passphrase& passphrase, Rng& secret_rng,
                                              std::optional<SigningKey> given = std::nullopt);
-  // Uses the key of `from` under another label: another cluster of the same authority. A sealed key is copied
-  // unchanged; if a passphrase is given, it must open the sealed key, or it seals a plain key.
+  // Creates an authority with the key that the PKCS#11 URI names, or with a new one if `key_uri` is empty (make_key).
+  static Fallible<AuthorityDirectory> create_with(const std::filesystem::path& path, const std::string& label,
+                                                  const std::string& key_uri, const Passphrase& passphrase,
+                                                  Rng& secret_rng);
+  // Uses the key of `from` under another label: another cluster of the same authority. A sealed key or a URI is copied
+  // unchanged; if a passphrase is given, it must open that key, or it seals a plain key.
   static Fallible<AuthorityDirectory> create_from(const std::filesystem::path& path, const std::string& label,
                                                   const AuthorityDirectory& from, const Passphrase& passphrase,
                                                   Rng& secret_rng);
   // Creates a standby of this authority: it has its own key, endorsed by `key` (this authority's), the same label and
-  // the same ledger.
+  // the same ledger. `key_uri` and `passphrase` are for the new key, as in create_with.
   Fallible<AuthorityDirectory> endorse(const std::filesystem::path& path, const SigningKey& key,
-                                       const Passphrase& passphrase, WallTime now, Rng& secret_rng) const;
-  // Replaces this standby's ledger by a copy of `from`'s. Fails if this ledger has more entries: then the standby
-  // itself was used.
+                                       const Passphrase& passphrase, WallTime now, Rng& secret_rng,
+                                       const std::string& key_uri = {}) const;
+  // Creates the authority of the next term, with the ledger of the members that stay, and hands over its order. If that
+  // fails, no authority remains at `path`. `key_uri` and `passphrase` are as in create_with.
+  static Fallible<AuthorityDirectory> create_successor(const std::filesystem::path& path, const TermPlan& plan,
+                                                       const std::string& key_uri, const Passphrase& passphrase,
+                                                       Rng& secret_rng, const Handover<SuccessionPtr>& hand_over);
+  // Replaces this standby's ledger by a copy of `from`'s, and takes its root. Fails if this ledger has more entries:
+  // then the standby itself was used. Open the directory again to see the root.
   Fallible<void> refresh(const AuthorityDirectory& from, WallTime now) const;
   static Fallible<AuthorityDirectory> open(const std::filesystem::path& path);
   // Restores an authority from a backup's content. Checks everything before it writes anything; `file` is for messages.
@@ -86,14 +100,19 @@ class AuthorityDirectory {
   const std::string& label() const noexcept { return own_.label; }
   const PublicKey& public_key() const noexcept { return own_.key; }
   ClusterId cluster() const noexcept { return authorities().cluster(); }
-  const PublicKey& root() const noexcept { return authorities().root(); }
-  bool is_standby() const noexcept { return public_key() != root(); }
-  // The root and the standbys from it to this one; for a root, only itself.
+  const PublicKey& root() const noexcept { return authorities().root(); }  // the founding key, in every term
+  const Term& term() const noexcept { return authorities().term(); }
+  bool is_standby() const noexcept { return public_key() != term().authority; }
+  // The term's authority and the standbys from it to this one.
   const Authorities& authorities() const noexcept { return own_.authorities; }
   Fallible<bool> is_sealed() const;
+  Fallible<std::string> key_uri() const;  // empty unless the key is in a token
+  // NewKey::warning, if create_with or endorse has returned this object.
+  const std::string& key_warning() const noexcept { return key_warning_; }
 
   Fallible<SigningKey> key(const Passphrase& passphrase) const;
   Fallible<Ledger> ledger() const;
+  Fallible<Ledger> own_ledger() const;  // without what `learn` has added or changed
   // Holds the lock and updates the ledger (handover.h): an id that was issued must never be forgotten, and an id that
   // was not issued must not occupy a name.
   Fallible<Bundle> admit(const Admission& admission, const SigningKey& key, WallTime now, Rng& rng,
@@ -115,6 +134,10 @@ class AuthorityDirectory {
   // before the order leaves, so this directory never signs two views under one number.
   Fallible<EraOrder> start_views(const EraRequest& request, const SigningKey& key, WallTime now, Rng& rng,
                                  const Handover<EraOrder>& hand_over = {}) const;
+  // Holds the lock. Names the cluster's root, which all later bundles, invitations and orders carry. Repeating the call
+  // is no error, but another root is. Open the directory again to see the root.
+  Fallible<RootOrder> name_root(const Root& named, const SigningKey& key,
+                                const Handover<RootOrder>& hand_over = {}) const;
   // The id of a member given by name or id. An id that is not in the ledger is accepted too, because the ledger may be
   // older than the id.
   Fallible<NodeId> find_member(const std::string& name_or_id) const;
@@ -129,7 +152,7 @@ class AuthorityDirectory {
                                    const Handover<AuthorityRecord>& hand_over = {}, bool anew = false,
                                    bool voids_unknown = false) const;
   // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
-  // issued, and their revocations. Ignores records with any other signature.
+  // issued, and their revocations. Ignores records with any other signature, and fails for a node of another term.
   using Evidence = NodeEvidence;
   Fallible<Learned> learn(const Evidence& evidence, WallTime now) const;
   // Signs the order in the form that files and agents use. Requires: it is valid (wire/records.h); `key` is this
@@ -138,7 +161,7 @@ class AuthorityDirectory {
   // Signs an order that the ledger does not record (a forced leave or a feature order), and writes it to `file`.
   Fallible<void> write_order(const std::filesystem::path& file, const SigningKey& key, const OrderContent& what,
                              bool as_text = false) const;
-  // The first three files in one, consistent with each other; as secret as the key that it contains.
+  // The first four files in one, consistent with each other; as secret as the key that it contains.
   Fallible<WipedBytes> backup() const;
 
  private:
@@ -150,17 +173,21 @@ class AuthorityDirectory {
   Fallible<std::vector<ViewMember>> view_members(const std::vector<std::string>& words, WallTime now) const;
   Fallible<FileLock> lock() const;
   Fallible<WipedBytes> key_file() const;
-  Fallible<void> write(Bytes key_file, const Ledger& ledger) const;
+  Fallible<void> write(Bytes key_file, const Ledger& ledger, const std::optional<Ledger>& own = {}) const;
+  void remove_files() const;
+  Fallible<void> write_description(const AuthorityDescription& description) const;
   Fallible<void> write_ledger(const Ledger& ledger) const;
+  Fallible<std::uint32_t> last_era() const;
   template <class T>
   Fallible<void> record(const Ledger& before, const Ledger& after, WallTime now, const Handover<T>& hand_over,
-                        const T& what) const;
+                        const T& what, const Revocation* revoked = nullptr) const;
 
   std::filesystem::path path_;
   AuthorityDescription own_;
+  std::string key_warning_;
 };
 
-// Maximum size of a backup: the ledger as a JSON string, and little else.
-inline constexpr std::size_t kBackupBytesMax = 2 * kLedgerBytesMax;
+// Maximum size of a backup: both ledgers as JSON strings, and little else.
+inline constexpr std::size_t kBackupBytesMax = 4 * kLedgerBytesMax;
 
 }  // namespace quorumor

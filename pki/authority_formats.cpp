@@ -13,11 +13,12 @@ namespace json = boost::json;
 
 constexpr std::string_view kFormat = "quorumor-authority-1";
 constexpr std::string_view kStandbyFormat = "quorumor-authority-standby-1";
+constexpr std::string_view kTermFormat = "quorumor-authority-term-1";  // once the cluster has a root
 constexpr std::string_view kBackupFormat = "quorumor-authority-backup-1";
 
 Digest backup_checksum(std::string_view text) noexcept { return hash("quorumor authority backup", {as_bytes(text)}); }
 
-// A standby's: nothing unless each is signed by the root or by one before it.
+// Nothing unless each record is signed by the term's authority or by a standby before it.
 std::optional<Authorities> decode_chain(const json::object& object, const std::string& label) {
   const auto root = array_from_hex<32>(text_at(object, "root").value_or(""));
   const json::value* chain = object.if_contains("endorsements");
@@ -25,7 +26,7 @@ std::optional<Authorities> decode_chain(const json::object& object, const std::s
   Authorities out(*root, make_cluster_id(*root, label));
   for (const json::value& each : chain->get_array()) {
     const auto record = each.is_string() ? from_hex(std::string(each.get_string())) : std::nullopt;
-    if (!record || out.endorse(*record) != Authorities::Fit::news) return std::nullopt;
+    if (!record || out.carry(*record) != Authorities::Fit::news) return std::nullopt;
   }
   return out;
 }
@@ -35,16 +36,17 @@ std::optional<Authorities> decode_chain(const json::object& object, const std::s
 std::string encode_description(const AuthorityDescription& description) {
   const auto& [label, key, authorities, has_shared_secret] = description;
   const bool is_standby = key != authorities.root();
+  const bool has_root = !authorities.term_record().empty();
   json::object out;
-  out["format"] = is_standby ? kStandbyFormat : kFormat;
+  out["format"] = has_root ? kTermFormat : is_standby ? kStandbyFormat : kFormat;
   out["label"] = label;
   out["key"] = to_hex(key);
   out["cluster"] = to_hex(authorities.cluster());
   if (has_shared_secret) out["shared_secret"] = true;
-  if (is_standby) {
+  if (is_standby || has_root) {
     out["root"] = to_hex(authorities.root());
     json::array chain;
-    for (const ByteVector& record : authorities.endorsements()) chain.push_back(json::string(to_hex(record)));
+    for (const ByteVector& record : authorities.chain()) chain.push_back(json::string(to_hex(record)));
     out["endorsements"] = std::move(chain);
   }
   return json::serialize(out) + "\n";
@@ -56,9 +58,9 @@ std::optional<AuthorityDescription> decode_description(std::string_view text) {
   const auto label = text_at(*object, "label");
   const auto key = array_from_hex<32>(text_at(*object, "key").value_or(""));
   if (!label || !key || !is_valid_label(*label) || !is_valid_public_key(*key)) return std::nullopt;
-  const bool is_standby = text_at(*object, "format") == kStandbyFormat;
+  const bool has_chain = text_at(*object, "format") != kFormat;
   auto authorities =
-      is_standby ? decode_chain(*object, *label) : std::optional(Authorities(*key, make_cluster_id(*key, *label)));
+      has_chain ? decode_chain(*object, *label) : std::optional(Authorities(*key, make_cluster_id(*key, *label)));
   if (!authorities || !authorities->holds(*key)) return std::nullopt;
   AuthorityDescription out{*label, *key, std::move(*authorities), object->contains("shared_secret")};
   if (encode_description(out) != text) return std::nullopt;
@@ -71,6 +73,7 @@ WipedBytes encode_backup(const AuthorityBackup& backup) {
   out["authority"] = encode_description(backup.description);
   out["key"] = to_hex(backup.key_file.view());
   out["ledger"] = backup.ledger.serialize();
+  if (backup.own_ledger) out["own_ledger"] = backup.own_ledger->serialize();
   const std::string check = to_hex(backup_checksum(json::serialize(out)));
   out["check"] = check;
   std::string text = json::serialize(out) + "\n";
@@ -92,7 +95,11 @@ Fallible<AuthorityBackup> decode_backup(Bytes bytes, const std::string& file) {
   if (!description || !key || !lines) return damaged;
   WipedBytes key_file(std::move(*key));
   BOOST_OUTCOME_TRY(auto ledger, Ledger::parse(description->authorities.cluster(), *lines, file + " (ledger)"));
-  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger)};
+  std::optional<Ledger> own;
+  if (const auto own_lines = text_at(*object, "own_ledger")) {
+    BOOST_OUTCOME_TRY(own, Ledger::parse(description->authorities.cluster(), *own_lines, file + " (own ledger)"));
+  }
+  return AuthorityBackup{std::move(*description), std::move(key_file), std::move(ledger), std::move(own)};
 }
 
 }  // namespace quorumor

@@ -13,8 +13,8 @@ namespace quorumor {
 struct AuthorityDescription {
   std::string label;
   PublicKey key{};
-  Authorities authorities;         // the root, and the standbys from the root to `key`
-  bool has_shared_secret = false;  // the root's key comes from a passphrase that the nodes know
+  Authorities authorities;         // the term, and the standbys from its authority to `key`
+  bool has_shared_secret = false;  // the founding key comes from a passphrase that the nodes know
 };
 
 std::string encode_description(const AuthorityDescription& description);
@@ -25,6 +25,7 @@ struct AuthorityBackup {
   AuthorityDescription description;
   WipedBytes key_file;  // authority_key.h
   Ledger ledger;
+  std::optional<Ledger> own_ledger{};  // own_ledger.h
 };
 
 WipedBytes encode_backup(const AuthorityBackup& backup);

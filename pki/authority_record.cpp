@@ -6,6 +6,7 @@
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
 #include "pki/handover.h"
+#include "pki/succession/root_order.h"
 
 namespace quorumor {
 namespace {
@@ -47,6 +48,12 @@ NodeId AuthorityRecord::id() const noexcept {
   return leave != nullptr ? leave->id : NodeId{};
 }
 
+Authorities AuthorityRecord::authorities() const {
+  Authorities out(authority, cluster());
+  out.carry_all(endorsements);
+  return out;
+}
+
 ByteVector AuthorityRecord::rumor() const { return join_record(content, signature); }
 
 AuthorityRecord sign_record(const SigningKey& authority, const std::string& label, const OrderContent& what) {
@@ -59,7 +66,7 @@ AuthorityRecord sign_record(const SigningKey& by, const Authorities& authorities
   AuthorityRecord out;
   out.authority = authorities.root();
   out.label = label;
-  out.endorsements = authorities.endorsements();
+  out.endorsements = authorities.chain();
   out.what = what;
   out.content = encode_content(what);
   out.signature = by.sign(domain_of(out.kind()), out.cluster(), out.content);
@@ -97,7 +104,7 @@ Fallible<AuthorityRecord> decode_record(Bytes bytes, const std::string& file) {
   if (!has_magic || !is_valid_label(out.label) || !is_valid_public_key(out.authority)) return not_one;
   Authorities authorities(out.authority, out.cluster());
   if (endorsed && !read_endorsements(r, authorities)) return r.failed() ? not_one : forged;
-  out.endorsements = authorities.endorsements();
+  out.endorsements = authorities.chain();
   const std::uint8_t kind = r.u8();
   out.content = to_vector(r.bytes16());
   out.signature = r.array<64>();
@@ -128,7 +135,10 @@ Fallible<void> check_order_place(const std::string& path) {
   BOOST_OUTCOME_TRYV(check_names_file(path));
   if (!may_exist(path)) return success();
   const auto bytes = read_carried(path, std::max(kAuthorityRecordMax, kEraOrderMax));
-  if (bytes && (decode_record(bytes.value(), path) || decode_era_order(bytes.value()))) return success();
+  if (bytes &&
+      (decode_record(bytes.value(), path) || decode_era_order(bytes.value()) || decode_root_order(bytes.value()))) {
+    return success();
+  }
   return fail(path + " exists and is not an authority's order; give another name");
 }
 

@@ -5,7 +5,8 @@
 // | content bytes16 | signature 64. A standby's file starts with "QRECD2" and has the standby's endorsements (count u8
 // | {record bytes16}
 // ...) after the label, for agents that do not know the standby yet. The file can be verified without other data, so a
-// damaged or foreign file is detected before any agent is contacted.
+// damaged or foreign file is detected before any agent is contacted. If the cluster has a root, every file has that
+// list, with the term record.
 //
 // An order that closes an invitation has the kind 72 (wire/closure.h). It, and the revocation of a keymaster, may end
 // with further closures: {record bytes16} ...
@@ -29,11 +30,12 @@ struct AuthorityRecord {
   OrderContent what;
   ByteVector content;
   Signature signature{};
-  std::vector<ByteVector> endorsements{};  // none: signed by `authority` itself
+  std::vector<ByteVector> endorsements{};  // Authorities::chain; none: signed by `authority` itself
   std::vector<ByteVector> closures{};      // further records
 
   RumorKind kind() const noexcept;
   ClusterId cluster() const noexcept { return make_cluster_id(authority, label); }
+  Authorities authorities() const;
   NodeId id() const noexcept;  // the member that it is about; zero for a feature order or a closure
   ByteVector rumor() const;    // content || signature, as sent on the wire
 };

@@ -19,9 +19,7 @@ std::optional<EraOrder> decode_era_order(Bytes bytes) {
   if (as_text(in.raw(kEraOrderMagic.size())) != kEraOrderMagic) return std::nullopt;
   auto features = decode_record(in.bytes16(), "FILE");
   if (!features || features.value().kind() != RumorKind::features) return std::nullopt;
-  Authorities signers(features.value().authority, features.value().cluster());
-  if (!signers.endorse_all(features.value().endorsements)) return std::nullopt;
-  auto first = open_view_order(in.raw(in.left()), signers);
+  auto first = open_view_order(in.raw(in.left()), features.value().authorities());
   if (!first) return std::nullopt;
   return EraOrder{std::move(features).value(), std::move(*first)};
 }

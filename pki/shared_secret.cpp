@@ -35,6 +35,9 @@ Fallible<Bundle> admit_self(const SigningKey& authority, const SigningKey& ident
       return fail("this directory belongs to the cluster '" + before->label +
                   "', which has another secret or label; a node in another cluster needs another directory");
     }
+    if (before->authorities().term().number > 1) {
+      return fail("this node's cluster has an authority now, and the secret admits nobody; ask that authority");
+    }
     ledger.put(before->credential.credential);
     if (admission.revocation) ledger.put(*admission.revocation);
     if (!admission.pardon && ledger.is_revoked(before->credential.credential)) {

@@ -3,7 +3,8 @@
 //   length u32 | type u8 | channel u8 | reserved u16 | value u32 | payload | zeros up to a multiple of 8
 //
 // `length` counts the bytes after it. In a message, `value` is the size of the payload. A credit has no payload, and
-// its `value` is a number of bytes. Readers ignore the reserved field and skip frames of other types.
+// its `value` is a number of bytes. `end` and `reopen` have neither. Readers ignore the reserved field and skip frames
+// of other types.
 #pragma once
 
 #include "base/bytes.h"
@@ -22,7 +23,12 @@ inline constexpr std::size_t kChannelLengthSize = 4;
 inline constexpr std::size_t kChannelHeaderSize = 8;
 
 struct ChannelFrame {
-  enum class Type : std::uint8_t { message = 1, credit = 2 };  // a decoded frame may have any other value
+  enum class Type : std::uint8_t {
+    message = 1,
+    credit = 2,
+    end = 3,
+    reopen = 4
+  };  // a decoded frame may have any other value
   Type type = Type::message;
   ChannelId channel = 0;
   Bytes message{};

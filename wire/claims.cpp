@@ -8,11 +8,12 @@
 namespace quorumor {
 namespace {
 
+constexpr std::uint8_t kRenewedCoreVersion = 2;
 constexpr std::uint8_t kLeavingFlag = 1;
 constexpr std::uint8_t kFeaturesField = 1;
 constexpr std::uint8_t kReleaseField = 2;
 constexpr std::uint8_t kReachField = 3;
-constexpr std::uint8_t kRetiredField = 4;
+constexpr std::uint8_t kRetiredField = 4, kRootField = 5;
 constexpr unsigned kHiddenFlag = 1, kNarrowFlag = 2, kNoUdpFlag = 4;
 
 ByteVector encode_reach(const Reach& reach) {
@@ -51,11 +52,12 @@ void write_endpoint(Writer& out, const Endpoint& endpoint) noexcept {
 ByteArray<limits::kCoreContent> encode_core(const Core& core) noexcept {
   ByteArray<limits::kCoreContent> content;
   Writer out(content);
-  out.u8(kRecordVersion);
+  QUORUMOR_ASSERT(core.key_number == 0 || core.at.incarnation <= kRenewedIncarnationMax);
+  out.u8(core.key_number == 0 ? kRecordVersion : kRenewedCoreVersion);
   out.raw(core.id);
   out.u64(core.at.serial.value);
   out.u64(core.at.generation.value);
-  out.u64(core.at.incarnation.value);
+  out.u64(core.at.incarnation.value | std::uint64_t{core.key_number} << 32);
   out.raw(core.session_key);
   out.u8(core.leaving ? kLeavingFlag : 0);
   out.u64(core.next_event.value);
@@ -71,13 +73,15 @@ Result<Core, ClaimError> decode_core(Bytes content) noexcept {
   core.id = in.array<16>();
   core.at.serial.value = in.u64();
   core.at.generation.value = in.u64();
-  core.at.incarnation.value = in.u64();
+  core.at.incarnation.value = version == kRenewedCoreVersion ? in.u32() : in.u64();
+  if (version == kRenewedCoreVersion) core.key_number = in.u32();
   core.session_key = in.array<32>();
   const std::uint8_t flags = in.u8();
   core.next_event.value = in.u64();
   core.body_digest = in.array<32>();
   if (!in.finish()) return ClaimError::malformed;
-  if (version != kRecordVersion || (flags & ~unsigned{kLeavingFlag}) != 0) return ClaimError::bad_value;
+  if (version != kRecordVersion && core.key_number == 0) return ClaimError::bad_value;
+  if ((flags & ~unsigned{kLeavingFlag}) != 0) return ClaimError::bad_value;
   core.leaving = flags == kLeavingFlag;
   return core;
 }
@@ -104,6 +108,10 @@ std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept {
     if (tag == kRetiredField) {
       out.is_retired = true;
       return value.empty() ? FieldReading::known : FieldReading::bad_value;
+    }
+    if (tag == kRootField) {
+      out.root = value;
+      return value.size() == kStatedRootBytes ? FieldReading::known : FieldReading::bad_value;
     }
     if (tag != kReleaseField) return FieldReading::unknown;
     out.release = as_text(value);
@@ -132,6 +140,10 @@ ByteVector encode_body_fields(Features features, std::string_view release, const
   if (reach != Reach{}) append_field(out, kReachField, encode_reach(reach));
   if (is_retired) append_field(out, kRetiredField, {});
   return out;
+}
+
+void append_root_field(ByteVector& fields, const Digest& fingerprint) {
+  append_field(fields, kRootField, Bytes(fingerprint).first(kStatedRootBytes));
 }
 
 bool is_valid(const Body& body) noexcept {

@@ -4,6 +4,7 @@
 //
 // Core content:  version u8 = 1 | id 16 | serial u64 | generation u64 | incarnation u64 | session key 32
 //                | flags u8 (bit 0: leaving; others refused) | next event u64 | body digest 32
+//                Version 2, only with kProtocol3, has incarnation u32 | key number u32 (not 0) for the incarnation.
 // Body content:  version u8 = 1 | id 16 | protocol min u8 | protocol max u8 | endpoint count u8
 //                | {family u8 (4 or 6) | address 4 or 16 | port u16} ... | metadata bytes16 | fields (wire/fields.h)
 // Body fields:   1: features u32 | 2: release, printable ASCII without spaces
@@ -49,8 +50,23 @@ struct Core {
   bool leaving = false;
   Sequence next_event;
   Digest body_digest{};
+  KeyNumber key_number = 0;
   friend bool operator==(const Core&, const Core&) = default;
 };
+
+// The highest incarnation of a core whose key number is not 0.
+inline constexpr Incarnation kRenewedIncarnationMax{0xffff'ffff};
+
+// True if one process may have signed `earlier`, renewed its session key, and then signed `later`. Serials
+// do not count, because a new term may lower them.
+inline bool renews_key(const Core& later, const Core& earlier) noexcept {
+  return later.at.generation == earlier.at.generation && earlier.at.incarnation < later.at.incarnation &&
+         earlier.key_number < later.key_number;
+}
+// True if two cores of one member have one generation, and session keys that no single process would state.
+inline bool shows_copy(const Core& a, const Core& b) noexcept {
+  return a.at.generation == b.at.generation && a.session_key != b.session_key && !renews_key(a, b) && !renews_key(b, a);
+}
 
 struct Body {
   NodeId id{};
@@ -79,7 +95,11 @@ struct BodyFields {
   Bytes reach;               // for decode_reach
   std::size_t skipped = 0;   // fields that this release does not know
   bool is_retired = false;   // the member gives up its vote (services/views/views.h)
+  Bytes root;                // kStatedRootBytes of the fingerprint of the root that it obeys; empty: it has none
 };
+inline constexpr std::size_t kStatedRootBytes = 8;
+// Requires: `fields` has no field above 4.
+void append_root_field(ByteVector& fields, const Digest& fingerprint);
 // Empty if the fields are not valid. `release` points into them.
 std::optional<BodyFields> decode_body_fields(Bytes fields) noexcept;
 // Leaves out a release that is not valid.
@@ -92,7 +112,7 @@ bool is_valid_release(std::string_view text) noexcept;
 // malformed: the bytes do not have the layout. bad_value: they do, with a value that no honest member sends.
 enum class ClaimError : std::uint8_t { malformed, bad_value };
 
-// Ensures: kCoreContent bytes.
+// Requires: key number 0, or an incarnation of at most kRenewedIncarnationMax. Ensures: kCoreContent bytes.
 ByteArray<limits::kCoreContent> encode_core(const Core& core) noexcept;
 Result<Core, ClaimError> decode_core(Bytes content) noexcept;
 

@@ -1,14 +1,18 @@
 #include "wire/features.h"
 
+#include "crypto/keys/announcement.h"
+
 #include <array>
 #include <limits>
 
 namespace quorumor {
 namespace {
 
-constexpr std::array<std::string_view, 7> kFeatureNames = {  // by bit number
-    "protocol-2", "event-rate-200", "event-rate-1000", "event-rate-2000", "views", "protocol-3", "voters"};
+constexpr std::array<std::string_view, 8> kFeatureNames = {  // by bit number
+    "protocol-2", "event-rate-200", "event-rate-1000", "event-rate-2000",
+    "views",      "protocol-3",     "voters",          "post-quantum"};
 static_assert(kSupportedFeatures == (Features{1} << kFeatureNames.size()) - 1, "each supported feature has a name");
+static_assert(kPostQuantum == kPostQuantumEpoch, "announcements use the bit of the feature");
 
 }  // namespace
 

@@ -24,8 +24,14 @@ inline constexpr Features kViews = 1U << 4;
 inline constexpr Features kProtocol3 = 1U << 5;
 // The views that began with the bootstrap have named voters. For later eras, the authority's order says so.
 inline constexpr Features kVoters = 1U << 6;
+// Every TLS stream has a hybrid key exchange (docs/protocol/post-quantum.md).
+inline constexpr Features kPostQuantum = 1U << 7;
+// The features of this release. A process may lack some of them: see process_features.
 inline constexpr Features kSupportedFeatures =
-    kProtocol2 | kEventRate200 | kEventRate1000 | kEventRate2000 | kViews | kProtocol3 | kVoters;
+    kProtocol2 | kEventRate200 | kEventRate1000 | kEventRate2000 | kViews | kProtocol3 | kVoters | kPostQuantum;
+constexpr Features process_features(bool has_hybrid_tls) noexcept {
+  return has_hybrid_tls ? kSupportedFeatures : kSupportedFeatures & ~kPostQuantum;
+}
 
 inline constexpr std::uint32_t kEventRateDefault = 40;
 // The highest rate that is switched on.

@@ -3,6 +3,7 @@
 // Short (all steady traffic):
 //   0 type 0x51 | 1 epoch tag 4 | 5 masked header 16 | 21 ciphertext | AEAD tag 16
 //   header = first 8 bytes of the sender's id | counter u64 little-endian
+//            The counter's top four bits name the session keys (FrameCounter).
 //   mask   = bytes 0 to 15 of HChaCha20(header key, AEAD tag XOR receiver id)
 //   nonce  = counter (8, little-endian) | 0 0 0 0;  associated data = type | tag | header | receiver id
 // Long (an introduction; a short frame follows it in the same datagram):
@@ -25,6 +26,7 @@
 #include "base/result.h"
 #include "crypto/keys/epoch.h"
 #include "crypto/primitives/aead.h"
+#include "crypto/primitives/counter.h"
 #include "wire/limits.h"
 
 namespace quorumor {
@@ -52,6 +54,24 @@ struct ShortHeader {
   std::uint64_t sender_prefix = 0;
   std::uint64_t counter = 0;
 };
+
+// The parts of ShortHeader::counter. Key numbers are modulo kKeyNumbers (docs/protocol/session-keys.md).
+struct FrameCounter {
+  static constexpr std::uint32_t kKeyNumbers = 4;
+
+  std::uint64_t value = 0;  // less than kCounterEnd
+  std::uint32_t sender_key = 0;
+  std::uint32_t receiver_key = 0;
+
+  static constexpr FrameCounter unpack(std::uint64_t counter) noexcept {
+    const auto keys = static_cast<std::uint32_t>(counter / kCounterEnd);
+    return {counter % kCounterEnd, keys % kKeyNumbers, keys / kKeyNumbers};
+  }
+  constexpr std::uint64_t pack() const noexcept {
+    return value + kCounterEnd * (sender_key % kKeyNumbers + receiver_key % kKeyNumbers * kKeyNumbers);
+  }
+};
+static_assert(FrameCounter{kCounterEnd - 1, 3, 3}.pack() == ~std::uint64_t{0});
 
 // Length, type and epoch tag, without any key. `tag` is what follows the type.
 struct FrameHead {

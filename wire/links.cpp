@@ -2,6 +2,8 @@
 
 #include "base/assert.h"
 
+#include <boost/container/small_vector.hpp>
+
 #include <algorithm>
 #include <array>
 #include <span>
@@ -16,19 +18,46 @@ struct Links::EpochState {
   Epoch epoch;
   PairKeys keys;
   ReplayWindow window;
+  KeyPair pair{};  // of `keys`: the last one used
 };
 
 struct Links::Link {
+  struct PeerKey {
+    SessionPublicKey key{};
+    KeyNumber number = 0;
+  };
+  struct Exchange {
+    KeyPair pair;
+    Secret<32> shared;  // X25519; empty if the peer's key is of small order
+  };
+
   NodeId id{};
-  SessionPublicKey session_key{};
-  Secret<32> shared;  // X25519; nothing until it is first needed
+  PeerKey newest;
+  KeyNumber own_number = 0;  // of this node's key that the peer is taken to hold; that key may be wiped
+  std::unique_ptr<PeerKey> former;
+  boost::container::small_vector<Exchange, 1> exchanges;  // made when first needed; only of keys that are held
   SendCounter counter;
   std::uint64_t first_floor = 0;  // where windows of epochs without a mark start
   Handle newer = kNone;
   Handle older = kNone;
   bool is_active = false;
-  bool is_unusable = false;  // the session key is of small order: do not try again
   std::vector<EpochState> epochs;
+
+  // Wipes the secrets of these pairs of session keys. Windows stay.
+  template <class Predicate>
+  void wipe_if(const Predicate& is_gone) {
+    const auto is_of_gone = [&](const Exchange& exchange) { return is_gone(exchange.pair); };
+    exchanges.erase(std::remove_if(exchanges.begin(), exchanges.end(), is_of_gone), exchanges.end());
+    for (EpochState& state : epochs) {
+      if (is_gone(state.pair)) state.keys = {};
+    }
+  }
+  // Frames under other keys of the peer no longer open.
+  void keep_only(const PeerKey& key) {
+    wipe_if([](KeyPair) { return true; });
+    former.reset();
+    newest = key;
+  }
 
   EpochState* find(const Keyring::Entry& entry) noexcept {
     const std::uint64_t commitment = commitment_prefix(entry.commitment());
@@ -108,11 +137,11 @@ std::size_t Links::SecretHash::operator()(const NodeId& id) const noexcept {
 Links::Links(const ClusterId& cluster, const NodeId& own_id, SessionKey session, std::size_t active_max)
     : cluster_(cluster),
       own_id_(own_id),
-      session_(std::move(session)),
       active_max_(active_max),
-      by_prefix_(0, SecretHash{secret_of(session_, "quorumor link table")}),
+      by_prefix_(0, SecretHash{secret_of(session, "quorumor link table")}),
       graves_(0, by_prefix_.hash_function()) {
   QUORUMOR_ASSERT(active_max > 0);
+  own_.push_back({std::move(session)});
 }
 
 Links::~Links() = default;
@@ -124,23 +153,26 @@ Links::Link& Links::at(Handle peer) const noexcept {
 
 // --- the set of peers --------------------------------------------------------------------------------------------
 
-Links::Handle Links::put(const NodeId& id, const SessionPublicKey& session_key) {
+Links::Handle Links::put(const NodeId& id, const SessionPublicKey& session_key, KeyNumber number) {
   if (id == own_id_) return kNone;
   if (const auto taken = by_prefix_.find(id_prefix(id)); taken != by_prefix_.end()) {
     Link& link = at(taken->second);
     if (link.id != id) return kNone;
-    if (link.session_key != session_key) {
-      reset(taken->second);
-      link.session_key = session_key;
-    }
+    const bool is_other_key = link.newest.key != session_key;
+    if (is_other_key) reset(taken->second);
+    if (is_other_key || link.newest.number != number) link.keep_only({session_key, number});
     return taken->second;
   }
   if (by_prefix_.size() >= kLinksMax) return kNone;
 
   auto link = std::make_unique<Link>();
   link->id = id;
-  link->session_key = session_key;
-  link->shared = strangers_.take(id_prefix(id), session_key);
+  link->newest = {session_key, number};
+  link->own_number = key_number();
+  for (OwnKey& own : own_) {
+    Secret<32> shared = own.strangers.take(id_prefix(id), session_key);
+    if (shared) link->exchanges.push_back({{own.number, number}, std::move(shared)});
+  }
   if (const auto grave = remove_grave(id); grave == nullptr) {
     // Once marks were lost, nobody can tell a newcomer from a peer whose marks they were.
     if (overflow_) link->first_floor = kCounterEnd;
@@ -162,11 +194,18 @@ Links::Handle Links::put(const NodeId& id, const SessionPublicKey& session_key) 
   return handle;
 }
 
+void Links::renew_peer(Handle peer, const SessionPublicKey& session_key, KeyNumber number) {
+  Link& link = at(peer);
+  if (number <= link.newest.number) return static_cast<void>(put(link.id, session_key, number));
+  link.wipe_if([&](KeyPair pair) { return pair.peer != link.newest.number; });
+  link.former = std::make_unique<Link::PeerKey>(std::exchange(link.newest, {session_key, number}));
+}
+
 void Links::remove(Handle peer) {
   Link& link = at(peer);
   if (link.is_active) detach(peer);
   auto grave = std::make_unique<Grave>();
-  grave->session_key = link.session_key;
+  grave->session_key = link.newest.key;
   grave->first_floor = link.first_floor;
   for (const EpochState& state : link.epochs) {
     if (state.window.high_water() == 0) continue;
@@ -203,15 +242,55 @@ Links::Handle Links::find(std::uint64_t prefix) const noexcept {
 
 const NodeId& Links::id_of(Handle peer) const noexcept { return at(peer).id; }
 
-void Links::set_session(SessionKey session) {
-  QUORUMOR_ASSERT(session.public_key() != session_.public_key());  // the marks below are about to go
-  session_ = std::move(session);
+void Links::set_session(SessionKey session, bool is_numbered) {
+  QUORUMOR_ASSERT(session.public_key() != session_key());  // the marks below are about to go
+  const KeyNumber number = is_numbered ? key_number() : 0;
+  own_.clear();
+  own_.push_back({std::move(session), number});
   for (Handle peer = 0; peer < links_.size(); ++peer) {
     if (links_[peer] != nullptr) reset(peer);
   }
-  strangers_.clear();
   graves_.clear();
   overflow_ = false;
+}
+
+// A peer keeps only one former key of this node, so no link may stay on an older one.
+void Links::renew(SessionKey session) {
+  switch_to_newest();
+  if (own_.size() == kOwnKeysMax) wipe_keys_below(own_.front().number + 1);
+  own_.push_back({std::move(session), key_number() + 1});
+}
+
+void Links::switch_to_newest() noexcept {
+  for (const auto& link : links_) {
+    if (link != nullptr) link->own_number = key_number();
+  }
+}
+
+void Links::wipe_keys_below(KeyNumber number) {
+  const KeyNumber kept = std::min(number, key_number());
+  std::erase_if(own_, [kept](const OwnKey& own) { return own.number < kept; });
+  for (const auto& link : links_) {
+    if (link != nullptr) link->wipe_if([kept](KeyPair pair) { return pair.own < kept; });
+  }
+}
+
+Links::Secrets Links::copy_secrets() const {
+  Secrets out;
+  for (const OwnKey& own : own_) {
+    out.session_keys.push_back(own.key.clone());
+    own.strangers.copy_secrets(out.shared);
+  }
+  for (const auto& link : links_) {
+    if (link == nullptr) continue;
+    for (const Link::Exchange& exchange : link->exchanges) {
+      if (exchange.shared) out.shared.push_back(exchange.shared.clone());
+    }
+    for (const EpochState& state : link->epochs) {
+      if (state.keys) out.pairs.push_back({state.keys.both.clone()});
+    }
+  }
+  return out;
 }
 
 void Links::forget_epochs_not_in(const Keyring& ring) {
@@ -241,24 +320,55 @@ void Links::forget_epochs_not_in(const Keyring& ring) {
 
 // --- keys and their age ------------------------------------------------------------------------------------------
 
-// Nothing if the peer's session key is unusable. Of the link it changes only what is cached about that key.
-PairKeys Links::derive(Link& link, const Keyring::Entry& entry) const {
-  QUORUMOR_ASSERT(entry.has_key());
-  if (link.is_unusable) return {};
-  if (!link.shared) {
-    auto shared = session_.shared_with(link.session_key);
-    if (!shared) return link.is_unusable = true, PairKeys{};
-    link.shared = std::move(*shared);
+// The place in own_ of the key that a frame names.
+std::optional<std::size_t> Links::own_place(std::uint32_t low_bits) const noexcept {
+  for (std::size_t place = 0; place < own_.size(); ++place) {
+    if (own_[place].number % FrameCounter::kKeyNumbers == low_bits) return place;
   }
-  return derive_pair_keys(link.shared, entry.secrets, cluster_, own_id_, session_.public_key(), link.id,
-                          link.session_key);
+  return std::nullopt;
+}
+
+// Empty unless both keys are held.
+std::optional<Links::KeyPair> Links::named_pair(const Link& link, std::uint32_t own_bits,
+                                                std::uint32_t peer_bits) const noexcept {
+  const auto place = own_place(own_bits);
+  if (!place) return std::nullopt;
+  for (const Link::PeerKey* const key : std::array<const Link::PeerKey*, 2>{&link.newest, link.former.get()}) {
+    if (key != nullptr && key->number % FrameCounter::kKeyNumbers == peer_bits) {
+      return KeyPair{own_[*place].number, key->number};
+    }
+  }
+  return std::nullopt;
+}
+
+// Nothing if the peer's session key is unusable. Of the link it changes only the cached exchanges.
+// Requires: both keys of the pair are held.
+PairKeys Links::derive(Link& link, KeyPair pair, const Keyring::Entry& entry) const {
+  QUORUMOR_ASSERT(entry.has_key());
+  const SessionKey& own = own_[pair.own - own_.front().number].key;
+  const SessionPublicKey& theirs = pair.peer == link.newest.number ? link.newest.key : link.former->key;
+  auto exchange = std::find_if(link.exchanges.begin(), link.exchanges.end(),
+                               [pair](const Link::Exchange& made) { return made.pair == pair; });
+  if (exchange == link.exchanges.end()) {
+    link.exchanges.push_back({pair, own.shared_with(theirs).value_or(Secret<32>{})});
+    exchange = link.exchanges.end() - 1;
+  }
+  if (!exchange->shared) return {};
+  return derive_pair_keys(exchange->shared, entry.secrets, cluster_, own_id_, own.public_key(), link.id, theirs);
+}
+
+PairKeys Links::keys_of(Handle peer, const Keyring::Entry& entry, const ShortHeader& header) const {
+  const FrameCounter counter = FrameCounter::unpack(header.counter);
+  const auto pair = named_pair(at(peer), counter.sender_key, counter.receiver_key);
+  return pair ? derive(at(peer), *pair, entry) : PairKeys{};
 }
 
 // Requires: keys. Nothing if the link is full of newer epochs. A ring has at most kReadableEpochsMax entries with keys
 // and drops the oldest first: what is pushed out here has left the ring.
-Links::EpochState* Links::install(Link& link, const Keyring::Entry& entry, PairKeys keys) {
+Links::EpochState* Links::install(Link& link, const Keyring::Entry& entry, KeyPair pair, PairKeys keys) {
   if (EpochState* const state = link.find(entry)) {
     state->keys = std::move(keys);
+    state->pair = pair;
     return state;
   }
   const std::uint64_t commitment = commitment_prefix(entry.commitment());
@@ -271,7 +381,7 @@ Links::EpochState* Links::install(Link& link, const Keyring::Entry& entry, PairK
     link.keep_floor_of(*oldest);
     link.epochs.erase(oldest);
   }
-  link.epochs.push_back(EpochState{commitment, entry.epoch(), std::move(keys), ReplayWindow(link.first_floor)});
+  link.epochs.push_back(EpochState{commitment, entry.epoch(), std::move(keys), ReplayWindow(link.first_floor), pair});
   return &link.epochs.back();
 }
 
@@ -312,32 +422,33 @@ void Links::set_active_max(std::size_t active_max) {
   while (active_ > active_max_) strip(oldest_);
 }
 
-// As a link just put; only the counter goes on.
+// As a link just put; only the counter and the peer's keys stay.
 void Links::reset(Handle peer) {
   Link& link = at(peer);
   if (link.is_active) detach(peer);
   link.epochs.clear();
-  link.shared.reset();
-  link.is_unusable = false;
+  link.exchanges.clear();
+  link.own_number = key_number();
   link.first_floor = 0;
 }
 
 // --- sealing and opening -----------------------------------------------------------------------------------------
 
-MutableBytes Links::seal(Handle peer, const Keyring::Entry& entry, Bytes plain, MutableBytes out) {
+MutableBytes Links::seal(Handle peer, const Keyring::Entry& entry, Bytes plain, MutableBytes out, bool is_introduced) {
   Link& link = at(peer);
+  const KeyPair pair{is_introduced ? key_number() : std::max(link.own_number, own_.front().number), link.newest.number};
   EpochState* state = link.find(entry);
-  if (state == nullptr || !state->keys) {
-    PairKeys keys = derive(link, entry);
+  if (state == nullptr || !state->keys || state->pair != pair) {
+    PairKeys keys = derive(link, pair, entry);
     if (!keys) return {};
-    state = install(link, entry, std::move(keys));
+    state = install(link, entry, pair, std::move(keys));
     if (state == nullptr) return {};
   }
   touch(peer);
   const auto counter = counters_.next(link.counter);
   if (!counter) return {};
-  return seal_short(out, plain, {id_prefix(own_id_), *counter}, link.id, suite_of(entry), entry.secrets,
-                    state->keys.send());
+  const ShortHeader header{id_prefix(own_id_), FrameCounter{*counter, pair.own, pair.peer}.pack()};
+  return seal_short(out, plain, header, link.id, suite_of(entry), entry.secrets, state->keys.send());
 }
 
 Result<Links::Envelope, DropReason> Links::read(const Keyring& ring, const FrameHead& head,
@@ -355,18 +466,21 @@ Result<Links::Opened, DropReason> Links::open(const Envelope& envelope, const Pe
   if (from.link == kNone) return open_unlinked(envelope, from, frame, plain);
   const auto& [entry, header] = envelope;
   Link& link = at(from.link);
+  const FrameCounter counter = FrameCounter::unpack(header.counter);
+  const auto pair = named_pair(link, counter.receiver_key, counter.sender_key);
+  if (!pair) return DropReason::forged;
   EpochState* state = link.find(*entry);
-  if (!link.would_accept(*entry, header.counter)) return DropReason::replayed;
+  if (!link.would_accept(*entry, counter.value)) return DropReason::replayed;
 
   // Keys that are not held are derived for this frame alone, and kept once it has authenticated.
-  const bool has_keys = state != nullptr && static_cast<bool>(state->keys);
+  const bool has_keys = state != nullptr && static_cast<bool>(state->keys) && state->pair == *pair;
   PairKeys derived;
-  if (!has_keys && !(derived = derive(link, *entry))) return DropReason::forged;
+  if (!has_keys && !(derived = derive(link, *pair, *entry))) return DropReason::forged;
   const auto key = has_keys ? state->keys.receive() : derived.receive();
   if (!open_short(plain, frame, header, own_id_, suite_of(*entry), key)) return DropReason::forged;
 
-  if (!has_keys) state = install(link, *entry, std::move(derived));
-  return accept(from.link, state, *entry, header.counter, plain);
+  if (!has_keys) state = install(link, *entry, *pair, std::move(derived));
+  return accept(from.link, state, *entry, counter.value, plain);
 }
 
 Result<Links::Opened, DropReason> Links::accept(Handle peer, EpochState* state, const Keyring::Entry& under,
@@ -374,6 +488,7 @@ Result<Links::Opened, DropReason> Links::accept(Handle peer, EpochState* state, 
   if (state == nullptr) return DropReason::unknown_epoch;
   const auto is_older = [counter](const EpochState& known) { return known.window.high_water() < counter; };
   const bool is_newest = std::ranges::all_of(at(peer).epochs, is_older);
+  if (is_newest) at(peer).own_number = state->pair.own;
   state->window.accept(counter);
   touch(peer);
   return Opened{peer, under.name(), plain, is_newest};
@@ -384,16 +499,21 @@ Result<Links::Opened, DropReason> Links::accept(Handle peer, EpochState* state, 
 Result<Links::Opened, DropReason> Links::open_unlinked(const Envelope& envelope, const Peer& from, Bytes frame,
                                                        MutableBytes plain) {
   const auto& [entry, header] = envelope;
-  const Secret<32>* shared = strangers_.secret_with(session_, header.sender_prefix, from.session_key);
+  const FrameCounter counter = FrameCounter::unpack(header.counter);
+  const auto place = own_place(counter.receiver_key);
+  if (!place || counter.sender_key != from.key_number % FrameCounter::kKeyNumbers) return DropReason::forged;
+  OwnKey& own = own_[*place];
+  const Secret<32>* shared = own.strangers.secret_with(own.key, header.sender_prefix, from.session_key);
   if (shared == nullptr) return DropReason::forged;
   PairKeys keys =
-      derive_pair_keys(*shared, entry->secrets, cluster_, own_id_, session_.public_key(), from.id, from.session_key);
+      derive_pair_keys(*shared, entry->secrets, cluster_, own_id_, own.key.public_key(), from.id, from.session_key);
   if (!open_short(plain, frame, header, own_id_, suite_of(*entry), keys.receive())) return DropReason::forged;
-  const Handle peer = put(from.id, from.session_key);
+  const Handle peer = put(from.id, from.session_key, from.key_number);
   if (peer == kNone) return DropReason::unknown_sender;
   Link& link = at(peer);
-  if (!link.would_accept(*entry, header.counter)) return DropReason::replayed;
-  return accept(peer, install(link, *entry, std::move(keys)), *entry, header.counter, plain);
+  if (!link.would_accept(*entry, counter.value)) return DropReason::replayed;
+  EpochState* const state = install(link, *entry, {own.number, from.key_number}, std::move(keys));
+  return accept(peer, state, *entry, counter.value, plain);
 }
 
 std::size_t Links::memory_bound(std::size_t links, std::size_t active) noexcept {
@@ -403,12 +523,15 @@ std::size_t Links::memory_bound(std::size_t links, std::size_t active) noexcept 
   constexpr std::size_t kGraveSlot = (sizeof(std::pair<NodeId, std::unique_ptr<Grave>>) + 2) * 16 / 7;
   constexpr std::size_t kWindow = 8 * (limits::kReplayWindow / 64 + 1) + kAllocation;
   constexpr std::size_t kShared = 32, kKeys = 64;
-  constexpr std::size_t kOneLink = sizeof(Link) + kAllocation + kShared + kReadableEpochsMax * sizeof(EpochState) +
+  constexpr std::size_t kSessions =
+      sizeof(Link::PeerKey) + 2 * kOwnKeysMax * (sizeof(Link::Exchange) + kShared) + 2 * kAllocation;
+  constexpr std::size_t kOneLink = sizeof(Link) + kAllocation + kSessions + kReadableEpochsMax * sizeof(EpochState) +
                                    kAllocation + kPrefixSlot + 2 * sizeof(void*) + 2 * sizeof(Handle);
   constexpr std::size_t kFixed = sizeof(Links) + 4096;  // the smallest tables; a list that outgrows its minimum
   constexpr std::size_t kStranger = (8 + sizeof(SessionPublicKey) + sizeof(void*) + 2) * 16 / 7 + 2 * 8 + kShared;
   return kFixed + links * kOneLink + active * kReadableEpochsMax * (kWindow + kKeys) +
-         kGravesMax * (sizeof(Grave) + kAllocation + kGraveSlot) + Strangers::kMost * kStranger;
+         kGravesMax * (sizeof(Grave) + kAllocation + kGraveSlot) +
+         kOwnKeysMax * (sizeof(OwnKey) + Strangers::kMost * kStranger);
 }
 
 }  // namespace quorumor

@@ -9,9 +9,12 @@
 //  * A frame that does not authenticate changes nothing but a cached shared secret: it creates no link, moves no
 //    window, strips no link. Otherwise an attacker with a stolen epoch key, who can name any sender, could displace
 //    honest peers.
-//  * The X25519 secret is computed once per peer and pair of session keys, and kept until either changes: forged
-//    frames, which may name any link, cost one exchange per link, never one per frame. For members without a link the
-//    last secrets are kept (strangers.h).
+//  * The X25519 secret is computed once per peer and pair of session keys, and kept until either goes: forged frames,
+//    which may name any link, cost one exchange per pair, never one per frame. For members without a link the last
+//    secrets are kept (strangers.h).
+//  * A renewed session key (docs/protocol/session-keys.md) replaces its predecessor gradually. This node holds its own
+//    former keys until they are wiped, and one former key of each peer. A frame names the two keys that seal it.
+//    Counters and windows belong to the two processes, so they continue across renewals.
 //  * The tables hash ids under a secret. Where identities are free, an attacker could otherwise choose ids that
 //    collide, and make every garbage datagram a long search.
 //
@@ -44,6 +47,7 @@ namespace quorumor {
 
 inline constexpr std::size_t kLinksMax = 16384;
 inline constexpr std::size_t kGravesMax = 4096;
+inline constexpr std::size_t kOwnKeysMax = FrameCounter::kKeyNumbers;  // frames could not tell more apart
 
 class Links {
  public:
@@ -62,7 +66,10 @@ class Links {
   // reset: nothing sealed for the old key opens under the new one). The same key again changes nothing. Returns kNone
   // if the table is full, the id is this node's own, or its prefix belongs to another id. A peer must not return to an
   // earlier session key: the caller's order of cores (PROTOCOL section 2) ensures that.
-  Handle put(const NodeId& id, const SessionPublicKey& session_key);
+  Handle put(const NodeId& id, const SessionPublicKey& session_key, KeyNumber number = 0);
+  // The peer's process has renewed its session key. Frames under the key before still open.
+  // Unless `number` is higher than the link's, this is the same as `put`.
+  void renew_peer(Handle peer, const SessionPublicKey& session_key, KeyNumber number);
   void remove(Handle peer);
   Handle find(const NodeId& id) const noexcept;
   Handle find(std::uint64_t prefix) const noexcept;
@@ -72,11 +79,21 @@ class Links {
   void set_active_max(std::size_t active_max);
   // Links that hold keys; at most active_max.
   std::size_t active() const noexcept { return active_; }
-  // Replaces this node's session key, and resets every pair. Requires: a key that this node never had before.
-  void set_session(SessionKey session);
-  const SessionPublicKey& session_key() const noexcept { return session_.public_key(); }
+  // Replaces all of this node's session keys by one, under the newest number, and resets every pair. Requires: a key
+  // that this node never had before. `is_numbered` false: the number is 0 again.
+  void set_session(SessionKey session, bool is_numbered = true);
+  // Adds a session key under the next number. Existing links keep the key before it until the peer uses the new one, or
+  // until `switch_to_newest`. Beyond kOwnKeysMax the oldest key is wiped. Requires: as above.
+  void renew(SessionKey session);
+  // From now on seals with the newest key, except for a peer that uses an older one afterwards.
+  void switch_to_newest() noexcept;
+  // Wipes this node's keys with lower numbers, and every secret derived from them. The newest key stays.
+  void wipe_keys_below(KeyNumber number);
+  const SessionPublicKey& session_key() const noexcept { return own_.back().key.public_key(); }  // the newest
+  KeyNumber key_number() const noexcept { return own_.back().number; }
+  std::size_t own_keys() const noexcept { return own_.size(); }
   // A secret of 16 bytes for uses inside this process; the label separates the uses.
-  ByteArray<16> secret(std::string_view label) const noexcept { return secret_of(session_, label); }
+  ByteArray<16> secret(std::string_view label) const noexcept { return secret_of(own_.back().key, label); }
   bool needs_new_session_key() const noexcept { return overflow_; }
   // Drops keys and marks of epochs that the ring no longer holds (call whenever the ring's version changed).
   void forget_epochs_not_in(const Keyring& ring);
@@ -85,11 +102,20 @@ class Links {
   // Seals `plain` (may lie at out[kShortHeader]) for `peer` under `entry`. Empty if the peer's key is unusable, the
   // counter space is used up, or the entry is older than all of the kReadableEpochsMax that the link already uses.
   // Requires: entry has a key; plain <= kPlain; out.size() >= plain.size() + kShortOverhead.
-  MutableBytes seal(Handle peer, const Keyring::Entry& entry, Bytes plain, MutableBytes out);
+  // `is_introduced`: this node's core goes before the frame, so the peer will hold the newest key.
+  MutableBytes seal(Handle peer, const Keyring::Entry& entry, Bytes plain, MutableBytes out,
+                    bool is_introduced = false);
 
-  // For simulated liars, which read and rewrite their own frames. Empty if the peer's key is unusable.
-  // Requires: entry has a key.
-  PairKeys keys_of(Handle peer, const Keyring::Entry& entry) const { return derive(at(peer), entry); }
+  // For simulated liars, which read and rewrite their own frames: the keys of the frame that this node sealed with this
+  // header. Empty if a session key is gone or unusable. Requires: entry has a key.
+  PairKeys keys_of(Handle peer, const Keyring::Entry& entry, const ShortHeader& header) const;
+  // For simulated thieves: every secret that this object holds.
+  struct Secrets {
+    std::vector<SessionKey> session_keys;
+    std::vector<Secret<32>> shared;
+    std::vector<PairKeys> pairs;
+  };
+  Secrets copy_secrets() const;
 
   // --- opening ---
 
@@ -105,6 +131,7 @@ class Links {
     Handle link = kNone;  // kNone: made from the other fields, once the frame has authenticated
     NodeId id{};
     SessionPublicKey session_key{};
+    KeyNumber key_number = 0;
   };
   struct Opened {
     Handle link = kNone;
@@ -123,6 +150,16 @@ class Links {
   struct EpochState;
   struct Link;
   struct Grave;
+  struct OwnKey {
+    SessionKey key;
+    KeyNumber number = 0;
+    Strangers strangers{};
+  };
+  // One session key of each side.
+  struct KeyPair {
+    KeyNumber own = 0, peer = 0;
+    friend bool operator==(const KeyPair&, const KeyPair&) = default;
+  };
   struct SecretHash {
     using is_avalanching = void;
     ByteArray<16> key;
@@ -132,10 +169,12 @@ class Links {
   static ByteArray<16> secret_of(const SessionKey& session, std::string_view label) noexcept;
 
   Link& at(Handle peer) const noexcept;
-  PairKeys derive(Link& link, const Keyring::Entry& entry) const;
+  std::optional<std::size_t> own_place(std::uint32_t low_bits) const noexcept;
+  std::optional<KeyPair> named_pair(const Link& link, std::uint32_t own_bits, std::uint32_t peer_bits) const noexcept;
+  PairKeys derive(Link& link, KeyPair pair, const Keyring::Entry& entry) const;
   Result<Opened, DropReason> open_unlinked(const Envelope& envelope, const Peer& from, Bytes frame,
                                            MutableBytes buffer);
-  EpochState* install(Link& link, const Keyring::Entry& entry, PairKeys keys);
+  EpochState* install(Link& link, const Keyring::Entry& entry, KeyPair pair, PairKeys keys);
   std::unique_ptr<Grave> remove_grave(const NodeId& id);
   Result<Opened, DropReason> accept(Handle peer, EpochState* state, const Keyring::Entry& under, std::uint64_t counter,
                                     Bytes plain);
@@ -146,9 +185,8 @@ class Links {
 
   ClusterId cluster_;
   NodeId own_id_;
-  SessionKey session_;
+  std::vector<OwnKey> own_;  // oldest first, with consecutive numbers; never empty
   CounterSource counters_;
-  Strangers strangers_;
   std::size_t active_max_;
   std::size_t active_ = 0;
   Handle newest_ = kNone;  // ends of the list of active links, by last use

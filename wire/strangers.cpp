@@ -32,10 +32,10 @@ Secret<32> Strangers::take(std::uint64_t prefix, const SessionPublicKey& theirs)
   return out;
 }
 
-void Strangers::clear() noexcept {
-  known_.clear();
-  order_.clear();
-  next_ = 0;
+void Strangers::copy_secrets(std::vector<Secret<32>>& out) const {
+  for (const auto& [prefix, known] : known_) {
+    if (known.secret) out.push_back(known.secret.clone());
+  }
 }
 
 }  // namespace quorumor

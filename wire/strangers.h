@@ -18,11 +18,11 @@ class Strangers {
  public:
   static constexpr std::size_t kMost = 1024;
 
-  // nullptr if the key is of small order. Valid until the next call.
+  // nullptr if the key is of small order. Valid until the next call. Requires: `own` is the same in every call.
   const Secret<32>* secret_with(const SessionKey& own, std::uint64_t prefix, const SessionPublicKey& theirs);
   // Removes and returns the secret held for this key; empty if there is none.
   Secret<32> take(std::uint64_t prefix, const SessionPublicKey& theirs);
-  void clear() noexcept;  // for when this node's session key changes
+  void copy_secrets(std::vector<Secret<32>>& out) const;  // appends them, in no order
   std::size_t size() const noexcept { return known_.size(); }
 
  private:
@@ -30,7 +30,7 @@ class Strangers {
     SessionPublicKey key{};
     Secret<32> secret;  // empty: the key is of small order
   };
-  boost::unordered_flat_map<std::uint64_t, Known> known_;  // by prefix; never iterated
+  boost::unordered_flat_map<std::uint64_t, Known> known_;  // by prefix
   std::vector<std::uint64_t> order_;                       // prefixes in a ring, in order of naming; some may be gone
   std::size_t next_ = 0;
 };

@@ -25,6 +25,8 @@ bool read_hello(schema::Hello::Reader from, Hello& to) {
   to.probe = from.getProbe();
   to.wants_all = from.getWantsAll();
   to.channels = from.getChannels();
+  to.watch = from.getWatch();
+  to.continues = from.getContinues();
   to.visit = from.getVisit();
   const auto endorsements = from.getEndorsements();
   if (endorsements.size() > to.endorsements.capacity()) return false;
@@ -149,6 +151,8 @@ void write_hello(const Hello& from, schema::Hello::Builder to) {
   to.setProbe(from.probe);
   to.setWantsAll(from.wants_all);
   to.setChannels(from.channels);
+  to.setWatch(from.watch);
+  to.setContinues(from.continues);
   to.setVisit(from.visit);
   if (from.endorsements.empty()) return;
   auto endorsements = to.initEndorsements(static_cast<unsigned>(from.endorsements.size()));

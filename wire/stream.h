@@ -38,6 +38,9 @@ struct Hello {
   Features features = 0;  // as stated; see supported_features
   bool channels = false;  // channel frames follow the hellos (channel_frame.h); the server repeats the flag
   bool visit = false;     // the client only tests its network (visit.h); the server repeats the flag
+  bool watch = false;     // the connection stays open and idle; the server repeats the flag
+  bool continues =
+      false;  // with `channels`: those of the previous connection go on; the server repeats it if it agrees
 };
 struct RingEntryView {
   Bytes announcement;  // content || signature

@@ -1,7 +1,6 @@
 #include "agent/handlers/member_roster.h"
 
 #include <algorithm>
-#include <tuple>
 
 namespace quorumor {
 namespace {
@@ -31,44 +30,19 @@ MemberRoster::Status MemberRoster::status_of(const MemberView& member) const {
     const auto told = told_.find(member.name);
     if (told == told_.end() || told->second.id != member.id) return Status::unconfirmed;
   }
-  if (member.state == MemberState::evicted) return Status::left;
-  if (member.self) return own_status_;
-  if (member.state == MemberState::left) return Status::left;
-  if (member.failed) return Status::failed;
-  return member.met && member.state != MemberState::unknown ? Status::up : Status::unconfirmed;
+  return presence_of(member, own_status_);
 }
 
 std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
-  const auto rank = [](const Present& p) {
-    const bool must_yield = p.view.superseded && p.status == Status::up;
-    return std::tuple(p.status != Status::unconfirmed, !must_yield, p.view.at.generation, p.view.id);
-  };
-  // An older process that is up may have crashed unnoticed, and been replaced by the newer one that is down now.
-  const auto outlives = [](const Present& older, const Present& newer) {
-    const bool is_heard_later =
-        older.view.self || !newer.view.heard || older.view.heard.value_or(Duration::max()) < *newer.view.heard;
-    return older.status == Status::up && !older.view.superseded && newer.status != Status::up && is_heard_later;
-  };
-  std::map<std::string_view, Present> names;
-  std::vector<Present> older;  // than another id of the same name
   expects_join_ = false;
-  table([&](const MemberView& member) {
-    const Present present{status_of(member), member};
-    const bool is_candidate = present.status == Status::unconfirmed && member.state == MemberState::alive;
-    const bool is_incomplete = present.status == Status::up && !has_address(member);
+  const PresentMembers names = present_members(table, [this](const MemberView& member) {
+    const Status status = status_of(member);
+    const bool is_candidate = status == Status::unconfirmed && member.state == MemberState::alive;
+    const bool is_incomplete = status == Status::up && !has_address(member);
     if (!member.self && !member.lapsed && !member.superseded && (is_candidate || is_incomplete)) expects_join_ = true;
-    const auto [held, is_new] = names.try_emplace(member.name, present);
-    if (is_new) return;
-    older.push_back(rank(held->second) < rank(present) ? std::exchange(held->second, present) : present);
+    return status;
   });
-  std::sort(older.begin(), older.end(), [&](const Present& a, const Present& b) { return rank(b) < rank(a); });
-  for (const Present& other : older) {
-    if (Present& held = names.at(other.view.name); outlives(other, held)) held = other;
-  }
-
-  // A restarted node can meet members before its first sync ends.
-  const auto is_up = [](const auto& entry) { return entry.second.status == Status::up; };
-  if (own_status_ == Status::unconfirmed && std::any_of(names.begin(), names.end(), is_up)) {
+  if (own_status_ == Status::unconfirmed && is_any_up(names)) {
     own_status_ = Status::up;
     return update(table);
   }

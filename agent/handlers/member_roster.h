@@ -19,7 +19,7 @@
 #pragma once
 
 #include "agent/handlers/occasion.h"
-#include "membership/parts/stats.h"
+#include "node/io/runtime/member_presence.h"
 
 #include <functional>
 #include <map>
@@ -44,17 +44,14 @@ class MemberRoster {
   bool expects_join() const noexcept { return expects_join_; }
 
  private:
-  enum class Status : std::uint8_t { unconfirmed, failed, left, up };
+  using Status = Presence;
+  using Present = PresentMember;
   struct Told {
     bool is_up = false;
     NodeId id{};
     HandlerMember member;
     ByteVector metadata;
     bool has_left = false;  // by a notice since the last update
-  };
-  struct Present {
-    Status status;
-    MemberView view;
   };
 
   Status status_of(const MemberView& member) const;

@@ -7,6 +7,7 @@
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
+#include <thread>
 
 namespace quorumor::serf {
 namespace {
@@ -14,6 +15,15 @@ namespace {
 constexpr std::string_view kPingQuery = "_serf_ping";  // of `serf reachability`
 constexpr std::size_t kSerfDimensions = 8;
 constexpr double kUnsettledError = 1.5;  // of a new coordinate in Serf
+
+// In Go's words.
+#if defined(__x86_64__)
+constexpr const char* kArchitecture = "amd64";
+#elif defined(__aarch64__)
+constexpr const char* kArchitecture = "arm64";
+#else
+constexpr const char* kArchitecture = "unknown";
+#endif
 
 std::string error_of(const Fallible<void>& result) { return result ? "" : result.error().message; }
 
@@ -126,7 +136,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Respond& r
 
 // The route for queries streams only to the admin socket, so this calls the runtime as that route does.
 void Commands::run(const Client& client, std::uint64_t seq, const Ask& ask) {
-  if (asking_.size() == kAskedMax) return client->reply("too many queries are under way; try again in a second");
+  if (asking_.size() == kAskedMax) return client->reply("too many queries are under way; try again when one has ended");
   const MemberList all = members();
   // Serf's default: 16 gossip intervals for each digit of the number of members.
   const auto digits = static_cast<int>(std::to_string(all.size()).size());
@@ -138,20 +148,17 @@ void Commands::run(const Client& client, std::uint64_t seq, const Ask& ask) {
                     .timeout = ask.timeout > 0ms ? ask.timeout : usual,
                     .of = select_members(all, ask.names, ask.tags),
                     .wants_large_answers = true};
-  const auto asking = std::make_shared<Asking>(Asking{client, seq, ask.wants_acks});
-  const auto sink = [asking, &runtime = runtime_](const QueryNews& news) {
-    on_query_news(*asking, news, runtime.now());
-  };
+  const auto asking = std::make_shared<Asking>(Asking{client, seq, ask.wants_acks, runtime_.now() + question.timeout});
+  const auto sink = [asking](const QueryNews& news) { on_query_news(*asking, news); };
   const Fallible<void> asked = runtime_.ask(std::move(question), sink);
   if (!std::exchange(asking->has_replied, true)) client->reply(error_of(asked));
   if (asked) asking_.push_back(asking);
 }
 
-void Commands::on_query_news(Asking& asking, const QueryNews& news, Instant now) {
+void Commands::on_query_news(Asking& asking, const QueryNews& news) {
   if (!std::exchange(asking.has_replied, true)) asking.client->reply("");  // this node answers before `ask` returns
   asking.is_over = news.is_over;
   if (news.is_over) return;
-  asking.quiet_at = now + kQueryLinger;
   const std::string from = news.pool.empty() ? news.member : news.pool + "/" + news.member;
   if (asking.wants_acks && asking.acked.insert(from).second) {
     asking.client->send_record(asking.seq, query_record("ack", from));
@@ -173,15 +180,25 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const GetStats& 
     for (const std::string& word : handler.command) command += (command.empty() ? "" : " ") + word;
     for (const Trigger& trigger : handler.on) scripts[trigger.text()] = command;
   }
-  const Packed cluster = pack_texts({{"members", std::to_string(all.size())},
-                                     {"failed", count("failed")},
-                                     {"left", count("left")},
-                                     {"health_score", std::to_string(status.stats.health)},
-                                     {"encrypted", "true"}});
-  const Packed program = pack_texts({{"os", "linux"}, {"version", "quorumor " + std::string(status.version)}});
+  std::map<std::string, std::string> cluster{{"members", std::to_string(all.size())},
+                                             {"failed", count("failed")},
+                                             {"left", count("left")},
+                                             {"health_score", std::to_string(status.stats.health)},
+                                             {"encrypted", "true"}};
+  // Typed clients require each of Serf's keys, also those that mean nothing here.
+  for (const char* const key :
+       {"member_time", "event_time", "query_time", "intent_queue", "event_queue", "query_queue", "coordinate_resets"}) {
+    cluster[key] = "0";
+  }
+  const Packed program = pack_texts({{"os", "linux"},
+                                     {"arch", kArchitecture},
+                                     {"version", "quorumor " + std::string(status.version)},
+                                     {"cpu_count", std::to_string(std::thread::hardware_concurrency())},
+                                     {"max_procs", "0"},
+                                     {"goroutines", "0"}});
   client->reply("", pack_map({{"agent", pack_texts({{"name", status.name}})},
                               {"runtime", program},
-                              {"serf", cluster},
+                              {"serf", pack_texts(cluster)},
                               {"tags", pack_texts(status.tags)},
                               {"event_handlers", pack_texts(scripts)}}));
 }
@@ -207,7 +224,7 @@ void Commands::on_tick() {
   streams_.on_tick();
   std::erase_if(leaving_, [](const Client& client) { return client->is_closed(); });
   std::erase_if(asking_, [this](const std::shared_ptr<Asking>& asking) {
-    const bool is_done = asking->is_over && runtime_.now() >= asking->quiet_at;
+    const bool is_done = asking->is_over && runtime_.now() >= asking->until;
     if (is_done) asking->client->send_record(asking->seq, query_record("done"));
     return is_done || asking->client->is_closed();
   });

@@ -13,9 +13,7 @@ namespace quorumor::serf {
 class Commands {
  public:
   static constexpr Duration kJoinPatience = 20s;
-  // Serf's own command loses the records that arrive together with a query's end, so the end waits.
-  static constexpr Duration kQueryLinger = 1s;
-  static constexpr std::size_t kAskedMax = 1024;  // queries of all clients that run or linger
+  static constexpr std::size_t kAskedMax = 1024;  // queries of all clients whose timeout has not passed
 
   explicit Commands(const ServedNode& node);
 
@@ -36,9 +34,9 @@ class Commands {
     Client client{};
     std::uint64_t seq = 0;
     bool wants_acks = false;
+    Instant until{};  // as in Serf, a query ends at its timeout, even if all members have answered
     bool has_replied = false;
     bool is_over = false;
-    Instant quiet_at{};
     std::set<std::string> acked{};  // at most one name for each member that is asked
   };
 
@@ -58,7 +56,7 @@ class Commands {
 
   void post_and_reply(const Client& client, const std::string& target, const std::string& body);
   bool reply_if_settled(const Joining& joining, const std::vector<SeedStatus>& seeds) const;
-  static void on_query_news(Asking& asking, const QueryNews& news, Instant now);
+  static void on_query_news(Asking& asking, const QueryNews& news);
   MemberList members() const;
 
   RuntimeAdmin& admin_;

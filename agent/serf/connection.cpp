@@ -5,15 +5,21 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
+
 namespace quorumor::serf {
 namespace {
 
-constexpr std::size_t kPieceOverhead = 96;  // bytes of memory for each piece of output, besides its content
+constexpr std::size_t kMessageOverhead = 192;  // bytes of memory for each message, besides its content
 
 }  // namespace
 
 Connection::Connection(boost::asio::ip::tcp::socket socket, const AuthKey& key, Hooks hooks)
-    : socket_(std::move(socket)), timer_(socket_.get_executor()), reader_(key), hooks_(std::move(hooks)) {}
+    : socket_(std::move(socket)),
+      timer_(socket_.get_executor()),
+      progress_timer_(socket_.get_executor()),
+      reader_(key),
+      hooks_(std::move(hooks)) {}
 
 void Connection::begin() {
   boost::system::error_code error;
@@ -68,31 +74,49 @@ void Connection::send_record(std::uint64_t seq, const Payload& packed) { send(se
 void Connection::send(std::uint64_t seq, const std::string& error, const Payload& body) {
   if (is_closed()) return;
   if (backlog_ > kBacklogMax) {
-    report("is disconnected, because it does not read its streams");
+    report("is disconnected, because it reads its streams too slowly");
     return close();
   }
-  const Payload header =
-      make_payload(pack_map({{"Seq", pack_number(seq)}, {"Error", pack_text(valid_utf8(std::string(error)))}}).bytes);
-  for (const Payload& piece : {header, body}) {
-    if (!piece) continue;
-    backlog_ += piece->size() + kPieceOverhead;
-    output_.push_back(piece);
-  }
+  Packed header = pack_map({{"Seq", pack_number(seq)}, {"Error", pack_text(valid_utf8(std::string(error)))}});
+  output_.push_back({std::move(header.bytes), body});
+  backlog_ += output_.back().size() + kMessageOverhead;
   if (!is_waiting_) write();
+  watch_progress();
+}
+
+void Connection::watch_progress() {
+  if (is_closed() || backlog_ <= kIdleBacklogMax || std::exchange(is_watching_, true)) return;
+  progress_timer_.expires_after(kPatience);
+  progress_timer_.async_wait([weak = weak_from_this(), before = written_in_all_](boost::system::error_code error) {
+    const auto self = weak.lock();
+    if (error || !self || self->is_closed()) return;
+    self->is_watching_ = false;
+    self->write();  // the socket reports room only once it has much
+    if (self->is_closed() || self->written_in_all_ != before) return self->watch_progress();
+    self->report("is disconnected, because it does not read its streams");
+    self->close();
+  });
 }
 
 void Connection::write() {
+  namespace asio = boost::asio;
   boost::system::error_code error;
   while (!output_.empty() && !error) {
-    const std::string& piece = *output_.front();
-    written_ += socket_.write_some(boost::asio::buffer(piece) + written_, error);
-    if (written_ < piece.size()) continue;
-    backlog_ -= std::exchange(written_, 0) + kPieceOverhead;
+    const Message& message = output_.front();
+    const std::size_t of_header = std::min(written_, message.header.size());
+    const asio::const_buffer body = message.body ? asio::buffer(*message.body) : asio::const_buffer();
+    const std::array<asio::const_buffer, 2> rest{asio::buffer(message.header) + of_header,
+                                                 body + (written_ - of_header)};
+    const std::size_t size = socket_.write_some(rest, error);
+    written_ += size;
+    written_in_all_ += size;
+    if (written_ < message.size()) continue;
+    backlog_ -= std::exchange(written_, 0) + kMessageOverhead;
     output_.pop_front();
   }
   if (!error) return resume();
-  if (error != boost::asio::error::would_block) return close();
-  is_waiting_ = true;
+  if (error != asio::error::would_block) return close();
+  if (std::exchange(is_waiting_, true)) return;
   socket_.async_wait(socket_.wait_write, [self = shared_from_this()](boost::system::error_code failed) {
     self->is_waiting_ = false;
     if (failed || self->is_closed()) return self->close();

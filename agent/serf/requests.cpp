@@ -16,14 +16,65 @@ namespace {
 using Body = boost::json::object;
 using Texts = std::vector<std::string>;
 using TextMap = std::map<std::string, std::string>;
+using Given = boost::json::value;
 
-// As in Go, a missing field and nil both mean the zero value.
+// Each read_given returns false if the value has another type. As in Go, nil is the zero value, at any depth.
+template <class T>
+bool read_given(const Given& from, T& out) {
+  return from.is_null() || api::read_json(from, out);
+}
+
+bool read_given(const Given& from, bool& out) {
+  std::uint8_t number = 0;
+  if (from.is_bool()) return api::read_json(from, out);
+  if (!read_given(from, number) || number > 1) return false;
+  out = number == 1;
+  return true;
+}
+
+bool read_given(const Given& from, TextMap& out) {
+  if (!from.is_object()) return from.is_null();
+  const auto read = [&out](const auto& entry) { return read_given(entry.value(), out[std::string(entry.key())]); };
+  return std::all_of(from.get_object().begin(), from.get_object().end(), read);
+}
+
+// Some languages cannot tell an empty list from an empty map.
+template <class T>
+bool read_given(const Given& from, std::vector<T>& out) {
+  if (!from.is_array()) return from.is_null() || (from.is_object() && from.get_object().empty());
+  const auto read = [&out](const Given& item) { return read_given(item, out.emplace_back()); };
+  return std::all_of(from.get_array().begin(), from.get_array().end(), read);
+}
+
 template <class T>
 Fallible<T> field(const Body& body, const char* name) {
   T out{};
-  const boost::json::value* const given = body.if_contains(name);
-  if (given == nullptr || given->is_null() || api::read_json(*given, out)) return out;
+  const Given* const given = body.if_contains(name);
+  if (given == nullptr || read_given(*given, out)) return out;
   return misuse(std::string("the field ") + name + " has the wrong type");
+}
+
+// A string, or a list of byte values.
+Fallible<std::string> payload_in(const Body& body) {
+  if (auto text = field<std::string>(body, "Payload")) return text;
+  BOOST_OUTCOME_TRY(const auto bytes, field<std::vector<std::uint8_t>>(body, "Payload"));
+  return std::string(bytes.begin(), bytes.end());
+}
+
+// A header or body is a map, nil, or an array of its fields. `names` has their order, with a space after each but the
+// last.
+std::optional<Body> fields_of(Given given, std::string_view names) {
+  if (given.is_object()) return std::move(given.get_object());
+  if (given.is_null()) return Body();
+  if (!given.is_array()) return std::nullopt;
+  Body out;
+  for (Given& item : given.get_array()) {
+    if (names.empty()) break;
+    const std::string_view name = names.substr(0, names.find(' '));
+    out[name] = std::move(item);
+    names.remove_prefix(std::min(name.size() + 1, names.size()));
+  }
+  return out;
 }
 
 Fallible<std::string> event_name_in(const Body& body) {
@@ -54,7 +105,7 @@ Fallible<std::optional<Pattern>> whole_pattern_in(const Body& body, const char* 
 Fallible<Action> read_event(const Body& body) {
   SendEvent out;
   BOOST_OUTCOME_TRY(out.name, event_name_in(body));
-  BOOST_OUTCOME_TRY(out.payload, field<std::string>(body, "Payload"));
+  BOOST_OUTCOME_TRY(out.payload, payload_in(body));
   return Action(std::move(out));
 }
 
@@ -127,7 +178,7 @@ Fallible<Action> read_stop(const Body& body) {
 Fallible<Action> read_query(const Body& body) {
   Ask out;
   BOOST_OUTCOME_TRY(out.name, event_name_in(body));
-  BOOST_OUTCOME_TRY(out.payload, field<std::string>(body, "Payload"));
+  BOOST_OUTCOME_TRY(out.payload, payload_in(body));
   BOOST_OUTCOME_TRY(out.names, field<Texts>(body, "FilterNodes"));
   for (std::string& name : out.names) name = member_name_from(name);
   BOOST_OUTCOME_TRY(out.tags, tag_patterns_in(body, "FilterTags", false));
@@ -145,7 +196,7 @@ Fallible<Action> read_query(const Body& body) {
 Fallible<Action> read_respond(const Body& body) {
   Respond out;
   BOOST_OUTCOME_TRY(out.id, field<std::uint64_t>(body, "ID"));
-  BOOST_OUTCOME_TRY(out.payload, field<std::string>(body, "Payload"));
+  BOOST_OUTCOME_TRY(out.payload, payload_in(body));
   return Action(std::move(out));
 }
 
@@ -176,31 +227,32 @@ Fallible<Action> forbid_key_list(const Body& /*body*/) {
 
 struct Command {
   std::string_view name;
-  bool has_body, has_reply_body;
+  std::string_view fields;  // of the body, in Serf's order; empty: there is no body
+  bool has_reply_body;
   Fallible<Action> (*read)(const Body& body);
 };
 constexpr Command kCommands[] = {
-    {"handshake", true, false, read_nothing<Decided>},  // RequestReader checks these two
-    {"auth", true, false, read_nothing<Decided>},
-    {"event", true, false, read_event},
-    {"join", true, true, read_join},
-    {"members", false, true, read_members},
-    {"members-filtered", true, true, read_members},
-    {"tags", true, false, read_tags},
-    {"stream", true, false, read_stream},
-    {"monitor", true, false, read_monitor},
-    {"stop", true, false, read_stop},
-    {"leave", false, false, read_nothing<Leave>},
-    {"query", true, false, read_query},
-    {"respond", true, false, read_respond},
-    {"stats", false, true, read_nothing<GetStats>},
-    {"get-coordinate", true, true, read_coordinate},
-    {"force-leave", true, false, forbid_force_leave},
-    {"install-key", true, true, forbid_key_change},
-    {"use-key", true, true, forbid_key_change},
-    {"remove-key", true, true, forbid_key_change},
-    {"list-keys", false, true, forbid_key_list},
-    {"get-primary-key", false, true, forbid_key_list},
+    {"handshake", "Version", false, read_nothing<Decided>},  // RequestReader checks these two
+    {"auth", "AuthKey", false, read_nothing<Decided>},
+    {"event", "Name Payload", false, read_event},
+    {"join", "Existing", true, read_join},
+    {"members", "", true, read_members},
+    {"members-filtered", "Tags Status Name", true, read_members},
+    {"tags", "Tags DeleteTags", false, read_tags},
+    {"stream", "Type", false, read_stream},
+    {"monitor", "LogLevel", false, read_monitor},
+    {"stop", "Stop", false, read_stop},
+    {"leave", "", false, read_nothing<Leave>},
+    {"query", "FilterNodes FilterTags RequestAck RelayFactor Timeout Name Payload", false, read_query},
+    {"respond", "ID Payload", false, read_respond},
+    {"stats", "", true, read_nothing<GetStats>},
+    {"get-coordinate", "Node", true, read_coordinate},
+    {"force-leave", "Node", false, forbid_force_leave},
+    {"install-key", "Key", true, forbid_key_change},
+    {"use-key", "Key", true, forbid_key_change},
+    {"remove-key", "Key", true, forbid_key_change},
+    {"list-keys", "", true, forbid_key_list},
+    {"get-primary-key", "", true, forbid_key_list},
 };
 
 const Command* find_command(std::string_view name) {
@@ -224,12 +276,13 @@ std::string unpack_problem(UnpackError error, const UnpackLimits& limits) {
 std::optional<Request> RequestReader::next(std::string_view& input) {
   while (!input.empty() && !has_failed()) {
     const UnpackLimits& limits = is_admitted() ? kRequestLimits : kGreetingLimits;
-    const auto value = unpacker_.next(input, limits);
+    auto value = unpacker_.next(input, limits);
     if (!value) return refuse(unpack_problem(value.error(), limits));
     if (!value.value()) break;
-    const Body* const map = value.value()->if_object();
-    if (map == nullptr) return refuse(unpack_problem(UnpackError::malformed, limits));
-    if (!command_.empty()) return on_body(*map);
+    const Command* const command = find_command(command_);
+    const auto map = fields_of(std::move(*value.value()), command != nullptr ? command->fields : "Command Seq");
+    if (!map) return refuse(unpack_problem(UnpackError::malformed, limits));
+    if (command != nullptr) return on_body(*map);
     if (auto request = on_header(*map)) return request;
   }
   input = {};
@@ -249,7 +302,7 @@ std::optional<Request> RequestReader::on_header(const Body& header) {
   const Command* const command = find_command(name.value());
   if (command == nullptr) return refuse("Unsupported command");
   command_ = command->name;
-  if (command->has_body) return std::nullopt;
+  if (!command->fields.empty()) return std::nullopt;
   return on_body({});
 }
 

@@ -1,5 +1,6 @@
 // Turns a client's bytes into requests, without a socket or a node. A request is a MessagePack header (Command, Seq)
 // and, for most commands, a body. Where Serf has an error text, the same text is used, because clients compare it.
+//  * Values may have every form that Serf's decoder takes, because each language's library picks its own.
 //  * Until the handshake and the key are accepted, no other command's body is read, and values must be small.
 //  * A wrong key ends the connection, so each guess costs a new one.
 //  * An error that leaves the position in the stream unknown ends the connection too. A wrong field does not.
@@ -17,7 +18,8 @@
 namespace quorumor::serf {
 
 inline constexpr UnpackLimits kGreetingLimits{.bytes = 2 * AuthKey::kLongest, .items = 8, .depth = 1};
-inline constexpr UnpackLimits kRequestLimits{.bytes = 1 << 20, .items = 1024, .depth = 4};
+// A payload may be an array with an item for each byte, and Serf's largest event has 9 KiB.
+inline constexpr UnpackLimits kRequestLimits{.bytes = 1 << 20, .items = 16384, .depth = 4};
 inline constexpr std::size_t kFiltersMax = 32;  // of one request: tag patterns, or kinds of events
 
 // The request needs no node: the handshake, the key, and every refusal.

@@ -165,6 +165,23 @@ quorumor_status quorumor_get_quorum(quorumor_node* node, const quorumor_quorum**
   return give(node, quorum, [](Node& self) { return self.quorum(); });
 }
 
+quorumor_status quorumor_ask_lease(quorumor_node* node, const char* role, const char* zone,
+                                   const quorumor_lease** lease) {
+  return give(node, lease, [&](Node& self) { return self.ask_lease({optional_text(role), optional_text(zone)}); });
+}
+
+bool quorumor_holds_lease(quorumor_node* node, const char* role, const char* zone, uint32_t margin_ms) {
+  bool holds = false;
+  with_open_node(node, [&](Node& self) {
+    holds = self.holds_lease({optional_text(role), optional_text(zone)}, Milliseconds(margin_ms));
+  });
+  return holds;
+}
+
+quorumor_status quorumor_release_lease(quorumor_node* node, const char* role, const char* zone) {
+  return with_open_node(node, [&](Node& self) { self.release_lease({optional_text(role), optional_text(zone)}); });
+}
+
 quorumor_status quorumor_get_keys(quorumor_node* node, const quorumor_keys** keys) {
   return give(node, keys, [](Node& self) { return self.keys(); });
 }
@@ -174,4 +191,12 @@ quorumor_status quorumor_rotate_key(quorumor_node* node, uint32_t timeout_ms, ui
     const std::uint64_t begun = self.rotate_key(Milliseconds(timeout_ms));
     if (epoch != nullptr) *epoch = begun;
   });
+}
+
+quorumor_status quorumor_get_term(quorumor_node* node, const quorumor_term** term) {
+  return give(node, term, [](Node& self) { return self.term(); });
+}
+
+quorumor_status quorumor_succeed(quorumor_node* node, const void* order, size_t size) {
+  return with_open_node(node, [&](Node& self) { self.succeed(bytes_from(order, size, "order")); });
 }

@@ -53,6 +53,7 @@ const char* quorumor_status_text(quorumor_status status) {
     case QUORUMOR_CLOSED: return "node is closed";
     case QUORUMOR_FORKED: return "node belongs to the parent process";
     case QUORUMOR_NO_MEMORY: return "out of memory";
+    case QUORUMOR_CANCELLED: return "cancelled";
   }
   return "unknown status";
 }

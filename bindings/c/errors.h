@@ -1,6 +1,7 @@
 // Keeps exceptions from crossing the C interface, and checks the pointers that C passes.
 #pragma once
 
+#include "node/embed/cancel_scope.h"
 #include "quorumor/node.h"
 #include "quorumor/quorumor.h"
 
@@ -26,6 +27,8 @@ quorumor_status guarded(const Work& work) {
     }
   } catch (const UsageError& error) {
     return report(QUORUMOR_INVALID, error.what());
+  } catch (const Cancelled& error) {
+    return report(QUORUMOR_CANCELLED, error.what());
   } catch (const std::bad_alloc&) {
     return report(QUORUMOR_NO_MEMORY, "out of memory");
   } catch (const std::exception& error) {

@@ -34,6 +34,10 @@ struct quorumor_node {
   pid_t process = ::getpid();
   std::atomic<bool> is_closed = false;
 };
+
+struct quorumor_scope {
+  quorumor::CancelScope scope{};
+};
 // NOLINTEND(readability-identifier-naming)
 
 namespace quorumor::c {

@@ -1,4 +1,5 @@
 // Fills NodeOptions from names and texts, so that a new option needs no new symbol.
+#include "base/duration_text.h"
 #include "base/text.h"
 #include "base/typed_text.h"
 #include "bindings/c/handles.h"
@@ -21,7 +22,10 @@ int choice_from(const std::string& name, const std::string& value, const std::ve
 
 void set_option(NodeOptions& options, const std::string& name, const std::string& value) {
   const std::map<std::string_view, std::string*> texts{{"directory", &options.directory},
-                                                       {"passphrase_file", &options.passphrase_file}};
+                                                       {"passphrase_file", &options.passphrase_file},
+                                                       {"invitation", &options.invitation},
+                                                       {"name", &options.name},
+                                                       {"root", &options.root}};
   const std::map<std::string_view, std::vector<std::string>*> lists{{"bind", &options.bind},
                                                                     {"join", &options.join},
                                                                     {"quorum_events", &options.quorum_events},
@@ -41,6 +45,10 @@ void set_option(NodeOptions& options, const std::string& name, const std::string
     *flags.at(name) = *flag;
   } else if (name == "advertise") {
     options.advertise = value;
+  } else if (name == "invitation_timeout") {
+    const auto timeout = parse_duration(value);
+    if (!timeout) refuse_value(name, value, "1ms to 1h");
+    options.invitation_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout);
   } else if (name == "preset") {
     options.preset = static_cast<NodeOptions::Preset>(choice_from(name, value, {"lan", "wan", "local"}));
   } else if (name == "protocol") {
@@ -80,6 +88,17 @@ quorumor_status quorumor_options_accept_pool(quorumor_options* options, const ch
   return guarded([&] {
     auto& pools = required(options, "options").node.accepted_pools;
     pools.push_back({text_from(name, "name"), text_from(authority, "authority"), text_from(label, "label"), liars});
+  });
+}
+
+quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const char* name, const char* root) {
+  return guarded([&] {
+    auto& pools = required(options, "options").node.accepted_pools;
+    const auto pool = std::ranges::find(pools, text_from(name, "name"), &quorumor::AcceptedPool::name);
+    if (pool == pools.end()) {
+      throw quorumor::UsageError("no accepted pool has this name; call quorumor_options_accept_pool first");
+    }
+    pool->root = text_from(root, "root");
   });
 }
 

@@ -132,6 +132,15 @@ quorumor_quorum to_c(Arena& /*arena*/, const QuorumInfo& quorum) {
           .in_touch = quorum.in_touch};
 }
 
+quorumor_lease to_c(Arena& /*arena*/, const LeaseInfo& lease) {
+  return {.leader = lease.leader.c_str(),
+          .reason = lease.reason.c_str(),
+          .token = lease.token,
+          .until_ms = static_cast<std::uint64_t>(std::chrono::floor<std::chrono::milliseconds>(lease.until).count()),
+          .wait_ms = static_cast<std::uint64_t>(lease.wait.count()),
+          .held = lease.held};
+}
+
 quorumor_keys to_c(Arena& arena, const KeysInfo& keys) {
   return {.epoch = keys.epoch,
           .retired_through = keys.retired_through,
@@ -140,6 +149,10 @@ quorumor_keys to_c(Arena& arena, const KeysInfo& keys) {
           .holders = keys.holders,
           .laggards = to_c(arena, keys.laggards),
           .keymaster = keys.keymaster};
+}
+
+quorumor_term to_c(Arena& /*arena*/, const TermInfo& term) {
+  return {.authority = term.authority.c_str(), .root = term.root.c_str(), .number = term.number};
 }
 
 quorumor_stats to_c(Arena& arena, const std::map<std::string, std::uint64_t>& stats) {

@@ -47,7 +47,9 @@ quorumor_state to_c(Arena& arena, const StateUpdate& update);
 quorumor_states to_c(Arena& arena, const std::vector<PublishedState>& states);
 quorumor_view to_c(Arena& arena, const ViewInfo& view);
 quorumor_quorum to_c(Arena& arena, const QuorumInfo& quorum);
+quorumor_lease to_c(Arena& arena, const LeaseInfo& lease);
 quorumor_keys to_c(Arena& arena, const KeysInfo& keys);
+quorumor_term to_c(Arena& arena, const TermInfo& term);
 quorumor_stats to_c(Arena& arena, const std::map<std::string, std::uint64_t>& stats);
 quorumor_log_entry to_c(Arena& arena, const LogEntry& entry);
 

@@ -8,6 +8,7 @@ package quorumor
 import "C"
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"runtime"
@@ -16,13 +17,16 @@ import (
 	"unsafe"
 )
 
-// Every error of this package matches one of these with errors.Is. Its text is one line that says what to do.
+// Every error of this package matches one of these with errors.Is, or is the error of a context. Its text is one line
+// that says what to do.
 var (
 	ErrInvalid = errors.New("quorumor: invalid argument") // an argument or an option can never work
 	ErrFailed  = errors.New("quorumor: operation failed")
 	ErrTimeout = errors.New("quorumor: timed out") // only from Node.Leave
 	ErrClosed  = errors.New("quorumor: node is closed")
 )
+
+var errCancelled = errors.New("quorumor: cancelled") // checkContext replaces it
 
 type failure struct {
 	kind error
@@ -49,20 +53,62 @@ func check(call func() C.quorumor_status) error {
 		kind = ErrTimeout
 	case C.QUORUMOR_CLOSED:
 		kind = ErrClosed
+	case C.QUORUMOR_CANCELLED:
+		kind = errCancelled
 	}
 	return &failure{kind, C.GoString(C.quorumor_last_error())}
 }
 
+// checkContext runs a C function that may wait, and ends the wait when ctx is done. The call itself returns, so no
+// goroutine or thread stays behind.
+func checkContext(ctx context.Context, call func() C.quorumor_status) error {
+	if ctx.Done() == nil {
+		return check(call)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	runtime.LockOSThread() // a scope belongs to its thread
+	defer runtime.UnlockOSThread()
+	var scope *C.quorumor_scope
+	if err := check(func() C.quorumor_status { return C.quorumor_scope_begin(&scope) }); err != nil {
+		return err
+	}
+	returned := make(chan struct{})
+	go func() {
+		select {
+		case <-ctx.Done():
+			C.quorumor_scope_cancel(scope)
+			<-returned
+		case <-returned:
+		}
+	}()
+	defer func() {
+		returned <- struct{}{} // the goroutine no longer uses the scope
+		C.quorumor_scope_end(scope)
+	}()
+	if err := check(call); !errors.Is(err, errCancelled) {
+		return err
+	}
+	return ctx.Err()
+}
+
 // arguments holds the C copies of a call's arguments, and the first error in converting them.
 type arguments struct {
+	ctx    context.Context // nil unless the call can be cancelled
 	blocks []unsafe.Pointer
 	err    error
 }
 
 // check runs the C function unless an earlier step has failed.
 func (a *arguments) check(call func() C.quorumor_status) {
-	if a.err == nil {
+	if a.err != nil {
+		return
+	}
+	if a.ctx == nil {
 		a.err = check(call)
+	} else {
+		a.err = checkContext(a.ctx, call)
 	}
 }
 

@@ -2,12 +2,16 @@
 //
 // All methods are safe for concurrent use. A duration of zero selects the stated default. Everything that other members
 // send is untrusted input.
+//
+// Each call that waits has a form with a context, which returns the context's error as soon as the context is done.
+// Timeouts apply in both forms.
 package quorumor
 
 // #include <quorumor/quorumor.h>
 import "C"
 
 import (
+	"context"
 	"errors"
 	"sync"
 	"time"
@@ -41,14 +45,19 @@ type QueryOptions struct {
 // Among limits a choice to the members with this role and this zone. An empty text matches all.
 type Among struct{ Role, Zone string }
 
-// Start returns once the node's sockets are bound. The node joins in the background.
-func Start(options Options) (*Node, error) {
+// Start returns once the node's sockets are bound. The node joins in the background. With an invitation and no
+// credential in the directory, Start first waits until the node is admitted.
+func Start(options Options) (*Node, error) { return StartContext(context.Background(), options) }
+
+// StartContext is Start with a context. The context does not affect a node that has started.
+func StartContext(ctx context.Context, options Options) (*Node, error) {
 	var a arguments
 	var converted *C.quorumor_options
 	var handle *C.quorumor_node
 	a.check(func() C.quorumor_status { return C.quorumor_options_create(&converted) })
 	defer C.quorumor_options_destroy(converted)
 	options.apply(&a, converted)
+	a.ctx = ctx
 	a.check(func() C.quorumor_status { return C.quorumor_start(converted, &handle) })
 	if err := a.finish(); err != nil {
 		return nil, err
@@ -116,7 +125,7 @@ func get[From, To any](n *Node, a *arguments, convert func(*From) To,
 	return convert(result), nil
 }
 
-// Join also joins through this HOST:PORT, in the background.
+// Join also joins through this HOST[:PORT], in the background.
 func (n *Node) Join(endpoint string) error {
 	var a arguments
 	text := a.text(endpoint)
@@ -131,7 +140,12 @@ func (n *Node) Renew() error {
 // Leave tells the other members that this node leaves. It returns ErrTimeout if too few of them acknowledge that. The
 // default timeout is 6 seconds.
 func (n *Node) Leave(timeout time.Duration) error {
-	var a arguments
+	return n.LeaveContext(context.Background(), timeout)
+}
+
+// LeaveContext is Leave with a context. The node keeps leaving after a cancellation.
+func (n *Node) LeaveContext(ctx context.Context, timeout time.Duration) error {
+	a := arguments{ctx: ctx}
 	wait := a.milliseconds(timeout, 6*time.Second)
 	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_leave(h, wait) })
 }
@@ -189,7 +203,12 @@ func (n *Node) Propose(name string, payload []byte, options EventOptions) error 
 // Send sends at most 16 MiB to one member, given by its name or id, and waits for the acknowledgment. The default
 // timeout is 10 seconds.
 func (n *Node) Send(member, name string, payload []byte, timeout time.Duration) error {
-	var a arguments
+	return n.SendContext(context.Background(), member, name, payload, timeout)
+}
+
+// SendContext is Send with a context. The member may still get a cancelled message.
+func (n *Node) SendContext(ctx context.Context, member, name string, payload []byte, timeout time.Duration) error {
+	a := arguments{ctx: ctx}
 	to, text, wait := a.text(member), a.text(name), a.milliseconds(timeout, 10*time.Second)
 	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
 		return C.quorumor_send(h, to, text, address(payload), C.size_t(len(payload)), wait)
@@ -198,7 +217,21 @@ func (n *Node) Send(member, name string, payload []byte, timeout time.Duration) 
 
 // Query asks members, and waits for all answers or the timeout.
 func (n *Node) Query(name string, payload []byte, options QueryOptions) (Answers, error) {
-	var a arguments
+	return n.QueryContext(context.Background(), name, payload, options)
+}
+
+// QueryContext is Query with a context. A node has at most 16 open queries, and a cancelled one counts until its
+// answers, its timeout or the context's deadline have come.
+func (n *Node) QueryContext(ctx context.Context, name string, payload []byte, options QueryOptions) (Answers, error) {
+	a := arguments{ctx: ctx}
+	wait := a.milliseconds(options.Timeout, 10*time.Second)
+	deadline, hasDeadline := ctx.Deadline()
+	if left := time.Until(deadline); hasDeadline && left < time.Duration(wait)*time.Millisecond {
+		if left <= 0 {
+			return Answers{}, context.DeadlineExceeded
+		}
+		wait = a.milliseconds(left, 0)
+	}
 	var names []*C.char
 	for _, member := range options.Names {
 		names = append(names, a.text(member))
@@ -215,15 +248,24 @@ func (n *Node) Query(name string, payload []byte, options QueryOptions) (Answers
 	filter := C.quorumor_filter{zone: a.optionalText(options.Zone)}
 	filter.names.items, filter.names.count = array(&a, names)
 	filter.tags.items, filter.tags.count = array(&a, tags)
-	text, wait, large := a.text(name), a.milliseconds(options.Timeout, 10*time.Second), C.bool(options.LargeAnswers)
-	return get(n, &a, toAnswers, func(h *C.quorumor_node, out **C.quorumor_answers) C.quorumor_status {
+	text, large := a.text(name), C.bool(options.LargeAnswers)
+	answers, err := get(n, &a, toAnswers, func(h *C.quorumor_node, out **C.quorumor_answers) C.quorumor_status {
 		return C.quorumor_query(h, text, address(payload), C.size_t(len(payload)), wait, &filter, large, out)
 	})
+	if err == nil && hasDeadline && time.Until(deadline) <= 0 {
+		return Answers{}, context.DeadlineExceeded // the query may end just before the context notices its deadline
+	}
+	return answers, err
 }
 
 // ChangeState changes all of these keys or none, and returns when they are on disk. A nil value deletes its key.
 func (n *Node) ChangeState(changes map[string][]byte) error {
-	var a arguments
+	return n.ChangeStateContext(context.Background(), changes)
+}
+
+// ChangeStateContext is ChangeState with a context. A cancelled change may still be stored.
+func (n *Node) ChangeStateContext(ctx context.Context, changes map[string][]byte) error {
+	a := arguments{ctx: ctx}
 	var pairs []C.quorumor_pair
 	for key, value := range changes {
 		pair := a.pair(key, string(value))
@@ -277,6 +319,43 @@ func (n *Node) Quorum() (Quorum, error) {
 	})
 }
 
+// AskLease asks the voters for the leader's lease or its renewal, and waits for one probe interval at most. A refusal
+// is no error, and does not shorten an earlier lease. Call it every 200 ms or so: only a leader sends anything. It
+// returns ErrFailed while this node has no view, and if no member matches.
+func (n *Node) AskLease(among Among) (Lease, error) {
+	return n.AskLeaseContext(context.Background(), among)
+}
+
+// AskLeaseContext is AskLease with a context.
+func (n *Node) AskLeaseContext(ctx context.Context, among Among) (Lease, error) {
+	a := arguments{ctx: ctx}
+	role, zone := a.text(among.Role), a.text(among.Zone)
+	return get(n, &a, toLease, func(h *C.quorumor_node, out **C.quorumor_lease) C.quorumor_status {
+		return C.quorumor_ask_lease(h, role, zone, out)
+	})
+}
+
+// HoldsLease reports whether this node's lease is not released and lasts longer than margin. It never waits, and is
+// false after any error. Use it instead of a timer: Go's clock stands still while the machine is suspended.
+func (n *Node) HoldsLease(among Among, margin time.Duration) bool {
+	var a arguments
+	var holds C.bool
+	role, zone, least := a.text(among.Role), a.text(among.Zone), a.milliseconds(margin, 0)
+	err := n.call(&a, func(h *C.quorumor_node) C.quorumor_status {
+		holds = C.quorumor_holds_lease(h, role, zone, least)
+		return C.QUORUMOR_OK
+	})
+	return err == nil && bool(holds)
+}
+
+// ReleaseLease says that this program has stopped acting, so the next leader need not wait for the lease to end. Call
+// it before Leave, and when another member leads.
+func (n *Node) ReleaseLease(among Among) error {
+	var a arguments
+	role, zone := a.text(among.Role), a.text(among.Zone)
+	return n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_release_lease(h, role, zone) })
+}
+
 // Keys returns the newest epoch, and which members hold its key.
 func (n *Node) Keys() (Keys, error) {
 	return get(n, new(arguments), toKeys, func(h *C.quorumor_node, out **C.quorumor_keys) C.quorumor_status {
@@ -287,9 +366,30 @@ func (n *Node) Keys() (Keys, error) {
 // RotateKey gives the cluster a new key, and returns its epoch once every live member holds it. It needs the role
 // keymaster. The default timeout is 1 minute.
 func (n *Node) RotateKey(timeout time.Duration) (uint64, error) {
-	var a arguments
+	return n.RotateKeyContext(context.Background(), timeout)
+}
+
+// RotateKeyContext is RotateKey with a context. After a cancellation the new key keeps spreading, and the older
+// keys stay valid.
+func (n *Node) RotateKeyContext(ctx context.Context, timeout time.Duration) (uint64, error) {
+	a := arguments{ctx: ctx}
 	var epoch C.uint64_t
 	wait := a.milliseconds(timeout, time.Minute)
 	err := n.call(&a, func(h *C.quorumor_node) C.quorumor_status { return C.quorumor_rotate_key(h, wait, &epoch) })
 	return uint64(epoch), err
+}
+
+// Term returns this node's term, with its authority and root.
+func (n *Node) Term() (Term, error) {
+	return get(n, new(arguments), toTerm, func(h *C.quorumor_node, out **C.quorumor_term) C.quorumor_status {
+		return C.quorumor_get_term(h, out)
+	})
+}
+
+// Succeed begins a new term for the whole cluster, and returns when this node is in it. The order is the content of
+// the file that `quorumor root sign` has written.
+func (n *Node) Succeed(order []byte) error {
+	return n.call(new(arguments), func(h *C.quorumor_node) C.quorumor_status {
+		return C.quorumor_succeed(h, address(order), C.size_t(len(order)))
+	})
 }

@@ -2,9 +2,12 @@ package quorumor
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -76,8 +79,10 @@ func TestCluster(t *testing.T) {
 	equal(t, next(t, node, func(l *LogEntry) bool { return l.Kind == "joined" }).Level, "info")
 	next(t, node, func(n *Notice) bool { return n.Kind == "joined" })
 	eventually(t, func() bool { return must(node.Stats())["members_alive"] == 3 })
+	equal(t, must(node.Term()).Number, 1)
+	equal(t, errors.Is(node.Succeed([]byte("junk")), ErrInvalid), true)
 
-	for _, step := range []func(*testing.T, *Node){checkMembers, checkData, checkQueries, checkViews, checkRotation} {
+	for _, step := range []func(*testing.T, *Node){checkMembers, checkData, checkQueries, checkViews, checkLease, checkRotation, checkContexts} {
 		step(t, node)
 	}
 
@@ -94,6 +99,30 @@ func TestCluster(t *testing.T) {
 	equal(t, errors.Is(node.SetTags(nil), ErrClosed), true)
 	for range node.Items() {
 	}
+}
+
+func TestInvitation(t *testing.T) {
+	if os.Getenv("QUORUMOR_TEST_SEED") == "" {
+		t.Skip("run `ctest -R go_module`")
+	}
+	place := filepath.Dir(os.Getenv("QUORUMOR_TEST_DIRECTORY"))
+	options := Options{
+		Directory: filepath.Join(place, "invited"), Bind: []string{"127.0.0.1:0"}, Preset: "local",
+		Invitation: filepath.Join(place, "unanswered"), Name: "invited-1", InvitationTimeout: time.Hour,
+	}
+	descriptors := len(must(os.ReadDir("/proc/self/fd")))
+	ctx, cancel := context.WithTimeout(context.Background(), 500*time.Millisecond)
+	defer cancel()
+	_, err := StartContext(ctx, options)
+	equal(t, err, context.DeadlineExceeded)
+	eventually(t, func() bool { return len(must(os.ReadDir("/proc/self/fd"))) <= descriptors })
+
+	options.Invitation, options.InvitationTimeout = filepath.Join(place, "invitation"), patience
+	node := must(Start(options))
+	defer node.Close()
+	next(t, node, func(n *Notice) bool { return n.Kind == "joined" })
+	equal(t, must(node.Members())[0].Name, "invited-1")
+	equal(t, node.Leave(patience), nil)
 }
 
 func checkMembers(t *testing.T, node *Node) {
@@ -149,6 +178,48 @@ func checkViews(t *testing.T, node *Node) {
 	equal(t, []any{leader.Members[0].Name, leader.Token > 0}, []any{"n1", true})
 	equal(t, len(must(node.Leader(Among{Role: "nobody"})).Members), 0)
 	equal(t, len(must(node.Owners([]byte("key"), 3, Among{Role: "keymaster"})).Members), 2)
+}
+
+func checkLease(t *testing.T, node *Node) {
+	east := Among{Zone: "east"}
+	equal(t, node.HoldsLease(east, 0), false)
+	eventually(t, func() bool {
+		lease := must(node.AskLease(east))
+		return lease.Held && lease.Leader == "go" && lease.Token > 0 && lease.Until > 0 && node.HoldsLease(east, 0)
+	})
+	equal(t, node.HoldsLease(east, time.Hour), false)
+	equal(t, node.ReleaseLease(east), nil)
+	equal(t, node.HoldsLease(east, 0), false)
+	refused := must(node.AskLease(Among{}))
+	equal(t, []any{refused.Held, refused.Leader}, []any{false, "n1"})
+}
+
+// Nobody answers these queries, so only their contexts can end them.
+func checkContexts(t *testing.T, node *Node) {
+	own, goroutines := QueryOptions{Timeout: time.Hour, Names: []string{"go"}}, runtime.NumGoroutine()
+	ctx, cancel := context.WithCancel(context.Background())
+	equal(t, node.SendContext(ctx, "n1", "job", nil, 0), nil)
+	ended := make(chan error)
+	go func() {
+		_, err := node.QueryContext(ctx, "cancelled", nil, own)
+		ended <- err
+	}()
+	query := next(t, node, func(q *Query) bool { return q.Name == "cancelled" })
+	cancel()
+	equal(t, <-ended, context.Canceled)
+	equal(t, query.Answer(nil), nil) // too late, and harmless
+
+	equal(t, node.LeaveContext(ctx, 0), context.Canceled)
+	equal(t, node.ChangeStateContext(ctx, map[string][]byte{"never": {}}), context.Canceled)
+	equal(t, len(must(node.States("never"))), 0)
+
+	for i := 0; i < 20; i++ { // more than the limit of open queries
+		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+		_, err := node.QueryContext(ctx, "late", nil, own)
+		cancel()
+		equal(t, err, context.DeadlineExceeded)
+	}
+	eventually(t, func() bool { return runtime.NumGoroutine() <= goroutines })
 }
 
 func checkRotation(t *testing.T, node *Node) {

@@ -3,12 +3,15 @@ package quorumor
 // #include <quorumor/quorumor.h>
 import "C"
 
-import "strconv"
+import (
+	"strconv"
+	"time"
+)
 
-// Options says how a node starts. Addresses are HOST:PORT.
+// Options says how a node starts. Addresses are HOST[:PORT], as for an agent.
 type Options struct {
-	Directory      string   // an admitted node's directory
-	Bind           []string // port 0 picks a free port
+	Directory      string   // the node's directory
+	Bind           []string // port 0 picks a free port; empty: all addresses
 	Advertise      string
 	Join           []string
 	Bootstrap      bool              // start a new cluster; needs the role keymaster
@@ -24,6 +27,12 @@ type Options struct {
 	Queries        bool   // receive *Query items; otherwise the node declines queries
 	LogLevel       string // debug, info, warning or error: receive *LogEntry items from this level up
 	Voters         bool   // with Bootstrap and Views: only members with the role "voter" vote
+
+	Invitation        string        // a file from `quorumor authority invite`, used while Directory has no credential
+	Name              string        // under which the invitation admits this node; default: the host name
+	InvitationTimeout time.Duration // how long Start waits for admission; default 1 minute
+
+	Root string // the fingerprint of the root that may replace the authority; default: the one that it names
 }
 
 // AcceptedPool is another cluster whose forwarded events and queries a node accepts.
@@ -31,6 +40,7 @@ type AcceptedPool struct {
 	Name             string
 	Authority, Label string // `quorumor authority show` prints them
 	Liars            int    // a quorum event from there needs more signers than this
+	Root             string // the fingerprint of its root: the node then follows it to a new authority
 }
 
 func (o *Options) apply(a *arguments, to *C.quorumor_options) {
@@ -42,10 +52,14 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 		"directory": o.Directory, "advertise": o.Advertise, "preset": o.Preset, "passphrase_file": o.PassphraseFile,
 		"log_level": o.LogLevel, "bootstrap": strconv.FormatBool(o.Bootstrap), "views": strconv.FormatBool(o.Views),
 		"admin_socket": strconv.FormatBool(o.AdminSocket), "voters": strconv.FormatBool(o.Voters),
+		"invitation": o.Invitation, "name": o.Name, "root": o.Root,
 	} {
 		if value != "" {
 			set(name, value)
 		}
+	}
+	if o.InvitationTimeout != 0 {
+		set("invitation_timeout", strconv.Itoa(int(a.milliseconds(o.InvitationTimeout, 0)))+"ms")
 	}
 	for name, values := range map[string][]string{
 		"bind": o.Bind, "join": o.Join, "quorum_events": o.QuorumEvents, "refused_events": o.RefusedEvents,
@@ -64,6 +78,8 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 	for _, pool := range o.AcceptedPools {
 		name, authority, label, liars := a.text(pool.Name), a.text(pool.Authority), a.text(pool.Label), a.count(pool.Liars)
 		a.check(func() C.quorumor_status { return C.quorumor_options_accept_pool(to, name, authority, label, liars) })
+		root := a.text(pool.Root)
+		a.check(func() C.quorumor_status { return C.quorumor_options_set_pool_root(to, name, root) })
 	}
 	var kinds C.uint32_t = C.QUORUMOR_NOTICE | C.QUORUMOR_EVENT | C.QUORUMOR_MESSAGE | C.QUORUMOR_STATE | C.QUORUMOR_VIEW
 	if o.Queries {

@@ -107,6 +107,16 @@ type Quorum struct {
 	Reason                                string // why there is no view or no quorum
 }
 
+// Lease is the result of AskLease. No two honest members hold the lease for one Among at once.
+type Lease struct {
+	Held   bool
+	Until  time.Duration // if Held: when it ends, on CLOCK_BOOTTIME; HoldsLease compares that with the clock
+	Token  uint64        // send it with each write: a process can be paused between its check and its write
+	Leader string        // the name of the member that leads
+	Wait   time.Duration // above 0 if this node leads, but its predecessor's lease may last this long
+	Reason string        // why the lease is not held
+}
+
 // Keys describes the cluster's keys. It never contains a key.
 type Keys struct {
 	Epoch, RetiredThrough uint64
@@ -114,6 +124,13 @@ type Keys struct {
 	Laggards              []string
 	Keymaster             bool
 	RotationAllowedIn     time.Duration
+}
+
+// Term is the time in which one authority rules the cluster.
+type Term struct {
+	Number    int
+	Authority string // its public key
+	Root      string // the fingerprint of the root that this node obeys; empty: it has none
 }
 
 func (*Notice) isItem()   {}
@@ -221,12 +238,23 @@ func toQuorum(q *C.quorumor_quorum) Quorum {
 	}
 }
 
+func toLease(l *C.quorumor_lease) Lease {
+	return Lease{
+		Held: bool(l.held), Until: time.Duration(l.until_ms) * time.Millisecond, Token: uint64(l.token),
+		Leader: toText(l.leader), Wait: time.Duration(l.wait_ms) * time.Millisecond, Reason: toText(l.reason),
+	}
+}
+
 func toKeys(k *C.quorumor_keys) Keys {
 	return Keys{
 		Epoch: uint64(k.epoch), RetiredThrough: uint64(k.retired_through), Alive: int(k.alive), Holders: int(k.holders),
 		Laggards: toTexts(&k.laggards), Keymaster: bool(k.keymaster),
 		RotationAllowedIn: time.Duration(k.rotation_allowed_in_ms) * time.Millisecond,
 	}
+}
+
+func toTerm(t *C.quorumor_term) Term {
+	return Term{Number: int(t.number), Authority: C.GoString(t.authority), Root: C.GoString(t.root)}
 }
 
 // takeItem converts and frees an item. A query keeps its item until the garbage collector finds it unused.

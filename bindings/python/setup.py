@@ -9,11 +9,15 @@ import shlex
 import shutil
 import subprocess
 import sys
-import sysconfig
 from pathlib import Path
 
-from setuptools import setup
+from setuptools import Distribution, setup
 from setuptools.command.build_py import build_py
+
+try:
+    from setuptools.command.bdist_wheel import bdist_wheel
+except ImportError:  # setuptools before 70.1
+    from wheel.bdist_wheel import bdist_wheel
 
 LIBRARY = "libquorumor-c.so.0"
 
@@ -45,5 +49,16 @@ class BuildWithLibrary(build_py):
         shutil.copyfile(library, target)
 
 
-# The wheel depends on the platform, but not on the version of Python.
-setup(cmdclass={"build_py": BuildWithLibrary}, options={"bdist_wheel": {"plat_name": sysconfig.get_platform()}})
+class PlatformDistribution(Distribution):
+    def has_ext_modules(self) -> bool:
+        """The library is machine code, so the package is not pure Python."""
+        return True
+
+
+class WheelForAnyPython(bdist_wheel):
+    def get_tag(self) -> tuple[str, str, str]:
+        """ctypes loads the library, so the wheel depends on the platform, but not on the version of Python."""
+        return "py3", "none", super().get_tag()[2]
+
+
+setup(distclass=PlatformDistribution, cmdclass={"build_py": BuildWithLibrary, "bdist_wheel": WheelForAnyPython})

@@ -19,12 +19,17 @@ TomlValue text_value(const std::string& text) { return {TomlValue::Kind::text, t
 // What the command line says, in the terms of the table of settings. A flag that was not given is empty.
 std::vector<GivenSetting> given_flags(const AgentFlags& o) {
   std::vector<GivenSetting> out;
-  const std::pair<const char*, const std::string&> texts[] = {
-      {"preset", o.preset},         {"dir", o.dir},
-      {"advertise", o.advertise},   {"log", o.log},
-      {"log_level", o.log_level},   {"http", o.http},
-      {"invitation", o.invitation}, {"name", o.name},
-      {"serf_rpc", o.serf_rpc},     {"serf_rpc_auth_file", o.serf_rpc_auth_file}};
+  const std::pair<const char*, const std::string&> texts[] = {{"preset", o.preset},
+                                                              {"dir", o.dir},
+                                                              {"advertise", o.advertise},
+                                                              {"log", o.log},
+                                                              {"log_level", o.log_level},
+                                                              {"http", o.http},
+                                                              {"invitation", o.invitation},
+                                                              {"name", o.name},
+                                                              {"serf_rpc", o.serf_rpc},
+                                                              {"serf_rpc_auth_file", o.serf_rpc_auth_file},
+                                                              {"root", o.root}};
   for (const auto& [key, text] : texts) {
     if (!text.empty()) out.push_back(given_by_flag("", key, text_value(text)));
   }
@@ -128,6 +133,8 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   add_path(c, "--invitation", o.invitation,
            "File from `quorumor authority invite`: admits this node at its first start");
   c->add_option("--name", o.name, "With --invitation: this node's name (the host name)")->check(not_empty);
+  c->add_option("--root", o.root, "Fingerprint of the root that may replace the authority (the one that it names)")
+      ->check(not_empty);
   c->add_flag("--bootstrap", o.bootstrap, "Start a new cluster (its first node; needs the keymaster role)");
   c->add_option("--pool", o.pools, "With --bootstrap and several [[pool]] tables: the pool to start; may repeat")
       ->transform([](const std::string& name) { return word_from(name); });
@@ -180,8 +187,8 @@ void add_agent_command(CLI::App& app, Chosen& chosen, const std::string& release
       "Each setting can also be a variable, such as QUORUMOR_JOIN. Flags override variables, and those the file.\n"
       "Exit codes: 0 left, 1 failed, 2 wrong command or configuration, 3 revoked by the authority, 4 its identity is "
       "used elsewhere.\n"
-      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers and new join "
-      "addresses.");
+      "Signals: SIGTERM, SIGINT and SIGQUIT leave first; SIGHUP reloads log_level, tags, handlers, health checks "
+      "and new join addresses.");
   c->callback([o, &chosen, release] { chosen = [o, release] { return run(*o, release); }; });
 }
 

@@ -11,7 +11,7 @@ struct AgentFlags {
   std::string config, dir, advertise;
   std::vector<std::string> bind, join, pools;
   bool bootstrap = false, views = false, voters = false;
-  std::string preset, log, log_level, http, invitation, name;
+  std::string preset, log, log_level, http, invitation, name, root;
   std::string serf_rpc, serf_rpc_auth_file;
   std::string beta, epsilon, suite, defense, path_attacker, protocol;
   std::string passphrase_file, passphrase_credential;

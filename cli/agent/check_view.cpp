@@ -28,8 +28,9 @@ CheckResult quorum_of(const api::Status& status) {
   if (const auto& deaths = status.declares_deaths; deaths && !deaths->allowed) {
     return {"quorum", false, "this node cannot declare deaths: " + text(deaths->message)};
   }
-  if (!o.quorum) return {"quorum", false, "too few members are alive to declare anybody dead"};
-  return {"quorum", true, text(o.k) + " of " + text(o.m) + " observers must agree on a death"};
+  if (!o.quorum) return {"quorum", false, "no death quorum: too few members are alive"};
+  if (o.m == 0) return {"quorum", true, "this node is alone, and needs no death quorum"};
+  return {"quorum", true, "the death quorum is " + text(o.k) + " of " + counted(o.m, "observer", "observers")};
 }
 
 CheckResult suspects_of(const api::Status& status, std::int64_t most) {
@@ -40,7 +41,7 @@ CheckResult suspects_of(const api::Status& status, std::int64_t most) {
                 " suspect, unreachable or failed; see `quorumor members`"};
   }
   return {"suspects", std::cmp_less_equal(found, most),
-          found == 0 ? "no member is in doubt"
+          found == 0 ? "no member is suspect or unreachable"
                      : counted(found, "member is", "members are") + " suspect or unreachable; see `quorumor members`"};
 }
 

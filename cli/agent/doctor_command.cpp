@@ -13,6 +13,7 @@
 #include "node/io/clock.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/state_directory.h"
+#include "node/io/tls/hybrid.h"
 #include "node/io/udp/binding.h"
 
 #include <sys/resource.h>
@@ -179,6 +180,7 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
     }
     std::ranges::move(judge_seed(report, self), std::back_inserter(findings));
   }
+  findings.push_back(judge_tls(reports, has_hybrid_tls(), openssl_release()));
   if (const auto nat = judge_nat(reports, advertised)) findings.push_back(*nat);
   if (settings.advertise.empty()) return;
   if (const auto doubt = judge_advertise(reports, advertised)) findings.push_back(*doubt);

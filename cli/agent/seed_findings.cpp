@@ -1,5 +1,7 @@
 #include "cli/agent/seed_findings.h"
 
+#include "node/io/tls/hybrid.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -52,6 +54,7 @@ CheckResult judge_stream(const SeedReport& report, const Subject& self) {
               seed_text(report) + ": no TCP connection: " + report.error +
                   "; check the address, that member and the firewalls between"};
     case SeedReport::Stage::no_tls:
+      if (report.needs_hybrid) return {"seed", false, "refused by " + seed_text(report) + ": " + report.error};
       return {"seed", false,
               seed_text(report) + ": TCP works, but TLS failed: " + report.error +
                   "; check whether another program or a TLS proxy has that port, and the MTU of the path"};
@@ -119,6 +122,21 @@ std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& sel
                                      "split them", "raise the path's MTU to 1280 or let fragments through"));
   }
   return out;
+}
+
+CheckResult judge_tls(std::span<const SeedReport> reports, bool has_hybrid, const std::string& openssl) {
+  const std::string library = "OpenSSL " + openssl;
+  if (!has_hybrid) {
+    const bool is_refused = std::ranges::any_of(reports, &SeedReport::needs_hybrid);
+    return {"tls", !is_refused,
+            "classical: " + library + " lacks " + kHybridGroup + ", which the feature post-quantum needs"};
+  }
+  std::string classical;
+  for (const SeedReport& report : reports) {
+    if (report.stage < SeedReport::Stage::tls || report.is_hybrid) continue;
+    classical += (classical.empty() ? ", but TLS is classical with " : ", ") + report.name;
+  }
+  return {"tls", true, "hybrid: " + library + " has " + kHybridGroup + classical};
 }
 
 std::optional<CheckResult> judge_advertise(std::span<const SeedReport> reports, std::span<const Endpoint> advertised) {

@@ -27,6 +27,8 @@ struct SeedReport {
   Endpoint at;
   Stage stage = Stage::unresolved;
   std::string error;
+  bool needs_hybrid = false;  // no_tls: the seed requires hybrid TLS
+  bool is_hybrid = false;     // from `tls` on
   VisitAnswer answer;
   // The rest is set if the answer is a ticket.
   std::optional<Endpoint> socket;    // the UDP socket that sent the echoes; empty: none has the seed's IP version
@@ -37,6 +39,8 @@ struct SeedReport {
 
 // The subjects are "seed", and where they could be tested "udp" and "mtu".
 std::vector<CheckResult> judge_seed(const SeedReport& report, const Subject& self);
+// The key exchange with the seeds. `openssl` is this machine's version.
+CheckResult judge_tls(std::span<const SeedReport> reports, bool has_hybrid, const std::string& openssl);
 // Empty if no seed gave a ticket.
 std::optional<CheckResult> judge_nat(std::span<const SeedReport> reports, std::span<const Endpoint> advertised);
 // A warning if seeds see this node, but none at the host of an address that `advertise` sets.

@@ -89,7 +89,10 @@ void SeedVisits::greet(SeedReport& report) {
   std::optional<ByteArray<32>> exporter;
   bool is_closed = false;
   const auto deliver = [&](StreamId /*id*/, const StreamEvent& event) {
-    if (event.kind == StreamEvent::Kind::connected) exporter = event.exporter;
+    if (event.kind == StreamEvent::Kind::connected) {
+      exporter = event.exporter;
+      report.is_hybrid = event.is_hybrid;
+    }
     if (event.kind == StreamEvent::Kind::data && visitor) visitor->on_data(event.data);
     if (event.kind == StreamEvent::Kind::closed) is_closed = true;
   };
@@ -109,6 +112,7 @@ void SeedVisits::greet(SeedReport& report) {
     const DialFailure* const failure = streams.dial_failure(report.at);
     if (failure == nullptr || !failure->is_tls) report.stage = SeedReport::Stage::no_tcp;
     report.error = failure != nullptr ? failure->message : "no answer in time";
+    report.needs_hybrid = failure != nullptr && failure->needs_hybrid;
     return;
   }
   report.stage = SeedReport::Stage::tls;

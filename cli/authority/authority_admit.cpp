@@ -322,7 +322,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   c->add_option("--request", o->request, "The token that `quorumor node init` printed elsewhere ('-': standard input)");
   add_carried_out(c, o->out, "With --request or --renew: where to write the bundle for the node");
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
   c->footer(
       "Examples:\n"
       "  quorumor authority admit --authority ~/authority --name n1 --role keymaster --dir "

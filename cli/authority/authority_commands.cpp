@@ -4,8 +4,10 @@
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
 #include "cli/common/weak_passphrase.h"
+#include "cli/root/root_commands.h"
 #include "pki/files/system_rng.h"
 #include "pki/shared_secret.h"
+#include "pki/token/token_uri.h"
 
 #include <boost/json/value.hpp>
 
@@ -18,23 +20,28 @@ namespace json = boost::json;
 
 // Of all the group's commands; each uses its own few.
 struct AuthorityOptions {
-  std::string authority, label, out, from, passphrase_file, secret_file;
+  std::string authority, label, out, from, key, passphrase_file, secret_file;
   bool json = false;
 };
 
 // --- init ---
 
 Fallible<AuthorityDirectory> make_authority(const AuthorityOptions& o) {
+  if (!o.key.empty() && !(o.from.empty() && o.secret_file.empty())) {
+    return misuse("--key excludes --from and --shared-secret-file; give one of them");
+  }
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  warn_if_weak(passphrase);
   SystemRng rng;
   if (!o.secret_file.empty()) {
     if (!o.from.empty()) return misuse("--shared-secret-file and --from exclude each other; give one of them");
+    warn_if_weak(passphrase);
     BOOST_OUTCOME_TRY(auto key, authority_from_file(o.secret_file, o.label));
     return AuthorityDirectory::create(o.out, o.label, passphrase, rng, std::move(key));
   }
-  if (o.from.empty()) return AuthorityDirectory::create(o.out, o.label, passphrase, rng);
+  if (o.from.empty()) return create_authority(o.out, o.label, o.key, passphrase, rng);
   BOOST_OUTCOME_TRY(const auto from, AuthorityDirectory::open(o.from));
+  BOOST_OUTCOME_TRY(const std::string uri, from.key_uri());
+  if (uri.empty()) warn_if_weak(passphrase);
   return AuthorityDirectory::create_from(o.out, o.label, from, passphrase, rng);
 }
 
@@ -55,17 +62,18 @@ std::string next_steps(const AuthorityOptions& o) {
 
 Fallible<int> init(const AuthorityOptions& o) {
   BOOST_OUTCOME_TRY(const auto made, make_authority(o));
-  BOOST_OUTCOME_TRY(const bool sealed, made.is_sealed());
   json::object out;
   describe(out, made);
   out["dir"] = o.out;
-  out["sealed"] = sealed;
+  BOOST_OUTCOME_TRY(const std::string key, describe_key(out, made));
+  BOOST_OUTCOME_TRY(const bool sealed, made.is_sealed());
   return print_answer(o.json,
-                      "Made the authority '" + o.label + "' in " + o.out +
-                          (sealed ? ", its key sealed with the passphrase.\n" : ", its key not sealed.\n") +
-                          "Cluster id " + to_hex(made.cluster()) +
-                          "\nKeep this directory offline and backed up: anyone who has it controls the cluster.\n" +
-                          next_steps(o),
+                      "Made the authority '" + o.label + "' in " + o.out + ", its key " + key +
+                          (sealed ? " with the passphrase" : "") + ".\nCluster id " + to_hex(made.cluster()) + "\n" +
+                          (!out.contains("key_uri")
+                               ? "Keep this directory offline and backed up: anyone who has it controls the cluster."
+                               : kTokenAdvice) +
+                          "\n" + next_steps(o),
                       out);
 }
 
@@ -83,11 +91,15 @@ Fallible<int> back_up(const AuthorityOptions& o) {
   json::object out;
   describe(out, authority);
   out["backup"] = o.out;
-  out["sealed"] = sealed;
+  BOOST_OUTCOME_TRYV(describe_key(out, authority));
+  const bool is_in_token = out.contains("key_uri");
+  const char* const advice = is_in_token ? "The key stays in its token, and this file cannot replace a lost token.\n"
+                             : sealed
+                                 ? "It opens with the same passphrase.\n"
+                                 : "The key in it is not sealed: anyone who reads this file controls the cluster.\n";
   return print_answer(o.json,
-                      "Wrote " + o.out + ": key, label and ledger of '" + authority.label() + "'.\n" +
-                          (sealed ? "It opens with the same passphrase.\n"
-                                  : "The key in it is not sealed: anyone who reads this file controls the cluster.\n") +
+                      "Wrote " + o.out + (is_in_token ? ": key URI" : ": key") + ", label and ledger of '" +
+                          authority.label() + "'.\n" + advice +
                           "Make a new backup after every admission. To restore it:\n"
                           "  quorumor authority restore --from " +
                           shell_word(o.out) + " --out DIR\n",
@@ -120,8 +132,9 @@ void add_init(CLI::App* group, Chosen& chosen) {
   const auto o = std::make_shared<AuthorityOptions>();
   c->add_option("--label", o->label, "The cluster's name, such as prod/dc1")->required();
   add_path(c, "--out", o->out, "Directory to make")->required();
+  add_key_uri(c, "--key", o->key, "the key");
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "Seal the key with the passphrase in this file ('-': standard input)");
+           "Seal the key with the passphrase in this file; with --key, the token's PIN ('-': standard input)");
   add_path(c, "--from", o->from, "Use the key of this authority for a cluster with another label");
   add_path(c, "--shared-secret-file", o->secret_file,
            "Derive the key from the shared secret in this file, to revoke members of such a cluster");
@@ -151,6 +164,31 @@ Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::stri
   return authority.key(passphrase);
 }
 
+Fallible<AuthorityDirectory> create_authority(const std::string& path, const std::string& label,
+                                              const std::string& key_uri, const Passphrase& passphrase, Rng& rng) {
+  if (key_uri.empty()) warn_if_weak(passphrase);
+  BOOST_OUTCOME_TRY(auto made, AuthorityDirectory::create_with(path, label, key_uri, passphrase, rng));
+  if (!made.key_warning().empty()) warn(made.key_warning());
+  return made;
+}
+
+void add_key_uri(CLI::App* command, const std::string& name, std::string& into, const std::string& key) {
+  const auto is_uri = [](const std::string& text) {
+    return is_token_uri(text) ? std::string() : "must be a PKCS#11 URI, such as " + std::string(kTokenUriExample);
+  };
+  command->add_option(name, into, "Keep " + key + " in a PKCS#11 token, at this URI; it is generated if it is missing")
+      ->check(is_uri);
+}
+
+Fallible<std::string> describe_key(json::object& out, const AuthorityDirectory& authority) {
+  BOOST_OUTCOME_TRY(const bool sealed, authority.is_sealed());
+  BOOST_OUTCOME_TRY(const std::string uri, authority.key_uri());
+  out["sealed"] = sealed;
+  if (uri.empty()) return std::string(sealed ? "sealed" : "not sealed");
+  out["key_uri"] = uri;
+  return "in the token '" + uri + "'";
+}
+
 void add_authority_commands(CLI::App& app, Chosen& chosen) {
   auto* group =
       app.add_subcommand("authority", "Create an authority, admit and revoke nodes, make backups (needs no agent)");
@@ -170,6 +208,7 @@ void add_authority_commands(CLI::App& app, Chosen& chosen) {
   add_authority_orders(group, chosen);
   add_authority_eras(group, chosen);
   add_authority_standby(group, chosen);
+  add_authority_root(group, chosen);
   add_backup_and_restore(group, chosen);
   add_authority_learn(group, chosen);
 }

@@ -28,6 +28,8 @@ struct LearnWishes {
   bool is_quiet = false;                             // the command does not depend on knowing every admission
   std::vector<std::string> preferred{}, excepted{};  // as in NodeEvidence
 };
+// `from`: a node's directory, or a copy of one of its files.
+Fallible<NodeEvidence> read_evidence(const ClusterId& cluster, const std::string& from);
 // What `authority learn --from` does, with its warnings.
 Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::string& from,
                              const LearnWishes& wishes = {});
@@ -43,9 +45,23 @@ Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const 
 // Makes an invitation and writes its line. Returns its id.
 Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
                                        const InvitationRequest& request, const std::string& place);
+// protocol-3 implies protocol-2.
+Fallible<Features> parse_features(const std::vector<std::string>& names);
+// True if `inner` is `outer`, or lies below it.
+bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer);
 // Opens the key with the passphrase in this file, if one is named.
 Fallible<SigningKey> key_of(const AuthorityDirectory& authority, const std::string& passphrase_file);
-// Label, cluster id and public key.
+// As AuthorityDirectory::create_with, with warnings about the passphrase and the key.
+Fallible<AuthorityDirectory> create_authority(const std::string& path, const std::string& label,
+                                              const std::string& key_uri, const Passphrase& passphrase, Rng& rng);
+// An option that takes the PKCS#11 URI of a new key. `key` names that key in the help.
+void add_key_uri(CLI::App* command, const std::string& name, std::string& into, const std::string& key);
+inline constexpr const char* kTokenAdvice =
+    "Back up the directory. No backup holds the key, so also make a standby with `quorumor authority endorse --out "
+    "DIR`.";
+// Adds `sealed`, and `key_uri` for a key in a token. Returns the same in words that follow "its key".
+Fallible<std::string> describe_key(boost::json::object& out, const AuthorityDirectory& authority);
+// Label, cluster id and public key; the term and the root, if the cluster has a root.
 void describe(boost::json::object& out, const AuthorityDirectory& authority);
 inline boost::json::array to_array(const std::vector<std::string>& items) {
   return boost::json::array(items.begin(), items.end());

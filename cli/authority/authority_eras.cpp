@@ -1,4 +1,5 @@
 // `authority start-views`: signs the first view of a new era.
+#include "base/duration_text.h"
 #include "base/text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/client/asking.h"
@@ -23,6 +24,7 @@ struct EraOptions {
   std::string authority, passphrase_file, from, beta;
   std::vector<std::string> members;
   std::uint32_t era = 0;
+  Duration lease{};  // zero: not given
   bool json = false, voters = false, no_voters = false;
 };
 
@@ -51,6 +53,7 @@ Fallible<void> complete_from_agent(const AuthorityDirectory& authority, const st
   const boost::json::value* const section = status.source.if_contains(api::kViewsSection);
   if (section != nullptr && api::from_json<api::AgreedViews>(*section).view) {
     BOOST_OUTCOME_TRY(view, call_agent(dir, GetView{}));
+    if (view.lease_ms > 0) request.lease = std::chrono::milliseconds{view.lease_ms};
   } else {
     BOOST_OUTCOME_TRY(const auto keys, ask_for<api::Keys>(dir, "/v1/keys"));
     const auto newest = std::ranges::find(keys.epochs, "newest", &api::KeyEpoch::state);
@@ -74,15 +77,17 @@ int print_era_order(const EraOptions& o, const AgreedView& view) {
   out["view"] = to_string(view.number);
   out["token"] = view.number.token();
   out["beta"] = beta_text(view.beta_ppm);
+  out["lease_ms"] = view.lease.count();
   out["members"] = to_array(names);
   out["order"] = o.out.place;
   std::erase_if(members, [&view](const ViewMember& m) { return !m.may_vote(view.voting); });
   const api::Texts voters = api::list_of(members, [](const ViewMember& m) { return m.name; });
   const bool is_named = view.voting == Voting::named;
   if (is_named) out["named_voters"] = to_array(voters);
-  const std::string said = "View " + to_string(view.number) + ", beta " + beta_text(view.beta_ppm) + ", leader " +
-                           names.front() + ", members: " + comma_list(names) +
-                           (is_named ? ".\nNamed voters: " + comma_list(voters) : "") + ".\nWrote " +
+  const std::string said = "View " + to_string(view.number) + ", beta " + beta_text(view.beta_ppm) +
+                           (view.lease != kLeaseDefault ? ", lease " + to_text(Duration{view.lease}) : "") +
+                           ", leader " + names.front() + ", members: " + comma_list(names) +
+                           (is_named ? ".\nNamed voters: " + comma_list(voters) : ".\nAll members vote") + ".\nWrote " +
                            (o.out.is_standard() ? "the order" : o.out.place) +
                            " (no secret); pass it to any running node:\n  quorumor start-views " +
                            shell_word(o.out.place) + " --dir NODEDIR\n";
@@ -99,6 +104,7 @@ Fallible<int> sign_era(const EraOptions& o) {
     BOOST_OUTCOME_TRYV(complete_from_agent(authority, o.from, request));
   }
   if (o.voters || o.no_voters) request.voting = o.voters ? Voting::named : Voting::everybody;
+  if (o.lease != Duration{}) request.lease = std::chrono::ceil<std::chrono::milliseconds>(o.lease);
   if (!o.beta.empty()) {
     BOOST_OUTCOME_TRY(request.beta_ppm, parse_beta(o.beta));
   }
@@ -106,6 +112,11 @@ Fallible<int> sign_era(const EraOptions& o) {
   const auto hand_over = [&o](const EraOrder& order) { return stage_carried(o.out, "ORDER", encode_era_order(order)); };
   SystemRng rng;
   BOOST_OUTCOME_TRY(const auto order, authority.start_views(request, key, wall_now(), rng, hand_over));
+  if (o.from.empty() && !o.voters && !o.no_voters) {
+    warn(
+        "with this order all members vote, even if the cluster has named voters; to keep those, run this command "
+        "again with --voters");
+  }
   return print_era_order(o, *order.first.view);
 }
 
@@ -119,15 +130,23 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_path(c, "--from", o->from,
-           "A running node's directory, for its era, its beta and, without NAME, its live members");
+           "A running node's directory, for its era, its beta, who votes and, without NAME, its live members");
   c->add_option("--beta", o->beta, "The share of members that may lie (that of --from, otherwise 0.1)");
-  auto* const voters = c->add_flag("--voters", o->voters, "Only members with the role voter vote; needs protocol 3");
-  c->add_flag("--no-voters", o->no_voters, "All members vote, although --from has named voters")->excludes(voters);
+  add_duration(c, "--lease", o->lease,
+               "The length of the leader's lease (that of --from, otherwise 5s). Any but 5s switches on protocol-3",
+               kLeaseLeast, kLeaseMax);
+  auto* const voters = c->add_flag(
+      "--voters", o->voters,
+      "Only members with the role voter vote; needs protocol 3. Without --from, give it to keep named voters");
+  c->add_flag("--no-voters", o->no_voters,
+              "All members vote, even if --from has named voters (the default without --from)")
+      ->excludes(voters);
   c->add_option("--era", o->era, "The least era to use; a standby or a restored authority needs it without --from")
       ->check(whole_number());
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
   c->footer(
+      "Without --from or --voters, all members vote in the new era, even if the cluster has named voters now.\n"
       "Members that are cut off continue the old era until the order reaches them.\n"
       "Example:\n  quorumor authority start-views --from /var/lib/quorumor --authority ~/authority --out views.order");
   run_with(c, o, chosen, sign_era);

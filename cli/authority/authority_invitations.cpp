@@ -48,8 +48,8 @@ void warn_of_thieves(const Ledger& ledger, std::size_t uses) {
   const auto members = static_cast<std::size_t>(std::ranges::count_if(ledger.entries(), is_member));
   const std::size_t tolerated = members / 10;
   if (uses <= tolerated) return;
-  warn("keep this invitation secret: each use can add a lying member. Uses: " + std::to_string(uses) +
-       "; liars that the known members tolerate with beta 0.1: " + std::to_string(tolerated));
+  warn("a thief of this invitation could add " + std::to_string(uses) +
+       (uses == 1 ? " lying member" : " lying members") + ", which may be more than the cluster tolerates");
 }
 
 Fallible<int> invite(const InviteOptions& o) {
@@ -70,10 +70,11 @@ Fallible<int> invite(const InviteOptions& o) {
   const boost::json::object out{
       {"id", id}, {"name", request.pattern}, {"uses", o.uses}, {"expires", to_text(expires)}, {"invitation", o.out}};
   const std::string file = o.out == kStandardStream ? "FILE" : shell_word(o.out);
+  const std::string named = request.pattern == "*" ? "" : " named '" + request.pattern + "'";
   return print_answer_beside({o.out, true}, o.json,
                              "Invitation " + id + " admits " + std::to_string(o.uses) +
-                                 (o.uses == 1 ? " node" : " nodes") + " named '" + request.pattern + "' until " +
-                                 to_text(expires) + ".\nIt is a secret. Copy it to each new node, and run there:\n" +
+                                 (o.uses == 1 ? " node" : " nodes") + named + " until " + to_text(expires) +
+                                 ".\nKeep it secret. Copy it to each new node, and run there:\n" +
                                  "  quorumor agent --dir NODEDIR --invitation " + file + "\n",
                              out);
 }
@@ -177,7 +178,7 @@ void add_invite(CLI::App* group, Chosen& chosen) {
   c->add_option("--members", o->members, "The cluster's current size, as for `admit`");
   add_path(c, "--out", o->out, "Where to write the invitation, one secret line ('-': standard output)")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
   c->footer(
       "Example:\n  quorumor authority invite --authority ~/authority --name 'web-*' --uses 20 --expires 1h "
       "--introduce 10.0.0.1:7947 --out web.invitation");
@@ -266,7 +267,7 @@ void add_authority_invitations(CLI::App* group, Chosen& chosen) {
   add_void_unknown(c, o->voiding.unknown);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
   c->footer(
       "Example:\n  quorumor authority close 3fa9c04d --authority ~/authority --from /var/lib/quorumor --out closed");
   run_with(c, o, chosen, write_closure);

@@ -86,6 +86,7 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   if (verdicts) {
     for (const VerdictRecord& held : verdicts.value()) {
       if (held.kind == RumorKind::endorsement) out.endorsements.push_back(held.record);
+      if (held.kind == kTermRumor) out.term = decode_term_record(held.record);
       if (held.kind == RumorKind::revocation) out.revocations.push_back(held.record);
       if (held.kind == kClosureRumor) out.closures.push_back(held.record);
       if (held.kind == kLatestAdmissionRumor) out.issued.push_back(held.record);
@@ -119,6 +120,7 @@ Fallible<void> add_evidence(const ClusterId& cluster, Bytes bytes, const std::st
   if (bundle.value().cluster() != cluster) return foreign;
   out.credentials.push_back(join_record(bundle.value().credential.content, bundle.value().credential.signature));
   out.own_key = bundle.value().credential.credential.identity;
+  out.term = bundle.value().authorities().term();
   return success();
 }
 
@@ -132,27 +134,6 @@ void add_running_agent(const ClusterId& cluster, const std::string& dir, Evidenc
     const bool is_live = member.state == "alive" || member.state == "suspect";
     if (id) out.presence[*id].answers = is_live && !member.failed && !member.lapsed;
   }
-}
-
-// `from`: a node's directory, or a copy of one of its files. A node has only the files that it needs.
-Fallible<Evidence> read_evidence(const ClusterId& cluster, const std::string& from) {
-  std::error_code ignored;
-  std::vector<std::string> files{from};
-  if (std::filesystem::is_directory(from, ignored)) {
-    files.clear();
-    for (const char* name : {"verdicts", "members", "credential", "admissions", "issued"}) {
-      files.push_back((std::filesystem::path(from) / name).string());
-    }
-  }
-  Evidence out;
-  for (const std::string& file : files) {
-    BOOST_OUTCOME_TRY(const auto bytes, read_file(file, std::max(kVerdictBytesMax, kMemberLogBytesMax), Privacy::open));
-    if (!bytes && files.size() > 1) continue;
-    if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
-    BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
-  }
-  if (files.size() > 1) add_running_agent(cluster, from, out);
-  return out;
 }
 
 Fallible<int> learn(const LearnOptions& o) {
@@ -186,6 +167,27 @@ void warn_of_repeat(const Learned::Repeated& repeat) {
 }
 
 }  // namespace
+
+// A node has only the files that it needs. Its credential decides its term, so that file comes after `verdicts`.
+Fallible<NodeEvidence> read_evidence(const ClusterId& cluster, const std::string& from) {
+  std::error_code ignored;
+  std::vector<std::string> files{from};
+  if (std::filesystem::is_directory(from, ignored)) {
+    files.clear();
+    for (const char* name : {"verdicts", "members", "credential", "admissions", "issued"}) {
+      files.push_back((std::filesystem::path(from) / name).string());
+    }
+  }
+  NodeEvidence out;
+  for (const std::string& file : files) {
+    BOOST_OUTCOME_TRY(const auto bytes, read_file(file, std::max(kVerdictBytesMax, kMemberLogBytesMax), Privacy::open));
+    if (!bytes && files.size() > 1) continue;
+    if (!bytes) return fail(file + " does not exist; give a node's directory, or `verdicts` or `members` of one");
+    BOOST_OUTCOME_TRYV(add_evidence(cluster, *bytes, file, out));
+  }
+  if (files.size() > 1) add_running_agent(cluster, from, out);
+  return out;
+}
 
 Fallible<std::vector<std::string>> warn_of_unknown(const AuthorityDirectory& authority) {
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());

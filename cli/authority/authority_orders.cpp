@@ -84,18 +84,6 @@ Fallible<int> force_leave(const VerdictOptions& o) {
                              out);
 }
 
-Fallible<Features> parse_features(const std::vector<std::string>& names) {
-  Features out = 0;
-  for (const std::string& name : names) {
-    const auto feature = parse_feature(word_from(name));
-    if (!feature)
-      return misuse("there is no feature '" + name +
-                    "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
-    out |= *feature == kProtocol3 ? initial_features(3) : *feature;
-  }
-  return out;
-}
-
 Fallible<int> enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
   if ((features & (kViews | kVoters)) != 0)
@@ -124,10 +112,23 @@ void add_member(CLI::App* c, VerdictOptions& o) {
 void add_places(CLI::App* c, VerdictOptions& o) {
   add_path(c, "--authority", o.authority, "The authority's directory")->required();
   add_carried_out(c, o.out, "Where to write the signed order")->required();
-  add_path(c, "--passphrase-file", o.passphrase_file, "File with the passphrase of a sealed key ('-': standard input)");
+  add_path(c, "--passphrase-file", o.passphrase_file,
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
 }
 
 }  // namespace
+
+Fallible<Features> parse_features(const std::vector<std::string>& names) {
+  Features out = 0;
+  for (const std::string& name : names) {
+    const auto feature = parse_feature(word_from(name));
+    if (!feature)
+      return misuse("there is no feature '" + name +
+                    "'; this release has: " + comma_list(feature_names(kSupportedFeatures)));
+    out |= *feature == kProtocol3 ? initial_features(3) : *feature;
+  }
+  return out;
+}
 
 void add_authority_orders(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("revoke", "Sign an order that permanently excludes a member");
@@ -160,7 +161,8 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   o = std::make_shared<VerdictOptions>();
   c->add_option("FEATURE", o->features,
                 "The features to switch on: protocol-2; after that event-rate-200, event-rate-1000 or event-rate-2000, "
-                "which allow all members together that many events a second; the highest rate counts")
+                "which allow all members together that many events a second; the highest rate counts; post-quantum, "
+                "which needs OpenSSL 3.5 on every member")
       ->required();
   add_places(c, *o);
   c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");

@@ -115,7 +115,7 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   c->add_option("--days", o->days, "Valid for this many days from now (365)");
   add_carried_out(c, o->out, "Where to write the renewals")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
   c->footer(
       "Example:\n"
       "  quorumor authority renew --authority ~/authority --all --from /var/lib/quorumor --out renewals\n"

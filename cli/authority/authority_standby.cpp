@@ -15,28 +15,27 @@ namespace {
 namespace json = boost::json;
 
 struct StandbyOptions {
-  std::string authority, out, passphrase_file, out_passphrase_file;
+  std::string authority, out, out_key, passphrase_file, out_passphrase_file;
   bool json = false;
 };
 
 Fallible<int> tell(const StandbyOptions& o, const AuthorityDirectory& standby, bool refreshed) {
   BOOST_OUTCOME_TRY(const auto ledger, standby.ledger());
-  BOOST_OUTCOME_TRY(const bool sealed, standby.is_sealed());
   const std::size_t members = ledger.entries().size();
   json::object out;
   describe(out, standby);
   out["dir"] = o.out;
-  out["sealed"] = sealed;
+  BOOST_OUTCOME_TRY(const std::string key, describe_key(out, standby));
   out["members"] = members;
   out["refreshed"] = refreshed;
   const std::string dir = shell_word(o.out);
   const std::string what = refreshed ? "Refreshed the standby in " + o.out + ": its ledger has "
                                      : "Made a standby of the authority '" + standby.label() + "' in " + o.out +
-                                           (sealed ? ", its key sealed" : ", its key not sealed") + ". Its ledger has ";
+                                           ", its key " + key + ". Its ledger has ";
   return print_answer(o.json,
                       what + std::to_string(members) + " members.\nPublic key " + to_hex(standby.public_key()) +
                           "\nKeep it offline, in another place than the first: anyone who has it controls the cluster, "
-                          "and it cannot be revoked.\n"
+                          "and only a root can end that.\n"
                           "After admissions, bring its ledger up to date:\n"
                           "  quorumor authority endorse --authority " +
                           shell_word(o.authority) + " --out " + dir +
@@ -50,9 +49,11 @@ Fallible<int> refresh(const StandbyOptions& o, const AuthorityDirectory& authori
     return misuse(o.out +
                   " exists and keeps its key and passphrase; leave --out-passphrase-file out to refresh its ledger");
   }
+  if (!o.out_key.empty()) return misuse(o.out + " exists and keeps its key; leave --out-key out to refresh its ledger");
   BOOST_OUTCOME_TRY(const auto standby, AuthorityDirectory::open(o.out));
   BOOST_OUTCOME_TRYV(standby.refresh(authority, wall_now()));
-  return tell(o, standby, true);
+  BOOST_OUTCOME_TRY(const auto refreshed, AuthorityDirectory::open(o.out));
+  return tell(o, refreshed, true);
 }
 
 Fallible<int> endorse(const StandbyOptions& o) {
@@ -63,9 +64,10 @@ Fallible<int> endorse(const StandbyOptions& o) {
   if (may_exist(std::filesystem::path(o.out) / "authority")) return refresh(o, authority);
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   BOOST_OUTCOME_TRY(const auto sealing, read_passphrase({o.out_passphrase_file, {}}));
-  warn_if_weak(sealing);
+  if (o.out_key.empty()) warn_if_weak(sealing);
   SystemRng rng;
-  BOOST_OUTCOME_TRY(const auto standby, authority.endorse(o.out, key, sealing, wall_now(), rng));
+  BOOST_OUTCOME_TRY(const auto standby, authority.endorse(o.out, key, sealing, wall_now(), rng, o.out_key));
+  if (!standby.key_warning().empty()) warn(standby.key_warning());
   return tell(o, standby, false);
 }
 
@@ -77,9 +79,11 @@ void add_authority_standby(CLI::App* group, Chosen& chosen) {
   add_path(c, "--authority", o->authority, "The authority's directory")->required();
   add_path(c, "--out", o->out, "Directory to make; or a standby of this authority, to refresh its ledger")->required();
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key ('-': standard input)");
-  add_path(c, "--out-passphrase-file", o->out_passphrase_file,
-           "Seal the standby's key with the passphrase in this file ('-': standard input)");
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_uri(c, "--out-key", o->out_key, "the standby's key");
+  add_path(
+      c, "--out-passphrase-file", o->out_passphrase_file,
+      "Seal the standby's key with the passphrase in this file; with --out-key, the token's PIN ('-': standard input)");
   c->footer(
       "Example:\n  quorumor authority endorse --authority ~/authority --out /media/safe/standby "
       "--out-passphrase-file pass.txt");

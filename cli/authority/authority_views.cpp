@@ -70,12 +70,21 @@ Fallible<int> show_authority(const ViewOptions& o) {
   const WallTime now = wall_now();
   json::object out;
   describe(out, authority);
-  out["sealed"] = sealed;
-  std::string text = "label       " + authority.label() + "\ncluster id  " + to_hex(authority.cluster()) +
-                     "\npublic key  " + to_hex(authority.public_key()) +
-                     (authority.is_standby() ? "\nstandby of  " + to_hex(authority.root()) : "") + "\nkey file    " +
-                     (sealed ? "sealed with a passphrase" : "not sealed") + "\nmembers     " +
-                     std::to_string(ledger.entries().size()) + "\n";
+  BOOST_OUTCOME_TRY(const std::string key, describe_key(out, authority));
+  const Term& term = authority.term();
+  const std::string root = term.root.empty()
+                               ? ""
+                               : "\nterm        " + std::to_string(term.number) + "\nroot        " +
+                                     to_hex(term.root.fingerprint()) + ", " + term.root.to_string() + " keys";
+  // Other pools name a cluster by the key that founded it.
+  const std::string founder = to_hex(authority.authorities().root());
+  if (term.number > 1) out["founded_by"] = founder;
+  std::string text =
+      "label       " + authority.label() + "\ncluster id  " + to_hex(authority.cluster()) + "\npublic key  " +
+      to_hex(authority.public_key()) + (authority.is_standby() ? "\nstandby of  " + to_hex(term.authority) : "") +
+      root + (term.number > 1 ? "\nfounded by  " + founder : "") +
+      (out.contains("key_uri") ? "\nkey         " : "\nkey file    ") + key + (sealed ? " with a passphrase" : "") +
+      "\nmembers     " + std::to_string(ledger.entries().size()) + "\n";
   std::vector<Row> rows;
   for (const LedgerEntry& e : ledger.entries()) {
     rows.push_back({e.name, to_hex(e.id), to_text(e.not_after), validity_of(ledger, e, now), zone_and_roles(e)});
@@ -145,7 +154,10 @@ void describe(json::object& out, const AuthorityDirectory& authority) {
   out["label"] = authority.label();
   out["cluster"] = to_hex(authority.cluster());
   out["key"] = to_hex(authority.public_key());
-  if (authority.is_standby()) out["standby_of"] = to_hex(authority.root());
+  if (authority.is_standby()) out["standby_of"] = to_hex(authority.term().authority);
+  if (authority.term().root.empty()) return;
+  out["term"] = authority.term().number;
+  out["root"] = to_hex(authority.term().root.fingerprint());
 }
 
 void add_authority_views(CLI::App* group, Chosen& chosen) {

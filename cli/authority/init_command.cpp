@@ -1,12 +1,12 @@
 // `quorumor init`: the authority and the first node of a new cluster. Each step keeps what an earlier run has made, so
 // a second run loses nothing, and completes a run that was cut off.
-#include "agent/enrolment/enrolment.h"
+#include "base/typed_text.h"
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
-#include "cli/common/weak_passphrase.h"
 #include "cli/node/own_request.h"
+#include "node/enrolment/enrolment.h"
 #include "node/io/store/host_port.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/system_rng.h"
@@ -20,17 +20,10 @@ namespace quorumor {
 namespace {
 
 struct InitOptions {
-  std::string dir, authority, label, name, zone, address, passphrase_file, invitation;
+  std::string dir, authority, label, name, zone, address, key, passphrase_file, invitation;
   std::size_t uses = 10;
   bool json = false, voters = false;
 };
-
-bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
-  std::error_code ignored;
-  const auto whole = [&](const auto& p) { return weakly_canonical(absolute(p, ignored) / ".", ignored); };
-  const std::filesystem::path relative = whole(inner).lexically_relative(whole(outer));
-  return !relative.empty() && *relative.begin() != "..";
-}
 
 // The node's credential, if an earlier run has installed one. It must be the one that this run would make.
 Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
@@ -43,6 +36,7 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
     return fail(o.dir + " is a member of the cluster '" + bundle->label + "', and " + o.authority +
                 " is not its authority; give that cluster's --authority, or another --dir for a new cluster");
   }
+  BOOST_OUTCOME_TRYV(check_same_term(authority.value().term(), o.authority, bundle->authorities().term(), o.dir));
   const Credential& c = bundle->credential.credential;
   if (!o.name.empty() && member_name_from(o.name) != c.name)
     return fail(o.dir + " is the member '" + c.name + "'; leave --name out");
@@ -54,10 +48,13 @@ Fallible<std::optional<Bundle>> earlier_bundle(const InitOptions& o) {
 
 Fallible<AuthorityDirectory> open_or_make_authority(const InitOptions& o, const Passphrase& passphrase, Rng& rng) {
   if (!may_exist(std::filesystem::path(o.authority) / "authority")) {
-    warn_if_weak(passphrase);
-    return AuthorityDirectory::create(o.authority, o.label.empty() ? "cluster" : o.label, passphrase, rng);
+    return create_authority(o.authority, o.label.empty() ? "cluster" : o.label, o.key, passphrase, rng);
   }
   BOOST_OUTCOME_TRY(auto authority, AuthorityDirectory::open(o.authority));
+  BOOST_OUTCOME_TRY(const std::string uri, authority.key_uri());
+  if (!o.key.empty() && trim(o.key) != uri) {
+    return fail(o.authority + " exists and keeps its key; leave --key out, or give another --authority");
+  }
   if (o.label.empty() || o.label == authority.label()) return authority;
   return fail(o.authority + " is the authority of '" + authority.label() + "'; leave --label out, or give another one");
 }
@@ -118,6 +115,13 @@ std::string invite_command(const InitOptions& o) {
          (o.invitation.empty() ? "FILE" : shell_word(o.invitation)) + "\n";
 }
 
+Fallible<std::string> authority_text(const InitOptions& o, const AuthorityDirectory& authority) {
+  BOOST_OUTCOME_TRY(const std::string uri, authority.key_uri());
+  const std::string place = "Its authority is in the directory '" + o.authority + "'";
+  if (uri.empty()) return place + ". Keep that offline and backed up: anyone who has it controls the cluster.";
+  return place + ", with its key in the token '" + uri + "'.\n" + kTokenAdvice;
+}
+
 Fallible<int> init_cluster(const InitOptions& o) {
   if (!o.invitation.empty() && (o.address.empty() || o.invitation == kStandardStream)) {
     return misuse("--invitation takes a file, and needs --address HOST:PORT, at which other nodes reach this one");
@@ -155,28 +159,40 @@ Fallible<int> init_cluster(const InitOptions& o) {
   out["id"] = to_hex(bundle->credential.credential.id);
   out["created"] = is_new;
   out["agent"] = agent;
+  BOOST_OUTCOME_TRY(std::string whereabouts, authority_text(o, authority));
+  if (authority.term().root.empty()) {
+    whereabouts += "\nThe cluster has no root yet, which could replace a leaked authority; see `quorumor root --help`.";
+  }
   std::string text = std::string(is_new ? "Made" : "Kept") + " the cluster '" + authority.label() +
-                     "' with its first node, " + name + ", in " + o.dir + ".\nIts authority is in " + o.authority +
-                     ". Keep that offline and backed up: anyone who has it controls the cluster.\n"
-                     "Start the node:\n  " +
-                     agent + "\n";
+                     "'. Its first node, " + name + ", is in the directory '" + o.dir + "'.\n" + whereabouts +
+                     "\nStart the node:\n  " + agent + "\n";
   if (o.invitation.empty()) {
     return print_answer(o.json, text + "Then write an invitation for other nodes:\n" + invite_command(o), out);
   }
   out["invitation"] = o.invitation;
   if (!is_new && may_exist(o.invitation)) {
-    return print_answer(o.json, text + "Kept " + o.invitation + ". To write a new one:\n" + invite_command(o), out);
+    return print_answer(o.json,
+                        text + "Kept the invitation '" + o.invitation + "'. To write a new one:\n" + invite_command(o),
+                        out);
   }
   BOOST_OUTCOME_TRYV(invite_others(o, authority, passphrase));
-  text += o.invitation + " admits " + std::to_string(o.uses) +
-          " nodes within 24 hours. Keep it secret: anyone who has it can add a node.\nCopy it to each new node, and "
-          "run there:\n  quorumor agent --dir NODEDIR "
-          "--invitation " +
+  text += "Wrote an invitation to the file '" + o.invitation + "'. It lets " + std::to_string(o.uses) +
+          (o.uses == 1 ? " node" : " nodes") +
+          " join in the next 24 hours.\n"
+          "Keep it secret: anyone who has it can add a node. Copy it to each new node, and run there:\n"
+          "  quorumor agent --dir NODEDIR --invitation " +
           shell_word(o.invitation) + "\n";
   return print_answer(o.json, text, out);
 }
 
 }  // namespace
+
+bool is_within(const std::filesystem::path& inner, const std::filesystem::path& outer) {
+  std::error_code ignored;
+  const auto whole = [&](const auto& p) { return weakly_canonical(absolute(p, ignored) / ".", ignored); };
+  const std::filesystem::path relative = whole(inner).lexically_relative(whole(outer));
+  return !relative.empty() && *relative.begin() != "..";
+}
 
 void add_init_command(CLI::App& app, Chosen& chosen) {
   auto* c = app.add_subcommand("init", "Make a new cluster's authority and its first node");
@@ -190,8 +206,10 @@ void add_init_command(CLI::App& app, Chosen& chosen) {
   c->add_option("--address", o->address, "HOST:PORT at which other nodes reach this one");
   add_path(c, "--invitation", o->invitation, "Also write an invitation for other nodes to this file; needs --address");
   c->add_option("--uses", o->uses, "How many nodes that invitation admits (10)")->check(CLI::Range(1, 4096));
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "Seal the authority's key with the passphrase in this file ('-': standard input)");
+  add_key_uri(c, "--key", o->key, "the authority's key");
+  add_path(
+      c, "--passphrase-file", o->passphrase_file,
+      "Seal the authority's key with the passphrase in this file; with --key, the token's PIN ('-': standard input)");
   c->footer("Example:\n  quorumor init --dir /var/lib/quorumor --authority ~/authority --address 10.0.0.1:7947");
   run_with(c, o, chosen, init_cluster);
 }

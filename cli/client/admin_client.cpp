@@ -19,6 +19,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::string_view kAgentRefused = "the agent refused: ";
+constexpr const char* kOrReadOnly = ", or start the agent that has it as read_only_dir";
 constexpr std::chrono::seconds kPatience{5};
 constexpr std::chrono::seconds kDiskPatience{65};  // longer than HttpLimits::disk
 
@@ -35,7 +36,8 @@ Failure connect_failure(const std::string& directory, int error) {
   switch (error) {
     case ENOENT:
       if (!std::filesystem::exists(directory, ignored)) {
-        return fail(directory + " does not exist; give the directory of a node, which `quorumor node init` made");
+        return fail(directory + " does not exist; give the directory of a node, which `quorumor node init` made" +
+                    kOrReadOnly);
       }
       if (is_held(directory)) {
         return fail("the node in " + directory + " runs, but no agent answers: it is still starting (try again), or " +
@@ -45,12 +47,16 @@ Failure connect_failure(const std::string& directory, int error) {
         return fail(directory + " is an authority's directory, where no agent runs; give the node's directory");
       }
       if (!std::filesystem::exists(std::filesystem::path(directory) / "identity", ignored)) {
-        return fail(directory + " is not a node's directory; give the one that `quorumor node init` made");
+        return fail(directory + " is not a node's directory; give the one that `quorumor node init` made" +
+                    kOrReadOnly);
       }
       return fail("no agent runs in " + directory + how_to_start(directory));
     case ECONNREFUSED: return fail("the agent of " + directory + " has ended" + how_to_start(directory));
     case EACCES:
-    case EPERM: return fail(directory + ": permission denied; run this as the user that runs the agent");
+    case EPERM:
+      return fail(
+          directory +
+          ": permission denied; run this as the user that runs the agent, or in the group of its read_only_dir");
     case ENOTDIR: return fail(directory + ": not a directory");
     case EAGAIN: return fail("the agent of " + directory + " is too busy to answer; try again");
     default: return fail("cannot reach the agent of " + directory + ": " + std::strerror(error));

@@ -43,14 +43,16 @@ std::string failure_text(const api::Observers& observers) {
 }
 
 std::string observers_line(const api::Observers& observers) {
+  if (observers.m == 0) return "none: this node is alone";
   const auto tolerated = observers.tolerated;
-  std::string out = tolerated > 0
-                        ? "tolerates " + std::to_string(tolerated) + " lying " + (tolerated == 1 ? "member" : "members")
-                        : std::string("no liar is tolerated");
-  out += ": " + text(observers.k) + " of " + text(observers.m) + " observers must agree";
-  if (observers.k == 1) out = "no liar is tolerated: one accuser is enough";
+  std::string out = "the death quorum is " + text(observers.k) + " of " + text(observers.m) + ", which ";
+  if (tolerated == 0 || observers.k == 1) {
+    out += "is not safe against a lying member";
+  } else {
+    out += "tolerates " + text(tolerated) + (tolerated == 1 ? " lying member" : " lying members");
+  }
   out += failure_text(observers);
-  if (!observers.quorum) out += "; no quorum: nobody can be declared dead now";
+  if (!observers.quorum) out += "; no death quorum now: too few members are alive";
   return out;
 }
 
@@ -80,6 +82,13 @@ std::string protocol_line(const api::Protocol& protocol) {
                           "; features switched on: " + (has_features ? text(protocol.features) : "none");
   if (protocol.members_protocol_1 == 0) return out;
   return out + "; members that speak only 1: " + text(protocol.members_protocol_1);
+}
+
+std::string tls_line(const api::Tls& tls) {
+  const std::string library = " (OpenSSL " + text(tls.openssl) + ")";
+  if (tls.key_exchange == "post-quantum") return "hybrid: X25519MLKEM768 is required" + library;
+  if (tls.key_exchange == "hybrid") return "hybrid: X25519MLKEM768 with each peer that has it" + library;
+  return "classical: X25519" + library + "; hybrid TLS needs OpenSSL 3.5";
 }
 
 // Empty for a node that is reached directly and relays for no member.
@@ -120,6 +129,14 @@ std::vector<std::pair<const char*, std::string>> warnings_of(const api::Status& 
   }
   if (s.joined && s.keymasters_alive == 0U) out.emplace_back("warning", kNoKeymaster);
   if (s.rotation_problem) out.emplace_back("warning", text(s.rotation_problem));
+  if (s.joined && s.health_checks && s.protocol && std::ranges::count(s.protocol->features, "protocol-3") == 0) {
+    out.emplace_back("warning", kChecksNeedProtocol3);
+  }
+  if (s.tls && s.tls->key_exchange == "post-quantum" && s.tls->classical_keys > 0) {
+    out.emplace_back("warning",
+                     "frames are not post-quantum yet, because an older cluster key is live; if this lasts, run "
+                     "`quorumor keys rotate --dir NODEDIR` on a keymaster");
+  }
   if (s.often_accused) {
     out.emplace_back("warning",
                      "this node often misses other members' probes; can they reach it at " + text(s.advertised) + "?");
@@ -194,6 +211,7 @@ std::string status_text(const api::Received<api::Status>& s) {
       {"agent", "version " + text(s.version) + ", pid " + text(s.pid) + ", up " + format_age(s.uptime_ms)},
   };
   if (s.protocol) lines.push_back({"protocol", protocol_line(*s.protocol)});
+  if (s.tls) lines.push_back({"tls", tls_line(*s.tls)});
   if (const auto line = s.network ? network_line(*s.network) : ""; !line.empty()) lines.push_back({"network", line});
   for (const auto& [section, value] : sections_of(s)) lines.emplace_back(section->title, section->line(*value));
   if (s.view > 0) {
@@ -202,6 +220,9 @@ std::string status_text(const api::Received<api::Status>& s) {
   if (const auto unlocked = s.key_memory.unlocked_bytes; unlocked > 0) {
     lines.push_back(
         {"key memory", format_bytes(unlocked) + " NOT locked, and may be swapped to disk; raise LimitMEMLOCK"});
+  }
+  for (const api::OwnCheck& check : s.health_checks.value_or(std::vector<api::OwnCheck>{})) {
+    lines.emplace_back("check", check.name + " is " + check.status + "; last run: " + check.reason);
   }
   for (const api::Seed& seed : s.seeds) lines.push_back({"seed", seed_line(seed)});
   for (auto& warning : warnings_of(s)) lines.push_back(std::move(warning));

@@ -7,6 +7,17 @@
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+std::string name_or_id(const Credential& credential, const api::Members& members) {
+  const std::string id = to_hex(credential.id);
+  const auto holds_name = [&](const api::Member& m) {
+    return m.name == credential.name && m.id != id && !m.superseded;
+  };
+  return std::ranges::any_of(members, holds_name) ? id : credential.name;
+}
+
+}  // namespace
 
 Fallible<Account> ask_admissions(const std::string& dir) {
   BOOST_OUTCOME_TRY(const auto read, call_agent(dir, ListAdmissions{}));
@@ -22,12 +33,13 @@ Fallible<std::vector<std::string>> voided_members(const std::string& dir, const 
   std::vector<std::string> out;
   if (closures.empty()) return out;
   BOOST_OUTCOME_TRY(const auto records, ask_admissions(dir));
+  BOOST_OUTCOME_TRY(const api::Members members, ask_members(dir));
   for (const AccountLine& line : records) {
     const auto credential = decode_credential(content_of(line.record));
     if (!line.is_admission() || !credential) continue;
     const Admitted admitted = credential.value().admitted.value_or(Admitted{});
     const auto voids = [&admitted](const Closure& closure) { return closure.voids(admitted); };
-    if (std::any_of(closures.begin(), closures.end(), voids)) out.push_back(credential.value().name);
+    if (std::any_of(closures.begin(), closures.end(), voids)) out.push_back(name_or_id(credential.value(), members));
   }
   return out;
 }

@@ -10,7 +10,8 @@
 namespace quorumor {
 
 Fallible<Account> ask_admissions(const std::string& dir);
-// The names of the members, listed or not, that the order would evict, because its closures do not list them.
+// The members, listed or not, that the order would evict, because its closures do not list them. Each is given by its
+// name, or by its id if another member holds that name.
 Fallible<std::vector<std::string>> voided_members(const std::string& dir, const AuthorityRecord& order);
 // Publishes the order's further closures.
 Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& order);

@@ -3,6 +3,7 @@
 #include "cli/cluster/why_view.h"
 #include "cli/common/answer.h"
 #include "cli/inspect/certificate_view.h"
+#include "cli/inspect/trusted_authority.h"
 #include "pki/files/file.h"
 
 #include "base/names.h"
@@ -30,11 +31,14 @@ Fallible<void> write_certificate(const std::string& path, Bytes certificate) {
   return write_file_atomically(path, certificate, Privacy::open);
 }
 
-std::string evidence_text(const AuditOptions& o, const std::string& authority, const CertificateReport& report) {
+std::string evidence_text(const AuditOptions& o, const std::string& authority, Bytes certificate,
+                          const CertificateReport& report) {
   std::string out = "\nEvidence:\n" + certificate_text(report);
   if (o.out.empty()) return out;
+  const auto decoded = decode_certificate(certificate);
+  const std::string term = decoded ? term_option_for(decoded->certificate.endorsements) : std::string();
   return out + "\nWrote " + o.out + " (no secret). Anybody can check it:\n  quorumor verify " + shell_word(o.out) +
-         " --authority " + authority + "\n";
+         " --authority " + authority + term + "\n";
 }
 
 Fallible<int> audit(const AuditOptions& o) {
@@ -57,7 +61,7 @@ Fallible<int> audit(const AuditOptions& o) {
   if (!o.out.empty()) {
     BOOST_OUTCOME_TRYV(write_certificate(o.out, *certificate));
   }
-  const std::string shown = why_text(why) + evidence_text(o, authority, report);
+  const std::string shown = why_text(why) + evidence_text(o, authority, *certificate, report);
   told.source["evidence"] = certificate_json(report);
   return print_answer(o.json, shown, told.source);
 }

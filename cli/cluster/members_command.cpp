@@ -1,4 +1,5 @@
 // `members`, `forget` and `tags`: who is in the cluster, and what each says about itself.
+#include "base/typed_text.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
 #include "cli/cluster/members_view.h"
@@ -6,6 +7,7 @@
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
 #include "node/api/json/requests.h"
+#include "services/state/check_results.h"
 
 #include <unistd.h>
 
@@ -16,8 +18,8 @@ namespace {
 
 struct MembersOptions {
   std::string dir, state, name, zone, role, near;
-  std::vector<std::string> tags;
-  bool json = false, detailed = false, watch = false, failed = false, not_failed = false;
+  std::vector<std::string> tags, healthy;
+  bool json = false, detailed = false, watch = false, failed = false, not_failed = false, usable = false;
 };
 
 struct TagsOptions {
@@ -39,6 +41,12 @@ Fallible<MemberFilter> filter_of(const MembersOptions& o) {
   MemberFilter out;
   if (!o.state.empty()) out.state = o.state;
   if (o.failed || o.not_failed) out.failed = o.failed;
+  out.usable = o.usable || !o.healthy.empty();
+  for (const std::string& name : o.healthy) {
+    if (!is_check_name(out.healthy.emplace_back(word_from(name)))) {
+      return misuse("--healthy '" + printable(name) + "': the name of a check has " + kCheckNameRule);
+    }
+  }
   if (!o.zone.empty()) out.zone = o.zone;
   if (!o.role.empty()) out.role = o.role;
   if (!o.name.empty()) {
@@ -70,6 +78,10 @@ Fallible<int> list_members(const MembersOptions& o) {
   MembersWatch watch;
   for (;;) {
     BOOST_OUTCOME_TRY(const auto all, ask_members(o.dir));
+    // An empty list would empty the caller's load balancer.
+    if (filter.usable && !all.empty() && !all.front().source.contains("usable")) {
+      return fail("the running agent is too old for --usable and --healthy; restart it with this release");
+    }
     BOOST_OUTCOME_TRY(const std::string text, listing_of(o, filter_members(all, filter), watch));
     if (!o.watch) {
       BOOST_OUTCOME_TRYV(print_all(text));
@@ -130,8 +142,10 @@ void add_member_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--zone", m->zone, "Only members of this zone");
   auto* const failed = c->add_flag("--failed", m->failed, "Only failed members: dead, or not answering this node");
   c->add_flag("--not-failed", m->not_failed, "Leave out failed members")->excludes(failed);
+  c->add_flag("--usable", m->usable, "Only members that can take work: heard from, and not failed or gone");
+  c->add_option("--healthy", m->healthy, "Only usable members whose health check of this name passes; may repeat");
   c->add_option("--near", m->near, "Sort by round-trip time from this member, and show it")->transform(typed_member);
-  c->add_flag("--detailed", m->detailed, "Show ids, tags, protocol versions and releases too");
+  c->add_flag("--detailed", m->detailed, "Show ids, tags, protocol versions, releases and hybrid TLS too");
   c->add_flag("--watch", m->watch, "Refresh every two seconds and show changes, until Ctrl-C");
 
   const auto f =

@@ -3,6 +3,7 @@
 #include "cli/client/admin_views.h"
 #include "cli/cluster/paths_view.h"
 #include "cli/common/table.h"
+#include "services/state/check_results.h"
 
 #include <algorithm>
 #include <vector>
@@ -17,9 +18,15 @@ std::string tags_line(const api::Keyed<api::Text>& tags) {
   return text(out);
 }
 
-// The column FLAGS comes last and only when it is needed, so that scripts find the other columns where they were.
-bool has_flags(const api::Members& members) {
-  return std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.failed || m.superseded; });
+// The columns FLAGS and CHECKS come last and only when they are needed, so that scripts find the other columns where
+// they were.
+struct ExtraColumns {
+  bool flags = false, checks = false;
+};
+
+ExtraColumns extra_columns(const api::Members& members) {
+  return {std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.failed || m.superseded; }),
+          std::any_of(members.begin(), members.end(), [](const api::Member& m) { return m.checks.has_value(); })};
 }
 
 std::string flags_text(const api::Member& m) {
@@ -27,7 +34,13 @@ std::string flags_text(const api::Member& m) {
   return m.failed ? "failed" : "-";
 }
 
-Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
+// A member states its release and its features together.
+std::string tls_text(const api::Member& m) {
+  if (std::ranges::count(m.features, "post-quantum") != 0) return "hybrid";
+  return m.release.empty() ? "-" : "classical";
+}
+
+Row row_of(const api::Member& m, bool in_detail, ExtraColumns extra) {
   Row out{text(m.name) + (m.self ? "*" : ""),
           text(m.state),
           text(m.endpoints),
@@ -37,15 +50,18 @@ Row row_of(const api::Member& m, bool in_detail, bool with_flags) {
           text(m.incarnation),
           format_age(m.since_ms)};
   if (in_detail)
-    out.insert(out.end(), {text(m.id), text(m.protocol), text(m.release), path_text(m), tags_line(m.tags)});
-  if (with_flags) out.push_back(flags_text(m));
+    out.insert(out.end(),
+               {text(m.id), text(m.protocol), text(m.release), tls_text(m), path_text(m), tags_line(m.tags)});
+  if (extra.flags) out.push_back(flags_text(m));
+  if (extra.checks) out.push_back(m.checks ? tags_line(*m.checks) : "-");
   return out;
 }
 
-Row header(bool in_detail, bool with_flags) {
+Row header(bool in_detail, ExtraColumns extra) {
   Row out{"NAME", "STATE", "ADDRESS", "ZONE", "ROLE", "GENERATION", "INCARNATION", "SINCE"};
-  if (in_detail) out.insert(out.end(), {"ID", "PROTOCOL", "RELEASE", "PATH", "TAGS"});  // tags may have spaces
-  if (with_flags) out.emplace_back("FLAGS");
+  if (in_detail) out.insert(out.end(), {"ID", "PROTOCOL", "RELEASE", "TLS", "PATH", "TAGS"});  // tags may have spaces
+  if (extra.flags) out.emplace_back("FLAGS");
+  if (extra.checks) out.emplace_back("CHECKS");
   return out;
 }
 
@@ -77,6 +93,11 @@ Fallible<std::regex> parse_regex(const std::string& text, const std::string& opt
 bool MemberFilter::matches(const api::Member& member) const {
   if (state && member.state != *state) return false;
   if (failed && member.failed != *failed) return false;
+  if (usable && !member.usable) return false;
+  const auto is_passing = [&member](const std::string& check) {
+    return member.checks && api::value_at(*member.checks, check) == check_word(true);
+  };
+  if (!std::all_of(healthy.begin(), healthy.end(), is_passing)) return false;
   if (zone && text(member.zone) != *zone) return false;
   if (name && !std::regex_match(text(member.name), *name)) return false;
   if (role && std::find(member.roles.begin(), member.roles.end(), *role) == member.roles.end()) return false;
@@ -93,28 +114,28 @@ api::Members filter_members(api::Members members, const MemberFilter& filter) {
 }
 
 std::string members_text(const api::Members& members, bool in_detail) {
-  const bool with_flags = has_flags(members);
+  const ExtraColumns extra = extra_columns(members);
   std::vector<Row> rows;
-  for (const api::Member& member : members) rows.push_back(row_of(member, in_detail, with_flags));
+  for (const api::Member& member : members) rows.push_back(row_of(member, in_detail, extra));
   // This node first (its name ends with '*'), the others by name.
   std::sort(rows.begin(), rows.end());
   std::stable_partition(rows.begin(), rows.end(), [](const Row& row) { return row.front().back() == '*'; });
-  return render_table(header(in_detail, with_flags), rows);
+  return render_table(header(in_detail, extra), rows);
 }
 
 std::string near_members_text(const api::Members& members, const api::MemberDistances& distances, bool in_detail) {
-  const bool with_flags = has_flags(members);
+  const ExtraColumns extra = extra_columns(members);
   const auto widened = [](Row row, std::string time, std::string source) {
     row.insert(row.begin() + 1, {std::move(time), std::move(source)});
     return row;
   };
   std::vector<Row> rows;
   for_each_by_distance(members, distances, [&](const api::Member& member, const api::MemberDistance& to) {
-    const Row row = row_of(member, in_detail, with_flags);
+    const Row row = row_of(member, in_detail, extra);
     const char* const source = to.measured ? "measured" : "estimated";
     rows.push_back(to.round_trip_us ? widened(row, rtt_text(*to.round_trip_us), source) : widened(row, "-", "-"));
   });
-  return render_table(widened(header(in_detail, with_flags), "RTT", "SOURCE"), rows);
+  return render_table(widened(header(in_detail, extra), "RTT", "SOURCE"), rows);
 }
 
 std::string near_members_json(const api::Members& members, const api::MemberDistances& distances) {
@@ -132,7 +153,7 @@ std::string MembersWatch::next(const api::Members& members, bool in_detail) {
     int rank = 0;  // this node, those that are there, those that are gone
     Row row;
   };
-  const bool with_flags = has_flags(members);
+  const ExtraColumns extra = extra_columns(members);
   std::vector<Line> lines;
   std::map<std::string, Seen> seen;
   for (const api::Member& m : members) {
@@ -150,7 +171,7 @@ std::string MembersWatch::next(const api::Members& members, bool in_detail) {
     }
     if (!now.news.empty() && now.marked == 0) now.marked = kMarked;
     const bool is_there = now.state == "alive" || now.state == "unconfirmed" || now.state == "suspect";
-    lines.push_back({m.self ? 0 : is_there ? 1 : 2, row_of(m, in_detail, with_flags)});
+    lines.push_back({m.self ? 0 : is_there ? 1 : 2, row_of(m, in_detail, extra)});
     lines.back().row.push_back(now.news);
     seen[text(m.id)] = std::move(now);
   }
@@ -160,7 +181,7 @@ std::string MembersWatch::next(const api::Members& members, bool in_detail) {
             [](const Line& a, const Line& b) { return a.rank != b.rank ? a.rank < b.rank : a.row < b.row; });
   std::vector<Row> rows;
   for (Line& line : lines) rows.push_back(std::move(line.row));
-  Row names = header(in_detail, with_flags);
+  Row names = header(in_detail, extra);
   names.emplace_back("NEWS");
   return render_table(names, rows);
 }

@@ -18,6 +18,8 @@ struct MemberFilter {
   std::optional<std::regex> name;
   std::map<std::string, std::regex> tags;  // by key: a member without that tag does not match
   std::optional<bool> failed{};
+  bool usable = false;
+  std::vector<std::string> healthy{};  // these checks must be passing
 
   bool matches(const api::Member& member) const;
 };

@@ -46,6 +46,7 @@ PathCounts count_paths(const api::Members& others) {
 }
 
 std::string paths_summary(const PathCounts& counts) {
+  if (counts.expected == 0) return "there is no other live member";
   return std::to_string(counts.direct) + " of " + std::to_string(counts.expected) +
          (counts.expected == 1 ? " member answers" : " members answer") + " this node directly" +
          (counts.detoured == 0 ? "" : ", " + std::to_string(counts.detoured) + " by a relay or TCP");
@@ -59,8 +60,9 @@ std::string reachability_text(const api::Members& others) {
                     m.round_trip_us ? rtt_text(*m.round_trip_us) : "-", path_text(m)});
   }
   std::sort(rows.begin(), rows.end());
+  const PathCounts counts = count_paths(others);
   return (rows.empty() ? "" : render_table({"NAME", "STATE", "ANSWERS", "HEARD", "RTT", "PATH"}, rows)) +
-         paths_summary(count_paths(others)) + ".\n";
+         (counts.expected == 0 ? "There is no other live member" : paths_summary(counts)) + ".\n";
 }
 
 std::string rtt_text(std::int64_t microseconds) {

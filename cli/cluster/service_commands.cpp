@@ -50,7 +50,10 @@ void add_service_command(CLI::App& app, Chosen& chosen, const ServiceRoute& rout
     std::string argument = field;
     std::ranges::transform(field, argument.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
     command->add_option_function<std::string>(
-        argument, [&value](const std::string& text) { value = text; }, "Text for the command");
+        argument, [&value](const std::string& text) { value = text; }, "The request's field `" + field + "`");
+  }
+  if (!route.fields.empty() && !route.takes_query) {
+    command->footer("Write numbers, booleans and lists as JSON, such as 3, true and '[\"a\", \"b\"]'.");
   }
 }
 

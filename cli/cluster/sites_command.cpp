@@ -16,12 +16,19 @@ Row site_row(const api::Site& site) {
   std::string gateways;
   for (const api::SiteGateway& gateway : site.gateways) gateways += (gateways.empty() ? "" : ",") + gateway.name;
   const auto count = [](std::optional<std::size_t> number) { return number ? std::to_string(*number) : "-"; };
-  const char* const status = site.disagree ? "gateways disagree" : site.live ? "ok" : "no report";
+  const char* const status = site.unfollowed_term ? "new authority"
+                             : site.disagree      ? "gateways disagree"
+                             : site.live          ? "ok"
+                                                  : "no report";
   return {site.name + (site.own ? "*" : ""), count(site.live), count(site.failed), gateways.empty() ? "-" : gateways,
           status};
 }
 
 std::string site_remark(const api::Site& site) {
+  if (site.unfollowed_term) {
+    return "A gateway says that " + site.name + " has a new authority (term " + std::to_string(*site.unfollowed_term) +
+           "), but this node still believes the former one. To follow it, " + kPinRootAdvice + ".\n";
+  }
   if (!site.live)
     return "No gateway of " + site.name +
            " reports. If that lasts, check the label and authority in its [[accept]], its gateways, and the "

@@ -1,15 +1,19 @@
 // Commands that read the agreed view: view, leader, owners.
-#include "base/names.h"
 #include "cli/client/asking.h"
+#include "cli/client/boot_clock.h"
+#include "cli/cluster/scope_options.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
+#include "cli/inspect/trusted_authority.h"
 #include "pki/files/carried.h"
+#include "services/lease/operations.h"
 #include "services/views/chain/view_chain.h"
 #include "services/views/operations.h"
 
 #include <set>
+#include <thread>
 
 namespace quorumor {
 namespace {
@@ -19,7 +23,7 @@ struct ViewFlags {
   CarriedOut chain;
   std::uint64_t count = 0;
   std::uint32_t replicas = 1;
-  bool json = false, watch = false, self = false;
+  bool json = false, watch = false, self = false, lease = false;
 };
 
 // Keeps the agent's JSON for --json.
@@ -106,7 +110,8 @@ Fallible<int> export_view_chain(const ViewFlags& o) {
   const ViewNumber last{first.era, first.count + static_cast<std::uint32_t>(chain->steps.size())};
   const std::string said = "Wrote views " + to_string(first) + " to " + to_string(last) +
                            " (no secret). Check them on any machine:\n  quorumor verify " + shell_word(o.chain.place) +
-                           " --authority KEY" + (chain->order ? "" : " --members N") + "\n";
+                           " --authority KEY" + term_option_for(chain->endorsements) +
+                           (chain->order ? "" : " --members N") + "\n";
   return print_answer_beside(o.chain, o.json, said,
                              {{"file", o.chain.place}, {"first", to_string(first)}, {"last", to_string(last)}});
 }
@@ -119,7 +124,35 @@ Fallible<int> show_view(const ViewFlags& o) {
   return print_answer(o.json, whole_view_text(view), view.source);
 }
 
+// Asks again while this node waits for its predecessor's lease. A few other refusals are retried too, because the
+// voters refuse during a change of the view.
+Fallible<int> show_lease(const ViewFlags& o) {
+  constexpr std::chrono::milliseconds kAskPause{150};
+  constexpr int kMissesMax = 3;
+  AskLease request;
+  if (!o.role.empty()) request.role = o.role;
+  if (!o.zone.empty()) request.zone = o.zone;
+  for (int misses = 0;; std::this_thread::sleep_for(kAskPause)) {
+    const BootTime asked = boot_time();
+    BOOST_OUTCOME_TRY(const std::string answer, send_to_agent(o.dir, request_of(request)));
+    BOOST_OUTCOME_TRY(auto lease, read_answer<api::Received<AskLease::Result>>(answer));
+    const auto spent = std::chrono::ceil<std::chrono::milliseconds>(boot_time() - asked);
+    const std::int64_t left = lease.held ? (std::chrono::milliseconds(lease.lease_ms) - spent).count() : 0;
+    lease.source["held"] = left > 0;
+    lease.source["remaining_ms"] = std::max<std::int64_t>(left, 0);
+    if (left > 0) {
+      const std::string line = lease.leader + " holds the lease for " + text(left) + " ms (view " + lease.view +
+                               ", token " + text(lease.token) + ")";
+      return print_answer(o.json, printable(line) + "\n", lease.source);
+    }
+    if (lease.leads && (lease.wait_ms > 0 || ++misses < kMissesMax)) continue;
+    if (o.json) print_answer(true, "", lease.source);
+    return fail(printable("this node does not hold the lease: " + lease.reason.value_or("the answer came too late")));
+  }
+}
+
 Fallible<int> show_leader(const ViewFlags& o) {
+  if (o.lease) return show_lease(o);
   BOOST_OUTCOME_TRY(const auto leader, ask_about_view(o, GetLeader{o.role, o.zone}));
   warn_if_out_of_touch(leader);
   if (o.self && !leader.self && !o.json) warn("this node is not the leader");
@@ -140,25 +173,13 @@ Fallible<int> show_owners(const ViewFlags& o) {
   return print_answer(o.json, names, answer.source);
 }
 
-void add_among(CLI::App* command, ViewFlags& o) {
-  const auto is_name = [](const std::string& given) {
-    return is_valid_name(given) ? std::string() : "'" + given + "' is not the name of a role or a zone";
-  };
-  command->add_option("--role", o.role, "Only members with this role in their credential")
-      ->transform(typed_member)
-      ->check(is_name);
-  command->add_option("--zone", o.zone, "Only members with this zone in their credential")
-      ->transform(typed_member)
-      ->check(is_name);
-}
-
 }  // namespace
 
 void add_view_commands(CLI::App& app, Chosen& chosen) {
   auto o =
       add_question<ViewFlags>(app, chosen, "view", "Show the agreed view: its number, members and leader", show_view);
   auto* c = app.get_subcommand("view");
-  add_among(c, *o);
+  add_scope_options(c, o->role, o->zone);
   auto* const watch = c->add_flag("--watch", o->watch, "Print the present view, then each new one until Ctrl-C");
   c->add_option("--count", o->count, "Stop watching after this many views")->check(whole_number())->needs(watch);
   add_path(c, "--export", o->chain.place, "Write the views and their certificates to this file ('-': standard output)")
@@ -167,9 +188,12 @@ void add_view_commands(CLI::App& app, Chosen& chosen) {
 
   o = add_question<ViewFlags>(app, chosen, "leader", "Print the name of the agreed view's leader", show_leader);
   c = app.get_subcommand("leader");
-  add_among(c, *o);
-  c->add_flag("--self", o->self, "Exit 1 unless this node leads and is in touch with a quorum");
-  c->footer("A newer view may exist already. Pass the `token` of --json to whatever the leader changes.");
+  add_scope_options(c, o->role, o->zone);
+  auto* const self = c->add_flag("--self", o->self, "Exit 1 unless this node leads and is in touch with a quorum");
+  c->add_flag("--lease", o->lease, "Also take the leader's lease, and print how long it holds")->needs(self);
+  c->footer(
+      "A newer view may exist already. Pass the `token` of --json to whatever the leader changes.\n"
+      "To run a command on one node at a time, use `quorumor lead --dir NODEDIR -- COMMAND`.");
 
   o = add_question<ViewFlags>(app, chosen, "owners", "Print the members that own a key, the primary first",
                               show_owners);
@@ -178,7 +202,7 @@ void add_view_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--replicas", o->replicas, "Number of owners; they are spread over the zones")
       ->capture_default_str()
       ->check(whole_number());
-  add_among(c, *o);
+  add_scope_options(c, o->role, o->zone);
 }
 
 }  // namespace quorumor

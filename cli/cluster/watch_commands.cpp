@@ -14,6 +14,7 @@
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
 #include "services/operations/url_query.h"
+#include "services/views/operations.h"
 
 #include <filesystem>
 #include <thread>
@@ -53,7 +54,7 @@ std::string still_missing(const WaitOptions& o) {
   const std::size_t failed = o.state == "alive" ? status.value().failed.alive : 0;
   const auto found = static_cast<std::int64_t>(api::value_at(status.value().counts, o.state) - failed);
   if (found < o.members) return std::to_string(found) + " of " + std::to_string(o.members) + " members are " + o.state;
-  if (sections_of(status.value()).empty()) return {};
+  if (!status.value().source.contains(api::kViewsSection)) return {};
   const auto ready = ask_agent(o.dir, "GET", "/readyz");
   return ready ? std::string() : ready.error().message;
 }
@@ -196,7 +197,8 @@ Fallible<int> monitor(const MonitorOptions& o) {
 
 void add_check(CLI::App& app, Chosen& chosen) {
   const auto o =
-      add_question<CheckOptions>(app, chosen, "check", "Run health checks on this node; exit 1 if one fails", check);
+      add_question<CheckOptions>(app, chosen, "check",
+                                 "Check this node and its view of the cluster; exit 1 if a check fails", check);
   auto* c = app.get_subcommand("check");
   c->add_option("--suspects", o->limits.suspects, "Maximum number of members in doubt")->capture_default_str();
   c->add_option("--credential-days", o->limits.credential_days, "Minimum days until the credential expires")

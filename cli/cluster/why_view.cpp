@@ -4,6 +4,7 @@
 #include "cli/common/table.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -29,27 +30,37 @@ std::string name_of(const auto& member, bool is_self = false) {
   return text(member.name.empty() ? member.id : member.name) + (is_self ? "*" : "");
 }
 
+std::string state_text(const api::Why& why) {
+  if (why.state == "left") return "left " + ago(why.since_ms);
+  if (why.state == "evicted") return "was evicted " + ago(why.since_ms);
+  return "has been " + text(why.state) + " for " + age_text(why.since_ms);
+}
+
+// The history has an early failure under the state that the member had then.
+bool is_failure(const api::Past& past) { return past.reason.starts_with("failed: "); }
+
 std::string headline(const api::Why& why) {
-  std::string out = text(why.name) + " is " + text(why.state) + " for " + age_text(why.since_ms);
-  if (!why.history.empty() && why.history.back().state == why.state && !why.history.back().reason.empty()) {
-    out += ": " + why.history.back().reason;
+  std::string out = text(why.name) + " " + state_text(why);
+  const auto change = std::find_if_not(why.history.rbegin(), why.history.rend(), is_failure);
+  if (change != why.history.rend() && change->state == why.state) {
+    if (!change->reason.empty() && change->reason != why.state) out += ": " + change->reason;
   }
   if (why.self) return out + " (this node itself)";
   if (why.failed && why.state != "dead") out += "; it has failed: it does not answer this node";
-  return out + (why.lapsed ? "; it is not an observer, and its accusations do not count" : "");
+  return out + (why.lapsed ? "; it has lapsed, so its own accusations do not count" : "");
+}
+
+std::string as_sentence(std::string phrase) {
+  if (!phrase.empty()) phrase[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(phrase[0])));
+  return phrase + ".\n";
 }
 
 std::string missing_text(const api::Why& why) {
   const bool doubted = why.state == "suspect" || why.state == "unreachable";
   if (why.state == "dead") return "It becomes alive again as soon as its agent runs and reaches a member.\n";
   if (why.missing.empty()) return doubted ? "All conditions are met: it is about to be declared dead.\n" : "";
-  if (!doubted) {
-    std::string out = "Not in doubt: ";
-    for (const std::string& m : why.missing) out += m + ".";
-    return out + "\n";
-  }
-  std::string out = "Still missing before it is dead:\n";
-  for (const std::string& m : why.missing) out += "  - " + m + "\n";
+  std::string out = doubted ? "Still needed to declare it dead:\n" : "";
+  for (const std::string& m : why.missing) out += doubted ? "  - " + m + "\n" : as_sentence(m);
   return out;
 }
 
@@ -78,8 +89,9 @@ std::string worth_text(const api::Accuser& accuser) {
 
 std::string accusers_text(const api::Why& why) {
   if (why.accusers.empty()) return {};
-  std::string out = "\nAccusers: " + text(why.tally.counting) + " of " + text(why.accusers.size()) + " count, " +
-                    text(why.tally.needed) + " needed" + (why.tally.quorum ? "" : "; no quorum") + "\n";
+  std::string out = "\nAccusations that count: " + text(why.tally.counting) + " of " + text(why.accusers.size()) +
+                    ". The death quorum is " + text(why.tally.needed) +
+                    (why.tally.quorum ? ".\n" : ", but too few observers are in reach.\n");
   std::vector<api::Accuser> sorted = why.accusers;  // as they were heard
   std::stable_sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.heard_ms > b.heard_ms; });
   std::vector<Row> rows;
@@ -89,12 +101,13 @@ std::string accusers_text(const api::Why& why) {
   return out + render_table({"NAME", "HEARD", "RANK", "COUNTS", "GENERATION"}, rows);
 }
 
-std::string silent_text(const api::Why& why) {
+std::string observers_text(const api::Why& why) {
   api::Texts out;
   for (const api::SilentObserver& o : why.silent_observers) {
     out.push_back(name_of(o, o.self) + (o.state == "alive" ? "" : " (" + text(o.state) + ")"));
   }
-  return out.empty() ? "none" : text(out);
+  if (why.accusers.empty()) return out.empty() ? "none" : text(out);
+  return out.empty() ? "all accuse it" : "no accusation from " + text(out);
 }
 
 std::string muted_text(const api::Muted& m) { return name_of(m) + " (refuted " + plural(m.refuted, "time") + ")"; }
@@ -111,12 +124,11 @@ std::string window_text(const api::Why& why) {
   const bool again = why.state == "suspect" && window.began_ms + kSame < why.since_ms;
   std::string out = (again ? "began again " : "began ") + ago(window.began_ms);
   if (again) out += " (this node was paused)";
-  if (ended < 0) out += ", ends in " + age_text(-ended);
-  if (ended >= 0) out += window.over ? ", ended " + ago(window.ends_ms) : std::string(", is up");
-  const auto deferrals = window.deferrals;
-  if (deferrals > 0) {
-    out +=
-        ", put off " + std::to_string(deferrals) + " of " + text(window.deferrals_most) + " times because it answered";
+  if (ended < 0) out += ", times out in " + age_text(-ended);
+  if (ended >= 0) out += window.over ? ", timed out " + ago(window.ends_ms) : std::string(", times out now");
+  if (window.deferrals > 0) {
+    out += ", extended " + plural(window.deferrals, "time") + " (at most " + text(window.deferrals_most) +
+           ") because it answered";
   }
   return out;
 }
@@ -132,7 +144,7 @@ std::string last_probe_text(const api::LastProbe& probe) {
 }
 
 std::string link_text(const api::Why& why) {
-  const std::string heard = "last heard " + ago(why.last_heard_ms);
+  const std::string heard = why.last_heard_ms ? "last heard " + ago(why.last_heard_ms) : "never heard";
   if (!why.round_trip_us) return heard + ", round trip not measured yet";
   char figures[80];
   std::snprintf(figures, sizeof figures, ", round trip %.1f ms, phi %.2f",
@@ -144,8 +156,9 @@ std::string declare_text(const api::MayDeclare& declare) {
   if (!declare.may_judge.value_or(true)) {
     return "may declare nobody dead: it knows too few members of its cluster";
   }
-  return (declare.allowed ? "may declare members dead" : "may declare nobody dead yet") +
-         std::string(": synced with ") + text(declare.synced_with) + ", " + text(declare.needed) + " needed";
+  if (declare.allowed) return "may declare members dead";
+  return "may declare nobody dead yet: it has synced with " + plural(declare.synced_with, "member") + ", and needs " +
+         text(declare.needed);
 }
 
 std::string history_text(const api::Why& why) {
@@ -162,11 +175,11 @@ std::string facts_text(const api::Why& why) {
   if (!why.defense) {
     facts.emplace_back("defense", "off: any one accuser is enough, and nobody probes for itself");
   } else if (!self) {
-    facts.emplace_back("not accusing", "observers: " + silent_text(why));
+    facts.emplace_back("observers", observers_text(why));
   }
   if (!why.muted.empty()) facts.emplace_back("muted", text(api::list_of(why.muted, muted_text)));
   if (why.window) {
-    facts.emplace_back("window", window_text(why));
+    facts.emplace_back("suspicion", window_text(why));
     if (why.defense) facts.emplace_back("last probe", last_probe_text(why.last_probe));
   }
   if (self) {

@@ -19,6 +19,7 @@ namespace {
 constexpr std::size_t kWaitingMax = 64;
 constexpr std::size_t kKeptMax = 16;
 constexpr std::size_t kEventsMax = 100;
+constexpr std::size_t kShownValueMax = 256;           // bytes
 constexpr std::size_t kAnswerMax = 32 * 1024 * 1024;  // bytes; 16,384 members take 8 MB without tags
 constexpr std::chrono::seconds kAgentTimeout{3};
 constexpr std::chrono::milliseconds kReuseTime{250};
@@ -35,7 +36,40 @@ std::optional<std::string> without_payload(std::string_view line) {
   return boost::json::serialize(value);
 }
 
+// Empty if the field is missing or is not a string.
+std::string_view string_field(const boost::json::value& line, const char* name) {
+  const boost::json::value* const field = line.is_object() ? line.get_object().if_contains(name) : nullptr;
+  if (field == nullptr || !field->is_string()) return {};
+  return {field->get_string().data(), field->get_string().size()};
+}
+
+boost::json::object summarize_key(const boost::json::value& line, bool shows_values) {
+  const std::string_view value = string_field(line, "value");
+  const bool is_text = string_field(line, "value_encoding") == "text";  // otherwise base64
+  boost::json::object out;
+  out["key"] = string_field(line, "key");
+  out["size"] = is_text ? value.size() : value.substr(0, value.find('=')).size() * 3 / 4;
+  if (shows_values && is_text && value.size() <= kShownValueMax) out["value"] = value;
+  return out;
+}
+
 }  // namespace
+
+JsonAnswer summarize_state(const JsonAnswer& lines, bool shows_values) {
+  if (lines.status != 200) return lines;
+  boost::json::array keys;
+  std::string_view rest = *lines.body;
+  for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
+    boost::system::error_code ignored;
+    const boost::json::value line = boost::json::parse(rest.substr(0, end), ignored);
+    if (!string_field(line, "key").empty()) keys.emplace_back(summarize_key(line, shows_values));
+    rest.remove_prefix(end + 1);
+  }
+  boost::json::object body;
+  body["shows_values"] = shows_values;
+  body["keys"] = std::move(keys);
+  return {200, std::make_shared<const std::string>(boost::json::serialize(body) + "\n")};
+}
 
 JsonAnswer error_answer(unsigned status, std::string_view message) {
   boost::json::object body;

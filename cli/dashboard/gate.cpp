@@ -22,8 +22,9 @@ constexpr std::string_view kCommonHeaders =
     "Cache-Control: no-store\r\n";
 
 constexpr std::string_view kApiPrefix = "/api/";
-constexpr std::string_view kAgentRoutes[] = {"status", "members", "keys", "peers"};
+constexpr std::string_view kAgentRoutes[] = {"status", "members", "keys", "peers", "sites", "lease"};
 constexpr std::string_view kWhyRoute = "why?name=";
+constexpr std::string_view kStateRoute = "state?member=";
 
 // The port is ignored, because a tunnel or a proxy changes it.
 bool is_own_host(const Gate& gate, std::string_view host) {
@@ -43,12 +44,18 @@ bool is_authorized(const Gate& gate, std::string_view authorization) {
          token_digest(authorization.substr(kScheme.size())) == *gate.token;
 }
 
-Decision find_route(std::string_view route) {
+bool is_about_member(std::string_view route, std::string_view prefix) {
+  return route.starts_with(prefix) && is_valid_member_name(route.substr(prefix.size()));
+}
+
+Decision find_route(const Gate& gate, std::string_view route) {
   if (route == "events") return ListEvents{};
   const bool is_listed = std::find(std::begin(kAgentRoutes), std::end(kAgentRoutes), route) != std::end(kAgentRoutes);
-  const bool is_why = route.starts_with(kWhyRoute) && is_valid_member_name(route.substr(kWhyRoute.size()));
-  if (is_listed || is_why) return AskAgent{"/v1/" + std::string(route)};
-  return Refused{404, "no such route; the dashboard has status, members, keys, peers, events and why?name=NAME"};
+  if (is_listed || is_about_member(route, kWhyRoute)) return AskAgent{"/v1/" + std::string(route)};
+  if (is_about_member(route, kStateRoute)) return AskAgentForState{"/v1/" + std::string(route), gate.token.has_value()};
+  return Refused{404,
+                 "no such route; the dashboard has status, members, keys, peers, sites, lease, events, why?name=NAME "
+                 "and state?member=NAME"};
 }
 
 Decision find_asset(std::string_view target) {
@@ -87,7 +94,7 @@ Decision decide(const Gate& gate, const ServedRequest& request) {
   if (!is_authorized(gate, request.authorization)) {
     return Refused{401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN"};
   }
-  return find_route(target.substr(kApiPrefix.size()));
+  return find_route(gate, target.substr(kApiPrefix.size()));
 }
 
 }  // namespace quorumor::dashboard

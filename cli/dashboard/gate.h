@@ -5,6 +5,7 @@
 //    request that is passed on is a member's name, which is validated first.
 //  * If there is a token, all routes with data require it. It travels in a header, which other sites cannot set. The
 //    page's own files are public, so that the page can ask for the token.
+//  * Values of member state belong to the application and may be secret. Without a token, only their keys are served.
 #pragma once
 
 #include "cli/dashboard/page/assets.h"
@@ -32,9 +33,13 @@ struct Refused {
 struct AskAgent {
   std::string target{};  // on the admin socket
 };
+struct AskAgentForState {
+  std::string target{};  // on the admin socket
+  bool shows_values = false;
+};
 struct ListEvents {};
 
-using Decision = std::variant<Refused, Asset, AskAgent, ListEvents>;
+using Decision = std::variant<Refused, Asset, AskAgent, AskAgentForState, ListEvents>;
 
 // Tokens are compared by their digests, so the time of a comparison reveals nothing about the token.
 Digest token_digest(std::string_view token) noexcept;

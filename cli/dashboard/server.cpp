@@ -69,9 +69,16 @@ struct Server::Impl {
     }
     if (std::holds_alternative<ListEvents>(decision)) return to_http(agent.events());
     // The link may answer at once, and `later` must not be called before this function returns.
-    agent.get(std::get<AskAgent>(decision).target, [this, later = request.later](const JsonAnswer& json) {
+    const auto reply = [this, later = request.later](const JsonAnswer& json) {
       boost::asio::post(loop, [later, json] { later(to_http(json)); });
-    });
+    };
+    if (const auto* const state = std::get_if<AskAgentForState>(&decision)) {
+      agent.get(state->target, [reply, shows_values = state->shows_values](const JsonAnswer& lines) {
+        reply(summarize_state(lines, shows_values));
+      });
+    } else {
+      agent.get(std::get<AskAgent>(decision).target, reply);
+    }
     return {.is_deferred = true};
   }
 

@@ -138,8 +138,11 @@ Fallible<int> send_event(const EventFlags& o) {
   const std::string who = zone.empty() ? "every member" : "every member of the zone " + zone;
   // Members fetch the payload of a quorum event only when it has its quorum, so that is not waited for.
   if (o.needs_quorum) {
-    return print_answer(o.json, "Signed: " + who + " gets it once, as soon as enough members have signed the same.\n",
-                        out);
+    return print_answer(
+        o.json,
+        "Signed: " + who +
+            " gets the event when an event quorum has signed the same name and payload within the TTL.\n",
+        out);
   }
   const std::string done = "Sent: " + who + " that is reached within the TTL gets it once.\n";
   if (!sent.root) return print_answer(o.json, done, out);
@@ -179,8 +182,8 @@ void add_event_command(CLI::App& app, Chosen& chosen) {
   add_payload_source(c, o->payload, "PAYLOAD", "At most 16 MiB; optional");
   c->add_option("--ttl", o->ttl, "How long members pass the event on: 1ms to 1h, such as 30s")->capture_default_str();
   c->add_flag("--quorum", o->needs_quorum,
-              "Deliver only after a quorum of members has signed the same name and payload (one member, in a cluster "
-              "of fewer than four)");
+              "Sign the event, and deliver it only when an event quorum has signed the same name and payload. With "
+              "fewer than four members, one signature is enough");
   c->add_option_function<std::string>(
       "--zone", [o](const std::string& zone) { o->zone = zone; },
       "Deliver only to the members of this zone, in this pool");

@@ -37,10 +37,11 @@ std::string anchor_text(const CheckedChain& chain, std::optional<std::size_t> li
 
 }  // namespace
 
-ChainReport report_chain(Bytes file, const PublicKey& authority, const LiarBound& bound) {
+ChainReport report_chain(Bytes file, const TrustedAuthority& authority, const LiarBound& bound) {
   const auto decoded = decode_view_chain(file);
   if (!decoded) return chain_refused("the chain is damaged, or of another version");
-  const auto checked = check_view_chain(*decoded, authority);
+  if (const auto refusal = authority.refusal(decoded->endorsements)) return chain_refused(*refusal);
+  const auto checked = check_view_chain(*decoded, authority.key);
   if (!checked) return chain_refused(checked.error().message);
   const CheckedChain& chain = checked.value();
   const auto liars = liars_assumed(bound, *chain.last);
@@ -67,6 +68,7 @@ ChainReport report_chain(Bytes file, const PublicKey& authority, const LiarBound
                 to_hex(decoded->cluster) + ". Newer views may exist.\n";
   }
   out.json = {{"follows", is_proved}, {"reason", anchor}, {"cluster", to_hex(decoded->cluster)}};
+  out.json["term"] = chain.term;
   out.json["ordered"] = chain.is_ordered;
   out.json["vouchers"] = boost::json::array(chain.vouchers.begin(), chain.vouchers.end());
   out.json["liars"] = liars ? boost::json::value(*liars) : boost::json::value();

@@ -5,6 +5,7 @@
 // comes from the chain alone.
 #pragma once
 
+#include "cli/inspect/trusted_authority.h"
 #include "services/views/chain/view_chain.h"
 
 #include <boost/json/object.hpp>
@@ -25,6 +26,6 @@ struct ChainReport {
   boost::json::object json{};
 };
 
-ChainReport report_chain(Bytes file, const PublicKey& authority, const LiarBound& bound);
+ChainReport report_chain(Bytes file, const TrustedAuthority& authority, const LiarBound& bound);
 
 }  // namespace quorumor

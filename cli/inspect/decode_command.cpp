@@ -79,7 +79,7 @@ Fallible<int> decode(const DecodeOptions& o) {
   if (!decoded) {
     return fail(name +
                 " is not in a known format: expected a datagram, message, rumor, stream, credential, bundle, request "
-                "token, order, certificate, ring, snapshot, verdicts, generation, views, votes");
+                "token, invitation, order, certificate, ring, snapshot, verdicts, generation, views, votes");
   }
   return print_answer(o.json, decoded_text(*decoded), *decoded);
 }

@@ -3,6 +3,7 @@
 #include "base/duration_text.h"
 #include "base/utf8.h"
 #include "cli/inspect/decoded.h"
+#include "cli/inspect/decoded_terms.h"
 #include "cli/inspect/decoded_views.h"
 #include "crypto/identity/authority.h"
 #include "crypto/identity/request.h"
@@ -13,8 +14,11 @@
 #include "node/io/store/first_release.h"
 #include "node/io/store/generation_file.h"
 #include "pki/authority_record.h"
+#include "pki/files/carried.h"
 #include "pki/files/sealed_file.h"
 #include "pki/pasted_request.h"
+#include "pki/succession/root_order.h"
+#include "services/admission/token/invitation_token.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_image.h"
 
@@ -27,8 +31,8 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::array<std::string_view, 5> kSecretMagics = {"QIDEN1", "QAUTH1", "QSEAL1", kSealedIdentity.magic,
-                                                           kSealedRing.magic};
+constexpr std::array<std::string_view, 6> kSecretMagics = {
+    "QIDEN1", "QAUTH1", "QRKEY1", "QSEAL1", kSealedIdentity.magic, kSealedRing.magic};
 
 // A ring, a snapshot and a verdict file name their cluster behind six characters.
 ClusterId cluster_named_in(Bytes bytes) {
@@ -51,7 +55,7 @@ std::optional<json::object> decoded_bundle(Bytes bytes) {
   out["label"] = bundle.value().label;
   out["cluster"] = to_hex(bundle.value().cluster());
   out["authority"] = to_hex(bundle.value().authority);
-  out["endorsements"] = bundle.value().endorsements.size();
+  add_chain_fields(out, bundle.value().endorsements);
   out["credential"] = *decoded_record(RumorKind::credential, bundle.value().credential.content);
   const Introducers told = bundle.value().told();
   if (!told.empty()) out["introducers"] = json::array(told.addresses.begin(), told.addresses.end());
@@ -69,6 +73,24 @@ std::optional<json::object> decoded_token(Bytes bytes) {
   return out;
 }
 
+std::optional<json::object> decoded_invitation(Bytes bytes) {
+  const auto record = from_token_line(kInvitationPrefix, bytes, kInvitationTokenMax, "FILE");
+  const auto token = record ? decode_invitation(record.value().view()) : std::nullopt;
+  if (!token) return std::nullopt;
+  json::object out;
+  out["format"] = "invitation";
+  out["label"] = token->label;
+  out["cluster"] = to_hex(token->cluster());
+  out["authority"] = to_hex(token->authority);
+  add_chain_fields(out, token->endorsements);
+  out["id"] = to_hex(invitation_id(token->key.public_key()));
+  out["key"] = "present, not shown";
+  out["grants"] = token->grants.size();
+  const Introducers told = token->told();
+  out["introducers"] = json::array(told.addresses.begin(), told.addresses.end());
+  return out;
+}
+
 std::optional<json::object> decoded_order(Bytes bytes) {
   const auto order = decode_record(bytes, "FILE");
   if (!order) return std::nullopt;
@@ -77,7 +99,7 @@ std::optional<json::object> decoded_order(Bytes bytes) {
   out["label"] = order.value().label;
   out["cluster"] = to_hex(order.value().cluster());
   out["authority"] = to_hex(order.value().authority);
-  out["endorsements"] = order.value().endorsements.size();
+  add_chain_fields(out, order.value().endorsements);
   out[rumor_name(order.value().kind())] = *decoded_record(order.value().kind(), order.value().content);
   return out;
 }
@@ -221,10 +243,21 @@ std::optional<json::object> decoded_certificate(Bytes bytes) {
   out["at"] = to_text(c.at);
   out["credential"] = record_value(RumorKind::credential, c.credential);
   out["core"] = record_value(RumorKind::core, c.core);
-  out["endorsements"] = c.endorsements.size();
+  add_chain_fields(out, c.endorsements);
   if (c.death) out["death"] = death_json(*c.death);
   if (!c.record.empty()) out["record"] = record_value(kind_of(c.verdict), c.record);
   out["maker"] = record_value(RumorKind::credential, c.maker);
+  return out;
+}
+
+std::optional<json::object> decoded_root_order(Bytes bytes) {
+  const auto order = decode_root_order(bytes);
+  if (!order) return std::nullopt;
+  json::object out;
+  out["format"] = "order that names the root";
+  out["label"] = order->label;
+  out["cluster"] = to_hex(order->authorities.cluster());
+  add_chain_fields(out, order->authorities.chain());
   return out;
 }
 
@@ -238,6 +271,9 @@ const FileFormat* format_of(Bytes file) noexcept {
       {"QBNDL", "a bundle", decoded_bundle},
       {"qreq1-", "a request token", decoded_token},
       {"qreq2-", "a request token", decoded_token},
+      {"qinv1-", "an invitation", decoded_invitation},
+      {"QTERM", "an order of the root", decoded_succession},
+      {"QROOT", "an order that names the root", decoded_root_order},
       {"QRECD", "an order", decoded_order},
       {"QRING", "a ring", decoded_ring},
       {"QMEMS1", "a snapshot", decoded_members},

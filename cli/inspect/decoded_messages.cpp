@@ -1,5 +1,6 @@
 // Datagrams, the messages inside them, and streams.
 #include "cli/inspect/decoded.h"
+#include "cli/inspect/decoded_terms.h"
 #include "membership/table/precedence.h"
 #include "node/core/services.h"
 #include "services/state/state_wire.h"
@@ -46,6 +47,8 @@ json::object service_rumor_json(const Rumor& rumor) {
     out["version"] = std::to_string(head->version);
     out["size"] = head->size;
     out["root"] = to_hex(head->root);
+  } else if (const auto term = rumor.kind == kTermRumor ? decode_term_record(rumor.record) : std::nullopt) {
+    out["term"] = term_fields(*term);
   } else {
     out["undecodable"] = to_hex(rumor.record);
   }
@@ -230,7 +233,7 @@ json::object take_frame(Bytes& rest, const FrameHead& head, const DatagramKeys* 
     store_le(prefix.data(), header.sender_prefix);
     out["bytes"] = frame.size();
     out["sender"] = to_hex(prefix) + "...";
-    out["counter"] = std::to_string(header.counter);
+    out["counter"] = std::to_string(FrameCounter::unpack(header.counter).value);
     out["content"] = "sealed between its two members; no file has the key";
     return out;
   }

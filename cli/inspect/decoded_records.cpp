@@ -1,5 +1,6 @@
 // The signed contents that rumors carry.
 #include "cli/inspect/decoded.h"
+#include "cli/inspect/decoded_terms.h"
 #include "defense/proof/equivocation.h"
 #include "pki/times.h"
 
@@ -40,6 +41,7 @@ json::object decoded_fields(const Core& c) {
   out["generation"] = number(c.at.generation);
   out["incarnation"] = number(c.at.incarnation);
   out["session_key"] = to_hex(c.session_key);
+  if (c.key_number != 0) out["key_number"] = std::to_string(c.key_number);
   out["leaving"] = c.leaving;
   out["next_event"] = number(c.next_event);
   out["body_digest"] = to_hex(c.body_digest);
@@ -63,6 +65,7 @@ json::object decoded_fields(const Body& b) {
   const BodyFields fields = decode_body_fields(b.fields).value_or(BodyFields{});
   out["features"] = feature_list(fields.features);
   out["release"] = std::string(fields.release);
+  if (!fields.root.empty()) out["root"] = to_hex(fields.root) + "...";
   out["unknown_fields"] = fields.skipped;
   return out;
 }
@@ -194,6 +197,13 @@ std::optional<json::object> fields_if(const Decoded& decoded) {
   return decoded_fields(decoded.value());
 }
 
+std::optional<json::object> decoded_term(Bytes content) {
+  Reader in(content);
+  const auto term = read_term(in);
+  if (!term || !in.finish()) return std::nullopt;
+  return term_fields(*term);
+}
+
 constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "core",         "body",
                                                               "accusation",  "announcement", "revocation",
                                                               "force-leave", "proof",        "event",
@@ -202,7 +212,8 @@ constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "co
 }  // namespace
 
 const char* rumor_name(RumorKind kind) noexcept {
-  return is_valid(kind) ? kRumorNames[static_cast<std::size_t>(kind) - 1] : "unknown";
+  if (kind == kTermRumor) return "term";
+  return is_valid(kind) && !is_service_kind(kind) ? kRumorNames[static_cast<std::size_t>(kind) - 1] : "unknown";
 }
 
 std::string text_or_hex(Bytes bytes) {
@@ -212,6 +223,7 @@ std::string text_or_hex(Bytes bytes) {
 }
 
 std::optional<json::object> decoded_record(RumorKind kind, Bytes content) {
+  if (kind == kTermRumor) return decoded_term(content);
   switch (kind) {
     case RumorKind::credential: return fields_if(decode_credential(content));
     case RumorKind::core: return fields_if(decode_core(content));
@@ -232,8 +244,8 @@ std::optional<json::object> decoded_record(RumorKind kind, Bytes content) {
 std::optional<json::object> decoded_rumor(Bytes record) {
   json::array readings;
   for (const bool has_signature : {true, false}) {
-    for (unsigned k = 1; k <= kRumorKinds; ++k) {
-      const auto kind = static_cast<RumorKind>(k);
+    for (unsigned k = 1; k <= kRumorKinds + 1; ++k) {
+      const auto kind = k <= kRumorKinds ? static_cast<RumorKind>(k) : kTermRumor;
       if (has_signature && !(is_signed(kind) && is_signed_record(record))) continue;
       auto fields = decoded_record(kind, has_signature ? content_of(record) : record);
       if (!fields) continue;

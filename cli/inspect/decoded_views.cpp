@@ -1,6 +1,7 @@
 #include "cli/inspect/decoded_views.h"
 
 #include "base/codec.h"
+#include "cli/inspect/decoded_terms.h"
 #include "pki/era_order.h"
 #include "services/views/view_log.h"
 #include "services/views/vote_file.h"
@@ -30,6 +31,7 @@ json::object agreed_view_fields(const AgreedView& view) {
   json::object out{{"view", to_string(view.number)}, {"digest", to_hex(view.digest)},
                    {"beta_ppm", view.beta_ppm},      {"liars", view.liars},
                    {"voters", view.voters.size()},   {"quorum", view.quorum()}};
+  if (view.lease != kLeaseDefault) out["lease_ms"] = view.lease.count();
   out["members"] = std::move(members);
   out["retained_voters"] = std::move(retained);
   return out;
@@ -64,6 +66,7 @@ json::object view_chain_fields(const char* format, const ViewChain& chain) {
   out["steps"] = std::move(steps);
   out["confirmations"] = chain.confirmations.size();
   out["credentials"] = chain.credentials.size();
+  add_chain_fields(out, chain.endorsements);
   return out;
 }
 
@@ -84,12 +87,13 @@ std::optional<json::object> decoded_view_order(Bytes bytes) {
 std::optional<json::object> decoded_era_order(Bytes bytes) {
   const auto order = decode_era_order(bytes);
   if (!order) return std::nullopt;
-  return json::object{{"format", "order to start views"},
-                      {"label", order->features.label},
-                      {"cluster", to_hex(order->features.cluster())},
-                      {"authority", to_hex(order->features.authority)},
-                      {"endorsements", order->features.endorsements.size()},
-                      {"first", agreed_view_fields(*order->first.view)}};
+  json::object out{{"format", "order to start views"},
+                   {"label", order->features.label},
+                   {"cluster", to_hex(order->features.cluster())},
+                   {"authority", to_hex(order->features.authority)}};
+  add_chain_fields(out, order->features.endorsements);
+  out["first"] = agreed_view_fields(*order->first.view);
+  return out;
 }
 
 std::optional<json::object> decoded_view_log(Bytes bytes) {

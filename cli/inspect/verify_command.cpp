@@ -4,7 +4,7 @@
 #include "cli/common/run_with.h"
 #include "cli/inspect/certificate_view.h"
 #include "cli/inspect/chain_report.h"
-#include "pki/authority_directory.h"
+#include "cli/inspect/trusted_authority.h"
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "pki/files/file.h"
@@ -20,47 +20,42 @@ struct VerifyOptions {
   std::string file, authority;
   std::optional<int> members;
   std::optional<std::size_t> liars;
+  std::optional<std::uint32_t> term;
   bool json = false;
 };
 
-std::string trimmed(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return std::string(text.substr(first, text.find_last_not_of(kSpace) + 1 - first));
-}
-
-// The key itself, a file with it, or the authority's directory.
-Fallible<PublicKey> read_authority(const std::string& given) {
-  if (const auto key = array_from_hex<32>(given)) return *key;
-  std::error_code ignored;
-  if (std::filesystem::is_directory(given, ignored)) {
-    BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(given));
-    return authority.root();
+int print_verdict(const VerifyOptions& o, const TrustedAuthority& authority, bool follows, const std::string& text,
+                  const boost::json::object& json) {
+  if (follows && authority.may_be_succeeded) {
+    warn(o.authority +
+         " cannot tell whether the root has replaced it; if so, give the root's newest order as --authority");
   }
-  constexpr std::size_t kLongest = 1024;  // of a file with 64 digits
-  BOOST_OUTCOME_TRY(const auto content, read_file(given, kLongest, Privacy::open));
-  const auto key = content ? array_from_hex<32>(trimmed(as_text(*content))) : std::nullopt;
-  if (key) return *key;
-  return misuse("'" + given +
-                "' is neither an authority's public key (64 hexadecimal digits), nor a file with one, nor an "
-                "authority's directory; `quorumor authority show` prints the key");
+  const int printed = print_answer(o.json, text, json);
+  return printed != 0 || follows ? printed : 1;
 }
 
 // The ledger cannot supply the cluster's size, because it lacks invited members.
-Fallible<int> verify_chain(const VerifyOptions& o, const PublicKey& key, Bytes file) {
+Fallible<int> verify_chain(const VerifyOptions& o, const TrustedAuthority& authority, Bytes file) {
   LiarBound bound{o.liars};
   if (o.members) bound.members = static_cast<std::size_t>(*o.members);
-  const ChainReport report = report_chain(file, key, bound);
-  const int printed = print_answer(o.json, report.text, report.json);
-  return printed != 0 || report.is_proved ? printed : 1;
+  const ChainReport report = report_chain(file, authority, bound);
+  return print_verdict(o, authority, report.is_proved, report.text, report.json);
+}
+
+CertificateReport report_certificate(const VerifyOptions& o, const TrustedAuthority& authority, Bytes file) {
+  const auto decoded = decode_certificate(file);
+  const auto refusal = decoded ? authority.refusal(decoded->certificate.endorsements) : std::nullopt;
+  if (!refusal) return check_certificate(authority.key, file, o.members);
+  CertificateReport refused;
+  refused.findings.push_back({Finding::Rests::nowhere, *refusal});
+  return refused;
 }
 
 Fallible<int> verify_file(const VerifyOptions& o) {
   if (o.members && (*o.members < 1 || *o.members > static_cast<int>(kLinksMax))) {
     return misuse("--members takes 1 to " + std::to_string(kLinksMax));
   }
-  BOOST_OUTCOME_TRY(const auto authority, read_authority(o.authority));
+  BOOST_OUTCOME_TRY(const auto authority, read_trusted_authority(o.authority, o.term));
   if (const auto carried = read_carried(o.file, kViewChainBytesMax)) {
     if (as_text(carried.value()).starts_with(kViewChainMagic)) return verify_chain(o, authority, carried.value());
     if (decode_era_order(carried.value())) {
@@ -73,9 +68,8 @@ Fallible<int> verify_file(const VerifyOptions& o) {
   if (o.liars) return misuse("--liars applies to a chain of views, and " + o.file + " is none");
   BOOST_OUTCOME_TRY(const auto file, read_file(o.file, kCertificateMax, Privacy::open));
   if (!file) return fail("there is no file " + o.file);
-  const CertificateReport report = check_certificate(authority, *file, o.members);
-  const int printed = print_answer(o.json, certificate_text(report), certificate_json(report));
-  return printed != 0 || report.follows ? printed : 1;
+  const CertificateReport report = report_certificate(o, authority, *file);
+  return print_verdict(o, authority, report.follows, certificate_text(report), certificate_json(report));
 }
 
 }  // namespace
@@ -85,8 +79,12 @@ void add_verify_command(CLI::App& app, Chosen& chosen) {
   const auto o = std::make_shared<VerifyOptions>();
   add_path(command, "FILE", o->file, "The file from `quorumor audit`, or from `quorumor view --export FILE`")
       ->required();
-  add_path(command, "--authority", o->authority, "The authority's public key, a file with it, or its directory")
+  add_path(command, "--authority", o->authority,
+           "The present authority: its public key, a file with it, its directory, or the root's newest order")
       ->required();
+  command->add_option_function<std::uint16_t>(
+      "--term", [o](const std::uint16_t& term) { o->term = term; },
+      "The term of a key in --authority (1); always give it after a succession");
   command->add_option_function<int>(
       "--members", [o](const int& members) { o->members = members; },
       "The cluster's size at the time, if you know it; replaces a certificate's census, and gives a chain's --liars");

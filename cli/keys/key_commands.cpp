@@ -1,4 +1,5 @@
 #include "cli/authority/authority_commands.h"
+#include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
 #include "cli/client/voters.h"
@@ -147,6 +148,7 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
     return fail(o.authority + " is not the authority of the cluster of the agent in " + o.dir +
                 "; give --authority the right directory");
   }
+  BOOST_OUTCOME_TRYV(check_agent_term(o.dir, agent, authority.term(), o.authority));
   BOOST_OUTCOME_TRY(const auto keys, ask_keys(o.dir));
   if (!keys.keymaster) {
     return fail("the agent of " + o.dir + " is not a keymaster, so it cannot rotate; use the directory of a keymaster");
@@ -287,7 +289,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed authority key ('-': standard input)");
+           "File with the passphrase of a sealed authority key, or its token's PIN ('-': standard input)");
   add_void_unknown(c, o->voids_unknown);
   add_rotation(c, *o);
 }

@@ -1,3 +1,4 @@
+#include "cli/client/agent_term.h"
 #include "cli/client/asking.h"
 #include "cli/client/closures.h"
 #include "cli/client/embedded_node.h"
@@ -49,7 +50,7 @@ Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord&
                 text(status.label) + "', " + text(status.cluster).substr(0, kShown) +
                 "); check --authority or the shared secret, or use a node of that cluster");
   }
-  return success();
+  return check_agent_term(o.dir, status, record.authorities().term(), "the signer of " + input_name(o.file));
 }
 
 // The file is checked here and its cluster compared with the agent's, so that a mixed-up file gets a clear line.
@@ -193,7 +194,16 @@ Fallible<int> enable(const OrderOptions& o) {
   out["too_old"] = api::to_json(too_old);
   std::string said = was_on ? "Already on: " + text(features) + ".\n"
                             : "Switched on " + text(features) + " here, and every member will hear of it.\n";
-  if (!too_old.empty()) said += "These members cannot rejoin until they are upgraded: " + text(too_old) + "\n";
+  const bool is_post_quantum = has_all(std::get<FeatureOrder>(record.what).features, kPostQuantum);
+  if (!too_old.empty()) {
+    const std::string target = is_post_quantum ? " to this release and OpenSSL 3.5 or later" : "";
+    said += "These members cannot rejoin until they are upgraded" + target + ": " + text(too_old) + "\n";
+  }
+  if (is_post_quantum && !was_on) {
+    said +=
+        "Frames are protected once the present cluster key has retired. Keymasters replace it within minutes, unless "
+        "rotate_interval is 0. To replace it now, run this on a keymaster:\n  quorumor keys rotate --dir NODEDIR\n";
+  }
   return print_answer(o.json, said, out);
 }
 

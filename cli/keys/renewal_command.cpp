@@ -56,9 +56,10 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
     return fail(file + " is for another cluster than " + dir + " ('" + bundle->label +
                 "'); check --authority, or use a node of that cluster");
   }
-  Authorities authorities(bundle->authority, bundle->cluster());
+  Authorities authorities = bundle->authorities();
   for (const Bytes record : list->endorsements) {
-    if (authorities.endorse(record) == Authorities::Fit::news) continue;
+    const Authorities::Fit fit = authorities.endorse(record);
+    if (fit == Authorities::Fit::news || fit == Authorities::Fit::known) continue;
     return fail(file + " names a standby that this node's authority has not endorsed; ask the authority for it again");
   }
   const WallTime now = wall_now();
@@ -66,14 +67,16 @@ Fallible<int> renew_members(const StateDirectory& directory, Bytes content, cons
   if (!is_forced) {
     BOOST_OUTCOME_TRYV(check_voters_remain(dir, checked.without_vote, VoteEnding::by_a_view));
   }
-  BOOST_OUTCOME_TRYV(add_given_renewals(directory.path(), *list, now));
+  RenewalList given = *list;
+  given.cluster = authorities.term_id();
+  BOOST_OUTCOME_TRYV(add_given_renewals(directory.path(), given, now));
 
   // An agent writes its own credential, after it has checked its revocations.
   auto client = AdminClient::connect(directory.path());
   if (client) {
     BOOST_OUTCOME_TRYV(client.value().request("POST", "/v1/renewals"));
   } else if (!checked.own.empty()) {
-    BOOST_OUTCOME_TRYV(directory.store_renewal(encode_renewal(checked.own, authorities.endorsements())));
+    BOOST_OUTCOME_TRYV(directory.store_renewal(encode_renewal(checked.own, authorities.chain())));
   }
   boost::json::object out;
   out["credentials"] = checked.valid;

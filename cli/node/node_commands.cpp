@@ -39,7 +39,8 @@ std::string next_start(const std::string& dir, const Bundle& bundle) {
   const std::string agent = "  quorumor agent --dir " + shell_word(dir) + " --bind THIS_HOST:7947 ";
   const bool is_introduced = !bundle.told().addresses.empty();
   const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
-  const bool may_bootstrap = bundle.credential.credential.has_role(kKeymasterRole);
+  const bool may_bootstrap =
+      bundle.credential.credential.has_role(kKeymasterRole) && bundle.authorities().term().number == 1;
   return "Next:\n" + (may_bootstrap ? agent + "--bootstrap   # a new cluster; or\n" + join : join);
 }
 
@@ -61,6 +62,10 @@ void describe(json::object& out, const Bundle& bundle, WallTime now) {
   out["not_before"] = to_text(c.not_before);
   out["not_after"] = to_text(c.not_after);
   out["validity"] = validity_of(c, now);
+  const Term term = bundle.authorities().term();
+  if (term.number == 1) return;
+  out["term"] = term.number;
+  out["term_authority"] = to_hex(term.authority);
 }
 
 void warn_of_validity(const Credential& c, WallTime now) {
@@ -105,12 +110,24 @@ Fallible<Present> look_into(const std::string& dir, const Passphrase& passphrase
   return out;
 }
 
+// A start script may still run `node init` with the secret, whose file may be gone by now.
+int keep_after_succession(const NodeDirOptions& o, const Bundle& bundle) {
+  json::object out;
+  out["dir"] = o.dir;
+  describe(out, bundle, wall_now());
+  return print_answer(o.json,
+                      "Kept '" + bundle.credential.credential.name + "' as it is. The cluster '" + bundle.label +
+                          "' has an authority now, which renews its members; the shared secret is no longer used.\n",
+                      out);
+}
+
 // `quorumor node init --shared-secret-file`: makes an identity unless the directory has one, and admits it.
 Fallible<int> init_by_secret(const NodeDirOptions& o) {
   if (o.days < 1 || o.days > kDaysMost) return misuse("--days takes 1 to " + std::to_string(kDaysMost));
   if (!o.identity_pem.empty()) return misuse("--identity-pem and --shared-secret-file exclude each other");
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
   BOOST_OUTCOME_TRY(Present before, look_into(o.dir, passphrase));
+  if (before.bundle && before.bundle->authorities().term().number > 1) return keep_after_succession(o, *before.bundle);
   if (o.name.empty() && !before.bundle) return misuse("--shared-secret-file needs --name NAME, unique in the cluster");
   const std::string name = o.name.empty() ? before.bundle->credential.credential.name : o.name;
   const auto known = before.bundle ? std::optional(before.bundle->cluster()) : std::nullopt;
@@ -200,10 +217,12 @@ Fallible<int> install(const NodeDirOptions& o) {
   json::object out;
   out["dir"] = o.dir;
   describe(out, bundle, now);
+  const Term term = bundle.authorities().term();
+  const std::string of_term = term.number == 1 ? "" : ", of term " + std::to_string(term.number);
   return print_answer(o.json,
                       "Installed in " + o.dir + ": '" + c.name + "' of " + bundle.label + ", valid until " +
                           to_text(c.not_after) + ". A running agent takes it at its next start.\n" + "Authority " +
-                          to_hex(bundle.authority) + "\n" + next_start(o.dir, bundle),
+                          to_hex(term.authority) + of_term + "\n" + next_start(o.dir, bundle),
                       out);
 }
 
@@ -231,9 +250,13 @@ void describe_ring(json::object& out, std::string& text, std::vector<Failure>& p
 
 std::string credential_text(const Bundle& bundle, WallTime now) {
   const Credential& c = bundle.credential.credential;
+  const Term term = bundle.authorities().term();
+  const std::string of_term =
+      term.number == 1 ? ""
+                       : "\nterm        " + std::to_string(term.number) + "\nauthority   " + to_hex(term.authority);
   return "name        " + c.name + "\nid          " + to_hex(c.id) + "\nzone        " +
          (c.zone.empty() ? "none" : c.zone) + "\nroles       " + (c.roles.empty() ? "none" : comma_list(c.roles)) +
-         "\nlabel       " + bundle.label + "\ncluster id  " + to_hex(bundle.cluster()) + "\nserial      " +
+         "\nlabel       " + bundle.label + "\ncluster id  " + to_hex(bundle.cluster()) + of_term + "\nserial      " +
          std::to_string(c.serial.value) + "\nvalidity    " + validity_of(c, now) + ", " + to_text(c.not_before) +
          " to " + to_text(c.not_after) + "\n";
 }

@@ -43,7 +43,51 @@ ByteVector sign_endorsement(const SigningKey& by, const ClusterId& cluster, cons
   return join_record(content, by.sign(SignDomain::endorsement, cluster, content));
 }
 
+Authorities::Fit Authorities::name_root(Bytes record) {
+  auto named = decode_term_record(record);
+  if (named == term_) return Fit::known;
+  if (!named || !term_.root.empty() || !named->is_same_term(term_)) return Fit::refused;
+  if (pinned_ && *pinned_ != named->root.fingerprint()) return Fit::refused;
+  if (!verify(SignDomain::term, content_of(record), signature_of(record))) return Fit::refused;
+  term_ = std::move(*named);
+  term_record_ = to_vector(record);
+  pinned_.reset();
+  return Fit::news;
+}
+
+void Authorities::pin_root(const std::optional<Digest>& fingerprint) {
+  pinned_ = !term_.root.empty() && fingerprint == term_.root.fingerprint() ? std::nullopt : fingerprint;
+}
+
+Authorities::Fit Authorities::carry(Bytes record) {
+  auto later = decode_term_record(record);
+  if (!later || later->number == 1 || !term_record_.empty() || !records_.empty()) return endorse(record);
+  if (!quorumor::verify(later->authority, SignDomain::term, cluster_, content_of(record), signature_of(record))) {
+    return Fit::refused;
+  }
+  term_ = std::move(*later);
+  term_record_ = to_vector(record);
+  return Fit::news;
+}
+
+bool Authorities::carry_all(std::span<const ByteVector> records) {
+  if (!records.empty()) carry(records.front());
+  return endorse_all(records);
+}
+
+std::optional<Digest> Authorities::trusted_root() const {
+  if (pinned_ || term_.root.empty()) return pinned_;
+  return term_.root.fingerprint();
+}
+
+std::vector<ByteVector> Authorities::chain() const {
+  std::vector<ByteVector> out = records_;
+  if (!term_record_.empty()) out.insert(term_.number == 1 ? out.end() : out.begin(), term_record_);
+  return out;
+}
+
 Authorities::Fit Authorities::endorse(Bytes record) {
+  if (is_term_record(record)) return name_root(record);
   if (record.size() != kEndorsementRecord) return Fit::refused;
   const Bytes content = content_of(record);
   const auto endorsement = decode_endorsement(content);
@@ -60,7 +104,7 @@ Authorities::Fit Authorities::endorse(Bytes record) {
 bool Authorities::endorse_all(std::span<const ByteVector> records) {
   // Each round takes the next link of a chain, so as many rounds as can be held are enough.
   bool all = false;
-  for (std::size_t round = 0; round < kEndorsedMax && !all; ++round) {
+  for (std::size_t round = 0; round < kChainRecordsMax && !all; ++round) {
     all = true;
     for (const ByteVector& record : records) {
       const Fit fit = endorse(record);
@@ -74,11 +118,11 @@ bool Authorities::verify(SignDomain domain, Bytes content, const Signature& sign
   const auto signed_it = [&](const PublicKey& key) {
     return quorumor::verify(key, domain, cluster_, content, signature);
   };
-  return signed_it(root_) || std::any_of(keys_.begin(), keys_.end(), signed_it);
+  return signed_it(term_.authority) || std::any_of(keys_.begin(), keys_.end(), signed_it);
 }
 
 bool Authorities::holds(const PublicKey& key) const noexcept {
-  return key == root_ || std::find(keys_.begin(), keys_.end(), key) != keys_.end();
+  return key == term_.authority || std::find(keys_.begin(), keys_.end(), key) != keys_.end();
 }
 
 }  // namespace quorumor

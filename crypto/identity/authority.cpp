@@ -56,11 +56,16 @@ unsigned count_distinct(std::string_view text) noexcept {
 
 }  // namespace
 
+Authorities Bundle::authorities() const {
+  Authorities out(authority, cluster());
+  out.carry_all(endorsements);
+  return out;
+}
+
 Introducers Bundle::told() const {
-  Authorities authorities(authority, cluster());
-  authorities.endorse_all(endorsements);
   const Credential& own = credential.credential;
-  return verify_introducers(authorities, own.admitted ? invitation_id(own.admitted->invitation) : own.id, introducers);
+  return verify_introducers(authorities(), own.admitted ? invitation_id(own.admitted->invitation) : own.id,
+                            introducers);
 }
 
 ByteVector encode_bundle(const Bundle& bundle) {
@@ -98,7 +103,7 @@ Result<Bundle, CredentialError> decode_bundle(Bytes bytes) {
   if (!r.failed() && r.left() > 0) out.introducers = to_vector(r.bytes16());
   if (!r.finish()) return CredentialError::malformed;
   BOOST_OUTCOME_TRY(out.credential, verify_credential(authorities, content, signature));
-  out.endorsements = authorities.endorsements();
+  out.endorsements = authorities.chain();
   if (!out.introducers.empty() && out.told().empty()) return CredentialError::bad_signature;
   return out;
 }

@@ -5,6 +5,7 @@
 // A standby authority's bundle (authorities.h) begins with "QBNDL2" and has the endorsements, count u8 | {record
 // bytes16} ..., after the label: the authority key is still the root's, and the credential verifies under the root or
 // an endorsed key.
+// If the cluster has a root, that list also has the term record (Authorities::chain).
 // At the end there may be introducers, bytes16: what the node needs for its first join (introducers.h).
 #pragma once
 
@@ -21,6 +22,7 @@ struct Bundle {
   ByteVector introducers{};                // a record; empty: none
 
   ClusterId cluster() const noexcept { return make_cluster_id(authority, label); }
+  Authorities authorities() const;
   Introducers told() const;  // what the introducers' record says, if it holds
 };
 inline constexpr std::size_t kBundleMax =

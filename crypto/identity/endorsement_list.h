@@ -6,10 +6,10 @@
 
 namespace quorumor {
 
-// Requires: at most kEndorsedMax.
+// Requires: at most kChainRecordsMax.
 void write_endorsements(Writer& out, const std::vector<ByteVector>& records);
-// False unless there are 1 to kEndorsedMax records, each of them new to `authorities` when they are taken in order; if
-// the input was cut short, `reader` has failed. Nothing is allocated before its size is known.
+// False unless there are 1 to kChainRecordsMax records, each of them new to `authorities` when they are taken in order;
+// if the input was cut short, `reader` has failed. Nothing is allocated before its size is known.
 bool read_endorsements(Reader& reader, Authorities& authorities);
 
 }  // namespace quorumor

@@ -193,9 +193,10 @@ Result<SignedAnnouncement, AnnouncementError> verify_announcement(const PublicKe
 }
 
 bool may_follow(const ClusterParameters& before, const ClusterParameters& next) noexcept {
+  const std::uint32_t features = before.features | (next.features & kPostQuantumEpoch);
   // At most kIntervalMost each: doubling does not overflow.
   return next.interval_floor_s == before.interval_floor_s && next.min_interval_s <= 2 * before.min_interval_s &&
-         before.min_interval_s <= 2 * next.min_interval_s && next.features == before.features;
+         before.min_interval_s <= 2 * next.min_interval_s && next.features == features;
 }
 
 bool shows_due_link(const AnnouncementHead& a, const std::optional<DrawOrigin>& draws) noexcept {

@@ -57,6 +57,9 @@ inline constexpr std::uint32_t kBetaMaxOnPath = 200'000;      // with an attacke
 inline constexpr std::uint32_t kIntervalFloorLeast = 1;       // s
 inline constexpr std::uint32_t kIntervalMost = 24 * 60 * 60;  // s
 
+// In an epoch's features, this bit marks the key and switches nothing on (docs/protocol/post-quantum.md).
+inline constexpr std::uint32_t kPostQuantumEpoch = 1U << 7;
+
 enum class AnnouncementKind : std::uint8_t { begin = 1, retire = 2 };  // wire values
 enum class AnnouncementError : std::uint8_t { malformed, bad_value, bad_signature };
 
@@ -72,7 +75,7 @@ struct ClusterParameters {
   // beta of at most kBetaMaxOnPath.
   bool path_attacker = false;
   // The features that the cluster started with (wire/features.h). Every epoch repeats them: only the authority can
-  // switch on more.
+  // switch on more. An epoch may add kPostQuantumEpoch.
   std::uint32_t features = 0;
 
   friend bool operator==(const ClusterParameters&, const ClusterParameters&) = default;
@@ -100,6 +103,7 @@ struct Announcement : AnnouncementHead {
   std::uint32_t census = 0;
   std::vector<Digest> revocations;
 
+  bool is_post_quantum() const noexcept { return (parameters.features & kPostQuantumEpoch) != 0; }
   friend bool operator==(const Announcement&, const Announcement&) = default;
 };
 
@@ -136,7 +140,7 @@ Result<SignedAnnouncement, AnnouncementError> verify_announcement(const PublicKe
                                                                   Bytes content, const Signature& signature);
 
 // True if an epoch with parameters `next` may follow one with `before`: the floor and the features stay, the minimum
-// interval at most doubles or halves. Requires: both are valid.
+// interval at most doubles or halves. `next` may add kPostQuantumEpoch. Requires: both are valid.
 bool may_follow(const ClusterParameters& before, const ClusterParameters& next) noexcept;
 
 // True if the announcement shows the link that its signer's chain has for that hour, or is a retirement. If not, it is

@@ -85,6 +85,7 @@ class Keyring {
     const Commitment& commitment() const noexcept { return announcement.announcement.commitment; }
     EntryName name() const noexcept { return {epoch(), commitment_prefix(commitment())}; }
     bool has_key() const noexcept { return static_cast<bool>(key.key); }
+    bool is_post_quantum() const noexcept { return announcement.announcement.is_post_quantum(); }
     bool stands_before(const Entry& other) const noexcept;  // the ring's order
   };
   struct Retirement {
@@ -165,6 +166,7 @@ class Keyring {
   boost::container::static_vector<Bytes, kRememberedLinksMax> remembered() const;
   Epoch retired_floor() const noexcept { return floor_; }
   Epoch presumed_floor() const noexcept { return presumed_; }  // 0: nothing is presumed
+  // The id that enters announcements and keys: that of the term (crypto/identity/term.h).
   const ClusterId& cluster() const noexcept { return cluster_; }
   // The announcement that `next` names as its predecessor, if it is held or remembered; nullptr if not.
   const Announcement* predecessor_of(const Announcement& next) const noexcept;

@@ -27,6 +27,14 @@ void Drbg::fill(MutableBytes out) {
   }
 }
 
+void Drbg::reseed(std::span<const std::byte, 32> entropy) noexcept {
+  auto next = Secret<32>::zeroed();
+  keyed_hash(next.bytes(), key_.bytes(), "quorumor drbg reseed", {entropy});
+  key_ = std::move(next);
+  wipe(block_.bytes());
+  used_ = kBlock;
+}
+
 void Drbg::refill() noexcept {
   // Each key makes one block only, so the nonce can stay zero.
   static constexpr unsigned char kNonce[crypto_stream_chacha20_ietf_NONCEBYTES] = {};

@@ -15,6 +15,8 @@ class Drbg final : public Rng {
   // Streams of one seed under different labels are independent ("public", "secret").
   Drbg(std::span<const std::byte, 32> seed, std::string_view label) noexcept;
   void fill(MutableBytes out) override;
+  // Later output depends on the present state and on `entropy`, so an attacker needs both to predict it.
+  void reseed(std::span<const std::byte, 32> entropy) noexcept;
 
  private:
   void refill() noexcept;

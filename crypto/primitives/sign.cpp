@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
+#include "crypto/primitives/external_signer.h"
 
 namespace quorumor {
 namespace {
@@ -11,13 +12,14 @@ constexpr std::size_t kDomainBytes = 16;
 constexpr std::size_t kPrefixBytes = kDomainBytes + sizeof(ClusterId);
 
 // The signing domains, in the order of SignDomain. They never change: a change invalidates every signature.
-constexpr std::array<std::string_view, 21> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
+constexpr std::array<std::string_view, 23> kDomains = {"quorumor cred",    "quorumor core",    "quorumor accuse",
                                                        "quorumor epoch",   "quorumor revoke",  "quorumor leave",
                                                        "quorumor event",   "quorumor session", "quorumor request",
                                                        "quorumor endorse", "quorumor certify", "quorumor intro",
                                                        "quorumor feature", "quorumor grant",   "quorumor apply",
                                                        "quorumor admit",   "quorumor deny",    "quorumor close",
-                                                       "quorumor state",   "quorumor vote",    "quorumor view"};
+                                                       "quorumor state",   "quorumor vote",    "quorumor view",
+                                                       "quorumor term",    "quorumor succeed"};
 
 constexpr bool domains_are_sound() noexcept {
   for (std::size_t i = 0; i < kDomains.size(); ++i) {
@@ -26,7 +28,7 @@ constexpr bool domains_are_sound() noexcept {
       if (kDomains[i] == kDomains[j]) return false;
     }
   }
-  return kDomains.size() == static_cast<std::size_t>(SignDomain::view_order) + 1;
+  return kDomains.size() == static_cast<std::size_t>(SignDomain::succession) + 1;
 }
 static_assert(domains_are_sound(), "a domain of at most 16 characters for each purpose, all different");
 
@@ -41,6 +43,7 @@ class Message {
     if (!content.empty()) std::memcpy(bytes_.data() + kPrefixBytes, content.data(), content.size());
   }
   const unsigned char* data() const noexcept { return uchar(Bytes(bytes_)); }
+  Bytes view() const noexcept { return Bytes(bytes_).first(size_); }
   std::size_t size() const noexcept { return size_; }
 
  private:
@@ -63,10 +66,22 @@ SigningKey SigningKey::generate(Rng& secret_rng) noexcept {
   return from_seed(fresh.bytes());
 }
 
-Signature SigningKey::sign(SignDomain domain, const ClusterId& cluster, Bytes content) const noexcept {
-  QUORUMOR_ASSERT(key_);
+SigningKey SigningKey::from_signer(std::shared_ptr<ExternalSigner> signer) noexcept {
+  SigningKey out;
+  out.public_key_ = signer->public_key();
+  out.signer_ = std::move(signer);
+  return out;
+}
+
+Signature SigningKey::sign(SignDomain domain, const ClusterId& cluster, Bytes content) const {
+  QUORUMOR_ASSERT(key_ || signer_);
   QUORUMOR_ASSERT(content.size() <= kSignedContentMax);
   const Message message(domain, cluster, content);
+  if (signer_) {
+    const auto made = signer_->sign(message.view());
+    if (!made) throw SigningError(made.error().message);
+    return made.value();
+  }
   Signature out;
   crypto_sign_detached(uchar(MutableBytes(out)), nullptr, message.data(), message.size(), key_.data());
   return out;

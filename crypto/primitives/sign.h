@@ -11,6 +11,8 @@
 #include "crypto/identity/cluster.h"
 #include "crypto/primitives/secret.h"
 
+#include <memory>
+
 namespace quorumor {
 
 using PublicKey = ByteArray<32>;
@@ -37,26 +39,33 @@ enum class SignDomain : std::uint8_t {
   closure,
   state,
   view_vote,
-  view_order
+  view_order,
+  term,
+  succession
 };
 
 // Longest content that is ever signed or verified (bytes); a longer one is refused, not hashed.
 inline constexpr std::size_t kSignedContentMax = 1168;
+
+class ExternalSigner;
 
 class SigningKey {
  public:
   // From a 32-byte seed (RFC 8032's private key).
   static SigningKey from_seed(std::span<const std::byte, 32> seed) noexcept;
   static SigningKey generate(Rng& secret_rng) noexcept;
+  // A key outside this process (external_signer.h).
+  static SigningKey from_signer(std::shared_ptr<ExternalSigner> signer) noexcept;
 
   const PublicKey& public_key() const noexcept { return public_key_; }
-  // Requires: content of at most kSignedContentMax bytes.
-  Signature sign(SignDomain domain, const ClusterId& cluster, Bytes content) const noexcept;
-  // The 32 bytes that from_seed takes, for storage.
+  // Requires: content of at most kSignedContentMax bytes. Only an external key can fail, and then throws SigningError.
+  Signature sign(SignDomain domain, const ClusterId& cluster, Bytes content) const;
+  // The 32 bytes that from_seed takes, for storage. Requires: the key is not external.
   Secret<32> seed() const noexcept;
 
  private:
   Secret<64> key_;
+  std::shared_ptr<ExternalSigner> signer_;  // instead of key_
   PublicKey public_key_{};
 };
 

@@ -1,6 +1,7 @@
 #include "defense/certificate/certificate.h"
 
 #include "base/codec.h"
+#include "crypto/identity/authorities.h"
 
 #include <algorithm>
 
@@ -43,6 +44,13 @@ class RecordReader {
     const Bytes bytes = r_.bytes16();
     if (!is_record_size(kind, bytes.size())) sound_ = false;
     return sound_ ? to_vector(bytes) : ByteVector{};
+  }
+  ByteVector chain_record(bool is_first) {
+    Reader ahead = r_;
+    const Bytes bytes = ahead.bytes16();
+    if (!is_first || !sound_ || !is_term_record(bytes)) return record(RumorKind::endorsement);
+    r_ = ahead;
+    return to_vector(bytes);
   }
   ByteVector record_or_nothing(RumorKind kind) {
     Reader ahead = r_;
@@ -138,8 +146,8 @@ std::optional<SignedCertificate> decode_certificate(Bytes file) {
   c.credential = r.record(RumorKind::credential);
   c.core = r.record_or_nothing(RumorKind::core);
   const std::size_t endorsements = r.raw().u8();
-  if (endorsements > kEndorsedMax) return std::nullopt;
-  for (std::size_t i = 0; i < endorsements; ++i) c.endorsements.push_back(r.record(RumorKind::endorsement));
+  if (endorsements > kChainRecordsMax) return std::nullopt;
+  for (std::size_t i = 0; i < endorsements; ++i) c.endorsements.push_back(r.chain_record(i == 0));
   if (c.verdict == Verdict::death) {
     c.death = read_death(r);
   } else if (c.verdict == Verdict::leave) {

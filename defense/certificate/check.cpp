@@ -1,6 +1,7 @@
 #include "defense/certificate/check.h"
 
 #include "base/duration_text.h"
+#include "crypto/identity/evidence_chain.h"
 #include "defense/proof/equivocation.h"
 #include "defense/quorum/committee.h"
 #include "defense/quorum/observers.h"
@@ -14,8 +15,8 @@ using Verdict = Certificate::Verdict;
 using Rests = Finding::Rests;
 
 // The only place that knows where the seed of an epoch's observers comes from.
-Digest seed_of(const ClusterId& cluster, const Announcement& announcement) noexcept {
-  return observer_seed(cluster, announcement.signer, announcement.link);
+Digest seed_of(const ClusterId& term, const Announcement& announcement) noexcept {
+  return observer_seed(term, announcement.signer, announcement.link);
 }
 
 std::string count_text(std::size_t n, const std::string& one) {
@@ -64,8 +65,9 @@ class CertificateCheck {
     return checked ? std::optional(std::move(checked.value().credential)) : std::nullopt;
   }
   bool is_signed_by(const Credential& signer, Serial serial, SignDomain domain, const ByteVector& record) const {
+    const ClusterId context = domain == SignDomain::announcement ? authorities_.term_id() : c_.cluster;
     return serial <= signer.serial &&
-           verify(signer.identity, domain, c_.cluster, content_of(record), signature_of(record));
+           verify(signer.identity, domain, context, content_of(record), signature_of(record));
   }
   std::optional<Core> core(const Credential& owner, const ByteVector& record) const {
     const auto decoded = decode_core(content_of(record));
@@ -97,7 +99,10 @@ class CertificateCheck {
 };
 
 bool CertificateCheck::maker() {
-  if (!authorities_.endorse_all(c_.endorsements)) return refuse("the authority did not endorse the keys that it names");
+  auto trusted = trust_evidence_chain(authorities_.root(), c_.cluster, c_.endorsements);
+  if (!trusted) return refuse(trusted.error().message);
+  authorities_ = std::move(trusted).value();
+  const std::uint32_t term = authorities_.term().number;
   const auto by = credential(c_.maker);
   if (!by) return refuse("the node that made the file has no credential of this authority: is this its public key?");
   if (!verify(by->identity, SignDomain::certificate, c_.cluster, given_.digest, given_.signature)) {
@@ -106,7 +111,7 @@ bool CertificateCheck::maker() {
   out_.maker = by->name;
   out_.at = c_.at;
   return prove(by->name + ", a member of cluster " + to_hex(Bytes(c_.cluster).first(8)) +
-               "..., made this file and signed all of it");
+               (term > 1 ? "... in term " + std::to_string(term) : "...") + ", made this file and signed all of it");
 }
 
 bool CertificateCheck::subject() {
@@ -180,7 +185,7 @@ std::optional<Announcement> CertificateCheck::epoch(const Certificate::Death& de
 
 // The order is by the seed's hash, then by id, as in defense/quorum/observers.h; so nobody is named twice.
 bool CertificateCheck::roster(const Certificate::Death& death, const Announcement& epoch, const Committee& committee) {
-  const ByteArray<16> key = Observers::key_of(seed_of(c_.cluster, epoch), subject_.id);
+  const ByteArray<16> key = Observers::key_of(seed_of(authorities_.term_id(), epoch), subject_.id);
   std::size_t counting = 0;
   std::optional<std::pair<std::uint64_t, NodeId>> last;
   for (const Certificate::Ranked& ranked : death.ranked) {

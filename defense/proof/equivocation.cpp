@@ -66,10 +66,17 @@ std::optional<Copied> copy_of(const Proof& proof) {
   const auto a = decode_core(content_of(proof.first)), b = decode_core(content_of(proof.second));
   const auto credential = decode_credential(content_of(proof.credential));
   const bool is_copied = a && b && credential && a.value().id == b.value().id &&
-                         a.value().id == credential.value().id && a.value().at.generation == b.value().at.generation &&
-                         a.value().session_key != b.value().session_key;
+                         a.value().id == credential.value().id && shows_copy(a.value(), b.value());
   if (!is_copied) return std::nullopt;
   return Copied{a.value().id, a.value().at.generation, credential.value().admitted.has_value()};
+}
+
+bool quotes_renewed_core(const Proof& proof) noexcept {
+  const auto is_renewed = [](Bytes record) {
+    const auto core = decode_core(content_of(record));
+    return core && core.value().key_number != 0;
+  };
+  return proof.kind == RumorKind::core && (is_renewed(proof.first) || is_renewed(proof.second));
 }
 
 const char* misdeed(const Proof& proof) noexcept {
@@ -77,6 +84,10 @@ const char* misdeed(const Proof& proof) noexcept {
   if (proof.kind == RumorKind::announcement) return "two announcements under one number";
   if (proof.kind == RumorKind::credential) return "two admissions under one number";
   return proof.kind == RumorKind::event ? "two events under one number" : "two claims at one coordinate";
+}
+
+ClusterId context_of(const Proof& proof, const Authorities& authorities) noexcept {
+  return proof.kind == RumorKind::announcement ? authorities.term_id() : authorities.cluster();
 }
 
 SignDomain domain_of(const Proof& proof) noexcept {
@@ -106,7 +117,7 @@ std::optional<Conviction> verify_proof(const Authorities& authorities, const Pro
   const SignDomain domain = domain_of(proof);
   for (const ByteVector* const story : {&proof.first, &proof.second}) {
     if (story->empty()) continue;  // the first convicts by itself
-    if (!verify(conviction->key, domain, authorities.cluster(), content_of(*story), signature_of(*story))) {
+    if (!verify(conviction->key, domain, context_of(proof, authorities), content_of(*story), signature_of(*story))) {
       return std::nullopt;
     }
   }

@@ -12,8 +12,8 @@
 // An honest process signs no such pair: every claim raises its incarnation, every event its sequence, and a keymaster
 // that could sign a number again takes a later generation first (services/keys/own_announcements.h). A generation is
 // on disk before its first use. Two session keys are two processes: a copy that runs by accident is alarming, not a
-// lie. So two cores of one generation with different session keys, whatever their incarnations, prove that the member
-// was copied, and convict nobody.
+// lie. So two cores of one generation with different session keys prove that the member was copied, and convict nobody.
+// The exception is a renewal: the core with the higher incarnation has the higher key number (wire/claims.h).
 //
 // An announcement convicts alone if it does not show the link that the credential demands for its hour
 // (crypto/keys/draw_chain.h). It must name this very credential.
@@ -35,6 +35,8 @@ std::optional<Proof> prove(RumorKind kind, Bytes one, Bytes other, Bytes credent
 std::optional<Copied> copy_of(const Proof& proof);
 // The owner of the proof's credential, whatever the proof proves.
 std::optional<Conviction> accused_by(const Proof& proof);
+// True if the proof contains a core that only members of protocol 3 can read.
+bool quotes_renewed_core(const Proof& proof) noexcept;
 // What the signer of a conviction's proof has signed: "two claims at one coordinate".
 const char* misdeed(const Proof& proof) noexcept;
 // True if only hashing shows whether it convicts.
@@ -42,6 +44,8 @@ inline bool is_of_draw(const Proof& proof) noexcept {
   return proof.kind == RumorKind::announcement && proof.second.empty();
 }
 SignDomain domain_of(const Proof& proof) noexcept;  // of its first two signatures
+// The id under which the two stories are signed.
+ClusterId context_of(const Proof& proof, const Authorities& authorities) noexcept;
 // Whom the proof convicts once its three signatures hold; nullopt if the contents do not contradict each other, or are
 // not the credential's owner's. If is_of_draw, this costs up to kDrawLinks hashes: check the signatures first.
 std::optional<Conviction> conviction_of(const Proof& proof);

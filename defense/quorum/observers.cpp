@@ -37,8 +37,10 @@ std::span<const Observers::Ranked> Observers::best(const NodeId& subject, std::s
   return std::span(ranking.prefix).first(std::min(count, ranking.prefix.size()));
 }
 
+// Each accused member is judged in every period. If their rankings did not all fit, each would need a full scan then.
 std::size_t Observers::rankings_max(std::size_t capacity) const noexcept {
-  return std::clamp<std::size_t>(kEntries / std::max<std::size_t>(capacity, 1), 1, kSubjects);
+  const std::size_t usual = std::clamp<std::size_t>(kEntries / std::max<std::size_t>(capacity, 1), 1, kSubjects);
+  return std::max(usual, population_.size() / 2 * kEntriesEach / std::max(capacity, kEntriesEach));
 }
 
 // Finds the subject's ranking, or makes an empty one (which `capacity` 0 marks), in place of the one used longest ago

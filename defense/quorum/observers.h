@@ -13,8 +13,9 @@
 // it from the population's journal: one SipHash per arrival, one scan of the prefix per departure. A full scan happens
 // for a new subject, after kJournal missed changes, or when departures have used up the spare entries.
 //
-// Bounds: at most kSubjects rankings and kEntries entries in all (of 16 bytes: 1.3 MB); beyond that the least recently
-// used ranking is dropped. Steady state allocates nothing. Not thread-safe. The population must outlive this.
+// Bounds: kSubjects rankings and kEntries entries in all (of 16 bytes: 1.3 MB). If that is more, a ranking of
+// kEntriesEach entries for half of the population (15 MB for 10,000). Beyond that the least recently used ranking is
+// dropped. Steady state allocates nothing. Not thread-safe. The population must outlive this.
 #pragma once
 
 #include "crypto/primitives/hash.h"
@@ -29,6 +30,7 @@ class Observers {
  public:
   static constexpr std::size_t kSubjects = 1536;
   static constexpr std::size_t kEntries = 81'920;
+  static constexpr std::size_t kEntriesEach = 192;
   static constexpr std::size_t kSpare = 32;  // entries beyond what was asked for
 
   struct Ranked {

@@ -47,11 +47,11 @@ class MemberQuotas final : public Quotas {
 
   Channel channel_of(const Budget& budget) const noexcept override;
   bool allows(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) const override {
-    return is_lifted_ || buckets(channel)[member].spent.allows(now, rate(channel), units);
+    return is_lifted_ || buckets(channel)[member].spent.allows(now, rate(now, channel), units);
   }
   bool take(Instant now, const Member& member, Channel channel, std::uint32_t units = 1) override {
     Bucket& bucket = buckets(channel).own(member);
-    if (!bucket.spent.take(now, rate(channel), units) && !is_lifted_) return refuse(now, member, channel);
+    if (!bucket.spent.take(now, rate(now, channel), units) && !is_lifted_) return refuse(now, member, channel);
     bucket.used += units;
     return true;
   }
@@ -60,7 +60,7 @@ class MemberQuotas final : public Quotas {
   }
 
   bool is_nearly_used(Instant now, const Member& member, Channel channel) const override {
-    const Rate& rate = this->rate(channel);
+    const Rate& rate = this->rate(now, channel);
     return !is_lifted_ && !buckets(channel)[member].spent.allows(now, rate, rate.burst() * 2 / 5);
   }
 
@@ -84,13 +84,13 @@ class MemberQuotas final : public Quotas {
     if (checks == 0) return;
     checks_.take(now, checks_rate_, checks);
     Bucket& bucket = buckets(Channel::news).own(peer);
-    bucket.spent.take(now, rate(Channel::news), checks);
+    bucket.spent.take(now, rate(now, Channel::news), checks);
     bucket.used += checks;
   }
 
   ChannelUse use_of(Instant now, const Member& member, Channel channel) const {
     const Bucket& bucket = buckets(channel)[member];
-    return {bucket.used, bucket.refused, bucket.spent.share(now, rate(channel))};
+    return {bucket.used, bucket.refused, bucket.spent.share(now, rate(now, channel))};
   }
   Crowd crowd() const noexcept override { return {period_, live_, event_rate_}; }
   void set_event_rate(std::uint32_t rate);
@@ -118,12 +118,14 @@ class MemberQuotas final : public Quotas {
     ++refused_[static_cast<std::size_t>(channel)];
     return false;
   }
-  const Rate& rate(Channel channel) const {
-    if (live_ != rates_for_) set_rates();
+  const Rate& rate(Instant now, Channel channel) const {
+    if (live_ != rates_for_) follow_live(now);
     return rates_[static_cast<std::size_t>(channel)];
   }
   void set_rates() const;
+  void follow_live(Instant now) const;
 
+  const MemberTable& table_;
   std::span<const Budget> budgets_;
   std::vector<std::unique_ptr<PerMember<Bucket>>> buckets_;
   PerMember<Instant> refused_at_;

@@ -10,9 +10,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The agent at {{ $labels.instance }} does not answer Prometheus"
-      # The node exporter serves a text file for ever, although its agent is gone.
+      # The node exporter serves a text file after its agent is gone. A removed target has no current sample.
       - alert: QuorumorMetricsStale
-        expr: changes(quorumor_uptime_seconds[10m]) == 0 and quorumor_uptime_seconds offset 10m
+        expr: changes(quorumor_uptime_seconds[10m]) == 0 and quorumor_uptime_seconds offset 10m and quorumor_uptime_seconds
         labels: {severity: critical}
         annotations:
           summary: "The metrics of {{ $labels.instance }} have not changed for ten minutes; its agent may be gone"

@@ -62,3 +62,10 @@ tests:
         eval_time: 43m
         exp_samples:
           - {labels: '{}', value: 1}
+  - interval: 1m
+    input_series:
+      # Service discovery removes a replaced pod.
+      - {series: 'quorumor_uptime_seconds{instance="old"}', values: '0+60x20 stale'}
+      - {series: 'quorumor_joined{instance="new"}', values: '1x40'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[40m])', eval_time: 40m, exp_samples: []}

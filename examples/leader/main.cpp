@@ -3,8 +3,9 @@
 //   leader NODEDIR HOST:PORT COUNTER --bootstrap            the first node of a new cluster
 //   leader NODEDIR HOST:PORT COUNTER --join HOST:PORT       any other
 //
-// A leader that was paused or cut off may still believe that it leads. So each write carries the view's token, and the
-// store refuses a token below the highest that it has seen. The program ends with its standard input.
+// The job runs only under the leader's lease. A process can still be paused between its check and its write. So each
+// write carries the lease's token, and the store refuses a token below the highest that it has seen. The program ends
+// with its standard input.
 #include <fcntl.h>
 #include <poll.h>
 #include <quorumor/node.h>
@@ -67,14 +68,18 @@ bool wait_for_next_step() {
   return poll(&input, 1, 200) <= 0 || read(STDIN_FILENO, ignored.data(), ignored.size()) > 0;
 }
 
-// Does one step of the job if this node leads, and says what happened.
-std::string step(const quorumor::Node& node, const FencedCounter& counter) {
+// Does one step of the job if this node holds the lease, and says what happened.
+std::string step(quorumor::Node& node, const FencedCounter& counter) {
   const auto leader = node.leader();
   const quorumor::QuorumInfo quorum = node.quorum();
   if (!leader || !quorum.in_touch) return "paused " + quorum.reason;
-  const std::string token = std::to_string(leader->token);
-  if (!leader->member.self) return "following " + leader->member.name + ' ' + token;
-  return (counter.increment(leader->token, leader->member.name) ? "working " : "fenced ") + token;
+  if (!leader->member.self) {
+    node.release_lease();
+    return "following " + leader->member.name + ' ' + std::to_string(leader->token);
+  }
+  const quorumor::LeaseInfo lease = node.ask_lease();
+  if (!lease.held || !node.holds_lease()) return "waiting " + lease.reason;
+  return (counter.increment(lease.token, lease.leader) ? "working " : "fenced ") + std::to_string(lease.token);
 }
 
 }  // namespace
@@ -102,7 +107,8 @@ int main(int argc, char** argv) {
       if (outcome != before) std::cout << outcome << std::endl;
       before = outcome;
     }
-    node->leave();  // the next leader takes over without waiting for the failure detector
+    node->release_lease();
+    node->leave();  // the next leader waits neither for the failure detector nor for the lease
     node->close();
   } catch (const std::exception& e) {
     std::cerr << "leader: " << e.what() << '\n';

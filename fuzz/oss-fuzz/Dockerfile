@@ -3,7 +3,7 @@
 FROM gcr.io/oss-fuzz-base/base-builder:ubuntu-24-04
 RUN apt-get update && apt-get install -y --no-install-recommends capnproto cmake libboost1.83-dev libc-ares-dev \
     libcapnp-dev libcli11-dev libfmt-dev libmsgpuck-dev libre2-dev libsodium-dev libspdlog-dev libssl-dev \
-    libtomlplusplus-dev ninja-build pkg-config
+    libkainjow-mustache-dev libtomlplusplus-dev ninja-build pkg-config
 # The version that the packages above have.
 RUN git clone --depth 1 --branch v1.0.1 https://github.com/capnproto/capnproto $SRC/capnproto
 # The last release that needs no Abseil.

@@ -37,6 +37,7 @@ void make_boxes() {
 
 void make_descriptions(const AuthorityDescription& root, Rng& rng) {
   save_chosen("files/description", kDescription, as_bytes(encode_description(root)));
+  save_chosen("files/key_uri", kDescription, as_bytes("pkcs11:token=a;object=b?module-name=c&pin-source=/d\n"));
   AuthorityDescription standby = root;
   standby.key = SigningKey::generate(rng).public_key();
   const ByteVector endorsement = sign_endorsement(authority(), root.authorities.cluster(), {standby.key, kThen});

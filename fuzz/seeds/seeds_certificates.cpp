@@ -42,7 +42,7 @@ void make_damaged(const Certificate& death) {
   wrong.at(kVerdict, "verdict_high", byte(6));
   wrong.at(kAt, "late", late);
   wrong.instead(kCredential, 2 + death.credential.size(), "no_credential", ByteVector(2));
-  wrong.at(endorsements, "endorsements", byte(kEndorsedMax + 1));
+  wrong.at(endorsements, "endorsements", byte(kChainRecordsMax + 1));
   wrong.at(times, "suspected_late", late);
   wrong.at(times + 8, "probed_early", little_endian<std::int64_t>(-1));
   wrong.at(ranked, "ranked", little_endian<std::uint16_t>(0xffff));
@@ -115,6 +115,11 @@ void make_certificate_seeds() {
   endorsed.endorsements = {join_record(encode_endorsement({world.authority().public_key(), revoked.at}), {})};
   QUORUMOR_ASSERT(convinces(endorsed));
   save_certificate("endorsed", endorsed);
+  Certificate later = revoked;
+  const Term term{.number = 2, .authority = authority().public_key(), .root = {1, {world.authority().public_key()}}};
+  later.endorsements = {sign_term(authority(), later.cluster, term)};
+  QUORUMOR_ASSERT(convinces(later));
+  save_certificate("later_term", later);
 }
 
 }  // namespace quorumor::fuzz

@@ -258,7 +258,8 @@ void make_renewals() {
   const ByteVector file = encode_renewal(ByteVector(200), {endorsement, endorsement});
   const Wrong wrong("files/renewal_endorsed", 10, file, [](Bytes bytes) { return decode_renewal(bytes).has_value(); });
   wrong.instead(0, 2 + 200, "credential", ByteVector{std::byte{1}, {}, {}});
-  save_chosen("files/renewal_long", 10, encode_renewal(ByteVector(200), std::vector(kEndorsedMax + 1, endorsement)));
+  save_chosen("files/renewal_long", 10,
+              encode_renewal(ByteVector(200), std::vector(kChainRecordsMax + 1, endorsement)));
 }
 
 }  // namespace

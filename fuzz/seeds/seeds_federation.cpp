@@ -2,9 +2,52 @@
 #include "seeds.h"
 #include "services/events/zoned_event.h"
 #include "services/federation/trusted_pools.h"
+#include "services/succession/term_message.h"
 #include "sim/world/foreign_site.h"
+#include "term_peer.h"
 
 namespace quorumor::fuzz {
+namespace {
+
+void make_term_seeds(const sim::ForeignSite& far, WallTime now) {
+  const SuccessionHead first = test::first_term(far.authority, "far", root_keys().root);
+  const SuccessionPtr order = test::order_of(root_keys(), first);
+  const SigningKey heir = test::named_key("heir");
+  Envelope orders = far.revocation(1, now, &heir);
+  attach_orders(orders, order->head());
+  save_chosen("federation/orders", 0, encode_envelope(orders));
+  save_chosen("federation/term", 7, order->head().term_record());
+  save_chosen("federation/head", 8, order->encoded_head());
+  const SuccessionPtr unsigned_third =
+      test::order_of(root_keys(), order->head(), {.authority = "third", .signatures = 0});
+  save_chosen("federation/head_unsigned", 8, unsigned_third->encoded_head());
+  save_chosen("federation/succession", 9, order->file());
+  save_chosen("federation/succession_body", 10, order->body());
+  save_chosen("federation/greeting", 11, encode_term_greeting({.has_order = true}));
+  ByteVector frame;
+  append_term_frame({TermFrame::Type::head, order->encoded_head()}, frame);
+  save_chosen("federation/term_frame", 12, Bytes(frame).subspan(4));
+  save_chosen("federation/root_text", 14, as_bytes("0x" + to_hex(root_keys().root.fingerprint())));
+  save("decode/succession", order->file());
+  save("decode/term", order->head().term_record());
+}
+
+void make_exchange_seeds() {
+  using Type = TermFrame::Type;
+  const SuccessionPtr order =
+      test::order_of(root_keys(), test::first_term(make_term_world()->authority(), "sim", root_keys().root));
+  const auto save_frames = [](const std::string& name, std::initializer_list<TermFrame> frames) {
+    ByteVector stream;
+    for (const TermFrame& frame : frames) append_term_frame(frame, stream);
+    save_chosen("federation/exchange_" + name, 13, stream);
+  };
+  const TermFrame head{Type::head, order->encoded_head()};
+  save_frames("unlisted", {head, {Type::body, order->body()}, {Type::done}});
+  save_frames("denied", {head, {Type::denied}, {Type::done}});
+  save_frames("want", {{Type::head}, {Type::want}});
+}
+
+}  // namespace
 
 void make_federation_seeds() {
   const WallTime now = wall_from_seconds(1'700'000'000);
@@ -32,6 +75,8 @@ void make_federation_seeds() {
   save_chosen("federation/roster", 5, encode_roster({"n1", "n2"}));
   save_chosen("federation/zoned", 6, encode_zoned_event({"west", "deploy", as_bytes("v2")}));
   save_chosen("federation/zoned_large", 6, encode_zoned_event({"west", "deploy", {}, Manifest{100'000, {}}}));
+  make_term_seeds(far, now);
+  make_exchange_seeds();
 }
 
 }  // namespace quorumor::fuzz

@@ -7,6 +7,7 @@
 #include "pki/authority_record.h"
 #include "pki/files/pem_identity.h"
 #include "pki/ledger.h"
+#include "pki/succession/root_order.h"
 #include "wrong.h"
 
 #include <algorithm>
@@ -53,7 +54,7 @@ void make_bundle_of(const std::string& name, const Bundle& bundle) {
   if (bundle.endorsements.empty()) return;
   const std::size_t endorsements = kLabel + bundle.label.size();
   wrong.at(endorsements, "no_endorsement", byte(0));
-  wrong.at(endorsements, "endorsements", byte(kEndorsedMax + 1));
+  wrong.at(endorsements, "endorsements", byte(kChainRecordsMax + 1));
   wrong.at(endorsements + 1 + 2, "endorsement", byte(0x7f));
 }
 
@@ -107,7 +108,7 @@ void make_order_of(const std::string& name, const AuthorityRecord& record) {
   if (record.endorsements.empty()) return;
   const std::size_t endorsements = kLabel + record.label.size();
   wrong.at(endorsements, "no_endorsement", byte(0));
-  wrong.at(endorsements, "endorsements", byte(kEndorsedMax + 1));
+  wrong.at(endorsements, "endorsements", byte(kChainRecordsMax + 1));
   wrong.at(endorsements + 1 + 2, "endorsement", byte(0x7f));
 }
 
@@ -122,6 +123,9 @@ void make_orders(Rng& rng) {
   const ByteVector endorsement = sign_endorsement(authority(), authorities.cluster(), {standby.public_key(), kThen});
   QUORUMOR_ASSERT(authorities.endorse(endorsement) == Authorities::Fit::news);
   make_order_of("files/order_endorsed", sign_record(standby, authorities, label, revocation));
+  const Term term{.authority = authorities.root(), .root = {1, {standby.public_key()}}};
+  authorities.endorse(sign_term(authority(), authorities.cluster(), term));
+  save_chosen("files/order_root", 7, encode_root_order({label, authorities}));
 }
 
 // Lines that are each in order, and do not belong into one ledger.

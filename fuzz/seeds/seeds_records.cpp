@@ -66,6 +66,9 @@ void make_claims() {
   const Core core{node(1), {Serial{3}, Generation{4}, Incarnation{5}}, {}, true, Sequence{6}, {}};
   const Wrong wrong_core = wrong_content(RumorKind::core, "core", to_vector(encode_core(core)));
   wrong_core.at(73, "flags", byte(2));
+  Core renewed = core;
+  renewed.key_number = 1;
+  save_content("core_renewed", RumorKind::core, to_vector(encode_core(renewed)));
 
   const Body body{node(1), 1, 2, {Endpoint::v4(192, 0, 2, 1, 7947)}, ByteVector(5)};
   const Wrong wrong = wrong_content(RumorKind::body, "body", encode_body(body));
@@ -283,6 +286,11 @@ void make_proofs_of_claims(const Liar& liar) {
   };
   save_beside("cores", [](Core& c) { c.leaving = true; });
   save_beside("copied", [](Core& c) { c.session_key[0] = std::byte{1}; });
+  save_beside("renewed", [](Core& c) {
+    c.session_key[0] = std::byte{1};
+    c.at.incarnation = Incarnation{6};
+    c.key_number = 1;
+  });
   save_beside("cores_later", [](Core& c) { c.at.incarnation = Incarnation{6}; });
   save_beside("cores_of_two", [](Core& c) { c.id = node(2); });
   save_undecodable(liar, "cores", RumorKind::core, encode_core(core));

@@ -31,6 +31,10 @@ void make_state_seeds() {
   save_chosen("state/delta_whole", 3, image.delta(0));
   save_chosen("state/delta_after_gap", 3, image.delta(4));
 
+  const Payload results = encode_check_results({{"db", false}, {"web", true}});
+  save_chosen("state/results", 6, bytes_of(results));
+  save_chosen("state/delta_with_results", 3, StateImage{}.with_checks(results).delta(0));
+
   const ByteVector file = encode_state_file({}, image);
   save_chosen("state/file", 4, file);
   save_chosen("state/file_without_checksum", 4, Bytes(file).first(file.size() - sizeof(Digest)));

@@ -1,5 +1,6 @@
 // Seeds of the target `view_chain`.
 #include "seeds.h"
+#include "services/lease/lease_message.h"
 #include "services/views/view_log.h"
 #include "services/views/vote_file.h"
 #include "support/view_cast.h"
@@ -16,6 +17,7 @@ void make_view_chain_seeds() {
   const ViewPtr second = apply_change(*first, change);
   save_chosen("view_chain/view_retained", 0, encode_view(*second));
   save_chosen("view_chain/view_drawn", 0, encode_view(*cast.view(102)));
+  save_chosen("view_chain/lease", 7, encode_lease_message({.scope = {"db", "eu"}}));
   save_chosen("view_chain/step", 1, encode_view_step(step));
   save_chosen("view_chain/order", 2, encode_view_order(sign_view_order(cast.authority, cast.cluster, first)));
 

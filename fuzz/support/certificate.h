@@ -15,7 +15,7 @@ class OneSigner {
   Certificate sign(Certificate c) const {
     for (ByteVector* credential : {&c.credential, &c.maker}) sign(RumorKind::credential, *credential);
     sign(RumorKind::core, c.core);
-    for (ByteVector& endorsement : c.endorsements) sign(RumorKind::endorsement, endorsement);
+    for (ByteVector& endorsement : c.endorsements) sign_chain_record(endorsement);
     if (c.verdict == Certificate::Verdict::proof) {
       sign_proof(c.record);
     } else {
@@ -45,6 +45,12 @@ class OneSigner {
       }
     }
     record = sign_content(key_, cluster_, kind, content);
+  }
+  void sign_chain_record(ByteVector& record) const {
+    auto term = decode_term_record(record);
+    if (!term) return sign(RumorKind::endorsement, record);
+    term->authority = key_.public_key();
+    record = sign_term(key_, cluster_, *term);
   }
   void sign_proof(ByteVector& record) const {
     auto proof = decode_proof(record);

@@ -69,16 +69,18 @@ struct LogEntry {
 // Another cluster whose events and queries this node accepts when a gateway forwards them.
 struct AcceptedPool {
   std::string name;       // what UserEvent::origin_pool will say: 1 to 64 of a-z, 0-9, '.', '_' and '-'
-  std::string authority;  // its authority's public key, 64 hex digits; `quorumor authority show` prints it
+  std::string authority;  // the key that founded it, 64 hex digits; `quorumor authority show` prints it
   std::string label;      // its label, from the same command
   std::size_t liars = 1;  // a quorum event from there needs more signers than this
+  std::string root{};     // the fingerprint of its root: this node then follows it to a new authority
 };
 
 struct NodeOptions {
-  std::string directory;                 // the node's state directory
-  std::vector<std::string> bind;         // HOST:PORT; port 0 picks a free one
-  std::optional<std::string> advertise;  // HOST:PORT at which others reach this node; by default found from bind
-  std::vector<std::string> join;         // HOST:PORT of members to join through
+  std::string directory;  // the node's state directory
+  // Addresses are written as for an agent: HOST[:PORT], with the port 7947 unless given.
+  std::vector<std::string> bind;         // also INTERFACE[:PORT]; port 0 picks a free one; empty: all addresses
+  std::optional<std::string> advertise;  // where others reach this node; by default found from bind
+  std::vector<std::string> join;         // members to join through; also the name of an SRV record
   bool bootstrap = false;                // start a new cluster (needs the keymaster role)
   enum class Preset { lan, wan, local } preset = Preset::lan;
   std::string passphrase_file;  // for a directory sealed by `quorumor node seal`; else empty
@@ -110,6 +112,15 @@ struct NodeOptions {
   bool polled = false;
   // With `bootstrap` and `views`: only members with the role `voter` vote. This node needs that role.
   bool voters = false;
+  // A file from `quorumor authority invite`. If `directory` has no credential, Node::start makes an identity and waits
+  // until the node is admitted. Later starts work without the file.
+  std::string invitation{};
+  std::string name{};  // under which the invitation admits this node; empty: the host name
+  // After this time (1 ms to 1 h), Node::start throws Error with the reason. Starting again spends no further use.
+  std::chrono::milliseconds invitation_timeout = std::chrono::seconds{60};
+  // The fingerprint of the root that may replace the authority, 64 hex digits. Empty: the root that the authority
+  // names.
+  std::string root{};
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -149,6 +160,7 @@ struct MemberInfo {
 //   forgotten          `member` was gone for long, or an operator said so: it is no longer listed
 //   cloned             two processes ran as `member`; the process started last continues
 //   updated            `member` has new endpoints or metadata, or a new process (`reason`: restarted)
+//   checks             the results of the health checks of `member` have changed; `reason` lists them
 //   joined             this node is in the cluster
 //   join_failed        no node could be reached at `endpoint`; this node tries again
 //   join_refused       `endpoint` refused this node; `reason` is one word: expired, revoked, busy, ...
@@ -165,6 +177,10 @@ struct MemberInfo {
 //   leave_done         the leave is complete
 //   view_alarm         agreed views have stopped, or a voter has contradicted itself; `reason` says which
 //   admission_alarm    a keymaster has admitted two nodes under one number; `reason` names them
+//   term               this node has learnt its root, or has entered a new term (Node::term)
+//   term_alarm         a member obeys another root, or a term has begun without this node
+//   pool_term          an accepted pool has a new authority, and this node follows it
+//   pool_alarm         an accepted pool is said to have a new authority; set AcceptedPool::root
 // Kinds about this process, with a `reason` for an operator to read:
 //   note               information
 //   error              an operator must fix it: a file that cannot be written (this node tries again), or a callback
@@ -310,6 +326,18 @@ struct LeaderInfo {
   std::uint64_t token = 0;  // of the view in which it leads
 };
 
+// The result of Node::ask_lease. No two honest members hold the lease of one scope (AmongOptions) at once.
+struct LeaseInfo {
+  bool held = false;
+  // If `held`: when the lease ends, on CLOCK_BOOTTIME, which counts suspended time. It runs from before the request.
+  std::chrono::nanoseconds until{};
+  std::uint64_t token = 0;  // send it with each write: a process can be paused between its check and its write
+  std::string leader{};     // the name of the member that leads the scope
+  // Above 0 if this node leads, but its predecessor's lease may last this long. Keep asking: a release ends the wait.
+  std::chrono::milliseconds wait{};
+  std::string reason{};  // one line that says why the lease is not held
+};
+
 struct OwnersInfo {
   std::vector<ViewMemberInfo> members;  // the primary first; fewer than asked for if too few members match
   std::uint64_t token = 0;              // of the view in which they own the key; 0: this node has no view
@@ -331,6 +359,13 @@ struct KeysInfo {
   std::vector<std::string> laggards{};              // names of live members that are not known to hold it; at most 32
   bool keymaster = false;                           // this node may rotate
   std::chrono::milliseconds rotation_allowed_in{};  // the rest of the cluster's minimum time between rotations
+};
+
+// A term is the time in which one authority rules the cluster. Only an order of the root begins the next.
+struct TermInfo {
+  std::uint32_t number = 1;
+  std::string authority{};  // its public key, 64 hex digits
+  std::string root{};       // the fingerprint of the root that this node obeys; empty: it has none
 };
 
 // The result of Node::send_async: empty if the member has acknowledged the message, otherwise one line that says why
@@ -374,12 +409,14 @@ struct Callbacks {
 // such a class keeps compiling: unless overridden, they throw Error, or call the older form that copies.
 class Node {
  public:
-  // Returns once sockets are bound and the protocol runs; joining continues in the background. Throws Error.
+  // Returns once sockets are bound and the protocol runs; joining continues in the background. Throws Error. With
+  // NodeOptions::invitation, the first start also waits for the admission. A revoked node throws, unless it has a
+  // root: it then asks other members for a new term for 30 s, and reports `revoked` if there is none.
   static std::unique_ptr<Node> start(const NodeOptions& options, Callbacks callbacks);
   virtual ~Node() = default;
 
-  // Each endpoint is HOST:PORT. Throws Error if one of them cannot be a member's address; then none is used. Joining
-  // continues in the background.
+  // Each endpoint is written as in NodeOptions::join. Throws Error if one of them cannot be a member's address; then
+  // none is used. Joining continues in the background.
   virtual void join(const std::vector<std::string>& endpoints) = 0;
   // Tells the other members that this node leaves, and waits for `timeout` at most. Returns true once enough of them
   // know. Must not be called from a callback.
@@ -485,6 +522,25 @@ class Node {
   // Runs at most `most` waiting callbacks on this thread, in order, and does not wait for more. A callback's exception
   // reaches the caller. Concurrent calls take turns. Returns false once the node has ended and all callbacks have run.
   virtual bool dispatch(std::size_t most = 64);
+
+  // The leader's lease. It needs agreed views and protocol-3, and all threads of a program share it.
+
+  // Asks the voters for the lease or its renewal, and waits for one probe interval at most. Call it every 200 ms or so:
+  // it sends nothing unless this node leads. A refusal does not shorten an earlier lease. Throws Error if this node
+  // has no view yet, protocol-3 is off, or no member matches. Must not be called from a callback.
+  virtual LeaseInfo ask_lease(const AmongOptions& among = {});
+  // True if a lease from `ask_lease` is not released and lasts longer than `margin`. It only reads the clock.
+  virtual bool holds_lease(const AmongOptions& among = {}, std::chrono::milliseconds margin = {}) const;
+  // Says that this program has stopped acting, so the next leader need not wait for the lease to end. Call it before
+  // `leave`, and when another member leads. Does nothing if there is no lease to release.
+  virtual void release_lease(const AmongOptions& among = {});
+
+  virtual TermInfo term() const;
+  // Begins a new term for the whole cluster, and returns when this node is in it. `order` is the content of the file
+  // that `quorumor root sign` has written. Members that it does not list are reported as `evicted` and `forgotten`.
+  // Until the term's first key arrives, this node sends no events. Throws Error if the node's root has not signed the
+  // order, or the order does not list this node. Must not be called from a callback.
+  virtual void succeed(const std::string& order);
 };
 
 inline void Node::propose(const std::string& /*name*/, const std::string& /*payload*/,
@@ -574,5 +630,23 @@ inline std::uint64_t Node::rotate_key(std::chrono::milliseconds /*timeout*/) {
 inline int Node::descriptor() const { throw Error("this subclass of Node does not override descriptor"); }
 
 inline bool Node::dispatch(std::size_t /*most*/) { throw Error("this subclass of Node does not override dispatch"); }
+
+inline LeaseInfo Node::ask_lease(const AmongOptions& /*among*/) {
+  throw Error("this subclass of Node does not override ask_lease");
+}
+
+inline bool Node::holds_lease(const AmongOptions& /*among*/, std::chrono::milliseconds /*margin*/) const {
+  throw Error("this subclass of Node does not override holds_lease");
+}
+
+inline void Node::release_lease(const AmongOptions& /*among*/) {
+  throw Error("this subclass of Node does not override release_lease");
+}
+
+inline TermInfo Node::term() const { throw Error("this subclass of Node does not override term"); }
+
+inline void Node::succeed(const std::string& /*order*/) {
+  throw Error("this subclass of Node does not override succeed");
+}
 
 }  // namespace quorumor

@@ -38,6 +38,7 @@ typedef enum quorumor_status {
   QUORUMOR_CLOSED = 4,
   QUORUMOR_FORKED = 5,
   QUORUMOR_NO_MEMORY = 6,
+  QUORUMOR_CANCELLED = 7,  // only after quorumor_scope_cancel
 } quorumor_status;
 
 const char* quorumor_version(void);  // "0.1.0"
@@ -154,12 +155,28 @@ typedef struct quorumor_quorum {
   bool in_touch;  // this node reaches a quorum of the voters
 } quorumor_quorum;
 
+typedef struct quorumor_lease {
+  const char* leader;  // the name of the member that leads
+  const char* reason;  // why the lease is not held
+  uint64_t token;      // send it with each write: a process can be paused between its check and its write
+  uint64_t until_ms;   // if `held`: when the lease ends, on CLOCK_BOOTTIME; it runs from before the request
+  uint64_t wait_ms;    // above 0 if this node leads, but its predecessor's lease may last this long
+  bool held;
+} quorumor_lease;
+
 typedef struct quorumor_keys {
   uint64_t epoch, retired_through, rotation_allowed_in_ms;
   size_t alive, holders;    // live members, and how many of them hold `epoch`
   quorumor_texts laggards;  // at most 32
   bool keymaster;
 } quorumor_keys;
+
+// The time in which one authority rules the cluster.
+typedef struct quorumor_term {
+  const char* authority;  // its public key
+  const char* root;       // the fingerprint of the root that this node obeys; empty: it has none
+  uint32_t number;        // from 1
+} quorumor_term;
 
 typedef struct quorumor_stats {
   quorumor_texts names;
@@ -206,8 +223,12 @@ quorumor_status quorumor_options_create(quorumor_options** options);
 void quorumor_options_destroy(quorumor_options* options);  // NULL is allowed
 
 // Sets an option:
-//   directory, advertise, passphrase_file        text
-//   bind, join                                   HOST:PORT; each call adds one
+//   directory, passphrase_file                   text
+//   advertise                                    HOST[:PORT], as for an agent
+//   bind, join                                   the same; each call adds one. Without bind: all addresses
+//   invitation, name                             a file from `quorumor authority invite`; by default the host name
+//   invitation_timeout                           how long quorumor_start waits for admission; by default 60s
+//   root                                         the fingerprint of the root that may replace the authority
 //   quorum_events, refused_events                an event's name, or a prefix and `*`; each call adds one
 //   bootstrap, views, voters                     true or false
 //   admin_socket, coordinates                    true or false
@@ -222,13 +243,16 @@ quorumor_status quorumor_options_set_tag(quorumor_options* options, const char* 
 // `label`. A quorum event from there needs more than `liars` signers.
 quorumor_status quorumor_options_accept_pool(quorumor_options* options, const char* name, const char* authority,
                                              const char* label, size_t liars);
+// Follows the accepted pool of this name to a new authority, if the root with this fingerprint orders that.
+quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const char* name, const char* root);
 // Chooses the kinds of items. The default is all except QUORUMOR_QUERY and QUORUMOR_LOG. Without QUORUMOR_QUERY, the
 // node declines queries.
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);
 
 // Passes items to `handler` on the node's thread, one at a time, in place of the queue. The first call may come before
 // quorumor_start returns. The handler owns each item. It must not block, throw or longjmp, and must not call
-// quorumor_leave, quorumor_query, quorumor_send or quorumor_rotate_key, which fail there.
+// quorumor_leave, quorumor_query, quorumor_send, quorumor_ask_lease, quorumor_rotate_key or quorumor_succeed, which
+// fail there.
 typedef void (*quorumor_handler)(void* context, quorumor_node* node, const quorumor_item* item);
 quorumor_status quorumor_options_set_handler(quorumor_options* options, quorumor_handler handler, void* context);
 
@@ -240,6 +264,7 @@ quorumor_status quorumor_options_set_logger(quorumor_options* options, quorumor_
 // --- A node's life ---
 
 // Returns once the sockets are bound. The node joins in the background. You may destroy or reuse `options` afterwards.
+// With an invitation and no credential in the directory, it first waits until the node is admitted.
 quorumor_status quorumor_start(const quorumor_options* options, quorumor_node** node);
 quorumor_status quorumor_join(quorumor_node* node, const char* endpoint);
 // Adopts the credential that `quorumor node renew` has put into the directory.
@@ -311,12 +336,47 @@ quorumor_status quorumor_get_owners(quorumor_node* node, const void* key, size_t
                                     const char* role, const char* zone, const quorumor_view** owners);
 quorumor_status quorumor_get_quorum(quorumor_node* node, const quorumor_quorum** quorum);
 
+// --- The leader's lease, for the same `role` and `zone`. It needs agreed views and protocol-3. ---
+
+// Asks the voters for the lease or its renewal, and waits for one probe interval at most. A refusal is QUORUMOR_OK with
+// `held` false, and does not shorten an earlier lease. Call it every 200 ms or so: only a leader sends anything.
+// It fails while this node has no view, and if no member matches.
+quorumor_status quorumor_ask_lease(quorumor_node* node, const char* role, const char* zone,
+                                   const quorumor_lease** lease);
+// True if this node's lease is not released and lasts longer than `margin_ms`. False after any error. It never waits.
+bool quorumor_holds_lease(quorumor_node* node, const char* role, const char* zone, uint32_t margin_ms);
+// Says that this program has stopped acting, so the next leader need not wait for the lease to end. Call it before
+// quorumor_leave, and when another member leads.
+quorumor_status quorumor_release_lease(quorumor_node* node, const char* role, const char* zone);
+
 // --- Keys ---
 
 quorumor_status quorumor_get_keys(quorumor_node* node, const quorumor_keys** keys);
 // Gives the cluster a new key, waits until every live member holds it, and retires the older keys. It needs the role
 // keymaster. If it fails at the timeout, the new key keeps spreading. `epoch` may be NULL.
 quorumor_status quorumor_rotate_key(quorumor_node* node, uint32_t timeout_ms, uint64_t* epoch);
+
+// --- Terms ---
+
+quorumor_status quorumor_get_term(quorumor_node* node, const quorumor_term** term);
+// Begins a new term for the whole cluster, and returns when this node is in it. `order` is the content of the file that
+// `quorumor root sign` has written.
+quorumor_status quorumor_succeed(quorumor_node* node, const void* order, size_t size);
+
+// --- Cancellation ---
+
+// Between quorumor_scope_begin and quorumor_scope_end, another thread can cancel this thread's waits in quorumor_start,
+// quorumor_leave, quorumor_send, quorumor_query, quorumor_change_state, quorumor_ask_lease, quorumor_rotate_key and
+// quorumor_succeed. They return QUORUMOR_CANCELLED. What the node has begun continues, as after a timeout.
+typedef struct quorumor_scope quorumor_scope;
+
+// A thread has at most one scope.
+quorumor_status quorumor_scope_begin(quorumor_scope** scope);
+// Ends the present wait and all later ones in the scope. Call it on any thread, but not during or after
+// quorumor_scope_end, and not from a signal handler. NULL is allowed.
+void quorumor_scope_cancel(quorumor_scope* scope);
+// Frees the scope. Call it on the thread that began it. NULL is allowed.
+void quorumor_scope_end(quorumor_scope* scope);
 
 // NOLINTEND(readability-identifier-naming)
 #ifdef __cplusplus

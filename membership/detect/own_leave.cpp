@@ -31,7 +31,10 @@ void OwnLeave::on_timer() {
     ping_at_ = s_.now;
     self_.leave();
   }
-  const bool is_heard = acked_.size() >= std::min(kAcksEnough, s_.live - 1);
+  // A member that has failed early is still live. If all others have failed, this node may be the one that is cut off.
+  const auto is_answering = [this](const Member* m) { return m != s_.self && m->counts() && !m->is_failed(); };
+  const auto answering = static_cast<std::size_t>(std::ranges::count_if(s_.table.all(), is_answering));
+  const bool is_heard = acked_.size() >= std::min({kAcksEnough, s_.live - 1, std::max<std::size_t>(answering, 1)});
   if ((is_heard && std::ranges::none_of(s_.services.all(), delays)) || s_.now >= *until_) {
     until_.reset();
     const char* const outcome = is_heard ? "acknowledged" : "not acknowledged in time";

@@ -1,11 +1,17 @@
 #include "membership/detect/probe_cycle.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+constexpr int kOverloadSlowdown = 10;  // of proving pings
+
+}  // namespace
 
 // The first period begins at a random moment of it, so that a mass start does not beat in step.
 void ProbeCycle::start() {
@@ -126,7 +132,9 @@ void ProbeCycle::ask_for_parts() {
 
 // Who has not answered has lapsed: it is not asked again here.
 void ProbeCycle::meet_those_heard_of() {
-  if (s_.now >= meets_until_ || !to_prove_.empty() || !s_.policy->probes_itself()) return;
+  if (s_.now >= meets_until_ || !s_.policy->probes_itself()) return;
+  if (s_.services.get<Overload>().is_on()) begin_meeting();
+  if (!to_prove_.empty()) return;
   for (const Member* const m : s_.table.all()) {
     if (m != s_.self && m->is_live() && !m->met && !m->lapsed && endpoint_of(s_, *m)) prove(m->id());
   }
@@ -153,8 +161,13 @@ void ProbeCycle::prove(const NodeId& id) {
 }
 
 void ProbeCycle::prove_one() {
-  prove_at_ = s_.now + Duration{1s} / s_.config.proving_pings;
+  const bool is_overloaded = s_.services.get<Overload>().is_on();
+  prove_at_ = s_.now + Duration{1s} * (is_overloaded ? kOverloadSlowdown : 1) / s_.config.proving_pings;
   while (!to_prove_.empty()) {
+    // All newcomers have the same list. In its order, they would all ping, gossip to and sync with its first members.
+    if (is_overloaded) {
+      std::swap(to_prove_.front(), to_prove_[static_cast<std::size_t>(s_.secret_rng.below(to_prove_.size()))]);
+    }
     Member* member = s_.table.find(to_prove_.front());
     to_prove_.pop_front();
     if (member == nullptr || member == s_.self || !needs_proof(*member)) continue;

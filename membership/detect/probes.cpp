@@ -2,6 +2,7 @@
 
 #include "membership/parts/detour.h"
 #include "membership/parts/sampler.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
 #include "membership/state/local_health.h"
 
@@ -23,6 +24,9 @@ constexpr std::uint64_t kNewcomersProbes = 10;  // cycle probes; a node has foun
 // An accusation beside a sealed ping that may hold one too: both must fit one datagram.
 constexpr std::size_t kBesideMost = 400;
 
+// These probes use all paths from their start, and repeat their ping.
+constexpr bool is_urgent(ProbeKind kind) noexcept { return kind == ProbeKind::last || kind == ProbeKind::crash; }
+
 }  // namespace
 
 // An ack is sealed under the pair key, so it proves that its sender holds this node's core, however it got that.
@@ -35,7 +39,7 @@ bool Probes::may_introduce(const Member& to) const noexcept {
 }
 
 Duration Probes::stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept {
-  if (kind == ProbeKind::last) return timeout;
+  if (is_urgent(kind)) return timeout;
   const Duration own = kind == ProbeKind::cycle ? s_.health.scale(timeout) : timeout;
   if (!target.core) return own;
   const auto age = s_.wall_now() - began_at(target.core->core.at.generation);
@@ -83,15 +87,15 @@ bool Probes::begin(Member& target, ProbeKind kind) {
   probe.sequence = sequence;
   probe.sent_at = s_.now;
   probe.second_at = s_.now + stretch(usual, target, kind);
-  probe.fails_at = s_.now + (kind == ProbeKind::last ? fixed : 2 * fixed);
+  probe.fails_at = s_.now + (is_urgent(kind) ? fixed : 2 * fixed);
   // Relays come first; a handshake is dear, and has what is left of the time.
   probe.stream_at = probe.second_at + (probe.fails_at - probe.second_at) / 3;
   probe.stream_tried = kind == ProbeKind::first;
   probe.again_at = s_.now + s_.config.probe_timeout / 2;
-  probe.second_sent = kind == ProbeKind::last;
+  probe.second_sent = is_urgent(kind);
   probes_.push_back(std::move(probe));
   if (has_detour(s_, target)) try_elsewhere(probes_.back());  // the direct path may work again
-  if (kind != ProbeKind::last) return true;
+  if (!is_urgent(kind)) return true;
   ask_relays(target, probes_.back(), kLastProbeRelays);
   wait_for_relays(probes_.back());
   try_elsewhere(probes_.back());
@@ -148,6 +152,7 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
   if (probe.carried == Sequence{}) probe.carried = return_path_.next(probe.target, std::nullopt);
   const Bytes ping = sender_.seal_bare(target, sender_.blank(MessageKind::ping, probe.carried), sealed_);
   if (ping.empty()) return;
+  relay_pace_.take(relay);
   Message& request = sender_.blank(MessageKind::relay, probe.carried);
   request.peer = target.id();
   request.sealed = ping;
@@ -163,10 +168,15 @@ void Probes::ask(Member& relay, Member& target, Flight& probe) {
 // Spread over networks: the path that failed may be that of a whole network.
 void Probes::ask_relays(Member& target, Flight& probe, unsigned more) {
   const std::size_t count = std::min<std::size_t>(more, probe.asked.capacity() - probe.asked.size());
+  bool has_spared = false;
   const auto relays = s_.sampler.draw_spread(s_.table.all(), count, [&](const Member& m) {
-    return may_relay(m, target) &&
-           std::none_of(probe.asked.begin(), probe.asked.end(), [&](const Asked& a) { return a.relay == m.id(); });
+    if (!may_relay(m, target) || (probe.kind == ProbeKind::crash && m.is_failed())) return false;
+    if (std::ranges::any_of(probe.asked, [&](const Asked& a) { return a.relay == m.id(); })) return false;
+    const bool has_room = relay_pace_.allows(m);
+    has_spared = has_spared || !has_room;
+    return has_room;
   });
+  probe.spared_relays = probe.spared_relays || (has_spared && relays.size() < count);
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 
@@ -221,7 +231,7 @@ bool Probes::on_ack(Member& from, Sequence sequence, bool direct, bool agrees) {
 // A last probe asks whether the target lives, and any session of its own shows that, whoever dialled.
 void Probes::on_stream_answer(const NodeId& from) {
   for (std::size_t i = probes_.size(); i-- > 0;) {
-    if (probes_[i].target != from || (!probes_[i].stream_tried && probes_[i].kind != ProbeKind::last)) continue;
+    if (probes_[i].target != from || (!probes_[i].stream_tried && !is_urgent(probes_[i].kind))) continue;
     if (probes_[i].kind == ProbeKind::cycle) first_pings_ = static_cast<std::uint16_t>(first_pings_ << 1);
     if (Member* const member = s_.table.find(from)) s_.contacts.own(*member).answers = AnswerPath::stream;
     end(i, true);
@@ -240,7 +250,7 @@ void Probes::on_nack(const Member& relay, Sequence sequence) {
   const bool early = waited < s_.config.probe_timeout * 2 / 5;
   asked->word = early ? Word::declined : Word::in_vain;
   if (!early || probe->extended) return;
-  const unsigned wanted = probe->kind == ProbeKind::last ? kLastProbeRelays : s_.config.indirect_probes;
+  const unsigned wanted = is_urgent(probe->kind) ? kLastProbeRelays : s_.config.indirect_probes;
   Member* target = s_.table.find(probe->target);
   if (target != nullptr && probe->asked.size() < 2 * std::size_t{wanted}) ask_relays(*target, *probe, 1);
 }
@@ -263,14 +273,24 @@ void Probes::end(std::size_t at, bool answered) {
   const Flight& probe = probes_[at];
   const bool relay_answered =
       std::any_of(probe.asked.begin(), probe.asked.end(), [](const Asked& a) { return a.word != Word::none; });
-  s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, answered, true, probe.dialled, relay_answered});
+  // A crash probe shows nothing if this node's own pace has kept it from every relay.
+  const bool is_whole = answered || probe.kind != ProbeKind::crash || !probe.spared_relays || !probe.asked.empty();
+  s_.effects.post(ProbeResult{probe.kind, probe.target, probe.at, answered, is_whole, probe.dialled, relay_answered});
   probes_[at] = std::move(probes_.back());
   probes_.pop_back();
 }
 
 bool Probes::is_over(Flight& probe) {
-  if (probe.kind == ProbeKind::last) return is_last_probe_over(probe);
-  if (!probe.second_sent && s_.now >= probe.second_at) second_try(probe);
+  if (is_urgent(probe.kind)) return is_urgent_probe_over(probe);
+  if (!probe.second_sent && s_.now >= probe.second_at) {
+    const Member* const target = s_.table.find(probe.target);
+    if (target != nullptr && s_.services.get<Overload>().excuses(*target)) {
+      const Duration wait = s_.now + s_.config.probe_interval - probe.second_at;
+      for (Instant* const at : {&probe.second_at, &probe.stream_at, &probe.fails_at}) *at += wait;
+      return false;
+    }
+    second_try(probe);
+  }
   if (!probe.stream_tried && s_.now >= probe.stream_at) {
     try_elsewhere(probe);
     try_stream(probe);
@@ -278,10 +298,10 @@ bool Probes::is_over(Flight& probe) {
   return s_.now >= probe.fails_at;
 }
 
-bool Probes::is_last_probe_over(Flight& probe) {
+bool Probes::is_urgent_probe_over(Flight& probe) {
   Member* target = s_.table.find(probe.target);
   if (target == nullptr) return true;
-  if (s_.now >= probe.fails_at && !probe.extended && !says_enough(*target, probe)) {
+  if (probe.kind == ProbeKind::last && s_.now >= probe.fails_at && !probe.extended && !says_enough(*target, probe)) {
     probe.extended = true;
     probe.fails_at = s_.now + std::min<Duration>(kLastPatience * s_.config.probe_timeout, s_.config.stream_deadline);
     ++s_.counters.last_probes_extended;
@@ -308,7 +328,7 @@ bool Probes::says_enough(const Member& target, const Flight& probe) const noexce
     by_two = by_two || a.relay != first->relay;
   }
   if (probe.extended) return by_two && in_vain >= kInVainLater;
-  return in_vain >= std::min<std::size_t>(kInVain, probe.asked.size());
+  return in_vain >= (probe.spared_relays ? kInVain : std::min<std::size_t>(kInVain, probe.asked.size()));
 }
 
 // These pings keep the first one's sequence, and those that relays carry have theirs: any answer will do.
@@ -321,8 +341,9 @@ void Probes::probe_again(Member& target, Flight& probe) {
   ++probe.pings;
   if (!probe.extended) return;
   if (!probe.stream_tried) try_stream(probe);
-  const auto relays =
-      s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) { return may_relay(m, target); });
+  const auto relays = s_.sampler.draw_spread(s_.table.all(), kRelaysAgain, [&](const Member& m) {
+    return may_relay(m, target) && relay_pace_.allows(m);
+  });
   for (Member* const relay : relays) ask(*relay, target, probe);
 }
 
@@ -357,10 +378,10 @@ void Probes::on_gap() { probes_.clear(); }
 std::optional<Instant> Probes::next_deadline() const {
   std::optional<Instant> next;
   for (const Flight& probe : probes_) {
-    const Instant due = probe.kind == ProbeKind::last ? std::min(probe.again_at, probe.fails_at)
-                        : !probe.second_sent          ? probe.second_at
-                        : !probe.stream_tried         ? probe.stream_at
-                                                      : probe.fails_at;
+    const Instant due = is_urgent(probe.kind) ? std::min(probe.again_at, probe.fails_at)
+                        : !probe.second_sent  ? probe.second_at
+                        : !probe.stream_tried ? probe.stream_at
+                                              : probe.fails_at;
     if (!next || due < *next) next = due;
   }
   return next;

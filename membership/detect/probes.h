@@ -1,4 +1,4 @@
-// This node's own probes of members, at most kProbesMost at once. One machine for five kinds:
+// This node's own probes of members, at most kProbesMost at once. One machine for six kinds:
 //
 //   cycle   the probe of a period: a ping; after the first timeout a second one with an introduction, and relays that
 //           carry a sealed ping (relayer.h); a TLS probe if there is still no answer. Scaled by local health.
@@ -6,6 +6,8 @@
 //   check   the same, to judge whether a member has failed (failure_watch.h). Never scaled, and accuses nobody.
 //   first   of a candidate, a member that this node knows only from others: without TLS, never scaled, and its failure
 //           causes no accusation. It decides whether the candidate ranks and counts (standing.h).
+//   crash   after the member's address has refused this node (services/crashes/crashes.h): two pings, relays and all
+//           other paths at once, for one probe timeout. Never scaled, without TLS, and accuses nobody.
 //   last    of an accused member, before it can be declared dead: two pings and two relays within a probe timeout, with
 //           an accusation to refute. The probe ends there only if its silence is conclusive: this node's own paths lose
 //           nothing, the target was not heard since its window began, and every relay has tried and reported no answer.
@@ -19,6 +21,7 @@
 //
 // A relay brings an answer back or sends a nack: early if it does not try, and then another is asked at once; at 80 %
 // of the probe timeout if no answer came (relayer.h). Either shows that the relay, and the path to it, works.
+// This node asks a relay less often than the relay allows, so that many probes at once do not mark it as a flooder.
 //
 // Any authenticated answer of the target to the probe's sequence ends the probe, over whatever path. The first timeout
 // follows from the target's measured round trips (round_trips.h), scaled by local health; the end is fixed, so that
@@ -29,6 +32,7 @@
 #pragma once
 
 #include "membership/detect/address_conflicts.h"
+#include "membership/detect/request_pace.h"
 #include "membership/detect/return_path.h"
 #include "membership/parts/service.h"
 #include "membership/parts/stream_prober.h"
@@ -53,7 +57,7 @@ class Probes {
 
   using Needs =
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, UsesTable, UsesContacts,
-                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices>;
+                      UsesHealth, UsesCounters, UsesLinks, UsesOutputs, UsesEffects, UsesServices, ReadsQuotas>;
 
   Probes(const Needs& needs, Transitions& transitions, Sender& sender, StreamProber& streams)
       : s_(needs),
@@ -120,8 +124,9 @@ class Probes {
     Instant sent_at, second_at, stream_at, fails_at;
     bool second_sent = false, stream_tried = false;
     bool dialled = false;
-    bool extended = false;  // a last probe that goes on to its deadline
-    Instant again_at;       // of a last probe: the next ping
+    bool spared_relays = false;  // it has asked fewer than it wanted, to stay within their limits
+    bool extended = false;       // a last probe that goes on to its deadline
+    Instant again_at;            // of a last probe: the next ping
     unsigned pings = 1;
     boost::container::static_vector<Asked, 16> asked;
 
@@ -138,7 +143,7 @@ class Probes {
   void ask(Member& relay, Member& target, Flight& probe);
   void try_stream(Flight& probe);
   bool is_over(Flight& probe);
-  bool is_last_probe_over(Flight& probe);
+  bool is_urgent_probe_over(Flight& probe);
   bool says_enough(const Member& target, const Flight& probe) const noexcept;
   void probe_again(Member& target, Flight& probe);
   Duration stretch(Duration timeout, const Member& target, ProbeKind kind) const noexcept;
@@ -152,6 +157,7 @@ class Probes {
   ReturnPath return_path_;
   AddressConflicts conflicts_;
   PerMember<RoundTrips> round_trips_{s_.table};
+  RequestPace relay_pace_{s_, budgets::relays};
   std::vector<Flight> probes_;
   // One bit for each of the last 16 answered cycle probes: the first ping was answered directly. Shows whether this
   // node's own paths lose datagrams; unanswered probes do not show that and are left out.

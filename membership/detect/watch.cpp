@@ -49,7 +49,8 @@ void Watch::on_result(const ProbeResult& result) {
 
 void Watch::follow(const ProbeResult& result) {
   Member* target = s_.table.find(result.target);
-  if (target == nullptr || !target->core || !s_.joined || s_.leaving) return;
+  if (target == nullptr || !target->core || !s_.joined || s_.leaving || result.kind == ProbeKind::crash) return;
+  if (result.kind != ProbeKind::last && transitions_.awaits(*target)) return;
   if (!result.answered && target->core->core.at != result.at) return;  // it has moved on: that silence was another's
   if (!result.over) return target->is_live() ? hint_observers(*target) : void();
   if (!result.answered) failures_.on_missed(*target, result);
@@ -79,7 +80,7 @@ void Watch::hint_observers(const Member& subject) {
         std::any_of(witnesses.begin(), witnesses.end(), [&](const Witness& w) { return w.accuser == id; });
     Member* observer = s_.table.find(id);
     if (said || observer == nullptr || observer->state != MemberState::alive) continue;
-    if (!s_.contacts[*observer].proven) continue;
+    if (!s_.contacts[*observer].proven || !hint_pace_.take(*observer)) continue;
     Message& hint = sender_.blank(MessageKind::hint);
     hint.peer = subject.id();
     hint.generation = subject.core->core.at.generation;

@@ -66,6 +66,7 @@ class Watch {
   void want_accusations();
 
   Needs s_;
+  RequestPace hint_pace_{s_, budgets::hints};
   Sender& sender_;
   Probes& probes_;
   ProbeCycle& probe_cycle_;

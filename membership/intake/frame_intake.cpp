@@ -13,7 +13,8 @@ Result<FrameIntake::Opened, DropReason> FrameIntake::open(const Result<FrameHead
   BOOST_OUTCOME_TRY(const auto envelope, s_.links.read(s_.ring, head.value(), frame));
   Member* const sender = s_.table.find_prefix(envelope.header.sender_prefix);
   if (sender == nullptr || !sender->core || sender == s_.self) return DropReason::unknown_sender;
-  const Links::Peer peer{s_.contacts[*sender].link, sender->id(), sender->core->whole().session_key};
+  const Core core = sender->core->whole();
+  const Links::Peer peer{s_.contacts[*sender].link, sender->id(), core.session_key, core.key_number};
   BOOST_OUTCOME_TRY(const auto opened, s_.links.open(envelope, peer, frame, buffer));
   if (peer.link == Links::kNone) s_.contacts.own(*sender).link = opened.link;
   if (is_too_old(s_, *sender)) return ++s_.counters.frames_too_old, DropReason::unexpected;

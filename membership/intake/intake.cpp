@@ -2,6 +2,7 @@
 
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/twins.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/purpose.h"
 #include "membership/state/local_health.h"
 #include "membership/state/signed_by.h"
@@ -20,9 +21,27 @@ namespace {
 // number, which the member's frames state as well.
 bool says_only_that_it_lives(const Member& member, const Core& core) noexcept {
   if (!member.core || member.state != MemberState::alive || core.leaving) return false;
-  const Coordinate& held = member.core->core.at;
-  return held.serial == core.at.serial && held.generation == core.at.generation &&
-         member.core->whole().body_digest == core.body_digest;
+  const Core held = member.core->whole();
+  return held.at.serial == core.at.serial && held.at.generation == core.at.generation &&
+         held.body_digest == core.body_digest && held.key_number == core.key_number;
+}
+
+// Gives the member's link the session key of its next core. After a renewal the member still seals with its former key
+// for a while, which only a link keeps. After any other change of the key, frames under the former one do not open.
+void update_link(const Intake::Needs& state, const Member& member, const Core& core) {
+  if (member.core && renews_key(core, member.core->whole())) {
+    const Links::Handle link = link_to(state, member);
+    if (link != Links::kNone) state.links.renew_peer(link, core.session_key, core.key_number);
+  } else if (state.contacts[member].link != Links::kNone) {
+    state.links.put(core.id, core.session_key, core.key_number);
+  }
+}
+
+// True if an overloaded node has a new process's record from a third member. Syncs spread those for less CPU time.
+bool is_left_to_syncs(const Intake::Needs& state, const Member& member, const NodeId* told_by) noexcept {
+  if (told_by == nullptr || *told_by == member.id()) return false;
+  const Overload& overload = state.services.get<Overload>();
+  return overload.is_on() && (!member.core || overload.is_young(member));
 }
 
 Witness witness_of(const Accusation& a, Instant now) {
@@ -140,7 +159,8 @@ IntakeResult Intake::credential(const Rumor& rumor) {
   s_.services.tell(&Service::on_credential, member, restoring_);
   transitions_.names().on_credential(member);
   if (!restoring_) s_.effects.post(RecordHeld{RumorKind::credential, member.id()});
-  if (!restoring_ && !is_revoked(member) && is_passed_on(id)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
+  if (restoring_ || is_revoked(member) || !is_passed_on(id)) return IntakeResult::accepted;
+  if (held != nullptr || !is_left_to_syncs(s_, member, told_by_)) s_.queue.push({RumorKind::credential, id, {}}, rumor);
   return IntakeResult::accepted;
 }
 
@@ -189,6 +209,8 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
   if (!restoring_ && offered.id != s_.id() && s_.verdicts.is_evicted(offered.id, offered.at.serial)) {
     return IntakeResult::refused;
   }
+  // Older members would refuse it. If this node only lacks the order, a sync brings both.
+  if (offered.key_number != 0 && !restoring_ && admits_protocol_2(s_)) return IntakeResult::known;
   Member* member = s_.table.find(offered.id);
   if (is_below_floor(offered, member)) return IntakeResult::known;
   // A forgotten member may be too old for an order, and an introduction states no version: it must return by a stream.
@@ -228,17 +250,15 @@ IntakeResult Intake::core(const Rumor& rumor, const NodeId* sender) {
 IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& core, const Digest& digest,
                                 bool is_spread) {
   const std::optional<Coordinate> before = member.core ? std::optional(member.core->core.at) : std::nullopt;
-  // Two signed stories at one coordinate are a lie, or those of two processes. So are two session keys in a generation.
-  if (before == core.at ||
-      (before && before->generation == core.at.generation && member.core->whole().session_key != core.session_key)) {
+  // Two signed stories at one coordinate are a lie, or those of two processes. So is a new key without a renewal.
+  if (before == core.at || (before && shows_copy(member.core->whole(), core))) {
     s_.effects.post(TwoStories{RumorKind::core, core.id, to_vector(member.core->record), to_vector(rumor.record)});
   }
   if (before == core.at) {  // all keep the same one
     ++s_.counters.conflicts;
     if (!conflict_prefers_offered(member.core->digest(), digest)) return IntakeResult::known;
   }
-  // What was sealed to its former session key opens no more. (A link keeps its place.)
-  if (s_.contacts[member].link != Links::kNone) s_.links.put(core.id, core.session_key);
+  update_link(s_, member, core);
   if (before && before->generation != core.at.generation) {
     s_.contacts.on_restart(member);
     s_.services.tell(&Service::on_restart, member);
@@ -259,7 +279,8 @@ IntakeResult Intake::apply_core(Member& member, const Rumor& rumor, const Core& 
   s_.effects.post(RecordHeld{RumorKind::core, core.id});
   if (is_as_before) return transitions_.hold_gone(member, MemberState::dead, s_.now), IntakeResult::accepted;
   const RumorKey key{RumorKind::core, core.id, {}};
-  if (is_spread && is_passed_on(core.id)) {
+  const bool only_starts = (!before || restarts) && !refutes && !core.leaving;
+  if (is_spread && is_passed_on(core.id) && !(only_starts && is_left_to_syncs(s_, member, told_by_))) {
     using Purpose = RumorQueue::Purpose;
     Purpose purpose = refutes ? Purpose::refutation : purpose_of(s_, member, Channel::claims);
     if (purpose == Purpose::news && lives_on) purpose = Purpose::again;
@@ -316,7 +337,7 @@ IntakeResult Intake::body(const Rumor& rumor) {
   s_.snapshot_dirty = true;
   if (restoring_) return IntakeResult::accepted;
   s_.counters.unknown_fields += member->body->fields().skipped;
-  if (is_passed_on(*id)) s_.queue.push({RumorKind::body, *id, {}}, rumor);
+  if (is_passed_on(*id) && !is_left_to_syncs(s_, *member, told_by_)) s_.queue.push({RumorKind::body, *id, {}}, rumor);
   if (!update) return IntakeResult::accepted;
   // The former address stays in use until BodyChanged is handled.
   const Endpoints claimed = endpoints_of(s_, *member);

@@ -1,14 +1,29 @@
 #include "membership/intake/late_claims.h"
 
+#include "membership/parts/budgets.h"
 #include "membership/parts/sampler.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+// How much of the origin's budget of refutations must be left for one more claim. The burst is smaller in a flood,
+// except for a claim that may prevent a false death. It is also smaller for a member that became alive too recently to
+// have made that many claims since.
+std::uint32_t refutations_needed(const Quotas& quotas, Instant now, const Member& origin, bool is_doubted) {
+  constexpr std::uint32_t kExtra = budgets::kRefutations.burst() - budgets::kRefutationsInFlood;
+  const bool is_flood = quotas.floods(now, origin) || quotas.is_flooded(now);
+  const bool is_recent = now < origin.state_since + budgets::kRefutations.time_of(kExtra);
+  return (is_flood || is_recent) && !is_doubted ? 1 + kExtra : 1;
+}
+
+}  // namespace
 
 bool LateClaims::admits(const Member& origin, Urgency urgency) {
   const bool is_proven = urgency == Urgency::by_origin;
-  if (s_.quotas.admits(s_.now, origin, Channel::refutations, 1, is_proven) &&
+  const std::uint32_t needed = refutations_needed(s_.quotas, s_.now, origin, urgency == Urgency::ends_doubt);
+  if (s_.quotas.admits(s_.now, origin, Channel::refutations, needed, is_proven) &&
       (urgency != Urgency::none || s_.quotas.admits(s_.now, origin, Channel::claims, 1, is_proven))) {
     return true;
   }
@@ -43,7 +58,8 @@ bool LateClaims::ask(Late& late) {
   if (origin == nullptr || late.tries == kTries) return false;
   late.due = s_.now + kPause;
   const bool is_doubted = !origin->is_live() || !origin->evidence().witnesses().empty();
-  const bool has_budget = s_.quotas.allows(s_.now, *origin, Channel::refutations) &&
+  const std::uint32_t needed = refutations_needed(s_.quotas, s_.now, *origin, is_doubted);
+  const bool has_budget = s_.quotas.allows(s_.now, *origin, Channel::refutations, needed) &&
                           (is_doubted || s_.quotas.allows(s_.now, *origin, Channel::claims));
   if (!has_budget) return true;
   const bool asks_origin = late.tries++ % 2 == 0 && is_peer(s_, *origin);

@@ -24,6 +24,9 @@ struct Ablation {
   bool forwarded_proofs = false;   // without them, a node believes a gateway about an event's origin and signers
   bool proposer_rotation = false;  // without it, one voter proposes in every round of a view
   bool removal_evidence = false;   // without it, a voter accepts any removal from the view
+  bool own_refusals = false;       // without them, a member's hint of a crash counts as a refusal
+  bool refusal_quotes = false;     // without them, an ICMP error counts whichever datagram it quotes
+  bool crash_probes = false;       // without them, a refusal fails a member at once
   // LocalHealth::fix switches off LHA-Probe.
 };
 

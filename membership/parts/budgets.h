@@ -21,7 +21,9 @@
 //  * claims, refutations, by origin: above them a claim is not verified, and its origin is asked for its newest one
 //    later (membership/intake/late_claims.h). Every claim counts as a refutation does; a claim that ends no doubt and
 //    that its origin has not brought itself counts as a claim too. An honest member refutes once a second at most, and
-//    has other news of itself once in minutes.
+//    has other news of itself once in minutes. The burst of refutations is all that an origin allows itself
+//    (membership/state/tag_pacer.h), because it cannot control how its claims bunch: a paused node reads those of many
+//    seconds at once, and a restart adds claims that cannot wait.
 //  * accusations, by accuser, in subjects that it accuses again: above it they are dropped unverified. After
 //    two refutations an accuser does not count for ten minutes, so little is lost. An honest observer accuses a member
 //    again and again only if that member's datagrams do not arrive, and that member refutes: its own node allows less.
@@ -65,7 +67,8 @@ inline constexpr Rate kKeys{1, 1s, 8};
 inline constexpr Rate kForgeries{1, 10s, 5};
 inline constexpr Rate kSyncs{1, 2s, 8};
 inline constexpr Rate kClaims{1, 10s, 24};
-inline constexpr Rate kRefutations{1, 1s, 5};
+inline constexpr Rate kRefutations{1, 1s, 14};
+inline constexpr std::uint32_t kRefutationsInFlood = 5;  // the burst while the origin floods, or this node is flooded
 inline constexpr Rate kAccusations{1, 10s, 24};
 inline constexpr Rate kOwnAccusations{1, 12s, 18};  // of members that have refuted this node
 inline constexpr Rate kRefusals{1, 60s, 5};         // refused strangers that operators are told of, per reason

@@ -8,9 +8,13 @@ namespace quorumor {
 
 // Any keymaster can sign a first epoch, so an unsupported feature in one is ignored: it would make this node refuse all
 // members. If the cluster does need that feature, its members refuse this node.
+inline Features announced_features(const Announcement& announcement) noexcept {
+  return announcement.parameters.features & kSupportedFeatures & ~kPostQuantumEpoch;
+}
+
 inline Features epoch_features(const Keyring& ring) noexcept {
   const Keyring::Entry* const newest = ring.newest_with_key();
-  return newest != nullptr ? newest->announcement.announcement.parameters.features & kSupportedFeatures : 0;
+  return newest != nullptr ? announced_features(newest->announcement.announcement) : 0;
 }
 
 inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
@@ -30,6 +34,11 @@ inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member&
 // True while the cluster may have members of protocol 1. A node without a key does not know yet, and assumes not.
 inline bool admits_protocol_1(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
   return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol2);
+}
+
+// The same for members that lack protocol 3.
+inline bool admits_protocol_2(const Needs<ReadsRing, ReadsVerdicts>& own) noexcept {
+  return own.ring.newest_with_key() != nullptr && !has_all(cluster_features(own), kProtocol3);
 }
 
 // True if some members may refuse this credential. Then no member accepts it, so that all lists agree.

@@ -65,6 +65,7 @@ const char* to_string(AnnouncementRefusal reason) noexcept;  // one word, for me
   ONE(retirements, "Retirements that this node announced.") \
   ONE(epochs_retired, "Retirements that this node obeyed.") \
   ONE(epochs_wiped, "Epoch keys wiped after their retirement.") \
+  ONE(session_keys_renewed, "Session keys that this node made after a rotation.") \
   ONE(probes, "Members probed.") \
   ONE(probes_failed, "Probes that nobody answered.") \
   ONE(hints_in, "Requests to probe a member, received as an observer.") \

@@ -49,13 +49,24 @@ struct StreamEnded {
   std::string clocks;             // if by_us and time was the reason: both times (membership/streams/handshake.h)
 };
 
+// This member has authenticated on a TCP connection that this node dialled.
+struct DialAnswered {
+  NodeId member{};
+  Endpoint at;
+};
+
+// This server has refused this node's authority, so one of the two may lack an order of the root.
+struct OtherAuthority {
+  Endpoint at;
+};
+
 // This node needs a sync with this member, which has records that gossip does not bring.
 struct SyncWished {
   NodeId peer{};
   bool by_its_word = false;  // only the member itself says so, unsigned: once in a sync_interval is enough
 };
 
-enum class ProbeKind : std::uint8_t { cycle, verify, first, last, check };  // membership/detect/probes.h
+enum class ProbeKind : std::uint8_t { cycle, verify, first, last, check, crash };  // membership/detect/probes.h
 
 struct ProbeResult {
   ProbeKind kind = ProbeKind::cycle;
@@ -85,6 +96,9 @@ struct RecordHeld {
 
 // A new revocation is held, or a proof.
 struct RevocationHeld {};
+
+// An order has switched on a further feature.
+struct FeatureOrdered {};
 
 // Two records (content || signature), both verified, that contradict each other: the member has signed two stories. Or
 // one announcement, verified, whose observers the member has chosen.
@@ -120,9 +134,13 @@ struct BodyChanged {
 // Members accuse this node: its paths may be broken.
 struct SelfAccused {};
 
-using Effect = std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue,
-                            RecordHeld, RevocationHeld, TwoStories, EventsHeld, MemberForgotten, MemberDenied,
-                            DigestConfirmed, BodyChanged, SelfAccused>;
+// This node has switched to a renewed session key: its lasting connections need new keys too.
+struct SessionKeySwitched {};
+
+using Effect =
+    std::variant<MemberEvicted, StreamEnded, SyncWished, ProbeResult, MemberAccused, LastProbeDue, RecordHeld,
+                 RevocationHeld, TwoStories, EventsHeld, MemberForgotten, MemberDenied, DigestConfirmed, BodyChanged,
+                 SelfAccused, DialAnswered, FeatureOrdered, SessionKeySwitched, OtherAuthority>;
 
 class Effects {
  public:

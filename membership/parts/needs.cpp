@@ -25,7 +25,8 @@ bool claims(const Member& member, const Endpoint& address) noexcept {
 Links::Handle link_to(const Needs<UsesLinks, UsesContacts>& own, const Member& member) {
   const Links::Handle held = own.contacts[member].link;
   if (held != Links::kNone || !member.core) return held;
-  const Links::Handle link = own.links.put(member.id(), member.core->whole().session_key);
+  const Core core = member.core->whole();
+  const Links::Handle link = own.links.put(member.id(), core.session_key, core.key_number);
   if (link != Links::kNone) own.contacts.own(member).link = link;
   return link;
 }

@@ -91,7 +91,8 @@ QUORUMOR_PART(Effects, Effects, effects);        // for other machines to act on
 QUORUMOR_PART(NextEvent, Sequence, next_event);  // the sequence of this node's next event
 QUORUMOR_PART(Joined, bool, joined);             // holds a ring and has synced, or bootstrapped
 QUORUMOR_PART(Leaving, bool, leaving);
-QUORUMOR_PART(Silent, bool, silent);  // a clone runs elsewhere, or this node is revoked: this node sends nothing
+QUORUMOR_PART(Rejoins, bool, rejoins);  // it had joined before a change of term
+QUORUMOR_PART(Silent, bool, silent);    // a clone runs elsewhere, or this node is revoked: this node sends nothing
 QUORUMOR_PART(Snapshot, bool, snapshot_dirty);
 QUORUMOR_PART(OldKey, bool, has_met_old_key);          // in this call, or this record of a stream (signed_by.h)
 QUORUMOR_PART(Live, std::size_t, live);                // Alive or Suspect, and counted (standing.h), this node included

@@ -46,6 +46,7 @@ struct StreamRequest {
   // core closes it.
   bool authenticated = false;
   bool lasting = false;  // send: the driver no longer limits the stream's lifetime
+  bool idle = false;     // send, with `lasting`: nothing waits on this stream, so keepalives may be minutes apart
 };
 
 struct StreamEvent {
@@ -58,6 +59,8 @@ struct StreamEvent {
   Endpoint peer;             // connected
   ByteArray<32> exporter{};  // connected: tls-exporter as in RFC 9266, under our own label (driver/tls.h)
   Bytes data;                // data
+  bool refused = false;      // closed: the peer's kernel refused the dial, because nothing listens there
+  bool is_hybrid = false;    // connected: the key exchange resists a quantum computer
 };
 
 // What a member's state rests on. Event::reason says the same as a phrase.

@@ -81,6 +81,10 @@ Paths indirect_paths_to(const PathNeeds& own, const Member& member) {
 
 Paths paths_to(const PathNeeds& own, const Member& member) {
   Paths out = indirect_paths_to(own, member);
+  // Without UDP, a stream is the only path that needs no relay. It costs a connection, so other relays come first.
+  const bool lacks_udp = own.reach.lacks_udp || reach_of(member).lacks_udp;
+  const bool lacks_relays = out.size() < 2 || own.contacts[member].answers == AnswerPath::none;
+  if (lacks_udp && lacks_relays && !contains(out, by_stream(member.id()))) out.push_back(by_stream(member.id()));
   for (const Endpoint& claimed : endpoints_of(own, member)) {
     // Behind another router, a member may have this node's private address.
     if (out.empty() || std::ranges::count(own.advertise, claimed) == 0) out.push_back(claimed);

@@ -17,6 +17,7 @@ class Probes;
 class SelfClaim;
 class Sender;
 class Service;
+class Succession;
 class Transitions;
 struct ServiceHost;
 struct ServiceInterface;  // services/operations/interface.h
@@ -58,8 +59,8 @@ struct ServiceDeclaration {
 struct ServiceHost : Needs<ReadsClock, ReadsConfig, ReadsCluster, UsesAuthorities, ReadsIdentity, ReadsGeneration,
                            ReadsSelf, ReadsAddresses, ReadsRing, UsesTable, ReadsContacts, ReadsFloors, UsesVerdicts,
                            UsesQuotas, UsesQueue, UsesSampler, UsesPolicy, UsesPublicRng, UsesSecretRng, UsesCounters,
-                           UsesNextEvent, ReadsAblation, ReadsLive, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
-                           UsesOldKey, UsesOutputs, UsesEffects, UsesServices> {
+                           UsesNextEvent, ReadsAblation, ReadsLive, ReadsJoined, ReadsRejoins, ReadsLeaving, UsesSilent,
+                           UsesSnapshot, UsesOldKey, UsesOutputs, UsesEffects, UsesServices, ReadsSoftware> {
   SelfClaim& self_claim;
   Transitions& transitions;
   Sender& sender;
@@ -131,6 +132,9 @@ class Service {
   // A frame from a member that this node was waiting for, before its rumors.
   virtual void on_awaited_frame(const Member&, const Message&) {}
   virtual void on_probe_acked(const Member&, Epoch /*under*/) {}
+  // An ICMP error says that nothing listens at this address. `quote` is the start of the datagram that it claims to
+  // answer. Anybody can forge both.
+  virtual void on_refused(const Endpoint& /*to*/, Bytes /*quote*/) {}
   virtual void fill_ack(Message&) const {}
   // A ping or an ack is about to go to a proven address of a member that speaks protocol 2. The notes are dropped if
   // they do not fit. The hook must not send. The receiver finds them in on_frame.
@@ -148,6 +152,9 @@ class Service {
   virtual void on_start() {}
   virtual void on_ring() {}  // keys have changed
   virtual void on_gap() {}   // the process was paused
+  // This node has entered a new term: nothing that the former authority or its keymasters have signed counts any more.
+  // The members that do not stay are already erased, all connections are closed, and the keyring is empty.
+  virtual void on_term(const Succession&) {}
   // True while the process should keep running after its leave. It ends after leave_linger all the same.
   virtual bool delays_leave() const noexcept { return false; }
   virtual void on_effect(const Effect&) {}
@@ -190,8 +197,8 @@ class Services {
   // Requires: the core is constructed.
   Channels& channels() const noexcept { return *channels_; }
   void set_channels(Channels& channels) noexcept { channels_ = &channels; }
-  const Probes& probes() const noexcept { return *probes_; }
-  void set_probes(const Probes& probes) noexcept { probes_ = &probes; }
+  Probes& probes() const noexcept { return *probes_; }
+  void set_probes(Probes& probes) noexcept { probes_ = &probes; }
 
   // nullptr if no service has declared the kind.
   Service* owner_of(RumorKind kind) const noexcept;
@@ -212,7 +219,7 @@ class Services {
   std::vector<Entry> entries_;
   std::vector<Receiver> receivers_;
   Channels* channels_ = nullptr;
-  const Probes* probes_ = nullptr;
+  Probes* probes_ = nullptr;
 };
 
 }  // namespace quorumor

@@ -58,6 +58,9 @@ void Routes::on_ack(const Member& member, const Endpoint& from, FunctionRef<bool
   for (const Endpoint& path : indirect_paths_to(s_, member)) {
     if (was_sent_on(path)) return use(member, path);
   }
+  // No relay has answered, so the stream that paths_to has added serves until either member's reach changes.
+  const Endpoint stream = by_stream(member.id());
+  if (from == stream && !s_.contacts[member].answered_last_ping && was_sent_on(stream)) use(member, stream);
 }
 
 void Routes::use_detour(const Member& member, const NodeId& relay) {

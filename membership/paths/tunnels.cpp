@@ -87,7 +87,8 @@ bool Tunnels::make_room_for(const NodeId& peer) {
     if (oldest == tunnels_.end() && !it->second.is_authenticated) oldest = it;
   }
   if (of_peer >= kOfPeerMax || tunnels_.size() >= s_.config.streams_max) return false;
-  if (inbound < s_.config.streams_max / 4) return true;
+  // A peer that has a tunnel may be replacing it (membership/streams/channels.h).
+  if (inbound < s_.config.streams_max / 4 + (of_peer > 0 ? s_.config.streams_max / 8 : 0)) return true;
   if (oldest == tunnels_.end()) return false;
   oldest->second.is_broken = true;
   return true;

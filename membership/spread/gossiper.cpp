@@ -1,11 +1,41 @@
 #include "membership/spread/gossiper.h"
 
+#include "membership/spread/overload.h"
 #include "membership/spread/rumor_queue.h"
 #include "membership/spread/zones.h"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 namespace quorumor {
+namespace {
+
+// The peer of this node's zone with the next higher id, if a member has joined, returned or left after `since`.
+//
+// Random partners miss one member in some hundred, which then waits seconds for a sync. Successors form a ring, so
+// without loss they miss nobody. The datagram counts as one of the rumors' transmissions, and costs no further bytes.
+Member* successor_to_tell(const Gossiper::Needs& state, Instant since) {
+  const Zones& zones = state.services.get<Zones>();
+  const std::uint64_t own = id_prefix(state.id());
+  bool has_news = false;
+  Member* next = nullptr;
+  std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
+  for (Member* const m : state.table.all()) {
+    has_news =
+        has_news || (m->state_since > since && (m->state == MemberState::alive || m->state == MemberState::left));
+  }
+  if (!has_news) return nullptr;
+  for (Member* const m : state.table.all()) {
+    const std::uint64_t distance = id_prefix(m->id()) - own;  // wraps around
+    if (distance >= least || !is_peer(state, *m) || m->is_failed() || !zones.is_near(*m)) continue;
+    next = m;
+    least = distance;
+  }
+  return next;
+}
+
+}  // namespace
 
 bool Gossiper::is_backlog(std::size_t bytes) const noexcept {
   return bytes > std::min<std::size_t>(s_.config.gossip_fanout, s_.live - 1) * limits::kPlain;
@@ -15,9 +45,10 @@ Duration Gossiper::interval() const noexcept {
   const Duration slow = std::max(s_.config.probe_interval, s_.config.gossip_interval);
   if (vain_at_ == s_.queue.pushes()) return slow;
   const bool is_flooded = s_.quotas.is_flooded(s_.now);
-  if (is_backlog(s_.queue.hurried_bytes() / (is_flooded ? kFloodBacklog : 1))) return s_.config.gossip_interval_min;
+  const bool is_behind = is_backlog(s_.queue.hurried_bytes() / (is_flooded ? kFloodBacklog : 1));
+  if (is_behind && !s_.services.get<Overload>().is_on()) return s_.config.gossip_interval_min;
   if (s_.queue.has_event_below(kSoon)) return std::max(s_.config.gossip_interval / 4, s_.config.gossip_interval_min);
-  if (is_flooded) return slow;
+  if (is_flooded || is_behind) return slow;
   const bool is_hurried = s_.queue.hurried_bytes() > 0 || is_backlog(s_.queue.bytes());
   return is_hurried ? s_.config.gossip_interval : slow;
 }
@@ -39,11 +70,16 @@ void Gossiper::on_timer() {
   const auto due = next_deadline();
   if (!due || s_.now < *due) return;
   const bool was_quiet = s_.now - *due > s_.config.gossip_interval;
-  last_tick_ = s_.now;
+  const Instant tick_before = std::exchange(last_tick_, s_.now);
   if (was_quiet && s_.queue.hurried_bytes() == 0) return;
   const std::uint64_t before = s_.counters.gossip_bytes_out;
   const auto fits = [this](const Member& m) { return is_peer(s_, m); };
-  const auto peers = s_.services.get<Zones>().draw_gossip_partners(s_.config.gossip_fanout, fits);
+  auto peers = s_.services.get<Zones>().draw_gossip_partners(s_.config.gossip_fanout, fits);
+  const bool is_calm = s_.queue.hurried_bytes() > 0 && !is_backlog(s_.queue.bytes()) && !s_.quotas.is_flooded(s_.now);
+  if (is_calm && s_.config.view_max == 0 && peers.size() < peers.capacity()) {
+    Member* const next = successor_to_tell(s_, tick_before);
+    if (next != nullptr && std::ranges::find(peers, next) == peers.end()) peers.push_back(next);
+  }
   for (Member* const peer : peers) {
     if (!budget_.is_ready(s_.now)) break;
     const std::uint64_t sent = s_.counters.bytes_out;

@@ -202,7 +202,7 @@ bool Sender::send(Member& to, Message& message, const Options& options) {
   const Bytes plain = encode(message);
   message.is_unknown = false;  // callers may fill the message again
   if (plain.empty()) return false;
-  const MutableBytes sealed = s_.links.seal(link, *entry, plain, space.subspan(used));
+  const MutableBytes sealed = s_.links.seal(link, *entry, plain, space.subspan(used), used > 0);
   if (sealed.empty()) return false;
   if (!emit(to, *address, used + sealed.size(), is_valid && used == 0)) return false;
   if (!is_service_kind(message.kind)) ++s_.counters.messages_out[static_cast<std::size_t>(message.kind)];

@@ -45,10 +45,12 @@ IntakeResult OwnRenewal::adopt(const Credential& peek, const Rumor& rumor) {
       check_validity(peek, s_.wall_now()) != Validity::valid) {
     return IntakeResult::known;
   }
+  // Every holder of a shared secret can sign, and without that role this node would take such a member's root.
+  if (s_.self->credential->credential.admitted_itself && !peek.has_role(kSharedSecretRole)) return IntakeResult::known;
   const auto verified = verify_credential(s_.authorities, peek, rumor.content(), rumor.signature());
   if (const auto check = note_check(s_.counters, verified.has_value()); check != IntakeResult::accepted) return check;
   const auto what = Persist::What::credential;
-  s_.out.push(Persist{what, true, encode_renewal(rumor.record, s_.authorities.endorsements())});
+  s_.out.push(Persist{what, true, encode_renewal(rumor.record, s_.authorities.chain())});
   pending_ = Pending{peek, to_vector(rumor.record)};
   return IntakeResult::accepted;
 }

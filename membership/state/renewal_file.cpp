@@ -21,7 +21,7 @@ std::optional<RenewalFile> decode_renewal(Bytes bytes) {
   RenewalFile out;
   Reader r(bytes);
   out.credential = to_vector(r.bytes16());
-  while (!r.failed() && r.left() > 0 && out.endorsements.size() < kEndorsedMax) {
+  while (!r.failed() && r.left() > 0 && out.endorsements.size() < kChainRecordsMax) {
     out.endorsements.push_back(to_vector(r.bytes16()));
   }
   if (!r.finish() || !is_record_size(RumorKind::credential, out.credential.size())) return std::nullopt;

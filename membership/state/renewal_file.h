@@ -3,6 +3,7 @@
 //
 // Layout: credential bytes16 | endorsement bytes16 ..., each content || signature; the endorsements are of standby
 // authorities that may have signed the credential, in an order in which each is signed by the root or one before it.
+// If the cluster has a root, they include the term record (Authorities::chain).
 #pragma once
 
 #include "base/bytes.h"

@@ -22,7 +22,16 @@ void SelfClaim::adapt() {
   if (s_.leaving || s_.silent || s_.ring.newest_with_key() == nullptr) return;
   const bool has_fields = s_.self->body->fields_size != 0;
   const bool is_first = s_.self->core->core.at.incarnation == Incarnation{0};
-  if (is_first || has_fields != has_all(cluster_features(s_), kProtocol2)) advance();
+  const bool lacks_root = s_.authorities.trusted_root() && has_all(cluster_features(s_), kProtocol3) &&
+                          s_.self->body->fields().root.empty();
+  if (is_first || lacks_root || has_fields != has_all(cluster_features(s_), kProtocol2)) advance();
+}
+
+void SelfClaim::on_term() {
+  const Incarnation last = s_.self->core->core.at.incarnation;
+  s_.table.drop_core(*s_.self);
+  rebuild(last.next().value_or(last), false);
+  announce();
 }
 
 void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
@@ -31,7 +40,9 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   body.endpoints = s_.advertise;
   body.metadata = s_.metadata;
   if (has_all(cluster_features(s_), kProtocol2)) {
-    body.fields = encode_body_fields(kSupportedFeatures, s_.software.release, s_.reach, is_retired_);
+    body.fields = encode_body_fields(s_.software.features(), s_.software.release, s_.reach, is_retired_);
+    const auto root = s_.authorities.trusted_root();
+    if (root && has_all(cluster_features(s_), kProtocol3)) append_root_field(body.fields, *root);
     if (s_.software.sends_reserved) append_field(body.fields, kReservedField, {});
   } else {
     body.metadata = protocol_1_metadata(s_.metadata);
@@ -42,6 +53,7 @@ void SelfClaim::rebuild(Incarnation incarnation, bool leaving) {
   core.id = s_.id();
   core.at = {s_.self->credential->credential.serial, s_.generation, incarnation};
   core.session_key = s_.links.session_key();
+  core.key_number = s_.links.key_number();
   core.leaving = leaving;
   core.next_event = s_.next_event;
   core.body_digest = body_digest(body_record);
@@ -60,8 +72,14 @@ void SelfClaim::announce(RumorQueue::Purpose purpose) {
   s_.queue.push({RumorKind::body, id, {}}, {RumorKind::body, s_.self->body->record, {}});
 }
 
+std::optional<Incarnation> SelfClaim::next_incarnation() const noexcept {
+  const Incarnation held = s_.self->core->core.at.incarnation;
+  if (s_.links.key_number() != 0 && held >= kRenewedIncarnationMax) return std::nullopt;
+  return held.next();
+}
+
 void SelfClaim::advance(RumorQueue::Purpose purpose) {
-  const auto next = s_.self->core->core.at.incarnation.next();
+  const auto next = next_incarnation();
   if (!next) return move_past(s_.generation);
   rebuild(*next, s_.self->core->core.leaving);
   announce(purpose);
@@ -129,7 +147,7 @@ void note_refuted(const Needs<ReadsClock, UsesMuting>& state, const Member& memb
 }
 
 void SelfClaim::leave() {
-  const auto next = s_.self->core->core.at.incarnation.next();
+  const auto next = next_incarnation();
   if (!next) return;
   rebuild(*next, true);
   s_.table.set_state(*s_.self, MemberState::left, s_.now);
@@ -137,10 +155,8 @@ void SelfClaim::leave() {
   announce();
 }
 
-void SelfClaim::set_metadata(Bytes metadata) {
-  s_.metadata = to_vector(metadata);
-  advance();
-}
+// The next claim carries it. TagPacer decides when that is.
+void SelfClaim::set_metadata(Bytes metadata) { s_.metadata = to_vector(metadata); }
 
 void SelfClaim::meet_own(const Core& other) {
   if (other.at.generation <= s_.generation) {

@@ -11,10 +11,11 @@ namespace quorumor {
 
 class SelfClaim {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsIdentity, UsesGeneration, UsesMetadata, ReadsSelf,
-                                ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth, UsesPolicy,
-                                UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
-                                UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware, UsesEffects>;
+  using Needs =
+      quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, UsesGeneration, UsesMetadata,
+                      ReadsSelf, ReadsAddresses, UsesPublicRng, UsesTable, UsesMuting, UsesQueue, UsesHealth,
+                      UsesPolicy, UsesCounters, ReadsNextEvent, ReadsJoined, ReadsLeaving, UsesSilent, UsesSnapshot,
+                      UsesLinks, UsesOutputs, ReadsRing, ReadsVerdicts, ReadsSoftware, UsesEffects>;
 
   explicit SelfClaim(const Needs& needs) : s_(needs) {}
 
@@ -53,6 +54,8 @@ class SelfClaim {
   }
   // The credential was renewed: issues the claim under its serial.
   void renewed() { advance(); }
+  // The same for a new term, whose serial may be lower than the last one.
+  void on_term();
   // The authority has force-left every generation up to `through`: this process continues under a later one.
   void outlive(Generation through);
   void set_metadata(Bytes metadata);
@@ -73,6 +76,7 @@ class SelfClaim {
   void write_wanted();
   void refute_now();
   Duration pause(Duration longest) const noexcept;
+  std::optional<Incarnation> next_incarnation() const noexcept;
   void rebuild(Incarnation incarnation, bool leaving);
   void announce(RumorQueue::Purpose purpose = RumorQueue::Purpose::news);
 

@@ -56,6 +56,10 @@ class Standing {
   ProbeSchedule& schedule() noexcept { return schedule_; }
   // Once, when the table holds the stored member list.
   void restore(std::size_t n, const StoredAbsences& stored);
+  void forget_absences() {
+    absences_ = {};
+    tell_live();
+  }
   StoredAbsences stored_absences() const { return absences_.save(s_.now, met_live_ - (met_live_ > 0 ? 1 : 0)); }
   const Absences& absences() const noexcept { return absences_; }
 

@@ -5,6 +5,7 @@
 #include "membership/table/suspicion.h"
 
 #include <algorithm>
+#include <string_view>
 
 namespace quorumor {
 namespace {
@@ -86,9 +87,9 @@ void Transitions::on_new_core(Member& member) {
   in.current = MemberState::unknown;
   in.window_over = false;
   in.seen_alive = true;
-  const char* reason = member.state == MemberState::unknown   ? "new claim"
+  const char* reason = member.state == MemberState::unknown   ? "first seen"
                        : member.state == MemberState::suspect ? "refuted"
-                       : restarted                            ? "back with a newer claim"
+                       : restarted                            ? "it has returned"
                                                               : "newer claim";
   if (doubt(member) != nullptr) doubts_.own(member).reset();
   apply(member, in, member.core->core.leaving ? "left" : reason);
@@ -103,10 +104,13 @@ void Transitions::on_confirmed(Member& member) {
   apply(member, in, kKnownClaim);
 }
 
-void Transitions::on_failed(Member& member) {
+void Transitions::on_failed(Member& member, const char* reason) {
+  if (awaits(member)) return;
   const bool was_failed = member.is_failed();
   member.unanswering = true;
-  tell_failed(member, was_failed, kNoAnswer);
+  // Unanswered probes leave their traces as suspicions. A member that fails early may return before any.
+  if (!was_failed && std::string_view(reason) != kNoAnswer) note(member, std::string("failed: ") + reason);
+  tell_failed(member, was_failed, reason);
 }
 
 void Transitions::tell_failed(Member& member, bool was_failed, const char* reason) {
@@ -224,19 +228,20 @@ void Transitions::step(Member& member, const Tally* judged) {
 }
 
 std::string Transitions::missing(const Member& member, const Tally& tally) const {
-  if (!tally.quorum) return "no quorum: too many of its observers are out of reach themselves";
+  if (!tally.quorum) return "no death quorum: too many of its observers are out of reach themselves";
   if (!tally.condemned) {
-    return "no refutation in time, but only " + std::to_string(tally.counting) + " of " + std::to_string(tally.needed) +
-           " accusers needed";
+    return "no refutation in time, but only " + std::to_string(tally.counting) + " of the " +
+           std::to_string(tally.needed) + " accusations that are needed";
   }
   if (!may_judge(s_)) {
     const std::string known = std::to_string(s_.census.heard()) + " live members of about ";
-    return "accused by enough, but this node has heard only " + known + std::to_string(s_.census.stated());
+    return "accused by a death quorum, but this node has heard only " + known + std::to_string(s_.census.stated());
   }
-  if (!holds_all(s_)) return "accused by enough, but this node has no room for all members (members_max)";
-  if (!may_declare()) return "accused by enough, but this node has not synced with enough members yet";
+  if (!holds_all(s_)) return "accused by a death quorum, but this node has no room for all members (members_max)";
+  if (!may_declare()) return "accused by a death quorum, but this node has not synced with enough members yet";
   const Doubt* const d = doubt(member);
-  if (d != nullptr && d->probe == LastProbe::answered) return "accused by enough, but it answered our last probe";
+  if (d != nullptr && d->probe == LastProbe::answered)
+    return "accused by a death quorum, but it answered our last probe";
   return "no refutation in time";
 }
 
@@ -258,6 +263,7 @@ void Transitions::end_window(Member& member, const Tally& tally) {
   const MemberState next = decide_state(in);
   const std::string why = next == MemberState::dead
                               ? "no refutation in time, accused by " + std::to_string(tally.counting) +
+                                    (tally.counting == 1 ? " observer" : " observers") +
                                     (s_.policy->probes_itself() ? ", last probe unanswered" : "")
                               : missing(member, tally);
   apply(member, in, why);
@@ -324,6 +330,16 @@ void Transitions::on_ring() {
   }
 }
 
+void Transitions::on_term() {
+  truce_until_ = s_.now + kTrucePeriods * s_.config.probe_interval;
+  confirmed_by_.clear();
+  for (Member* const m : s_.table.all()) {
+    if (m->evidence().witnesses().empty()) continue;
+    m->own_evidence().drop_witnesses([](const Witness&) { return true; });
+    if (m != s_.self) apply(*m, inputs_of(*m, judge(*m)), "its accusations lapsed");
+  }
+}
+
 void Transitions::on_gap() {
   for (const auto& m : s_.table.all()) {
     const bool doubted = m->state == MemberState::suspect || m->state == MemberState::unreachable;
@@ -361,8 +377,7 @@ void Transitions::set(Member& member, MemberState state, const std::string& reas
   names_.before_notice(member, state == MemberState::alive);
   s_.event(event_of(state), member, reason, std::nullopt, std::move(cause));
   s_.services.tell(&Service::on_member, member);
-  if (!is_out)
-    tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "back with a newer claim");
+  if (!is_out) tell_failed(member, was_failed, state == MemberState::dead ? "declared dead" : "it has returned");
   names_.on_change(member);
   // Nobody who hears of it from now on takes in what it said, the accused among them: it could not be refuted.
   if (state == MemberState::left) on_accuser_gone(member.id(), "its accuser has left");

@@ -53,8 +53,8 @@ class Transitions {
   void on_unheard(Member& member);
   static constexpr const char* kUnheard = "this node's own probes failed for a longest window, and too few accuse it";
   // This node's own probes show that the member has failed.
-  void on_failed(Member& member);
   static constexpr const char* kNoAnswer = "no answer to this node's probes";
+  void on_failed(Member& member, const char* reason = kNoAnswer);
   // How often a frame came from a member that had stopped answering.
   std::uint64_t recoveries() const noexcept { return recoveries_; }
   // A member that this node drew for a probe has acknowledged it with the same digest as this node's.
@@ -85,6 +85,13 @@ class Transitions {
   void hold_gone(Member& member, MemberState state, Instant since);
   // The ring changed: accusations whose epochs have retired lapse.
   void on_ring();
+  // A new term has begun: all accusations lapse. For kTrucePeriods, members that have not entered it are `awaited`, and
+  // so are all members while this node has no key. Probes of an awaited member cannot be answered, and show nothing.
+  static constexpr int kTrucePeriods = 30;
+  void on_term();
+  bool awaits(const Member& member) const noexcept {
+    return s_.now < truce_until_ && (!s_.joined || member.has_former_claim());
+  }
   // This process was paused: it could hear no refutation meanwhile, so every window starts again.
   void on_gap();
   // Handles windows and probes that are due.
@@ -138,6 +145,7 @@ class Transitions {
   mutable std::vector<NodeId> muted_;  // scratch
   UsesSyncs::List confirmed_by_;
   std::uint64_t recoveries_ = 0;
+  Instant truce_until_;
 };
 
 }  // namespace quorumor

@@ -12,9 +12,10 @@ bool may_have_channels(const Member& member) noexcept {
          member.state != MemberState::evicted;
 }
 
-Hello channel_wishes() {
+Hello channel_wishes(bool continues) {
   Hello wishes;
   wishes.channels = true;
+  wishes.continues = continues;
   return wishes;
 }
 
@@ -52,6 +53,11 @@ const Connection* Channels::connection_to(const NodeId& peer) const {
   return found != links_.end() ? found->second.connection : nullptr;
 }
 
+bool Channels::is_reopening(const NodeId& peer) const {
+  const auto found = links_.find(peer);
+  return found != links_.end() && found->second.reopening >= Reopening::ending;
+}
+
 void Channels::on_frames(const NodeId& peer) {
   const auto found = links_.find(peer);
   if (found == links_.end() || found->second.share == Share::frames || !make_room(Share::frames)) return;
@@ -61,6 +67,40 @@ void Channels::on_frames(const NodeId& peer) {
 
 void Channels::close_soon(const NodeId& peer) {
   if (const auto found = links_.find(peer); found != links_.end()) found->second.connection->deadline = s_.now;
+}
+
+// A connection that is being reopened already gets its new keys after this call.
+void Channels::reopen_all() {
+  for (auto& [id, link] : links_) {
+    if (link.reopening == Reopening::none) link.reopening = Reopening::wanted;
+  }
+}
+
+void Channels::begin_ending(Link& link) const {
+  if (link.reopening >= Reopening::ending) return;
+  link.reopening = Reopening::ending;
+  link.reopen_by = s_.now + 2 * s_.config.stream_deadline;
+}
+
+// The server's `end` always answers the client's. So each side has all of the other's messages before the client dials.
+void Channels::on_reopening_frame(Link& link, ChannelFrame::Type type) const {
+  begin_ending(link);
+  if (type != ChannelFrame::Type::end || std::exchange(link.has_peer_ended, true)) return;
+  if (link.connection->is_inbound()) link.reopening = Reopening::ending;
+}
+
+// The server closes the previous connection when it accepts the new one. If the client did, the server would drop its
+// channels.
+void Channels::redial(const Member& peer, Link& link) {
+  Connection& previous = *link.connection;
+  const bool may_dial = dials_.own(peer).take(s_.now, kDials);
+  Connection* const next =
+      may_dial ? connections_.dial(previous.endpoint, *this, link.share != Share::frames) : nullptr;
+  if (next == nullptr) return;  // the next check tries again, until reopen_by
+  previous.deadline = next->deadline;
+  next->carries_frames = previous.carries_frames;
+  link.connection = next;
+  link.reopening = Reopening::redialled;
 }
 
 void Channels::resume(const NodeId& from, ChannelId channel) {
@@ -100,32 +140,44 @@ bool Channels::admits(const Credential& peer, const Hello&) {
   if (member == nullptr || !may_have_channels(*member) ||
       (!links_.contains(peer.id) && !share_for_client(*member, true)))
     return false;
-  connections_.make_room_for(peer.id);
+  const Connection* const replaced = connection_to(peer.id);
+  if (replaced == nullptr || !replaced->is_inbound()) connections_.make_room_for(peer.id);
   return true;
 }
 
 void Channels::on_connected(Connection& connection) {
-  connections_.append_hello(connection, channel_wishes());
+  const auto found = link_of(connection);
+  const bool continues = found != links_.end() && found->second.reopening == Reopening::redialled;
+  connection.is_lasting = continues;  // the driver learns that from a batch, and the hello may be the only one
+  connections_.append_hello(connection, channel_wishes(continues));
   connections_.send(connection);
 }
 
 void Channels::on_open(Connection& connection, const Hello& hello) {
   const Member* const peer = s_.table.find(connection.peer.id);
   if (peer == nullptr || !may_have_channels(*peer)) return connections_.close(connection);
-  if (connection.is_inbound()) return accept(connection, *peer);
+  if (connection.is_inbound()) return accept(connection, *peer, hello.continues);
   // A server without channels has ignored the flag, and has begun a sync.
   if (!hello.channels) return connections_.refuse(connection, Refusal::unknown_version);
   const auto found = links_.find(connection.peer.id);
   if (found == links_.end() || found->second.connection != &connection) {  // another member has that address
     return connections_.close(connection);
   }
-  open(found->second, *peer);
-  serve(found->first, found->second);
+  Link& link = found->second;
+  const bool is_redial = link.reopening == Reopening::redialled;
+  const bool is_lost = is_redial && !hello.continues;
+  if (is_lost) link = Link{&connection, link.share};
+  if (is_redial) connection.deadline = s_.now + kIdle;
+  open(link, *peer);
+  if (is_lost) report_closed(found->first);
+  serve(found->first, link);
 }
 
 void Channels::open(Link& link, const Member& peer) {
   link.generation = peer.core->core.at.generation;
   link.opened_at = s_.now;
+  if (link.reopening != Reopening::wanted) link.reopening = Reopening::none;
+  link.has_peer_ended = false;
   link.connection->is_lasting = true;
   link.connection->carries_frames = link.share == Share::frames;
 }
@@ -138,7 +190,7 @@ bool Channels::is_own_dial_preferred(const NodeId& peer, const Link& link) const
   return !own.is_open() || s_.now < link.opened_at + s_.config.stream_deadline;
 }
 
-void Channels::accept(Connection& connection, const Member& member) {
+void Channels::accept(Connection& connection, const Member& member, bool wants_to_continue) {
   const NodeId peer = member.id();
   if (!links_.contains(peer)) {
     const auto share = share_for_client(member, connection.endpoint.is_ip());
@@ -149,13 +201,15 @@ void Channels::accept(Connection& connection, const Member& member) {
   // The losing dial gets no answer. A refusal could overtake this node's hello, and the peer would drop its queue.
   if (link.connection != nullptr && is_own_dial_preferred(peer, link)) return;
   Connection* const previous = std::exchange(link.connection, &connection);
-  const bool was_open = previous != nullptr && previous->is_open();
+  const bool was_open = previous != nullptr && (previous->is_open() || link.reopening == Reopening::redialled);
+  const bool continues = wants_to_continue && link.reopening == Reopening::ended && link.has_peer_ended;
+  const bool is_lost = was_open && !continues;
   if (previous != nullptr) connections_.close(*previous);
-  if (was_open) link = Link{&connection, link.share};
+  if (is_lost) link = Link{&connection, link.share};
   open(link, member);
-  connections_.append_hello(connection, channel_wishes());
+  connections_.append_hello(connection, channel_wishes(continues));
   flush(link);
-  if (was_open) report_closed(peer);
+  if (is_lost) report_closed(peer);
   serve(peer, link);
 }
 
@@ -169,6 +223,10 @@ void Channels::on_frame(Connection& connection, Bytes bytes) {
   const auto frame = decode_channel_frame(bytes);
   if (found == links_.end() || !frame) return connections_.refuse(connection, Refusal::malformed);
   const ChannelFrame::Type type = frame.value().type;
+  if (type == ChannelFrame::Type::end || type == ChannelFrame::Type::reopen) {
+    on_reopening_frame(found->second, type);
+    return serve(found->first, found->second);
+  }
   const auto is_owner = [&](const auto& entry) { return entry.declaration->stream_channel == frame.value().channel; };
   const auto services = s_.services.all();
   if ((type != ChannelFrame::Type::message && type != ChannelFrame::Type::credit) ||
@@ -188,8 +246,14 @@ void Channels::on_drained(Connection& connection) {
 void Channels::on_timer() {
   if (s_.now < check_at_) return;
   check_at_ = s_.now + kCheckInterval;
+  // Few at a time, because each takes a handshake and a second connection.
+  std::size_t turns = std::max<std::size_t>(1, s_.config.streams_max / 8);
   for (auto it = links_.begin(); it != links_.end();) {
     const NodeId id = it->first;
+    if (turns > 0 && it->second.reopening == Reopening::wanted && it->second.connection->is_open()) {
+      --turns;
+      begin_ending(it->second);
+    }
     serve(id, it->second);
     it = links_.upper_bound(id);
   }
@@ -208,7 +272,8 @@ const Member* Channels::entitled_peer(const NodeId& id, const Link& link) const 
 // Does all that is possible on a link: delivers, sends, and tells services of room. It may close the link.
 void Channels::serve(const NodeId& id, Link& link) {
   const Member* const peer = entitled_peer(id, link);
-  if (peer == nullptr) return connections_.close(*link.connection);
+  const bool is_overdue = link.reopening >= Reopening::ending && s_.now >= link.reopen_by;
+  if (peer == nullptr || is_overdue) return connections_.close(*link.connection);
   for (const auto& [declaration, service] : s_.services.all()) {
     if (!declaration->stream_channel) continue;
     const ChannelId channel = *declaration->stream_channel;
@@ -222,12 +287,20 @@ void Channels::serve(const NodeId& id, Link& link) {
     const auto& channel = declaration->stream_channel;
     if (channel && link.multiplexer.take_room(*channel)) service->on_channel_room(*peer);
   }
+  if (link.reopening == Reopening::ended && link.has_peer_ended && !link.connection->is_inbound()) redial(*peer, link);
 }
 
 void Channels::flush(Link& link) {
   Connection& connection = *link.connection;
-  if (!connection.is_lasting || connection.is_draining) return;
-  link.multiplexer.fill(connection.out);
+  if (!connection.is_open() || !connection.is_lasting || connection.is_draining || link.reopening == Reopening::ended)
+    return;
+  if (link.reopening == Reopening::ending) {
+    const bool asks = connection.is_inbound() && !link.has_peer_ended;
+    append_channel_frame({asks ? ChannelFrame::Type::reopen : ChannelFrame::Type::end}, connection.out);
+    link.reopening = Reopening::ended;
+  } else {
+    link.multiplexer.fill(connection.out);
+  }
   if (connection.out.empty()) return;
   connection.deadline = s_.now + kIdle;
   connections_.send(connection);

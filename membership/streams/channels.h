@@ -8,6 +8,8 @@
 //
 //  * Two members share one connection. If both dial at once, the dial of the lower id wins, and no message is lost.
 //  * A connection closes after kIdle without traffic, and when its peer is gone, restarts or loses its credential.
+//  * Either side can have the connection reopened, for new TLS keys. The client sends `end`, the server answers `end`,
+//    the client dials again, and the channels continue on the new connection. Services notice it only if that fails.
 //  * Dialled connections use a quarter of `streams_max` at most, and so do accepted ones. So joins, syncs and probes
 //    always have room, and peers cannot use up the connections that this node chooses. When a share is full, its
 //    longest idle connection closes after kIdleCrowded.
@@ -58,10 +60,13 @@ class Channels final : private ConnectionUser {
   Connections& connections() const noexcept { return connections_; }
   // nullptr if there is none, open or being dialled.
   const Connection* connection_to(const NodeId& peer) const;
+  bool is_reopening(const NodeId& peer) const;  // then the connection is silent for a bounded time
   // The connection to this member carries frames. It moves to their share if that has room.
   void on_frames(const NodeId& peer);
   // Closes the connection to this member at the next timer.
   void close_soon(const NodeId& peer);
+  // Reopens all present connections, a few at each check. Requires: protocol 3 is on.
+  void reopen_all();
 
   void on_timer();
   std::optional<Instant> next_deadline() const { return links_.empty() ? std::nullopt : std::optional(check_at_); }
@@ -69,6 +74,14 @@ class Channels final : private ConnectionUser {
 
  private:
   enum class Share : std::uint8_t { accepted, dialled, frames };
+  // The steps of reopening, in order.
+  enum class Reopening : std::uint8_t {
+    none,
+    wanted,    // it waits for its turn
+    ending,    // the next batch is `end`, or a server's `reopen` if the client has not ended yet
+    ended,     // the link sends no messages; it waits for the peer's `end`, or for the client's new connection
+    redialled  // the link has the client's new connection, which is not open yet
+  };
   struct Link {
     Connection* connection = nullptr;
     Share share = Share::accepted;  // it stays when the peer's connection replaces this one
@@ -76,6 +89,9 @@ class Channels final : private ConnectionUser {
     Instant opened_at{};
     Multiplexer multiplexer{};
     std::bitset<256> paused{};  // by channel
+    Reopening reopening = Reopening::none;
+    bool has_peer_ended = false;
+    Instant reopen_by{};  // from `ending` on: the connection is closed then
   };
   using LinkMap = std::map<NodeId, Link>;
 
@@ -90,7 +106,10 @@ class Channels final : private ConnectionUser {
   bool make_room(Share share);
   std::optional<Share> share_for_client(const Member& client, bool is_tcp);
   bool is_own_dial_preferred(const NodeId& peer, const Link& link) const;
-  void accept(Connection& connection, const Member& member);
+  void accept(Connection& connection, const Member& member, bool wants_to_continue);
+  void begin_ending(Link& link) const;
+  void on_reopening_frame(Link& link, ChannelFrame::Type type) const;
+  void redial(const Member& peer, Link& link);
   void open(Link& link, const Member& peer);
   LinkMap::iterator link_of(const Connection& connection);
   const Member* entitled_peer(const NodeId& id, const Link& link) const;

@@ -25,11 +25,11 @@ Connection& Connections::add(StreamId id, const Endpoint& endpoint) {
 
 std::size_t Connections::size() const noexcept {
   return static_cast<std::size_t>(
-      std::ranges::count_if(connections_, [](const auto& entry) { return !entry.second->carries_frames; }));
+      std::ranges::count_if(connections_, [](const auto& entry) { return !entry.second->has_own_budget(); }));
 }
 
 Connection* Connections::dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel) {
-  if (s_.silent || size() >= s_.config.streams_max) return nullptr;
+  if (is_shut_for(&user) || size() >= s_.config.streams_max) return nullptr;
   Connection& connection = add(next_outbound_++, to);
   connection.user = &user;
   request(StreamRequest{StreamRequest::Action::dial, connection.id, to, {}});
@@ -47,6 +47,10 @@ void Connections::request(const StreamRequest& request) {
 
 void Connections::on_stream(StreamId id, const StreamEvent& event) {
   removed_.clear();
+  if (const auto found = connections_.find(id); found != connections_.end()) {
+    found->second->is_tcp = found->second->is_tcp || event.kind == StreamEvent::Kind::connected;
+    found->second->was_refused = event.refused;
+  }
   on_event(id, event);
 }
 
@@ -68,7 +72,7 @@ void Connections::on_event(StreamId id, const StreamEvent& event) {
       connection.is_draining = false;
       wipe(connection.out);
       connection.out.clear();
-      if (connection.is_open()) connection.user->on_drained(connection);
+      if (connection.is_open() || connection.has_no_hellos) connection.user->on_drained(connection);
   }
 }
 
@@ -76,6 +80,8 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   if (connection.stage != Connection::Stage::dialling) return;
   connection.stage = Connection::Stage::greeting;
   connection.exporter = event.exporter;
+  if (event.peer.is_ip()) connection.tls = event.is_hybrid ? Connection::Tls::hybrid : Connection::Tls::classical;
+  if (is_forbidden(connection)) return refuse(connection, Refusal::unknown_version);
   if (!connection.is_inbound()) return connection.user->on_connected(connection);
   // The driver cannot tell which connections carry frames, so the room for this node's own dials is kept here. As in
   // the driver, a client that stays silent gives way.
@@ -83,14 +89,15 @@ void Connections::on_connected(Connection& connection, const StreamEvent& event)
   std::size_t accepted = 0;
   Connection* silent = nullptr;
   for (const auto& [id, other] : connections_) {
-    if (!other->is_inbound() || !other->endpoint.is_ip() || other->carries_frames) continue;
+    if (!other->is_inbound() || !other->endpoint.is_ip() || other->has_own_budget()) continue;
     ++accepted;
     const bool is_overdue = other->stage == Connection::Stage::greeting && s_.now >= other->began + kHelloPatience;
     if (silent == nullptr && is_overdue) silent = other.get();
   }
   const bool is_crowded = accepted > most - most / 4;
   if (is_crowded && silent != nullptr) close(*silent);
-  if (s_.silent || size() > most || (is_crowded && silent == nullptr)) refuse(connection, Refusal::busy);
+  if (is_shut_for(term_exchange_) || size() > most || (is_crowded && silent == nullptr))
+    refuse(connection, Refusal::busy);
 }
 
 void Connections::on_data(Connection& connection, Bytes data) {
@@ -104,7 +111,9 @@ void Connections::on_data(Connection& connection, Bytes data) {
       case StreamReader::Status::refusal: connection.refusal = next.refusal; return close(connection);
       case StreamReader::Status::frame: break;
     }
-    connection.is_open() ? connection.user->on_frame(connection, next.frame) : on_first_frame(connection, next.frame);
+    const bool is_for_user =
+        connection.is_open() || (connection.has_no_hellos && connection.stage == Connection::Stage::petitioned);
+    is_for_user ? connection.user->on_frame(connection, next.frame) : on_first_frame(connection, next.frame);
   }
 }
 
@@ -117,8 +126,14 @@ void Connections::on_first_frame(Connection& connection, Bytes frame) {
   if (connection.stage != Connection::Stage::greeting || !decode_stream_message(*plain, message)) {
     return refuse(connection, Refusal::malformed);
   }
+  if (connection.has_no_hellos) {
+    connection.stage = Connection::Stage::petitioned;
+    if (!connection.user->on_petition(connection, message.rumors)) refuse(connection, Refusal::malformed);
+    return;
+  }
+  if (is_open_while_silent_ && message.kind != StreamKind::rumors) return refuse(connection, Refusal::busy);
   if (message.kind == StreamKind::hello) return on_hello(connection, message.hello);
-  if (is_shown_renewal(message, s_.id())) {
+  if (is_shown_renewal(message, s_.id()) && !is_open_while_silent_) {
     connection.stage = Connection::Stage::dismissed;
     for (const Rumor& rumor : message.rumors) intake_.take(rumor);
     if (connection.is_inbound()) close(connection);
@@ -141,7 +156,7 @@ void Connections::on_petition(Connection& connection, std::span<const Rumor> rec
   connection.stage = Connection::Stage::petitioned;
   for (ConnectionUser* const user : users_) {
     connection.user = user;
-    if (user->on_petition(connection, records)) return;
+    if (!is_shut_for(user) && user->on_petition(connection, records)) return;
   }
   connection.user = nullptr;
   refuse(connection, Refusal::malformed);
@@ -187,6 +202,8 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
   s_.floors.readmit(connection.peer.id);
   intake_.take({RumorKind::credential, hello.credential, {}});
   if (has_features(connection)) intake_.on_stream_of(connection.peer.id);
+  if (!connection.is_inbound() && connection.is_tcp)
+    s_.effects.post(DialAnswered{connection.peer.id, connection.endpoint});
   connection.user->on_open(connection, hello);
 }
 
@@ -204,7 +221,8 @@ void Connections::make_room_for(const NodeId& client) {
   Connection* oldest = nullptr;  // ids rise
   std::size_t held = 0;
   for (const auto& [id, connection] : connections_) {
-    if (!connection->is_inbound() || !connection->is_open() || connection->peer.id != client) continue;
+    if (!connection->is_inbound() || !connection->is_open() || connection->peer.id != client || connection->is_idle)
+      continue;
     ++held;
     if (oldest == nullptr && !connection->is_lasting) oldest = connection.get();
   }
@@ -220,14 +238,21 @@ void Connections::append_hello(Connection& connection, const Hello& wishes) {
   message.hello.visit = wishes.visit;
   message.hello.wants_all = wishes.wants_all;
   message.hello.channels = wishes.channels;
+  message.hello.watch = wishes.watch;
+  message.hello.continues = wishes.continues;
   append_first_frame(message, s_.cluster, connection.is_inbound(), connection.exporter, connection.out);
 }
 
 void Connections::send(Connection& connection) {
   if (connection.is_open()) connection.user->on_traffic(connection, 0, connection.out.size());
   connection.is_draining = true;
-  request(StreamRequest{
-      StreamRequest::Action::send, connection.id, {}, connection.out, connection.is_open(), connection.is_lasting});
+  request(StreamRequest{StreamRequest::Action::send,
+                        connection.id,
+                        {},
+                        connection.out,
+                        connection.is_open(),
+                        connection.is_lasting,
+                        connection.is_idle});
 }
 
 void Connections::refuse(Connection& connection, Refusal reason) {
@@ -266,6 +291,9 @@ void Connections::close(Connection& connection) {
 void Connections::remove(Connection& connection) {
   connection.stage = Connection::Stage::closed;
   removed_.push_back(std::move(connections_.extract(connection.id).mapped()));
+  if (!connection.is_inbound() && connection.refusal == Refusal::unknown_authority && !connection.has_no_hellos) {
+    s_.effects.post(OtherAuthority{connection.endpoint});
+  }
   if (connection.user != nullptr) connection.user->on_closed(connection);
 }
 
@@ -281,6 +309,16 @@ void Connections::close_if(const Predicate& predicate) {
 
 void Connections::drop(const NodeId& peer) {
   close_if([&](const Connection& c) { return peer == s_.id() || (c.is_open() && c.peer.id == peer); });
+}
+
+bool Connections::is_forbidden(const Connection& connection) const noexcept {
+  // A node that asks for an order sends no secret, and a thief may have switched the feature on to stop it.
+  return connection.tls == Connection::Tls::classical && !is_open_while_silent_ &&
+         has_all(cluster_features(s_), kPostQuantum);
+}
+
+void Connections::close_forbidden() {
+  close_if([this](const Connection& connection) { return is_forbidden(connection); });
 }
 
 void Connections::on_timer() {

@@ -4,9 +4,9 @@
 // answers with the server's hello. Nothing from a peer that has not authenticated is believed: its refusal ends the
 // connection and has no other effect.
 //
-// Bounds: `streams_max` connections, and those that carry frames (channels.h); 4 KiB for a frame and `stream_deadline`
-// until the peer has authenticated; then 64 KiB for a frame, and the deadline that the user sets. A connection has one
-// batch of bytes in flight: the user builds the next one when the driver has drained it.
+// Bounds: `streams_max` connections, and those that carry frames (channels.h) or are idle; 4 KiB for a frame and
+// `stream_deadline` until the peer has authenticated; then 64 KiB for a frame, and the deadline that the user sets. A
+// connection has one batch of bytes in flight: the user builds the next one when the driver has drained it.
 #pragma once
 
 #include "membership/intake/intake.h"
@@ -29,9 +29,11 @@ struct Connection {
     open,        // the peer has authenticated
     closed
   };
-  ~Connection() { wipe(out); }  // it may hold epoch keys
+  enum class Tls : std::uint8_t { none, classical, hybrid };  // none: a tunnel, or not connected yet
+  ~Connection() { wipe(out); }                                // it may hold epoch keys
   bool is_inbound() const noexcept { return (id & kInboundStream) != 0; }
   bool is_open() const noexcept { return stage == Stage::open; }
+  bool has_own_budget() const noexcept { return carries_frames || is_idle; }
 
   // The user writes these three.
   Instant deadline;         // the connection is closed then
@@ -39,9 +41,16 @@ struct Connection {
   bool is_lasting = false;  // from the next batch on, the driver does not limit the connection's lifetime
 
   bool carries_frames = false;  // it has a budget of its own, and does not count against `streams_max`
+  bool is_idle = false;         // the same; it is lasting, and nothing is sent after the hellos
+  bool is_tcp = false;          // it has connected, and not by a tunnel
+  bool was_refused = false;     // the peer's kernel refused the dial
+  // After the first frames, which go to `on_petition` on both sides, the user reads and writes frames. The connection
+  // never opens, so the user must not believe the peer.
+  bool has_no_hellos = false;
 
   StreamId id = 0;
   Stage stage = Stage::dialling;
+  Tls tls = Tls::none;
   ConnectionUser* user = nullptr;  // of an inbound connection: set when it opens
   Endpoint endpoint;               // the address dialled, or the address that the peer connected from
   Instant began;
@@ -112,9 +121,9 @@ class Connections {
  public:
   static constexpr std::size_t kOfPeerMost = 2;  // inbound
 
-  using Needs =
-      quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf, ReadsRing,
-                      ReadsTable, UsesFloors, ReadsVerdicts, UsesCounters, ReadsSilent, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
+                                ReadsRing, ReadsTable, UsesFloors, ReadsVerdicts, UsesCounters, ReadsSilent,
+                                UsesOutputs, UsesEffects, ReadsSoftware>;
 
   Connections(const Needs& needs, Intake& intake) : s_(needs), intake_(intake) {}
   // Called by each user's constructor.
@@ -123,6 +132,9 @@ class Connections {
   // Must be called before the first connection.
   void set_tunneller(Tunneller& tunneller) noexcept { tunneller_ = &tunneller; }
   void set_renewal_desk(RenewalDesk& desk) noexcept { desk_ = &desk; }
+  void set_term_exchange(ConnectionUser& user) noexcept { term_exchange_ = &user; }
+  // Lets that one user dial and accept although this node is silent.
+  void open_while_silent(bool is_open) noexcept { is_open_while_silent_ = is_open; }
 
   // Returns nullptr at the limit, or if this node is silent. `to`: see dial_address_of.
   Connection* dial(const Endpoint& to, ConnectionUser& user, bool may_tunnel = true);
@@ -145,14 +157,20 @@ class Connections {
   void on_event(StreamId id, const StreamEvent& event);
   // Closes every connection with this peer. If `peer` is this node itself, closes all connections.
   void drop(const NodeId& peer);
+  // Closes the classical TLS connections if the feature post-quantum is on.
+  void close_forbidden();
   void on_erase(const Member& peer) { drop(peer.id()); }
   void on_timer();
   std::optional<Instant> next_deadline() const;
-  std::size_t size() const noexcept;  // without those that carry frames; at most streams_max
+  std::size_t size() const noexcept;  // without those that have their own budget; at most streams_max
 
  private:
+  bool is_shut_for(const ConnectionUser* user) const noexcept {
+    return s_.silent && !(is_open_while_silent_ && user == term_exchange_);
+  }
   Connection& add(StreamId id, const Endpoint& endpoint);
   void on_connected(Connection& connection, const StreamEvent& event);
+  bool is_forbidden(const Connection& connection) const noexcept;
   void on_data(Connection& connection, Bytes data);
   void on_first_frame(Connection& connection, Bytes frame);
   void on_hello(Connection& connection, const Hello& hello);
@@ -168,6 +186,8 @@ class Connections {
   Intake& intake_;
   Tunneller* tunneller_ = nullptr;
   RenewalDesk* desk_ = nullptr;
+  ConnectionUser* term_exchange_ = nullptr;
+  bool is_open_while_silent_ = false;
   std::vector<ConnectionUser*> users_;
   std::map<StreamId, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> removed_;  // kept until a later call: outputs point into their buffers

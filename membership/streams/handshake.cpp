@@ -41,14 +41,14 @@ StreamMessage show_record(const Authorities& authorities, const Rumor& record) {
 
 }  // namespace
 
-StreamMessage make_hello(
-    const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts>& state, bool server,
-    const ByteArray<32>& exporter, bool probe) {
+StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts,
+                                     ReadsSoftware>& state,
+                         bool server, const ByteArray<32>& exporter, bool probe) {
   StreamMessage out;
   out.kind = StreamKind::hello;
   // By this, a server of protocol 1 can tell its operator why the session ends.
   if (has_all(required_features(state, !server && !probe), kProtocol2)) out.hello.version_min = 2;
-  out.hello.features = kSupportedFeatures;
+  out.hello.features = state.software.features();
   out.hello.probe = probe;
   out.hello.credential = state.self->credential->record;
   for (const ByteVector& record : state.authorities.endorsements()) out.hello.endorsements.push_back(record);

@@ -11,9 +11,9 @@
 namespace quorumor {
 
 // This side's signed hello. `probe`: the session is only a probe.
-StreamMessage make_hello(
-    const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts>& state, bool server,
-    const ByteArray<32>& exporter, bool probe = false);
+StreamMessage make_hello(const Needs<ReadsAuthorities, ReadsCluster, ReadsIdentity, ReadsSelf, ReadsRing, ReadsVerdicts,
+                                     ReadsSoftware>& state,
+                         bool server, const ByteArray<32>& exporter, bool probe = false);
 // Cheapest first: version and features, credential signature, validity (with the stated tolerance), proof. Requires:
 // the hello came in a first frame that opened under this cluster's id, and the caller has taken the endorsements in it.
 // Ensures on success: a credential of one of our authorities, valid now, whose owner holds this TLS session.

@@ -17,7 +17,9 @@ ByteVector Visitor::on_connected(const ByteArray<32>& exporter) {
   hello.probe = true;  // otherwise a seed that ignores `visit` would send its keyring
   hello.features = kSupportedFeatures;
   hello.credential = credential;
-  for (const ByteVector& record : bundle_.endorsements) hello.endorsements.push_back(record);
+  for (const ByteVector& record : bundle_.endorsements) {
+    if (!is_term_record(record)) hello.endorsements.push_back(record);
+  }
   hello.proof = identity_.sign(SignDomain::session, bundle_.cluster(), session_proof_content(false, exporter));
   ByteVector out;
   append_first_frame(message, bundle_.cluster(), false, exporter, out);
@@ -54,8 +56,7 @@ void Visitor::on_first_frame(Bytes frame) {
 Result<Credential, Refusal> Visitor::check_seed(const Hello& hello) const {
   if (hello.version_min > limits::kVersion) return Refusal::unknown_version;
   if (!is_signed_record(hello.credential)) return Refusal::malformed;
-  Authorities authorities(bundle_.authority, bundle_.cluster());
-  authorities.endorse_all(bundle_.endorsements);
+  Authorities authorities = bundle_.authorities();
   for (const Bytes record : hello.endorsements) authorities.endorse(record);
   auto verified = verify_credential(authorities, content_of(hello.credential), signature_of(hello.credential));
   if (!verified) {

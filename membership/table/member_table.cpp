@@ -219,6 +219,12 @@ bool MemberTable::set_core(Member& member, HeldCore core) {
   return true;
 }
 
+void MemberTable::drop_core(Member& member) {
+  remove_leaf(member);
+  member.core.reset();
+  if (member.dossier->evidence) member.own_evidence() = {};
+}
+
 void MemberTable::set_state(Member& member, MemberState state, Instant since) {
   member.state = state;
   member.state_since = since;

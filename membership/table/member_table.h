@@ -65,6 +65,8 @@ struct Member {
   bool is_live() const noexcept { return state == MemberState::alive || state == MemberState::suspect; }
   bool is_failed() const noexcept { return unanswering || state == MemberState::dead; }
   bool counts() const noexcept { return is_live() && !lapsed; }  // included in n
+  // True if the member has made no claim under the credential in force, as after a change of term.
+  bool has_former_claim() const noexcept { return core && core->core.at.serial < credential->credential.serial; }
 
   // Parts of the dossier.
   const Evidence& evidence() const noexcept { return *dossier->evidence; }
@@ -144,6 +146,8 @@ class MemberTable {
   // False, and nothing changes, unless it takes precedence over the held one (a newer one, or preferred in a
   // conflict). Requires: the core is the member's own.
   bool set_core(Member& member, HeldCore core);
+  // Drops the core and all evidence, so that any core takes precedence. The caller sets one at once.
+  void drop_core(Member& member);
   // Omits a member that has left or is evicted from the digest, and counts it again once it is Alive. Other states,
   // which timers decide, change nothing there.
   void set_state(Member& member, MemberState state, Instant since);

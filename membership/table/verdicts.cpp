@@ -223,6 +223,10 @@ void Verdicts::add(const Copied& c, ByteVector proof) {
   if (!c.is_invited) sum_.add(copy_leaf(c));
 }
 
+Verdicts::Verdicts(Features of_term) : features_(of_term) {
+  if (features_ != 0) sum_.add(features_leaf(features_));
+}
+
 void Verdicts::add(const FeatureOrder& order, ByteVector record) {
   QUORUMOR_ASSERT(judge(order) == Fit::news);
   if (features_ != 0) sum_.remove(features_leaf(features_));

@@ -75,6 +75,9 @@ class Verdicts {
   static constexpr std::size_t kLatestAdmissionsMax = kLinksMax;
   enum class Fit : std::uint8_t { news, known, full };
 
+  Verdicts() = default;
+  explicit Verdicts(Features of_term);  // these count as ordered
+
   // What adding the record would do. A revocation of serial 0, or a force-leave of generation 0, has no effect: known.
   Fit judge(const Revocation& revocation, const Digest& digest) const noexcept;
   Fit judge(const ForceLeave& force_leave) const noexcept;

@@ -11,11 +11,15 @@
 #include "node/api/runtime_admin.h"
 #include "node/api/service_routes.h"
 #include "node/core/services.h"
+#include "node/io/runtime/member_presence.h"
 #include "node/io/store/first_release.h"
+#include "services/state/operations.h"
 #include "wire/event_names.h"
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
+#include <span>
 #include <vector>
 
 namespace quorumor {
@@ -60,6 +64,32 @@ Fallible<std::string> parse_member_without_body(const Input& in) {
   return member;
 }
 
+struct MemberSelection {
+  bool is_usable = false;
+  std::vector<std::string> healthy{};  // these checks must be passing
+
+  bool matches(bool usable, const CheckResults& checks) const {
+    const auto is_passing = [&checks](const std::string& name) { return checks.contains(name) && checks.at(name); };
+    return (usable || !is_usable) && std::ranges::all_of(healthy, is_passing);
+  }
+};
+
+Fallible<MemberSelection> parse_member_selection(const Input& in) {
+  BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(in.query, {"usable", "healthy"}));
+  MemberSelection out{.is_usable = !query.empty()};
+  if (query.contains("usable") && query.at("usable") != "true") return misuse("write usable=true, or leave it out");
+  if (!query.contains("healthy")) return out;
+  const std::string& names = query.at("healthy");
+  for (std::size_t from = 0, end = 0; from <= names.size(); from = end + 1) {
+    end = std::min(names.find(',', from), names.size());
+    if (out.healthy.size() == kChecksMax || !is_check_name(out.healthy.emplace_back(names, from, end - from))) {
+      return misuse("healthy takes up to " + std::to_string(kChecksMax) +
+                    " names of checks, separated by commas; a name has " + kCheckNameRule);
+    }
+  }
+  return out;
+}
+
 struct EnableOrder {
   AuthorityOrder order;
   bool is_forced = false;
@@ -75,10 +105,67 @@ Fallible<EnableOrder> parse_enable(const Input& in) {
 
 AdminAnswer ok(std::string json) { return {200, std::move(json)}; }
 
-Reply members(const Context& c) {
-  MembersJson out(c.runtime.now());
-  c.core.for_each_member([&out](const MemberView& member) { out.add(member); });
-  return ok(std::move(out).finish());
+// The ids of the members that are up for the handlers, sorted.
+std::vector<NodeId> usable_members(const NodeCore& core) {
+  const auto table = [&core](const auto& visit) { core.for_each_member(visit); };
+  Presence own = core.stats().joined ? Presence::up : Presence::unconfirmed;
+  const auto status_of = [&own](const MemberView& member) {
+    if (member.superseded) return Presence::unconfirmed;
+    return presence_of(member, member.state == MemberState::left ? Presence::left : own);
+  };
+  PresentMembers names = present_members(table, status_of);
+  if (own == Presence::unconfirmed && is_any_up(names)) {
+    own = Presence::up;
+    names = present_members(table, status_of);
+  }
+  std::vector<NodeId> out;
+  for (const auto& [name, present] : names) {
+    if (present.status == Presence::up) out.push_back(present.view.id);
+  }
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+// Writes a long member list over several turns of the event loop, so that probes are answered meanwhile. It has the
+// members that were known at the request, in the table's order, except those that are forgotten before their turn.
+struct MemberListing {
+  static constexpr std::size_t kMembersPerTurn = 1000;
+
+  void write_slice(const Runtime& runtime) {
+    const auto slice = std::span(ids).subspan(written, std::min(kMembersPerTurn, ids.size() - written));
+    written += slice.size();
+    std::sort(slice.begin(), slice.end());
+    MembersJson out(runtime.now());
+    runtime.core().for_each_member([&](const MemberView& member) {
+      if (!std::binary_search(slice.begin(), slice.end(), id_prefix(member.id))) return;
+      const bool is_usable = std::binary_search(usable.begin(), usable.end(), member.id);
+      const CheckResults checks = runtime.core().read(ReadChecks{member.id});
+      if (selection.matches(is_usable, checks)) out.add(member, is_usable, checks);
+    });
+    const std::string array = std::move(out).finish();
+    if (text.size() > 1 && array != "[]") text += ',';
+    text.append(array, 1, array.size() - 2);
+  }
+
+  MemberSelection selection;
+  std::vector<NodeId> usable;      // at the request
+  std::vector<std::uint64_t> ids;  // prefixes
+  std::size_t written = 0;
+  std::string text = "[";
+};
+
+void continue_listing(Runtime& runtime, const std::shared_ptr<MemberListing>& listing, const route::Later& answer) {
+  listing->write_slice(runtime);
+  if (listing->written == listing->ids.size()) return answer(ok(std::move(listing->text) + ']'));
+  runtime.post([&runtime, listing, answer] { continue_listing(runtime, listing, answer); });
+}
+
+Reply members(const Context& c, const MemberSelection& selection) {
+  const auto listing = std::make_shared<MemberListing>();
+  listing->selection = selection;
+  listing->usable = usable_members(c.core);
+  c.core.for_each_member([&listing](const MemberView& member) { listing->ids.push_back(id_prefix(member.id)); });
+  return route::when_answered(c, [&](const route::Later& answer) { continue_listing(c.runtime, listing, answer); });
 }
 
 Reply peers(const Context& c) {
@@ -121,7 +208,8 @@ Reply why(const Context& c, const std::string& member) {
 Reply audit(const Context& c, const std::string& member) {
   const auto e = explain(c, member);
   if (!e) return admin_error(404, e.error().message);
-  return ok(audit_json(e.value(), c.runtime.wall_now(), c.core.authorities().root(), c.core.certify(e.value().id)));
+  return ok(
+      audit_json(e.value(), c.runtime.wall_now(), c.core.authorities().term().authority, c.core.certify(e.value().id)));
 }
 
 Reply start_sync(const Context& c, const std::string& member) {
@@ -289,8 +377,9 @@ std::vector<AdminCommand> completed(std::vector<AdminCommand> table) {
 
 const std::vector<AdminCommand>& commands() {
   static const std::vector<AdminCommand> table = completed({
-      {"GET", "/v1/members", ignore_body, members,
-       "Returns an array with one object per member, as this node sees it."},
+      {"GET", "/v1/members", parse_member_selection, members,
+       "Returns an array with one object per member, as this node sees it. `?usable=true` selects the members that can "
+       "take work, and `?healthy=NAME,NAME` those of them whose named `checks` are all passing."},
       {"GET", "/v1/status", ignore_body, status, "Returns this node's state, tags, quorum, counters and problems."},
       {"GET", "/v1/peers", ignore_body, peers,
        "Returns `peers`: for each member, the requests `used` and `refused` by channel, and the `share` of its rate "

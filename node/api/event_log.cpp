@@ -6,6 +6,7 @@
 #include "node/api/json/requests.h"
 #include "node/core/services.h"
 #include "node/io/runtime/boot.h"
+#include "node/io/tls/hybrid.h"
 #include "pki/files/file.h"
 #include "services/revocation/eviction.h"
 
@@ -13,10 +14,11 @@ namespace quorumor {
 namespace {
 
 const char* join_advice(const std::string& reason) {
+  if (reason.find(kHybridGroup) != std::string::npos) return "";  // the reason has the remedy
   if (reason.starts_with(kTlsFailure)) {
-    return "Check whether another program or a TLS proxy has that port, and whether the agent there is overloaded";
+    return ". Check whether another program or a TLS proxy has that port, and whether the agent there is overloaded";
   }
-  return "Check the address, whether an agent runs there, and whether its port is open for TCP and UDP";
+  return ". Check the address, whether an agent runs there, and whether its port is open for TCP and UDP";
 }
 
 }  // namespace
@@ -213,7 +215,7 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::member_unreachable:
       return {LogLevel::warning, member + " is unreachable" + why + accusers_of(event.cause)};
     case Event::Kind::member_dead: return {LogLevel::warning, member + " is dead" + why + accusers_of(event.cause)};
-    case Event::Kind::member_left: return {LogLevel::info, member + " has left" + why};
+    case Event::Kind::member_left: return {LogLevel::info, member + " has left" + (event.reason == "left" ? "" : why)};
     case Event::Kind::member_updated: return describe_update(event, member);
     case Event::Kind::member_evicted: return {LogLevel::warning, member + " is evicted" + why};
     case Event::Kind::joined: return {LogLevel::info, "joined the cluster" + why};
@@ -222,7 +224,7 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
     case Event::Kind::seed_refused: return describe_seed(event);
     case Event::Kind::peer_refused: return describe_refused(event);
     case Event::Kind::join_failed:
-      return {LogLevel::warning, "cannot reach " + at + why + "; trying again. " + join_advice(event.reason)};
+      return {LogLevel::warning, "cannot reach " + at + why + "; trying again" + join_advice(event.reason)};
     case Event::Kind::refuted:
       return {LogLevel::warning,
               "this node was suspected and answered with incarnation " + std::to_string(event.incarnation.value) + why};
@@ -267,7 +269,8 @@ Sentence describe_own_kind(const Event& event, const Subject& self) {
 
 Sentence describe(const Event& event, const Subject& self) {
   if (const NoticeType* const notice = declared_notice(event.kind)) {
-    return {notice->level, notice->sentence != nullptr ? notice->sentence(event) : event.reason};
+    if (notice->sentence != nullptr) return {notice->level, notice->sentence(event)};
+    return {notice->level, event.reason.empty() ? std::string(notice->text) : event.reason};
   }
   return describe_own_kind(event, self);
 }

@@ -36,13 +36,14 @@ Fallible<void> check_members_support(const NodeCore& core, Bytes order) {
   core.for_each_member([&](const MemberView& member) {
     const bool has_claim = member.at != Coordinate{};
     if (!has_claim || !may_be_running(member.state) || has_all(member.features, added)) return;
-    const std::string version =
-        member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
+    std::string version = member.protocol == 0 ? "version unknown" : "protocol " + std::to_string(member.protocol);
+    if (member.protocol >= limits::kVersion && (added & ~member.features) == kPostQuantum) version = "its OpenSSL";
     too_old.push_back(std::string(member.name) + " (" + version + ")");
   });
   if (too_old.empty()) return success();
+  const std::string target = has_all(added, kPostQuantum) ? " to this release and OpenSSL 3.5 or later" : "";
   return fail("too old for " + listed(feature_names(added)) + ": " + listed(std::move(too_old)) +
-              "; upgrade these members first, or give --force to cut them off");
+              "; upgrade these members" + target + " first, or give --force to cut them off");
 }
 
 }  // namespace quorumor

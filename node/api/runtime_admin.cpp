@@ -5,6 +5,7 @@
 #include "node/core/services.h"
 #include "node/io/address_problem.h"
 #include "node/io/store/first_release.h"
+#include "node/io/tls/hybrid.h"
 #include "quorumor/version.h"
 
 #include <unistd.h>
@@ -43,6 +44,12 @@ Sentence RuntimeAdmin::on_event(const Event& event, WallTime at) {
   if (event.kind == Event::Kind::clock_warning) clock_ = {event.reason, at};
   const Credential own = runtime_.credential();
   Sentence out = describe(event, {directory_, own.name, own.has_role(kSharedSecretRole)});
+  // After a succession this is routine, and a new credential would be the wrong advice. `status` keeps that advice.
+  if (event.kind == Kind::join_refused && event.refusal == Refusal::unknown_authority &&
+      runtime_.core().authorities().trusted_root()) {
+    out = {LogLevel::info, "refused by " + event.endpoint.to_string() +
+                               ": it knows no authority that signed this node's credential; it may be in another term"};
+  }
   if (std::string own_words = program_.reword ? program_.reword(event) : ""; !own_words.empty()) {
     out.text = std::move(own_words);
   }
@@ -121,6 +128,11 @@ StatusView RuntimeAdmin::view() const {
   out.not_after = credential.not_after;
   out.earliest_expiry = runtime_.core().earliest_expiry();
   out.standbys = core.authorities().endorsed();
+  out.has_hybrid_tls = has_hybrid_tls();
+  out.openssl = openssl_release();
+  for (const Keyring::Entry& entry : core.ring().entries()) {
+    out.classical_keys += entry.has_key() && !entry.is_post_quantum() ? 1 : 0;
+  }
   out.retirement_pending = core.ring().retirement().has_value();
   if (const Keyring::Entry* newest = core.ring().newest_with_key()) {
     out.beta_ppm = newest->announcement.announcement.parameters.beta_ppm;
@@ -134,6 +146,7 @@ StatusView RuntimeAdmin::view() const {
     }
   }
   if (program_.handlers) out.handlers = program_.handlers();
+  if (program_.health_checks) out.health_checks = program_.health_checks();
   std::vector<std::string> seeds = join_;
   for (const std::string& address : runtime_.introducers()) {
     if (std::find(seeds.begin(), seeds.end(), address) == seeds.end()) seeds.push_back(address);

@@ -28,6 +28,7 @@ class RuntimeAdmin {
     std::string pool{};                           // labels every metric; empty: the program has no pools
     // Replaces the sentence about an event, in the log and in the status of seeds, unless it returns an empty text.
     std::function<std::string(const Event&)> reword{};
+    std::function<std::vector<api::OwnCheck>()> health_checks{};  // empty: the program has none
   };
 
   // Requires: the runtime outlives this object and has reported no event yet (the loop does not run). `directory`

@@ -1,5 +1,7 @@
 #include "node/core/certify.h"
 
+#include "crypto/identity/evidence_chain.h"
+
 namespace quorumor {
 namespace {
 
@@ -35,7 +37,7 @@ ByteVector certify(const Certified& own, const Transitions& transitions, const M
   Certificate out;
   out.cluster = own.cluster;
   out.at = own.wall_now();
-  out.endorsements = own.authorities.endorsements();
+  out.endorsements = evidence_chain(own.authorities);
   out.maker = own.self->credential->record;
   out.credential = subject.credential->record;
   out.core = record_of(subject.core);
@@ -51,6 +53,10 @@ ByteVector certify(const Certified& own, const Transitions& transitions, const M
     out.verdict = Verdict::leave;
     if (!subject.core->core.leaving) take(Verdict::force_leave, own.verdicts.force_leave_of(subject.id()));
   } else if (const Death* const death = transitions.causes().death_of(subject.id())) {
+    // A death of an earlier term rests on credentials that no longer count.
+    const Bytes then = death->credential->record;
+    const bool is_later_term = own.authorities.term().number > 1;
+    if (is_later_term && !verify_credential(own.authorities, content_of(then), signature_of(then))) return {};
     add_death(own, *death, out);
   } else {
     return {};

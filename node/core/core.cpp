@@ -1,4 +1,6 @@
 #include "membership/parts/cluster_features.h"
+#include "membership/spread/overload.h"
+#include "membership/state/tag_pacer.h"
 #include "membership/table/floor_record.h"
 #include "node/core/certify.h"
 #include "node/core/explanation.h"
@@ -7,6 +9,8 @@
 #include "services/keys/foreign_chains.h"
 #include "services/keys/keymaster/keys_view.h"
 #include "services/keys/provisional.h"
+#include "services/views/operations.h"
+#include "services/views/views.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +24,17 @@ constexpr Duration kSnapshotInterval = 10s;
 // After a delivery the snapshot is due sooner, because a crash before the write repeats the event.
 constexpr Duration kDeliveryInterval = 1s;
 
+// A quorum of the voters runs the views whatever happens to other members. Several voters join through each other. A
+// single voter has nobody to join through if the others are gone, so it gives its seeds one round to answer.
+// Where everybody votes, a node that was given seeds waits for them: its view may be from an early backup.
+bool goes_on_as_only_voter(const NodeParts& state, const Joiner& joiner) {
+  if (state.joined || state.leaving || state.ring.newest_with_key() == nullptr) return false;
+  if (state.now < state.self->state_since + Joiner::kRedraw) return false;
+  const ViewStatus status = ReadViewStatus{}.read(state.services);
+  if (!status.is_voter || !status.in_touch || status.view->quorum() != 1) return false;
+  return status.view->voting == Voting::named || !joiner.was_given_seeds();
+}
+
 }  // namespace
 
 void NodeCore::Impl::begin(Instant now) {
@@ -28,6 +43,7 @@ void NodeCore::Impl::begin(Instant now) {
   state.out.begin();
   state.has_met_old_key = false;
   state.quotas.set_event_rate(event_rate(cluster_features(state)));
+  if (due && now > *due) state.services.get<Overload>().on_late(now - *due);
   if (due && now > *due + state.config.probe_timeout) on_gap();
 }
 
@@ -35,10 +51,14 @@ void NodeCore::Impl::begin(Instant now) {
 // waits in its sockets, so nothing is concluded from it: probes are forgotten, windows start again.
 void NodeCore::Impl::on_gap() {
   ++state.counters.gaps;
+  forget_silence();
+  due = state.now;  // this gap is seen; whatever comes of it begins now
+}
+
+void NodeCore::Impl::forget_silence() {
   each(*this, [](auto& m) {
     if constexpr (requires { m.on_gap(); }) m.on_gap();
   });
-  due = state.now;  // this gap is seen; whatever comes of it begins now
 }
 
 void NodeCore::Impl::erase(Member& member) {
@@ -106,8 +126,13 @@ void NodeCore::Impl::persist() {
 // An announcement and a generation are this node's once they are on disk.
 void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
   if (what == Persist::What::ring) keymaster.on_written(on_disk);
+  if (what == Persist::What::ring && std::exchange(writes_term_epoch, false)) on_term_epoch_written(on_disk);
   if (what == Persist::What::generation) self.on_written(on_disk);
   if (what == Persist::What::credential) renewal.on_written(on_disk);
+  if (what == Persist::What::credential) {
+    if (const SuccessionPtr next = terms.on_credential_written(on_disk)) enter_term(*next);
+    if (terms.is_waiting() && !must_ask_for_term()) stop_asking_for_term();
+  }
   for (const auto& [declaration, service] : state.services.all()) {
     if (declaration->file && &*declaration->file == declared_file(what)) service->on_written(on_disk);
   }
@@ -119,6 +144,10 @@ void NodeCore::Impl::on_written(Persist::What what, bool on_disk) {
 
 std::optional<Instant> NodeCore::Impl::earliest() const {
   std::optional<Instant> best;
+  if (terms.is_waiting()) {
+    keep_earlier(best, connections.next_deadline());
+    keep_earlier(best, term_courier.next_deadline());
+  }
   if (state.silent) return best;
   each(*this, [&](const auto& m) {
     if constexpr (requires { m.next_deadline(); }) keep_earlier(best, m.next_deadline());
@@ -129,8 +158,7 @@ std::optional<Instant> NodeCore::Impl::earliest() const {
 
 NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant now, WallTime wall) {
   Snapshot snapshot = std::move(options.snapshot);
-  const std::vector<VerdictRecord> verdicts = std::move(options.verdicts);
-  const std::vector<ByteVector> endorsements = std::move(options.endorsements);
+  const std::vector<VerdictRecord> verdicts = options.verdicts;
   const std::vector<Endpoint> seeds = options.seeds;
   EventRules event_rules = std::move(options.event_rules);
   const bool had_ring = options.ring.has_value();
@@ -140,7 +168,8 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;
-  i.revocations.restore(verdicts, endorsements);
+  i.revocations.restore(verdicts);
+  i.carry_over(snapshot);
   for (const SnapshotRecord& record : snapshot.members) {
     if (!is_floor_record(record)) i.intake.restore(record);
   }
@@ -165,17 +194,22 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
 
 NodeCore::~NodeCore() = default;
 
+void NodeCore::Impl::start() {
+  if (terms.present()) state.services.get<Views>().recover_first_view(*terms.present());
+  state.services.tell(&Service::on_start);
+  if (state.silent) return;
+  if (const auto doubt = doubt_of_own_clock(state)) state.event(Event::Kind::clock_warning, *state.self, *doubt);
+  probe_cycle.start();
+  term_courier.on_start();
+  joiner.on_timer();
+  // The only member that is left, started again: there is nobody to ask.
+  if (state.ring.newest_with_key() != nullptr && !joiner.may_find_others()) joiner.set_joined("alone");
+}
+
 std::span<const Output> NodeCore::start(Instant now) {
   impl_->begin(now);
-  Impl& i = *impl_;
-  i.state.services.tell(&Service::on_start);
-  if (i.state.silent) return i.end();
-  if (const auto doubt = doubt_of_own_clock(i.state)) i.state.event(Event::Kind::clock_warning, *i.state.self, *doubt);
-  i.probe_cycle.start();
-  i.joiner.on_timer();
-  // The only member that is left, started again: there is nobody to ask.
-  if (i.state.ring.newest_with_key() != nullptr && !i.joiner.may_find_others()) i.joiner.set_joined("alone");
-  return i.end();
+  impl_->must_ask_for_term() ? impl_->ask_for_term() : impl_->start();
+  return impl_->end();
 }
 
 std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from, Bytes datagram) {
@@ -188,6 +222,12 @@ std::span<const Output> NodeCore::on_datagram(Instant now, const Endpoint& from,
   return impl_->end();
 }
 
+std::span<const Output> NodeCore::on_refused(Instant now, const Endpoint& to, Bytes quote) {
+  impl_->begin(now);
+  if (!impl_->state.silent) impl_->state.services.tell(&Service::on_refused, to, quote);
+  return impl_->end();
+}
+
 std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const StreamEvent& event) {
   impl_->begin(now);
   if (!impl_->network.on_stream(stream, event)) impl_->connections.on_stream(stream, event);
@@ -197,7 +237,16 @@ std::span<const Output> NodeCore::on_stream(Instant now, StreamId stream, const 
 std::span<const Output> NodeCore::on_timer(Instant now) {
   Impl& i = *impl_;
   i.begin(now);
+  if (i.terms.is_waiting()) {
+    i.connections.on_timer();
+    i.term_courier.has_asked_in_vain() ? i.stop_asking_for_term() : i.term_courier.on_timer();
+    return i.end();
+  }
   if (i.state.silent) return i.end();
+  if (i.term_courier.is_first_epoch_due()) {
+    i.begin_term_epoch();
+    return i.writes_term_epoch ? i.state.out.list() : i.end();  // nothing follows from the epoch until it is on disk
+  }
   if (i.state.links.needs_new_session_key()) {
     // More peers were forgotten than their marks can be kept for: with a new key nothing captured opens any more.
     // Two keys in one generation are the proof of a copy: the key goes with a later generation.
@@ -206,6 +255,8 @@ std::span<const Output> NodeCore::on_timer(Instant now) {
     i.self.outlive(i.state.generation);
     return i.end();
   }
+  if (goes_on_as_only_voter(i.state, i.joiner))
+    i.joiner.set_joined("alone: it is the only voter, and no member answers");
   // Each turn is over, with what follows from it, before the next machine has its own: a sweep that did not know of the
   // probes that have just ended would begin them again.
   Impl::each(i, [&i](auto& m) {
@@ -238,10 +289,18 @@ std::span<const Output> NodeCore::resume(Instant now, WallTime wall, const ByteA
   return i.end();
 }
 
+bool NodeCore::needs_entropy() const noexcept { return impl_->session_renewal.needs_entropy(); }
+
+std::span<const Output> NodeCore::renew_session_key(Instant now, const ByteArray<32>& entropy) {
+  impl_->begin(now);
+  impl_->session_renewal.renew(entropy);
+  return impl_->end();
+}
+
 std::span<const Output> NodeCore::set_addresses(Instant now, std::span<const Endpoint> endpoints) {
   Impl& i = *impl_;
   i.begin(now);
-  if (i.state.silent || std::ranges::equal(endpoints, i.state.advertise)) return i.end();
+  if ((i.state.silent && !i.terms.is_waiting()) || std::ranges::equal(endpoints, i.state.advertise)) return i.end();
   i.state.advertise.assign(endpoints.begin(), endpoints.end());
   i.network.on_moved();
   i.self.advance();
@@ -254,31 +313,35 @@ void NodeCore::set_wall_clock(Instant now, WallTime wall) {
 
 // --- commands from an operator or an embedding program --------------------------------------------------------------
 
+void NodeCore::Impl::begin_first_epoch(const ClusterParameters& parameters, std::uint32_t census) {
+  EpochKey key = EpochKey::generate(state.secret_rng);
+  Announcement a;
+  a.signer = state.id();
+  a.signer_serial = state.self->credential->credential.serial;
+  a.generation = state.generation;
+  a.epoch = Epoch{1};
+  a.commitment = key.commitment(state.ring.cluster());
+  a.parameters = parameters;
+  // Whoever begins with a shorter interval than the usual floor has chosen a lower one.
+  a.parameters.interval_floor_s = std::min(parameters.interval_floor_s, parameters.min_interval_s);
+  a.signed_at = state.wall_now();
+  a.census = census;
+  const auto link = state.draws.link(state.self->credential->whole().draws, a.signed_at);
+  QUORUMOR_ASSERT(link.has_value());
+  a.link = *link;
+  state.ring.bootstrap(sign_announcement(state.identity, state.ring.cluster(), std::move(a)), std::move(key),
+                       state.self->credential->record);
+  is_first_epoch = true;
+}
+
 std::span<const Output> NodeCore::bootstrap(Instant now, const ClusterParameters& parameters) {
   Impl& i = *impl_;
   QUORUMOR_ASSERT(i.state.ring.newest() == nullptr);
   QUORUMOR_ASSERT(i.state.self->credential->whole().has_role(kKeymasterRole));
   i.begin(now);
-  EpochKey key = EpochKey::generate(i.state.secret_rng);
-  Announcement a;
-  a.signer = i.state.id();
-  a.signer_serial = i.state.self->credential->credential.serial;
-  a.generation = i.state.generation;
-  a.epoch = Epoch{1};
-  a.commitment = key.commitment(i.state.cluster);
-  a.parameters = parameters;
-  // Whoever begins with a shorter interval than the usual floor has chosen a lower one.
-  a.parameters.interval_floor_s = std::min(parameters.interval_floor_s, parameters.min_interval_s);
-  a.signed_at = i.state.wall_now();
-  a.census = 1;
-  const auto link = i.state.draws.link(i.state.self->credential->whole().draws, a.signed_at);
-  QUORUMOR_ASSERT(link.has_value());
-  a.link = *link;
-  i.state.ring.bootstrap(sign_announcement(i.state.identity, i.state.cluster, std::move(a)), std::move(key),
-                         i.state.self->credential->record);
+  i.begin_first_epoch(parameters, 1);
   i.state.provisional.end();
   i.joiner.set_joined("started a new cluster");
-  i.is_first_epoch = true;
   return i.end();
 }
 
@@ -501,7 +564,7 @@ std::string to_string(const NotForgotten& why) {
 bool NodeCore::set_metadata(Instant now, Bytes metadata) {
   if (metadata.size() > limits::kMetadata) return false;
   impl_->begin(now);
-  impl_->self.set_metadata(metadata);
+  impl_->state.services.get<TagPacer>().set(metadata);
   impl_->note_due();  // there is something to gossip now
   return true;
 }
@@ -584,9 +647,12 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
       v.endpoints = &m->body->endpoints;
       v.metadata = m->body->metadata();
       v.protocol = m->body->protocol();
-      v.features = m->body->features;
+      v.features = m == impl_->state.self ? impl_->state.software.features() : m->body->features;
       v.release = m == impl_->state.self ? impl_->state.software.release : m->body->fields().release;
     }
+    // The application reads its own tags back, even while their claim waits.
+    if (m == impl_->state.self && impl_->state.services.get<TagPacer>().is_waiting())
+      v.metadata = impl_->state.metadata;
     const Contact& contact = impl_->state.contacts[*m];
     const RoundTrips& trips = impl_->probes.round_trips(*m);
     if (contact.proven && contact.proven->is_ip()) v.proven = contact.proven;
@@ -659,6 +725,7 @@ const Keyring& NodeCore::ring() const noexcept { return impl_->state.ring; }
 
 Snapshot NodeCore::snapshot() const { return impl_->snapshot(); }
 const Authorities& NodeCore::authorities() const noexcept { return impl_->state.authorities; }
+bool NodeCore::asks_for_term() const noexcept { return impl_->terms.is_waiting(); }
 const Verdicts& NodeCore::verdicts() const noexcept { return impl_->state.verdicts; }
 
 const char* to_string(PathKind kind) noexcept {

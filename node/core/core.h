@@ -60,7 +60,7 @@ inline constexpr std::size_t kOutputsMax = 256;
 struct CoreOptions {
   ClusterId cluster{};
   PublicKey authority{};                 // the root authority, from which `cluster` is derived
-  std::vector<ByteVector> endorsements;  // of standby authorities, from the credential's bundle; verified
+  std::vector<ByteVector> endorsements;  // Authorities::chain, from the credential's bundle; verified
   SigningKey identity;
   std::uint32_t draw_links = kDrawLinks;  // of this node's chain (crypto/keys/draw_chain.h)
   SignedCredential credential;
@@ -77,11 +77,15 @@ struct CoreOptions {
   std::vector<AddressRange> networks;  // at most Groups::kRangesMost; each is a group (defense/sampling/groups.h)
   Groups::SystemOf system_of;          // may be empty: addresses are not grouped by autonomous system
   ByteVector metadata;                 // at most limits::kMetadata
-  ByteArray<32> entropy{};             // all randomness comes from this
+  ByteArray<32> entropy{};             // all randomness comes from this, until the first renewal
   EventRules event_rules;              // checked
   Software software{};
   std::vector<std::any> service_options{};  // each service takes the one of its own type (ServiceHost::option)
 };
+
+// The term of the options' bundle, with the endorsements and the root that the bundle or the verdicts have. Of two
+// roots, that of the verdicts counts: the node has learnt it first.
+Authorities authorities_of(const CoreOptions& options);
 
 class NodeCore {
  public:
@@ -93,6 +97,8 @@ class NodeCore {
   // --- inputs ---
   std::span<const Output> start(Instant now);
   std::span<const Output> on_datagram(Instant now, const Endpoint& from, Bytes datagram);
+  // An ICMP error "port unreachable" for a datagram to `to`, with as much of that datagram as it quotes.
+  std::span<const Output> on_refused(Instant now, const Endpoint& to, Bytes quote);
   std::span<const Output> on_stream(Instant now, StreamId stream, const StreamEvent& event);
   std::span<const Output> on_timer(Instant now);  // a spurious call changes nothing
   std::optional<Instant> next_deadline() const;   // the only timer that a driver needs
@@ -106,6 +112,11 @@ class NodeCore {
   // randomness. Takes a new session key and new randomness at once, and a new generation as soon as that is on disk.
   // Until then its claims have the old generation, and name the new session key.
   std::span<const Output> resume(Instant now, WallTime wall, const ByteArray<32>& entropy);
+  // True if this node's session key is due for renewal (membership/state/session_renewal.h). The driver asks after each
+  // on_timer, and then calls renew_session_key with fresh entropy from the operating system. A spurious call changes
+  // nothing.
+  bool needs_entropy() const noexcept;
+  std::span<const Output> renew_session_key(Instant now, const ByteArray<32>& entropy);
   // The addresses of this machine have changed: replaces CoreOptions::advertise, and tells the members. The same
   // addresses again change nothing. Requires: 1 to 4 usable endpoints.
   std::span<const Output> set_addresses(Instant now, std::span<const Endpoint> endpoints);
@@ -225,6 +236,8 @@ class NodeCore {
   Snapshot snapshot() const;
   const Verdicts& verdicts() const noexcept;
   const Authorities& authorities() const noexcept;
+  // True while this node delays its start to ask for an order of the root (services/succession/term_courier.h).
+  bool asks_for_term() const noexcept;
 
  private:
   struct Impl;

@@ -9,6 +9,8 @@ struct Consequences {
 
   void operator()(const MemberEvicted& e) const { i.connections.drop(e.member); }
 
+  void operator()(const FeatureOrdered&) const { i.connections.close_forbidden(); }
+
   void operator()(const StreamEnded& e) const {
     if (e.succeeded) i.intake.on_stream_over(e.peer);
     const bool may_have_taught = !e.inbound || !i.state.joined;
@@ -22,12 +24,14 @@ struct Consequences {
     if (e.succeeded && has_grown) i.snapshot_at = std::min(i.snapshot_at, i.state.now + 1s);
   }
 
+  void operator()(const OtherAuthority& e) const { i.term_courier.on_other_authority(e.at); }
   void operator()(const SyncWished& e) const {
     e.by_its_word ? i.joiner.bring_ring(e.peer) : i.joiner.sync_with(e.peer);
   }
   void operator()(const ProbeResult& e) const {
     i.watch.on_result(e);
     if (e.answered) i.courier.on_news_of(e.target);
+    if (!e.answered && e.over && !e.by_stream) i.term_courier.on_unanswered(e.target);
   }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }
@@ -53,6 +57,7 @@ struct Consequences {
     options.is_denied = true;
     if (Member* const member = i.state.table.find(e.member)) i.probes.ping(*member, options);
   }
+  void operator()(const SessionKeySwitched&) const { i.channels.reopen_all(); }
   template <class OfServices>
   void operator()(const OfServices&) const {}
 };

@@ -114,15 +114,15 @@ std::string accusers_text(std::size_t n) { return std::to_string(n) + (n == 1 ? 
 
 std::string more_accusers(const Tally& tally) {
   const std::size_t more = tally.needed - std::min(tally.counting, tally.needed);
-  return std::to_string(more) + " more " + (more == 1 ? "accuser" : "accusers") + " of " +
-         std::to_string(tally.needed) + " needed";
+  return std::to_string(more) + " more " + (more == 1 ? "accuser" : "accusers") + " (the death quorum is " +
+         std::to_string(tally.needed) + ")";
 }
 
 std::string missing_probe(const Doubt& d, const Explanation& out) {
   const std::string own = "this node's own last probe";
   switch (d.probe) {
     case LastProbe::none:
-      if (!out.tally.condemned) return own + ", once enough accuse it";
+      if (!out.tally.condemned) return own + ", once a death quorum accuses it";
       return d.probe_at > out.at ? own + ", in " + seconds_text(d.probe_at - out.at) : own;
     case LastProbe::due: return own + ": it waits for its turn";
     case LastProbe::running: return own + ": it is under way";
@@ -133,7 +133,8 @@ std::string missing_probe(const Doubt& d, const Explanation& out) {
 }
 
 void add_missing_of_doubted(const Explained& s, const Doubt* doubt, const Member& subject, Explanation& out) {
-  if (!out.tally.quorum) out.missing.push_back("no quorum: too many of its observers are out of reach themselves");
+  if (!out.tally.quorum)
+    out.missing.push_back("no death quorum: too many of its observers are out of reach themselves");
   if (!out.tally.condemned) out.missing.push_back(more_accusers(out.tally));
   if (!s.joined) {
     out.missing.push_back("this node has not joined");
@@ -149,7 +150,7 @@ void add_missing_of_doubted(const Explained& s, const Doubt* doubt, const Member
   if (doubt == nullptr) return;
   const Doubt& d = *doubt;
   if (subject.state == MemberState::suspect && d.until > out.at) {
-    out.missing.push_back("the window ends in " + seconds_text(d.until - out.at));
+    out.missing.push_back("the suspicion timeout, which ends in " + seconds_text(d.until - out.at));
   }
   if (!out.defended) return;
   std::string probe = missing_probe(d, out);
@@ -157,13 +158,13 @@ void add_missing_of_doubted(const Explained& s, const Doubt* doubt, const Member
 }
 
 std::string why_not_doubted(const Explanation& e) {
-  if (!e.met && e.accusers.empty()) return "nobody accuses it, but this node has not heard it yet either";
+  if (!e.met && e.accusers.empty()) return "nobody accuses it, but this node has not heard from it yet";
   if (e.accusers.empty()) return "nobody accuses it";
   const std::string who = accusers_text(e.accusers.size());
-  if (e.self) return "held against this node: " + who + ", which it refutes";
-  if (e.tally.suspected) return who + ": it is about to become a suspect";
-  if (e.tally.counting == 0) return "an accuser that counts: none of " + who + " is an observer of it within reach";
-  return "an accuser that is not muted, or " + more_accusers(e.tally);
+  if (e.self) return "this node has " + who + ", and refutes the accusation";
+  if (e.tally.suspected) return "it has " + who + ", and is about to become suspect";
+  if (e.tally.counting == 0) return "it has " + who + ", but only its observers count, while they are in reach";
+  return "only muted observers accuse it; a suspicion needs one that is not muted, or " + more_accusers(e.tally);
 }
 
 std::string why_left(const Explained& s, const Member& subject) {
@@ -180,7 +181,7 @@ void add_missing(const Explained& s, const Doubt* doubt, const Member& subject, 
     case MemberState::suspect:
     case MemberState::unreachable: add_missing_of_doubted(s, doubt, subject, out); break;
     case MemberState::left: out.missing.push_back(why_left(s, subject)); break;
-    case MemberState::evicted: out.missing.push_back("it is evicted, and no claim of its own changes that"); break;
+    case MemberState::evicted: out.missing.push_back("it is evicted, and a restart does not change that"); break;
     case MemberState::dead: break;
   }
 }

@@ -5,6 +5,7 @@
 
 #include "membership/spread/gossiper.h"
 #include "membership/state/reaper.h"
+#include "membership/state/session_renewal.h"
 #include "membership/streams/channels.h"
 #include "membership/streams/visits.h"
 #include "node/core/member_writer.h"
@@ -20,6 +21,7 @@
 #include "services/keys/retirement_probes.h"
 #include "services/renewal/courier.h"
 #include "services/revocation/revocations.h"
+#include "services/succession/term_courier.h"
 
 namespace quorumor {
 
@@ -32,6 +34,7 @@ struct NodeCore::Impl {
   SelfClaim self{state};
   OwnRenewal renewal{state, self};
   Transitions transitions{state};
+  SessionRenewal session_renewal{state, self, transitions};
   Reaper reaper{state};
   Sender sender{state};
   DeclaredServices services{state, self, transitions, sender};
@@ -64,20 +67,22 @@ struct NodeCore::Impl {
   RenewalCourier courier{state, intake, connections, sessions};
   SecondLook second_look{state, frames, probes};
   OwnEvents own_events{state, self, probes};
+  TermCourier term_courier{state, connections, sessions, joiner};
 
   // Visits the machines in that order. The core calls those of these functions that a machine has: on_timer,
-  // next_deadline, on_gap, on_ring and on_erase. Services are reached through `services`.
+  // next_deadline, on_gap, on_ring, on_term and on_erase. Services are reached through `services`.
   template <class Self, class Act>
   static void each(Self& i, const Act& act) {
     const auto visit = [&act](auto&... machine) { (act(machine), ...); };
-    visit(i.self, i.renewal, i.transitions, i.reaper, i.sender, i.services, i.epochs, i.late, i.intake, i.keys,
-          i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll, i.retirement_probes, i.own,
-          i.keymaster, i.probe_cycle, i.accuser, i.watch, i.gossiper, i.relayer, i.receiver, i.anchors, i.joiner,
-          i.roll_call, i.courier, i.second_look, i.own_events);
+    visit(i.self, i.renewal, i.transitions, i.session_renewal, i.reaper, i.sender, i.services, i.epochs, i.late,
+          i.intake, i.keys, i.frames, i.connections, i.channels, i.sessions, i.probes, i.leave, i.poll,
+          i.retirement_probes, i.own, i.keymaster, i.probe_cycle, i.accuser, i.watch, i.gossiper, i.relayer, i.receiver,
+          i.anchors, i.joiner, i.roll_call, i.courier, i.second_look, i.own_events, i.term_courier);
   }
 
   Revocations& revocations = state.services.get<Revocations>();
   Events& events = state.services.get<Events>();
+  Terms& terms = state.services.get<Terms>();
   EventStore& event_store = events.store;
   Deliveries& deliveries = events.deliveries;
   EventGaps& gaps = events.gaps;
@@ -88,12 +93,26 @@ struct NodeCore::Impl {
   std::uint64_t ring_told = 0;     // the version that the machines were told of
   std::uint64_t ring_written = 0;  // the version on disk
   bool is_first_epoch = false;     // this call created the cluster's first epoch, which is not on disk yet
+  bool writes_term_epoch = false;  // the same for a later term, until the result of the write
   Instant snapshot_at;
   MemberWriter writer{state.table};
   bool writes_snapshots = true;  // false for a simulated node without a disk: n snapshots of n * 600 bytes
 
   void begin(Instant now);
+  void start();
   void on_gap();
+  void forget_silence();
+  void begin_first_epoch(const ClusterParameters& parameters, std::uint32_t census);
+  // term_change.cpp. A node that its term has stopped, or that holds an order for a later one, asks before it starts.
+  bool must_ask_for_term() const;
+  void ask_for_term();
+  void stop_asking_for_term();
+  void enter_term(const Succession& succession);
+  void keep_listed_members(const Succession& succession);
+  void count_only_listed(const Succession& succession);
+  void begin_term_epoch();
+  void on_term_epoch_written(bool on_disk);
+  void carry_over(Snapshot& snapshot);
   // The only way to remove a member from the table. The machines drop what they hold about the member. The authority's
   // verdicts on its id stay, and so does the mark of its link (wire/links.h): if the member returns, captured frames do
   // not open. Requires: a member other than this node; none of its frames is being answered.

@@ -7,9 +7,18 @@
 
 namespace quorumor {
 
+Authorities authorities_of(const CoreOptions& options) {
+  Authorities out(options.authority, options.cluster);
+  const auto later = options.endorsements.empty() ? std::nullopt : decode_term_record(options.endorsements.front());
+  if (later && later->number > 1) out.carry(options.endorsements.front());
+  out.endorse_all(endorsements_of(options.verdicts));
+  out.endorse_all(options.endorsements);
+  return out;
+}
+
 NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant start, WallTime wall)
     : cluster(options.cluster),
-      authorities(options.authority, options.cluster),
+      authorities(authorities_of(options)),
       identity(std::move(options.identity)),
       draws(identity, options.draw_links),
       generation(options.generation),
@@ -19,9 +28,11 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       config(settings),
       public_rng(options.entropy, "public"),
       secret_rng(options.entropy, "secret"),
-      ring(options.ring ? std::move(*options.ring) : Keyring(options.cluster)),
+      ring(options.ring && options.ring->cluster() == authorities.term_id() ? std::move(*options.ring)
+                                                                            : Keyring(authorities.term_id())),
       links(options.cluster, options.credential.credential.id, SessionKey::generate(secret_rng)),
       table(std::min(settings.members_max + 1, kSnapshotMembersMax)),  // with this node itself; all must fit a snapshot
+      verdicts(authorities.term().features),
       persisted_basis(options.snapshot.live_peak),
       members_told(options.members_told),
       members_told_at(options.members_told_at),
@@ -31,6 +42,7 @@ NodeParts::NodeParts(CoreOptions&& options, const Config& settings, Instant star
       service_options(std::move(options.service_options)),
       now(start),
       wall_offset(wall.time_since_epoch() - start.time_since_epoch()) {
+  wipe(options.entropy);  // it determines the first session key
   ByteVector record = join_record(options.credential.content, options.credential.signature);
   self = table.insert(std::move(options.credential), std::move(record));
   QUORUMOR_ASSERT(self != nullptr);

@@ -60,6 +60,7 @@ struct NodeParts {
   Member* self = nullptr;
   Sequence next_event{1};
   bool joined = false;
+  bool rejoins = false;
   bool leaving = false;
   bool silent = false;
   bool snapshot_dirty = false;

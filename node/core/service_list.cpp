@@ -1,30 +1,42 @@
 // The services of this program. Each may use the ones before it.
+#include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
+#include "membership/state/tag_pacer.h"
 #include "node/core/services.h"
 #include "services/admission/admission_verdicts.h"
 #include "services/admission/admissions.h"
 #include "services/admission/issued.h"
 #include "services/broadcast/broadcast.h"
 #include "services/coordinates/coordinates.h"
+#include "services/crashes/crash_hints.h"
+#include "services/crashes/crashes.h"
 #include "services/events/queries.h"
+#include "services/events/restarts.h"
+#include "services/events/sync_progress.h"
+#include "services/failures/failure_digest.h"
 #include "services/federation/federation.h"
+#include "services/lease/leases.h"
 #include "services/messages/messages.h"
 #include "services/payloads/payloads.h"
 #include "services/renewal/renewals.h"
 #include "services/revocation/revocations.h"
 #include "services/state/member_state.h"
+#include "services/succession/terms.h"
 #include "services/views/views.h"
 
 namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Zones::kDeclaration,       &Revocations::kDeclaration, &AdmissionVerdicts::kDeclaration,
-      &Broadcast::kDeclaration,   &Payloads::kDeclaration,    &Events::kDeclaration,
-      &Queries::kDeclaration,     &Messages::kDeclaration,    &Renewals::kDeclaration,
-      &Issued::kDeclaration,      &Admissions::kDeclaration,  &MemberStates::kDeclaration,
-      &Coordinates::kDeclaration, &Votes::kDeclaration,       &Views::kDeclaration,
-      &Federation::kDeclaration,
+      &Zones::kDeclaration,         &Revocations::kDeclaration,  &AdmissionVerdicts::kDeclaration,
+      &Broadcast::kDeclaration,     &Payloads::kDeclaration,     &SyncProgress::kDeclaration,
+      &Restarts::kDeclaration,      &Events::kDeclaration,       &Queries::kDeclaration,
+      &Messages::kDeclaration,      &Renewals::kDeclaration,     &Issued::kDeclaration,
+      &Admissions::kDeclaration,    &MemberStates::kDeclaration, &Coordinates::kDeclaration,
+      &Crashes::kDeclaration,       &Votes::kDeclaration,        &Views::kDeclaration,
+      &Terms::kDeclaration,         &Federation::kDeclaration,   &TagPacer::kDeclaration,
+      &FailureDigest::kDeclaration, &Overload::kDeclaration,     &CrashHints::kDeclaration,
+      &Leases::kDeclaration,
   };
   return kServices;
 }

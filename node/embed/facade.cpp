@@ -2,16 +2,23 @@
 
 #include "base/text.h"
 #include "node/api/member_lookup.h"
+#include "node/embed/held_leases.h"
 #include "node/embed/library_words.h"
 #include "node/embed/mailbox.h"
+#include "node/embed/node_addresses.h"
 #include "node/embed/told.h"
 #include "node/embed/told_views.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/first_release.h"
+#include "pki/files/carried.h"
 #include "services/coordinates/operations.h"
+#include "services/lease/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
+#include "services/succession/operations.h"
+#include "services/succession/order/succession.h"
 
+#include <any>
 #include <utility>
 
 namespace quorumor {
@@ -26,6 +33,15 @@ namespace {
 Fallible<void> ending_of(const OperationNews& news) {
   if (news.failure) return *news.failure;
   return success();
+}
+
+template <class Request>
+Request for_holder(const AmongOptions& among, const std::string& holder) {
+  Request out;
+  if (!among.role.empty()) out.role.emplace(among.role);
+  if (!among.zone.empty()) out.zone.emplace(among.zone);
+  out.holder = holder;
+  return out;
 }
 
 }  // namespace
@@ -43,10 +59,10 @@ class Facade final : public Node {
     host_->check_process();
     std::vector<Endpoint> numeric;
     std::vector<HostPort> named;
-    if (const auto sorted = sort_seeds(endpoints, numeric, named); !sorted) {
-      require(misuse(sorted.error().message + "; nothing was joined"));
-    }
-    driver_.post([&driver = driver_, endpoints] { driver.join(endpoints); });
+    const auto seeds = complete_seeds(endpoints);
+    const Fallible<void> sorted = seeds ? sort_seeds(seeds.value(), numeric, named) : seeds.error();
+    if (!sorted) require(misuse(sorted.error().message + "; nothing was joined"));
+    driver_.post([&driver = driver_, all = seeds.value()] { driver.join(all); });
   }
 
   bool leave(std::chrono::milliseconds timeout) override {
@@ -91,9 +107,7 @@ class Facade final : public Node {
     }
     const auto outcome = std::make_shared<Awaited>();
     start_message({member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
-    // The driver ends every message, at the latest when the node closes.
-    while (!outcome->is_known) host_->wait(1h, [&] { return outcome->is_known.load(); });
-    if (!outcome->result) throw_failure(outcome->result.error());
+    wait_for_end(*outcome);
   }
 
   void send_async(const std::string& member, const std::string& name, const Payload& payload, const SendDone& done,
@@ -216,6 +230,36 @@ class Facade final : public Node {
 
   QuorumInfo quorum() const override { return to_quorum(views()); }
 
+  LeaseInfo ask_lease(const AmongOptions& among) override {
+    host_->check_process();
+    if (host_->is_in_callback()) {
+      throw Error(std::string("a callback cannot wait for a lease; ask from ") + host_->outside_callbacks());
+    }
+    const Duration asked_at = host_->boot_time();
+    const auto holder = leases_.holder_for(among, asked_at);
+    const auto outcome = std::make_shared<Awaited>();
+    submit([&] { return driver_.begin(for_holder<AskLease>(among, holder->name), sink_into(outcome)); });
+    wait_for_end(*outcome);
+    LeaseInfo out = to_lease(std::any_cast<const AskLease::Result&>(outcome->value), asked_at);
+    if (out.held && !leases_.extend(*holder, out.until)) {
+      send_release(among, holder->name);  // the first release may have overtaken the request
+      return {.token = out.token, .leader = out.leader, .reason = "this program has released the lease meanwhile"};
+    }
+    return out;
+  }
+
+  // The clock is read last, so that a pause in this function cannot make an ended lease look valid.
+  bool holds_lease(const AmongOptions& among, std::chrono::milliseconds margin) const override {
+    host_->check_process();
+    const Duration until = leases_.until(among);
+    return until > host_->boot_time() + to_wait(margin);
+  }
+
+  void release_lease(const AmongOptions& among) override {
+    host_->check_process();
+    if (const auto holder = leases_.release(among)) send_release(among, *holder);
+  }
+
   KeysInfo keys() const override {
     return ask([this] { return keys_of(driver_.core()); });
   }
@@ -241,12 +285,38 @@ class Facade final : public Node {
     return epoch.value;
   }
 
+  TermInfo term() const override {
+    return ask([this] { return term_of(driver_.core()); });
+  }
+
+  void succeed(const std::string& order) override {
+    host_->check_process();
+    if (host_->is_in_callback()) {
+      throw Error(std::string("a callback cannot wait for a new term; give the order from ") +
+                  host_->outside_callbacks());
+    }
+    const auto file = from_carried(as_bytes(order), kSuccessionBytesMax, "the order");
+    if (!file) throw UsageError(file.error().message);
+    if (!Succession::decode(file.value())) {
+      throw UsageError("this is no order of the root; pass the content of the file that `quorumor root sign` wrote");
+    }
+    const auto outcome = std::make_shared<Awaited>();
+    submit([&] { return driver_.begin(Succeed{make_payload(Bytes(file.value()))}, sink_into(outcome)); });
+    wait_for_end(*outcome);
+  }
+
   int descriptor() const override { return mailbox()->descriptor(); }
 
   // The copy of the pointer lets a callback destroy the node.
   bool dispatch(std::size_t most) override { return mailbox()->dispatch(most); }
 
  private:
+  // A failure needs no action: there is no lease in this scope, or it runs out by itself.
+  void send_release(const AmongOptions& among, const std::string& holder) {
+    const auto ignore = [](const OperationNews& /*news*/) {};
+    host_->run([&] { static_cast<void>(driver_.begin(for_holder<ReleaseLease>(among, holder), ignore)); });
+  }
+
   static constexpr Duration kDiskWait = 60s;  // as for a command (HttpLimits::disk)
   static constexpr Duration kHoldersPause = 50ms;
 
@@ -273,14 +343,21 @@ class Facade final : public Node {
   // A result that the caller's thread waits for.
   struct Awaited {
     Fallible<void> result = success();
+    std::any value;  // OperationNews::result
     std::atomic<bool> is_known = false;
   };
   Driver::Sink sink_into(std::shared_ptr<Awaited> awaited) const {
     return [&host = *host_, awaited = std::move(awaited)](const OperationNews& news) {
       awaited->result = ending_of(news);
+      awaited->value = news.result;
       awaited->is_known = true;
       host.wake();
     };
+  }
+  // The driver ends every operation, at the latest when the node closes.
+  void wait_for_end(const Awaited& outcome) const {
+    while (!outcome.is_known) host_->wait(1h, [&] { return outcome.is_known.load(); });
+    if (!outcome.result) throw_failure(outcome.result.error());
   }
 
   template <class Get>
@@ -333,6 +410,7 @@ class Facade final : public Node {
 
   std::shared_ptr<Host> host_;
   Driver& driver_;
+  HeldLeases leases_;
 };
 
 std::unique_ptr<Node> make_node(std::shared_ptr<Host> host) { return std::make_unique<Facade>(std::move(host)); }

@@ -30,13 +30,15 @@ class Host : public std::enable_shared_from_this<Host> {
   // Runs `work` where the core runs, and waits for it. Its exception reaches the caller.
   virtual void run(const Work& work) = 0;
   // Lets the node run until `is_done` holds, `limit` has passed, or the node has ended. Not from a callback.
+  // May throw Cancelled (cancel_scope.h).
   virtual void wait(Duration limit, const std::function<bool()>& is_done) = 0;
   virtual void wake() {}  // the result of some `is_done` has changed
   // Runs `work`, which calls the callback of this name, as a sink of the driver. False if the host has caught an
   // exception from it.
   virtual bool guard(const char* callback, const Work& work) = 0;
   virtual void close() = 0;
-  virtual void check_process() const {}  // throws Error in a child of fork()
+  virtual Duration boot_time() const = 0;  // a monotonic clock that counts suspended time; on any thread
+  virtual void check_process() const {}    // throws Error in a child of fork()
   virtual void log(const Notice& /*about_process*/) {}
   // Rotates or retires keys as Runtime::command does. Requires: called inside `run`, not from a callback.
   virtual Fallible<void> announce(const char* /*without_disk*/, const Announce& /*make*/) {

@@ -4,15 +4,21 @@
 #include "base/names.h"
 #include "base/rate_limiter.h"
 #include "base/text.h"
+#include "base/typed_text.h"
 #include "node/api/admin_socket.h"
 #include "node/api/runtime_admin.h"
+#include "node/embed/cancel_scope.h"
 #include "node/embed/facade.h"
+#include "node/embed/invited_start.h"
 #include "node/embed/mailbox.h"
+#include "node/embed/node_addresses.h"
 #include "node/embed/node_log.h"
 #include "node/embed/node_settings.h"
 #include "node/io/blocked_signals.h"
 #include "services/coordinates/coordinates.h"
 #include "services/federation/foreign_pool.h"
+#include "services/succession/order/root_text.h"
+#include "services/succession/terms.h"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -21,6 +27,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <ctime>
 #include <future>
 #include <mutex>
 #include <thread>
@@ -30,6 +37,13 @@ namespace quorumor {
 namespace asio = boost::asio;
 
 namespace {
+
+// `subject` begins the message for a wrong text.
+std::optional<Digest> to_root(const std::string& text, const std::string& subject) {
+  const auto fingerprint = parse_root_fingerprint(text);
+  if (fingerprint || trim(text).empty()) return fingerprint;
+  throw UsageError(subject + " must be " + kRootTextRule + "; " + kRootTextSource);
+}
 
 std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accepted) {
   if (accepted.size() > kForeignPoolsMax) {
@@ -47,7 +61,7 @@ std::vector<ForeignPool> to_foreign_pools(const std::vector<AcceptedPool>& accep
     const ClusterId cluster = make_cluster_id(*authority, pool.label);
     const auto repeats = [&](const ForeignPool& other) { return other.name == pool.name || other.cluster == cluster; };
     if (std::ranges::any_of(out, repeats)) throw UsageError(entry + "this name or cluster is listed twice; remove one");
-    out.push_back({pool.name, *authority, cluster, pool.liars});
+    out.push_back({pool.name, *authority, cluster, pool.liars, to_root(pool.root, entry + "the root")});
   }
   return out;
 }
@@ -57,9 +71,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.directory = options.directory;
   out.passphrase.file = options.passphrase_file;
   out.events = {options.quorum_events, options.refused_events};
-  out.bind = options.bind;
-  out.advertise = options.advertise;
-  out.join = options.join;
+  require(apply_addresses(options, out));
   out.bootstrap = options.bootstrap;
   if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {
     throw UsageError("NodeOptions::protocol is " + std::to_string(options.protocol) + "; set it to 1, 2 or 3");
@@ -71,6 +83,7 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.parameters.features =
       initial_features(options.protocol) | (options.views ? kViews : 0) | (options.voters ? kVoters : 0);
   out.service_options.emplace_back(to_foreign_pools(options.accepted_pools));
+  out.service_options.emplace_back(PinnedRoot{to_root(options.root, "NodeOptions::root")});
   out.tags = options.tags;
   switch (options.preset) {
     case NodeOptions::Preset::lan: out.config = Config::lan(); break;
@@ -99,6 +112,7 @@ class ThreadHost final : public Host {
   void wake() override;
   bool guard(const char* callback, const Work& work) override;
   void close() override;
+  Duration boot_time() const override;
   void check_process() const override;
   void log(const Notice& about_process) override;
   Fallible<void> announce(const char* without_disk, const Announce& make) override;
@@ -149,12 +163,15 @@ ThreadHost::ThreadHost(const NodeOptions& options, Callbacks callbacks) : own_ca
     require(path.error());  // before a cluster is started
   }
   const auto on_change = [this](const Event& event, WallTime at) { on_event(event, at); };
-  auto started = Runtime::start(loop_, to_runtime_options(options), on_change, sink("note"), sink("error"));
+  RuntimeOptions chosen = to_runtime_options(options);
+  const std::vector<std::string> seeds = chosen.join;
+  require(use_invitation(options, chosen));
+  auto started = Runtime::start(loop_, std::move(chosen), on_change, sink("note"), sink("error"));
   if (!started) require(started.error());
   runtime_ = std::move(started).value();
   if (!options.admin_socket) return;
   RuntimeAdmin::Program program{[this] { leave_by_command(); }, [this] { say("renewed", "by a command"); }};
-  auto admin = RuntimeAdmin::start(loop_, *runtime_, options.directory, options.join, std::move(program));
+  auto admin = RuntimeAdmin::start(loop_, *runtime_, options.directory, seeds, std::move(program));
   if (!admin) require(admin.error());
   admin_ = std::move(admin).value();
 }
@@ -185,8 +202,17 @@ void ThreadHost::run(const Work& work) {
 }
 
 void ThreadHost::wait(Duration limit, const std::function<bool()>& is_done) {
+  const std::stop_token token = CancelScope::token();
+  const std::stop_callback on_cancel(token, [this] { wake(); });  // outlives the lock, which `wake` takes
   std::unique_lock lock{mutex_};
-  changed_.wait_for(lock, limit, [&] { return is_done() || ended_; });
+  changed_.wait_for(lock, limit, [&] { return is_done() || ended_ || token.stop_requested(); });
+  if (token.stop_requested() && !is_done()) throw Cancelled();
+}
+
+Duration ThreadHost::boot_time() const {
+  timespec now{};
+  if (::clock_gettime(CLOCK_BOOTTIME, &now) != 0) throw Error("cannot read CLOCK_BOOTTIME, which a lease needs");
+  return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
 }
 
 void ThreadHost::wake() {

@@ -158,6 +158,12 @@ KeysInfo keys_of(const NodeCore& core) {
   return out;
 }
 
+TermInfo term_of(const NodeCore& core) {
+  const Term& term = core.authorities().term();
+  const auto root = core.authorities().trusted_root();
+  return {term.number, to_hex(term.authority), root ? to_hex(*root) : ""};
+}
+
 std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>& figure) {
   if (!figure) return std::nullopt;
   return RoundTripInfo{std::chrono::duration_cast<std::chrono::microseconds>(figure->time), figure->is_measured};

@@ -21,6 +21,7 @@ Question to_question(const std::string& name, const std::string& payload, const 
 void add_news(const QueryNews& news, Answers& to);  // a member's last answer, or who is missing in the end
 std::vector<MemberInfo> members_of(const NodeCore& core);
 KeysInfo keys_of(const NodeCore& core);
+TermInfo term_of(const NodeCore& core);
 std::optional<RoundTripInfo> to_round_trip(const std::optional<RoundTripFigure>& figure);
 std::vector<NearMember> nearest_to(const NodeCore& core, const NodeId& from);
 // Counters and gauges by name.

@@ -49,4 +49,13 @@ QuorumInfo to_quorum(const ViewStatus& status) {
           .reason = in_library_words(status.reason)};
 }
 
+LeaseInfo to_lease(const AskLease::Result& result, Duration asked_at) {
+  return {.held = result.held,
+          .until = result.held ? asked_at + std::chrono::milliseconds(result.lease_ms) : Duration{},
+          .token = result.token,
+          .leader = result.leader,
+          .wait = std::chrono::milliseconds(result.wait_ms),
+          .reason = in_library_words(result.reason.value_or(""))};
+}
+
 }  // namespace quorumor

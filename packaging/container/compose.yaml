@@ -13,7 +13,6 @@ x-quorumor: &quorumor
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 20s
-  ulimits: {memlock: 67108864}
 
 services:
   # Runs at each `up`: creates what is missing, and writes a new invitation.

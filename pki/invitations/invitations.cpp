@@ -111,7 +111,8 @@ Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const Invitatio
   BOOST_OUTCOME_TRYV(check_invitation_request(request));
   if (ledger.invitations().size() >= kLedgerInvitationsMax) {
     return fail("the ledger holds " + std::to_string(kLedgerInvitationsMax) +
-                " invitations, which is its limit; admit nodes with `authority admit`, or move to a new cluster label");
+                " invitations, which is its limit; admit nodes with `authority admit`, or begin a new term; see "
+                "`quorumor root --help`");
   }
   BOOST_OUTCOME_TRY(const auto keymasters, granted_keymasters(ledger, request.keymasters, now));
   LedgerInvitation out{key, request.expires, request.lifetime, request.pattern, request.zone, {}, {}};

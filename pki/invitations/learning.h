@@ -43,6 +43,8 @@ struct NodeEvidence {
 
   // The operator's choice between two admissions under one number: names, or keys as Learned::repeats shows them.
   std::vector<std::string> preferred{}, excepted{};
+
+  std::optional<Term> term{};  // the node's, if its files state it
 };
 
 struct Learned {

@@ -2,7 +2,7 @@
 
 # Figures that say by themselves that an attack has reached its aim, and those that may if a scenario expects them high.
 HARMS = ["false_deaths", "undetected", "isolated", "adversary_successes", "payloads_corrupt", "states_split",
-         "view_false_removals", "view_missing_members"]
+         "view_false_removals", "view_missing_members", "early_failures"]
 AIMED = [*HARMS, "suspicions", "suspect_share", "full_detection_s", "join_s", "event_missed_share",
          "byzantine_partners", "byzantine_drawn"]
 
@@ -10,7 +10,7 @@ AIMED = [*HARMS, "suspicions", "suspect_share", "full_detection_s", "join_s", "e
 AIMS = ["adversary_successes", "payloads_corrupt", "states_split", "payload_delivery_s", "full_detection_s", "informed_s",
         "join_s", "isolated", "messages_worst", "signature_checks", "bytes_sent", "convicted", "byzantine_drawn",
         "event_missed_share", "byzantine_partners", "unreached", "hidden_members", "third_party_bytes", "amplification",
-        "event_delivery_s"]
+        "event_delivery_s", "early_failures"]
 
 # The panels of the plot.
 PLOTTED = ["false-accuser", "accusation-flooder", "all-floods", "victim-accuser", "quorum-holds", "quorum-holds-pause",
@@ -20,10 +20,12 @@ LABELS = {
     "false_deaths": "honest members declared dead per run",
     "suspicions": "suspicions of honest members per run",
     "suspect_share": "honest members in doubt",
+    "early_failures": "reports of a running member as crashed",
     "undetected": "crashes that somebody missed",
     "isolated": "members that see no honest one",
     "isolated_warned": "of those, members that report it",
-    "adversary_successes": "frames forged, replayed or opened",
+    "adversary_successes": "frames forged, replayed or opened, or members in a thief's reach",
+    "succession_s": "until all are together in the new term",
     "convicted": "evicted by a proof",
     "conviction_s": "until everybody has evicted the liar",
     "join_s": "slowest join",
@@ -66,6 +68,8 @@ FAMILIES = [
      ["victim-accuser", "false-accuser", "observer-accuser", "accusation-flooder", "hoarder", "proof-forger"]),
     ("Hiding crashes and withholding work", "Liars keep a crashed member alive, or ignore their duties.",
      ["zombie", "silent", "selective", "delayer", "sybils"]),
+    ("Attacks on early failure", "The attacker makes a running member look crashed. Here, SWIM + Lifeguard believes every "
+     "hint\nand every ICMP error.", ["lying-watcher", "icmp-forger", "reset-forger"]),
     ("Attacks on new nodes", "A lying seed controls what a new node sees first.",
      ["eclipser", "sync-omitter", "sync-hider", "sync-stale", "sync-flooder"]),
     ("Abuse of own claims", "A member signs conflicting claims, or too many.",
@@ -93,7 +97,7 @@ FAMILIES = [
      ["garbage", "replayer", "spoofer", "epoch-thief", "handshake-flooder", "path-dropper", "path-delayer",
       "path-reflector"]),
 ]
-OTHERS = ("Others", "Attacks without a family of their own.")
+OTHERS = ("Others", "Attacks without a family of their own. Here, SWIM + Lifeguard has no succession.")
 
 FINDINGS = [
     "**False deaths**: SWIM + Lifeguard declares honest members dead in {dead_plain} attacks. quorumor does so in "

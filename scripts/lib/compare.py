@@ -2,21 +2,26 @@
 
     compare.py PATH_TO_QUORUMOR [MEMBERS...] [--only PART,...]
 
-The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, ends.
+The default is 10 and 100 members, and all parts: start, idle, events, queries, rotation, leave, kill, lost, and leader,
+which compares five members with etcd.
 
 Both clusters run at the same time, and each figure of one is taken together with the other's, or in turns with it: a busy
 machine changes both. So the ratios carry over to other machines, and the figures less so. Needs root, for namespaces and PSS.
 """
 import argparse
+import contextlib
+import math
 import os
+import shutil
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from typing import Any, Callable, Iterable
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from compare_clusters import Quorumor, Serf  # noqa: E402
+from compare_clusters import Cluster, Etcd, Quorumor, QuorumorViews, Serf  # noqa: E402
 from agents import Watchdog, cpu_seconds, end_well_on_signals  # noqa: E402
 from networks import Namespaces, Refused  # noqa: E402
 
@@ -27,25 +32,66 @@ EVENTS_HEARD = 300    # arrivals a second in each cluster: more with a hundred m
 EVENTS_FOR = 90       # seconds at most
 QUERIES = 5
 MASS_START = 20       # seconds at most
-ROUNDS = 3    # of mass starts, of kills and of leaves
+STARTS = 3
+LEAVES = 10
+FAILURES = 9          # of killed processes, and of lost machines
+LEAVE_LIMIT = 20      # seconds
+FAILURE_LIMIT = 30    # seconds
+JOIN_LIMIT = 10       # seconds for a replacement; a member that missed it learns of it later by a sync
+PAUSE = 3             # seconds from the start of a replacement to the next round, so that its gossip is over
+VOTERS = 5
+LEADER_BATCHES = 3
+LEADER_BATCH = 3      # clusters of each system that settle together; each loses one leader
+LEADER_SETTLE = 6     # seconds; quorumor's probes are more patient with a process during its first five
+TIMED_OUT = math.inf  # a round that timed out ranks after all others in a median
+
+
+def ratio_text(peer: float, ours: float) -> str:
+    if not (peer and math.isfinite(peer) and math.isfinite(ours)):
+        return "-"
+    return f"{ours / peer:.2f}" if ours >= peer / 10 else f"{ours / peer:.2g}"
+
+
+def figure_text(figure: float, digits: int) -> str:
+    return "timed out" if figure == TIMED_OUT else "-" if math.isnan(figure) else f"{figure:.{digits}f}"
 
 
 class Table:
     """Rows of one figure for each system: (what, unit, digits), and what each has."""
 
-    def __init__(self):
+    def __init__(self, peer: str) -> None:
+        self.peer = peer
         self.rows = []
+        self.timeouts: list[str] = []
+        self.is_complete = True
         self.begun = time.monotonic()
 
-    def add(self, what, digits, serf, ours):
-        ratio = f"{ours / serf:.2g}" if serf else "-"
-        self.rows.append((what, f"{serf:.{digits}f}", f"{ours:.{digits}f}", ratio))
-        print(f"{time.monotonic() - self.begun:6.0f} s  {what}: {serf:.{digits}f} and {ours:.{digits}f}", file=sys.stderr,
-              flush=True)
+    def say(self, text: str) -> None:
+        print(f"{time.monotonic() - self.begun:6.0f} s  {text}", file=sys.stderr, flush=True)
+
+    def attempt(self, what: str, cluster: Cluster, action: Callable[..., Any], *arguments: Any) -> Any:
+        """Returns the action's result. If the action times out, notes the system and returns TIMED_OUT."""
+        try:
+            return action(*arguments)
+        except TimeoutError as error:
+            self.timeouts.append(f"{cluster.system} timed out in {what}: {error}")
+            self.say(self.timeouts[-1])
+            cluster.disconnect()
+            return TIMED_OUT
+
+    def say_round(self, what: str, figures: Iterable[float]) -> None:
+        self.say(f"   {what}: " + " and ".join(figure_text(figure, 2) for figure in figures))
+
+    def add(self, what, digits, peer, ours):
+        cells = figure_text(peer, digits), figure_text(ours, digits)
+        self.rows.append((what, *cells, ratio_text(peer, ours)))
+        self.is_complete &= TIMED_OUT not in (peer, ours)
+        self.say(f"{what}: {cells[0]} and {cells[1]}")
 
     def text(self, count):
-        rows = [(f"{count} members", "Serf", "quorumor", "ratio"), ("---",) * 4, *self.rows]
-        return "".join("| " + " | ".join(row) + " |\n" for row in rows)
+        rows = [(f"{count} members", self.peer, "quorumor", "ratio"), ("---",) * 4, *self.rows]
+        return ("".join("| " + " | ".join(row) + " |\n" for row in rows)
+                + "".join(f"\n{line}" for line in self.timeouts) + "\n" * bool(self.timeouts))
 
 
 def memory_kib(pid, field):
@@ -89,9 +135,14 @@ class Costs:
 
 def measure_mass_start(table, clusters):
     """The systems take turns, because each uses all processors."""
-    took = zip(*([cluster.mass_start(MASS_START) for cluster in clusters] for _ in range(ROUNDS)))
-    table.add(f"mass start: all see all, s, median of {ROUNDS}, cut off at {MASS_START}", 2,
-              *map(statistics.median, took))
+    rounds = []
+    for _ in range(STARTS):
+        rounds.append([table.attempt("a mass start", c, c.mass_start, MASS_START) for c in clusters])
+        table.say_round("mass start", rounds[-1])
+    serf, ours = zip(*rounds)
+    table.add(f"mass start: all see all, s, median of {STARTS}", 2, statistics.median(serf), statistics.median(ours))
+    table.add(f"mass start: all see all, s, Serf's best and quorumor's median of {STARTS}", 2,
+              min(serf), statistics.median(ours))
 
 
 def measure_idle(table, clusters):
@@ -108,7 +159,11 @@ def measure_queries(table, clusters):
     took = [[], []]
     for _ in range(QUERIES):
         for which, cluster in enumerate(clusters):
-            last, end, answered = cluster.query(cluster.names[-1])
+            result = table.attempt("a query", cluster, cluster.query, cluster.names[-1])
+            if result == TIMED_OUT:
+                took[which].append((TIMED_OUT, TIMED_OUT))
+                continue
+            last, end, answered = result
             if answered != len(cluster.names):
                 print(f"   {cluster.system}: {answered} of {len(cluster.names)} answered a query", file=sys.stderr)
             took[which].append((last * 1000, end * 1000))
@@ -137,7 +192,10 @@ def measure_events(table, clusters):
         for which, cluster in enumerate(clusters):
             topic = f"compare-{i:04}"
             sent[which][topic] = time.monotonic()
-            cluster.send(cluster.names[i % len(cluster.names)], topic)
+            sender = cluster.names[i % len(cluster.names)]
+            if table.attempt("an event", cluster, cluster.send, sender, topic) == TIMED_OUT:
+                table.add(f"{count} events", 0, *(TIMED_OUT if c is cluster else math.nan for c in clusters))
+                return
         time.sleep(max(0.0, begun + (i + 1) / rate - time.monotonic()))
     costs.add_to(table, f"{rate} events/s")
     time.sleep(5)
@@ -149,53 +207,103 @@ def measure_events(table, clusters):
 
 
 def measure_rotation(table, clusters):
-    rotations = list(zip(*(c.rotate() for c in clusters)))
+    results = [table.attempt("a rotation", c, c.rotate) for c in clusters]
+    rotations = list(zip(*((TIMED_OUT, TIMED_OUT) if result == TIMED_OUT else result for result in results)))
     table.add("rotation: all have the new key, s", 2, *rotations[0])
     table.add("rotation: none takes the old key, s", 2, *rotations[1])
 
 
-def measure_ends(table, clusters):
-    """The same happens to a member of each cluster at one moment."""
-    for kind, what, act in (("left", "leave: known to all, s, median", lambda c, n: c.leave(n)),
-                            ("dead", "kill -9: failed at all others, s, median", lambda c, n: c.agents[n].kill())):
-        took = [[], []]
-        for _ in range(ROUNDS):
-            victims = [c.names[-1] for c in clusters]
-            begun = []
-            for cluster, victim in zip(clusters, victims):
-                begun.append(time.monotonic())
-                act(cluster, victim)
-            for which, cluster in enumerate(clusters):
-                took[which].append(cluster.until_all_say(kind, victims[which], begun[which]))
-                cluster.forget(victims[which])
-        table.add(what, 2, *map(statistics.median, took))
+def end_members(table: Table, clusters: list[Cluster], act: str, kind: str, rounds: int,
+                limit: float) -> list[list[float]]:
+    """In each round the method `act` ends the oldest member after the seed, in both clusters at once, and a new member
+    replaces it. Returns for each cluster the seconds of each round until all others had reported `kind`."""
+    took: list[list[float]] = [[] for _ in clusters]
+    for number in range(1, rounds + 1):
+        what = f"{act} {number} of {rounds}"
+        begun = []
+        for cluster in clusters:
+            begun.append(time.monotonic())
+            table.attempt(what, cluster, getattr(cluster, act), cluster.names[1])
+        for cluster, since, each in zip(clusters, begun, took):
+            each.append(table.attempt(what, cluster, cluster.until_all_say, kind, cluster.names[1], since, limit))
+        table.say_round(what, (each[-1] for each in took))
+        replaced = time.monotonic()
+        for cluster in clusters:
+            cluster.replace(cluster.names[1])
+        for cluster in clusters:
+            table.attempt(f"the join after {what}", cluster, cluster.until_newest_is_known, replaced, JOIN_LIMIT)
+        time.sleep(max(0.0, replaced + PAUSE - time.monotonic()))
+    return took
+
+
+def measure_leaves(table: Table, clusters: list[Cluster]) -> None:
+    took = end_members(table, clusters, "leave", "left", LEAVES, LEAVE_LIMIT)
+    table.add(f"leave: known to all, s, median of {LEAVES}", 2, *map(statistics.median, took))
+    table.add(f"leave: the slowest member in any of {LEAVES}, s", 2, *map(max, took))
+
+
+def measure_kills(table: Table, clusters: list[Cluster]) -> None:
+    took = end_members(table, clusters, "kill", "failed", FAILURES, FAILURE_LIMIT)
+    table.add(f"killed process: failed at all others, s, median of {FAILURES}", 2, *map(statistics.median, took))
+
+
+def measure_losses(table: Table, clusters: list[Cluster]) -> None:
+    took = end_members(table, clusters, "lose", "failed", FAILURES, FAILURE_LIMIT)
+    table.add(f"lost machine: failed at all others, s, median of {FAILURES}", 2, *map(statistics.median, took))
 
 
 # The parts that need formed clusters, in the order in which they run.
 FORMED = {"idle": measure_idle, "events": measure_events, "queries": measure_queries, "rotation": measure_rotation,
-          "ends": measure_ends}
-PARTS = ["start", *FORMED]
+          "leave": measure_leaves, "kill": measure_kills, "lost": measure_losses}
+PARTS = ["start", *FORMED, "leader"]
+ENDS = ["leave", "kill", "lost"]  # the part `ends`
 
 
 def compare(program, network, count, folder, parts):
-    table = Table()
+    table = Table("Serf")
     clusters = []
     try:
         for make in (lambda: Serf(network, count, folder), lambda: Quorumor(network, count, program)):
             clusters.append(make())
         if "start" in parts:
             measure_mass_start(table, clusters)
-        table.add("join: all see all after the last start, s", 2, *(c.form() for c in clusters))
-        if chosen := [measure for part, measure in FORMED.items() if part in parts]:
+        joins = [table.attempt("the join", c, c.form) for c in clusters]
+        table.add("join: all see all after the last start, s", 2, *joins)
+        chosen = [measure for part, measure in FORMED.items() if part in parts]
+        if chosen and TIMED_OUT in joins:
+            table.timeouts.append("The other rows of this size are skipped, because they need complete clusters.")
+        elif chosen:
             for cluster in clusters:
-                cluster.prepare()
+                table.attempt("the first connections", cluster, cluster.prepare)
             time.sleep(SETTLE)
             for measure in chosen:
                 measure(table, clusters)
     finally:
         for cluster in clusters:
             cluster.close()
-    return table.text(count)
+    return table
+
+
+def compare_leaders(program: str, network: Namespaces, folder: str) -> Table:
+    """Each failover has a new cluster, because quorumor would keep a restarted leader in quarantine."""
+    table = Table("etcd")
+    rounds = []
+    for _ in range(LEADER_BATCHES):
+        with contextlib.ExitStack() as stack:
+            pairs = [(stack.enter_context(contextlib.closing(Etcd(network, VOTERS, folder))),
+                      stack.enter_context(contextlib.closing(QuorumorViews(network, VOTERS, program))))
+                     for _ in range(LEADER_BATCH)]
+            formed = [c for pair in pairs for c in pair if table.attempt("the join", c, c.form) != TIMED_OUT]
+            formed = [c for c in formed
+                      if table.attempt("the first election", c, c.until_elected, FAILURE_LIMIT) != TIMED_OUT]
+            time.sleep(LEADER_SETTLE)
+            for pair in pairs:
+                rounds.append([table.attempt("a failover", c, c.fail_over, FAILURE_LIMIT) if c in formed else TIMED_OUT
+                               for c in pair])
+                table.say_round("failover", rounds[-1])
+    table.add(f"kill -9 of the leader: new leader at all others, s, median of {len(rounds)}", 2,
+              *map(statistics.median, zip(*rounds)))
+    return table
 
 
 def refuse(text: str) -> None:
@@ -208,35 +316,54 @@ def parse() -> argparse.Namespace:
     parser.add_argument("program", type=os.path.abspath, help=argparse.SUPPRESS)
     parser.add_argument("members", nargs="*", default=["10", "100"], help="cluster sizes (default: 10 100)")
     parser.add_argument("--only", metavar="PART,...", type=lambda text: text.split(","), default=PARTS,
-                        help="measure only these parts: " + ", ".join(PARTS))
+                        help="measure only these parts: " + ", ".join(PARTS) + "; ends stands for " + ", ".join(ENDS))
     options = parser.parse_intermixed_args()
     for word in options.members:
-        if not word.isdecimal() or not 8 <= int(word) <= 150:  # six members end before the run does
+        if not word.isdecimal() or not 8 <= int(word) <= 150:
             refuse(f"'{word}' is no number of members from 8 to 150")
+    options.only = [part for word in options.only for part in (ENDS if word == "ends" else [word])]
     for part in options.only:
         if part not in PARTS:
             refuse(f"'{part}' is not a part; choose from {', '.join(PARTS)}")
     return options
 
 
+def run_and_print(count: int, measure: Callable[[Namespaces, str], Table]) -> bool:
+    """Returns False if a row timed out."""
+    print(f"== {count} members of each", file=sys.stderr, flush=True)
+    begun = time.monotonic()
+    network = Namespaces()  # before the first thread
+    watchdog = Watchdog()
+    with tempfile.TemporaryDirectory(prefix="quorumor-compare-") as folder:
+        table = measure(network, folder)
+    print(f"\n{table.text(count)}\nin {time.monotonic() - begun:.0f} s; {watchdog.verdict()}", flush=True)
+    return table.is_complete
+
+
 def main():
     end_well_on_signals()
     options = parse()
     program = options.program
-    version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True, check=True)
-    print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted, both at the same time")
-    for count in map(int, options.members):
-        print(f"== {count} members of each", file=sys.stderr, flush=True)
-        begun = time.monotonic()
-        network = Namespaces()  # before the first thread
-        watchdog = Watchdog()
-        with tempfile.TemporaryDirectory(prefix="quorumor-compare-") as folder:
-            text = compare(program, network, count, folder, options.only)
-        print(f"\n{text}\nin {time.monotonic() - begun:.0f} s; {watchdog.verdict()}", flush=True)
+    is_complete = True
+    if set(options.only) != {"leader"}:
+        version = subprocess.run(["dpkg-query", "-W", "-f", "${Version}", "serf"], capture_output=True, text=True,
+                                 check=True)
+        print(f"Serf {version.stdout} and {os.path.basename(program)}, preset lan, encrypted, both at the same time")
+        for count in map(int, options.members):
+            is_complete &= run_and_print(
+                count, lambda network, folder: compare(program, network, count, folder, options.only))
+    if "leader" in options.only and not shutil.which("etcd"):
+        print("leader: skipped, because etcd is not in PATH; install it with `scripts/prepare --with-etcd`")
+    elif "leader" in options.only:
+        version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True)
+        print(f"\netcd {version.stdout.split()[2]} and {os.path.basename(program)} with --views, default settings",
+              flush=True)
+        is_complete &= run_and_print(VOTERS, lambda network, folder: compare_leaders(program, network, folder))
+    return 0 if is_complete else 1
 
 
 if __name__ == "__main__":
     try:
-        main()
+        sys.exit(main())
     except (Refused, OSError, AssertionError) as error:
         sys.exit(f"quorumor compare: {error}")

@@ -1,9 +1,12 @@
-"""The two clusters of scripts/compare: each in a network namespace of its own, with one face, so that the same code measures
-both. What an agent sees is read from what it says by itself: Serf's log, quorumor's stream of events."""
+"""The clusters of scripts/compare: each in a network namespace of its own, with one face, so that the same code measures
+all. What an agent sees is read from what it says by itself: Serf's and etcd's logs, quorumor's stream of events."""
 import base64
 import bisect
+import contextlib
 import json
+import math
 import os
+import re
 import selectors
 import shutil
 import signal
@@ -12,12 +15,15 @@ import subprocess
 import sys
 import threading
 import time
+from typing import Callable
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e"))
-from agents import AdminConnection, Place, describe, die_with_parent, wait  # noqa: E402
+from agents import AdminConnection, Place, describe  # noqa: E402
+from networks import Namespaces  # noqa: E402
 from serf_rpc import SerfRpc  # noqa: E402
 
 HOLD = ["sh", "-c", 'kill -STOP $$; exec "$@"', "sh"]  # the command after these words starts at SIGCONT
+GROUP_BASE = 50000  # member i runs with this group id plus i, so that nftables can recognise its packets
 
 
 class Lines(threading.Thread):
@@ -27,6 +33,7 @@ class Lines(threading.Thread):
         super().__init__(daemon=True)
         self.said = {}  # by source: [(moment, line)]
         self.selector = selectors.DefaultSelector()
+        self.is_open = True
         self.start()
 
     def follow(self, source, file):
@@ -34,8 +41,13 @@ class Lines(threading.Thread):
         self.said[source] = []
         self.selector.register(file, selectors.EVENT_READ, [self.said[source], file, b""])
 
+    def close(self) -> None:
+        self.is_open = False
+        self.join()
+        self.selector.close()
+
     def run(self):
-        while True:
+        while self.is_open:
             for key, _ in self.selector.select(0.1):  # sources are added meanwhile
                 said, file, rest = key.data
                 try:
@@ -55,7 +67,7 @@ def until(condition, seconds, what=None):
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
-            raise AssertionError(f"waited {seconds:g} s in vain for {what or describe(condition)}")
+            raise TimeoutError(f"waited {seconds:g} s in vain for {what or describe(condition)}")
         time.sleep(0.2)
 
 
@@ -64,14 +76,33 @@ class Cluster:
 
     def __init__(self, network, count):
         self.network = network
+        self.namespace = f"{self.system}-{len(network.handles)}"
         self.names = [f"n{i}" for i in range(1, count + 1)]
         self.lines = Lines()
         self.agents = {}
-        network.add(self.system)
-        network.add_hosts(self.system, [self.host(name) for name in self.names])
+        network.add(self.namespace)
+        network.add_hosts(self.namespace, [self.host(name) for name in self.names])
 
     def host(self, name):  # in different /16, as if the members were in different networks
-        return f"10.{100 + int(name[1:])}.0.1"
+        return f"10.{50 + int(name[1:])}.0.1"
+
+    def group(self, name: str) -> int:
+        return GROUP_BASE + int(name[1:])
+
+    def enter(self, name: str) -> Callable[[], None]:
+        """The preexec_fn of a member."""
+        enter_namespace = self.network.enter(self.namespace)
+
+        def before() -> None:
+            os.setgid(self.group(name))  # first, because it cancels die_with_parent
+            enter_namespace()
+        return before
+
+    def launch_logged(self, name: str, words: list[str]) -> None:
+        """Starts a member and follows its log."""
+        self.agents[name] = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                             stdin=subprocess.DEVNULL, preexec_fn=self.enter(name))
+        self.lines.follow(name, self.agents[name].stdout)
 
     def seen(self, reader, kind, about, since=0.0):
         """When `reader` said so first, from a moment on."""
@@ -89,22 +120,19 @@ class Cluster:
 
     def mass_start(self, limit: float) -> float:
         """Starts the seed, then all others at one moment, and stops them all again. Returns the seconds from that
-        moment until every member has seen every other, or `limit` if that takes longer."""
-        self.launch(self.names[0])
-        for name in self.names[1:]:
-            self.launch(name, HOLD)
-            os.waitid(os.P_PID, self.agents[name].pid, os.WSTOPPED)
-        self.listen()
-        started = time.monotonic()
-        for name in self.names[1:]:
-            self.agents[name].send_signal(signal.SIGCONT)
+        moment until every member has seen every other."""
         try:
-            took: float = min(limit, self.until_all_see_all(started, limit))
-        except AssertionError:
-            took = limit
-        self.stop()
-        print(f"   {self.system}: mass start {'cut off ' if took == limit else ''}after {took:.2f} s", file=sys.stderr)
-        return took
+            self.launch(self.names[0])
+            for name in self.names[1:]:
+                self.launch(name, HOLD)
+                os.waitid(os.P_PID, self.agents[name].pid, os.WSTOPPED)
+            self.listen()
+            started = time.monotonic()
+            for name in self.names[1:]:
+                self.agents[name].send_signal(signal.SIGCONT)
+            return self.until_all_see_all(started, limit)
+        finally:
+            self.stop()
 
     def listen(self) -> None:
         """Starts to collect the agents' lines, unless `launch` does that."""
@@ -123,12 +151,57 @@ class Cluster:
     def prepare(self):
         """What it takes to give orders to the agents, before anything is measured."""
 
-    def until_all_say(self, kind, about, since, limit=60):
+    def disconnect(self) -> None:
+        """Closes the connections of `prepare`, because a timeout may have left one in the middle of an answer."""
+
+    def until_each(self, moment_at: Callable[[str], float | None], readers: list[str], since: float, limit: float,
+                   what: str) -> float:
+        """Waits until `moment_at` gives a moment for each reader, and returns the seconds from `since` to the latest.
+
+        The limit counts from `since`, so a cluster gains no time while the script waits for another one."""
+        with contextlib.suppress(TimeoutError):
+            until(lambda: all(map(moment_at, readers)), since + limit - time.monotonic(), what)
+        took = {name: (moment_at(name) or math.inf) - since for name in readers}
+        if late := [name for name in readers if took[name] > limit]:
+            raise TimeoutError(f"{len(late)} of {len(readers)} members did not {what} within {limit:g} s: "
+                               + ", ".join(late[:5] + ["..."] * (len(late) > 5)))
+        return max(took.values())
+
+    def until_all_say(self, kind: str, about: str, since: float, limit: float) -> float:
         """Seconds from `since` until the last of the others has said so."""
         others = [n for n in self.names if n != about]
-        until(lambda: all(self.seen(n, kind, about, since) for n in others), limit,
-              f"every other agent to report {about} as {kind}")
-        return max(self.seen(n, kind, about, since) for n in others) - since
+        return self.until_each(lambda name: self.seen(name, kind, about, since), others, since, limit,
+                               f"report {about} as {kind}")
+
+    def kill(self, name: str) -> None:
+        self.agents[name].kill()
+
+    def lose(self, name: str) -> None:
+        """A lost machine: the process stays stopped and its packets are dropped, so no reset or ICMP is sent."""
+        self.agents[name].send_signal(signal.SIGSTOP)
+        self.network.drop_host(self.namespace, self.host(name), self.group(name))
+
+    def admit(self, name: str) -> None:
+        """Creates what a new member needs before its launch."""
+
+    def replace(self, gone: str) -> None:
+        """Starts a new member, so that the cluster keeps its size. It becomes the last of `names`."""
+        new = f"n{int(self.names[-1][1:]) + 1}"
+        self.names.remove(gone)
+        self.names.append(new)
+        self.network.add_hosts(self.namespace, [self.host(new)])
+        self.admit(new)
+        self.launch(new)
+        self.listen()
+
+    def until_newest_is_known(self, since: float, limit: float) -> float:
+        """Seconds from `since` until the newest member and all others have seen each other."""
+        *others, new = self.names
+
+        def met_at(name: str) -> float | None:
+            moments = self.seen(name, "alive", new, since), self.seen(new, "alive", name)
+            return max(moments) if all(moments) else None
+        return self.until_each(met_at, others, since, limit, f"meet the new member {new}")
 
     def stop(self) -> None:
         for process in self.agents.values():  # all of them first: they may keep the machine busy
@@ -139,15 +212,72 @@ class Cluster:
 
     def close(self):
         self.stop()
+        self.lines.close()
 
-    def forget(self, name):
-        self.names.remove(name)
-        self.agents[name].wait()
+
+class Electing(Cluster):
+    """A cluster with a leader. Group 1 of a subclass's pattern LEADER is the id of the leader that a line names."""
+    LEADER: re.Pattern[bytes]
+
+    def member_with(self, leader_id: bytes) -> str:
+        return leader_id.decode()
+
+    def leader_at(self, reader: str) -> tuple[bytes | None, float | None]:
+        """The reader's present leader, and since when it has followed that leader."""
+        leader, since = None, None
+        for at, line in list(self.lines.said[reader]):
+            if (found := self.LEADER.search(line)) and found[1] != leader:
+                leader, since = found[1], at
+        return leader, since
+
+    def agreed_leader(self) -> bytes | None:
+        leaders = {self.leader_at(name)[0] for name in self.names}
+        return leaders.pop() if len(leaders) == 1 else None
+
+    def until_elected(self, limit: float) -> None:
+        until(self.agreed_leader, limit, "a leader")
+
+    def fail_over(self, limit: float) -> float:
+        """Kills the leader. Returns the seconds until all others follow one new leader."""
+        self.until_elected(limit)
+        old = self.leader_at(self.names[0])[0]
+        victim = self.member_with(old)
+        self.names.remove(victim)
+        killed = time.monotonic()
+        self.kill(victim)
+        until(lambda: self.agreed_leader() not in (None, old), limit, f"a successor of the leader {victim}")
+        return max(self.leader_at(name)[1] for name in self.names) - killed
+
+
+class Etcd(Electing):
+    system = "etcd"
+    LEADER = re.compile(rb"raft\.node: \w+ (?:elected leader|changed leader from \w+ to) (\w+)")
+
+    def __init__(self, network: Namespaces, count: int, folder: str) -> None:
+        super().__init__(network, count)
+        self.data = os.path.join(folder, self.namespace)
+
+    def form(self) -> None:
+        peers = {name: f"http://{self.host(name)}:2380" for name in self.names}
+        for name, peer in peers.items():
+            client = f"http://{self.host(name)}:2379"
+            self.launch_logged(name, ["etcd", "--name", name, "--data-dir", os.path.join(self.data, name),
+                                      "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
+                                      "--listen-client-urls", client, "--advertise-client-urls", client,
+                                      "--initial-cluster", ",".join(map("=".join, peers.items()))])
+
+    def member_with(self, leader_id: bytes) -> str:
+        return next(name for name in self.names
+                    if any(b"raft.node: " + leader_id + b" " in line for _, line in list(self.lines.said[name])))
+
+    def close(self) -> None:
+        super().close()
+        shutil.rmtree(self.data, ignore_errors=True)
 
 
 class Serf(Cluster):
     system = "serf"
-    KINDS = {"alive": "EventMemberJoin: {} ", "dead": "EventMemberFailed: {} ", "left": "EventMemberLeave: {} ",
+    KINDS = {"alive": "EventMemberJoin: {} ", "failed": "EventMemberFailed: {} ", "left": "EventMemberLeave: {} ",
              "event": "user-event: {}"}
 
     def __init__(self, network, count, folder):
@@ -169,31 +299,35 @@ class Serf(Cluster):
                  f"-keyring-file={keyring}"]
         if name != self.names[0]:
             words.append(f"-join={self.host(self.names[0])}:7946")
-        self.agents[name] = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                             stdin=subprocess.DEVNULL, preexec_fn=self.network.enter(self.system))
-        self.lines.follow(name, self.agents[name].stdout)
+        self.launch_logged(name, words)
         if name == self.names[0]:
-            wait(lambda: self.seen(name, "alive", name), 20)
+            until(lambda: self.seen(name, "alive", name), 60, "the first agent to start")
+
+    def connect(self, name: str) -> SerfRpc:
+        def connected() -> bool:
+            with contextlib.suppress(ConnectionError), self.network.inside(self.namespace):
+                self.rpc[name] = SerfRpc((self.host(name), 7373))
+            return name in self.rpc
+        if name not in self.rpc:
+            until(connected, 20, f"the RPC port of {name}")
+        return self.rpc[name]
 
     def prepare(self):
-        def connected(name):
-            try:
-                with self.network.inside(self.system):
-                    self.rpc[name] = SerfRpc((self.host(name), 7373))
-            except OSError:
-                return False
-            return True
         for name in self.names:
-            wait(lambda name=name: connected(name), 20)
+            self.connect(name)
+
+    def disconnect(self) -> None:
+        while self.rpc:
+            self.rpc.popitem()[1].close()
 
     def send(self, name, topic):
-        self.rpc[name].call("event", {"Name": topic, "Payload": "x", "Coalesce": False})
+        self.connect(name).call("event", {"Name": topic, "Payload": "x", "Coalesce": False})
 
     def query(self, name):
         """Seconds until the last member has answered, and until the query has ended; and how many answered."""
         begun = last = time.monotonic()
-        self.rpc[name].call("query", {"FilterNodes": [], "FilterTags": {}, "RequestAck": True, "RelayFactor": 0,
-                                      "Timeout": 0, "Name": "compare", "Payload": ""})
+        self.connect(name).call("query", {"FilterNodes": [], "FilterTags": {}, "RequestAck": True, "RelayFactor": 0,
+                                          "Timeout": 0, "Name": "compare", "Payload": ""})
         answered = 0
         for record in self.rpc[name].records():
             if record["Type"] == "ack":
@@ -204,7 +338,7 @@ class Serf(Cluster):
         """Seconds until every member has the new key, and until none takes the old one."""
         new, begun, took = base64.b64encode(os.urandom(32)).decode(), time.monotonic(), []
         for command, key in (("install-key", new), ("use-key", new), ("remove-key", self.key)):
-            answer = self.rpc[self.names[0]].call(command, {"Key": key}, answers=True)
+            answer = self.connect(self.names[0]).call(command, {"Key": key}, answers=True)
             if answer["NumErr"] or answer["NumResp"] != len(self.names):
                 raise OSError(f"Serf's {command}: {answer}")
             took.append(time.monotonic() - begun)
@@ -212,7 +346,7 @@ class Serf(Cluster):
         return took[0], took[2]
 
     def leave(self, name):
-        self.rpc[name].call("leave")
+        self.connect(name).send("leave")  # the answer takes seconds
 
 
 class Quorumor(Cluster):
@@ -225,12 +359,19 @@ class Quorumor(Cluster):
         self.place.address = lambda name: f"{self.host(name)}:7947"
         self.agents = self.place.agents
         self.follower: threading.Thread | None = None
+        self.followed: set[str] = set()
         self.place.authority()
         with open(self.place.path("agent.toml"), "w", encoding="utf-8") as file:
             file.write("[bootstrap]\nepoch_interval_min = '1s'\n")  # it is rotated soon after its start
         for name in self.names:
-            self.place.node(name, roles=["keymaster"] if name == self.names[0] else [])
-            shutil.copytree(self.place.path(name), self.place.path(name + ".new"))
+            self.admit(name)
+
+    def admit(self, name: str) -> None:
+        self.place.node(name, roles=["keymaster"] if name == self.names[0] else [])
+        shutil.copytree(self.place.path(name), self.place.path(name + ".new"))
+
+    def seed_words(self) -> list[str]:
+        return ["--config", self.place.path("agent.toml")]
 
     def needle(self, kind, about):
         if kind == "event":
@@ -244,30 +385,35 @@ class Quorumor(Cluster):
         shutil.copytree(self.place.path(name + ".new"), self.place.path(name))
         self.place.agent_words = lambda *given: [*wrapper, *Place.agent_words(self.place, *given)]
         self.place.start(name, join=[] if first else [self.names[0]], bootstrap=first,
-                         more=["--config", self.place.path("agent.toml")] if first else [],
-                         preexec=self.network.enter(self.system))
+                         more=self.seed_words() if first else [], preexec=self.enter(name))
         if first:
-            wait(lambda: self.place.ask(name, "status"), 20)
+            until(lambda: self.place.ask(name, "status"), 60, "the first agent to start")
 
     def listen(self) -> None:
         """An event gets the time of its arrival here, so each agent is followed as soon as its socket exists."""
+        self._end_follower()
         for name in self.names:
-            self.lines.said[name] = []
+            self.lines.said.setdefault(name, [])
         self.follower = threading.Thread(target=self._follow_all, daemon=True)
         self.follower.start()
 
-    def stop(self) -> None:
+    def _end_follower(self) -> None:
         follower, self.follower = self.follower, None
         if follower:
             follower.join()
+
+    def stop(self) -> None:
+        self._end_follower()
+        self.followed.clear()
         super().stop()
 
     def _follow_all(self):
-        waiting = list(self.names)
+        waiting = [name for name in self.names if name not in self.followed]
         while waiting and self.follower:
             for name in list(waiting):
                 if self._follow(name):
                     waiting.remove(name)
+                    self.followed.add(name)
             time.sleep(0.005)
 
     def _follow(self, name):
@@ -323,3 +469,17 @@ class Quorumor(Cluster):
     def close(self):
         super().close()
         self.place.close()
+
+
+class QuorumorViews(Quorumor, Electing):
+    LEADER = re.compile(rb'"event":"view".*"leader":"(\w+)"')
+
+    def seed_words(self) -> list[str]:
+        return ["--views"]
+
+    def until_elected(self, limit: float) -> None:
+        def is_complete(name: str) -> bool:
+            return (self.place.ask(name, "view") or {}).get("in_touch") and any(
+                f'"size":{len(self.names)},'.encode() in line for _, line in list(self.lines.said[name]))
+        until(lambda: all(map(is_complete, self.names)), limit, "a view of all members")
+        super().until_elected(limit)

@@ -69,7 +69,8 @@ def findings_of(command: list[str]) -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/lint", description="Lints all new sources, or the given files.")
-    parser.add_argument("--only", choices=["fast", "tidy"], help="run only the fast linters, or only clang-tidy")
+    parser.add_argument("--only", choices=["fast", "tidy", "matchers"],
+                        help="run only the fast linters, only clang-tidy, or only clang-tidy without its analyzer")
     parser.add_argument("files", nargs="*", help="paths from the root of the checkout")
     options = parser.parse_args()
     for path in options.files:
@@ -77,19 +78,20 @@ def main() -> int:
             sys.exit(f"{path}: no such file; give paths from the root of the checkout")
     paths = options.files or files_to_lint()
     checks: list[Callable[[], str]] = []
-    if options.only != "tidy":
+    if options.only in (None, "fast"):
         distinct = dict.fromkeys(tuple(command) for path in paths for command in commands_for(path))
         checks += [functools.partial(findings_of, list(command)) for command in distinct]
-    if options.only != "fast":
-        checks += [functools.partial(lint_tidy.findings_of, batch) for batch in lint_tidy.batches(paths)]
+    batches = [] if options.only == "fast" else lint_tidy.read_batches(paths)
+    if batches:
+        checks += lint_tidy.stale_checks(batches, with_analyzer=options.only != "matchers")
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for future in [pool.submit(check) for check in checks]:
+        for future in concurrent.futures.as_completed([pool.submit(check) for check in checks]):
             if findings := future.result():
                 failed += 1
                 print(findings, flush=True)
     print(f"lint: {len(checks)} checks, {failed} with findings")
-    return 1 if failed or not checks else 0
+    return 1 if failed or not (checks or batches) else 0
 
 
 if __name__ == "__main__":

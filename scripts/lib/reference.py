@@ -95,7 +95,7 @@ def argument_row(form: str, text: str) -> Row:
         variable = re.search(r"Env:(\w+)", form)
         notes.append(f"required, or set `{variable[1]}`" if variable else "required")
     name, *rest = form.split()
-    value = " VALUE" if name.startswith("-") and rest else ""
+    value = " VALUE" if name.startswith("-") and rest and rest[0] not in ("Excludes:", "Needs:") else ""
     return [f"`{name}{value}`", "; ".join(notes), text]
 
 

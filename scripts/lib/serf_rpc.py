@@ -4,10 +4,14 @@ import struct
 
 
 def pack(value):
+    if value is None:
+        return b"\xc0"
+    if isinstance(value, bytes):
+        return struct.pack(">BH", 0xC5, len(value)) + value
     if isinstance(value, bool):
         return b"\xc3" if value else b"\xc2"
     if isinstance(value, int):
-        return struct.pack(">BI", 0xCE, value)
+        return bytes([value]) if value < 0x80 else struct.pack(">BQ", 0xCF, value)
     if isinstance(value, str):
         return struct.pack(">BH", 0xDA, len(value.encode())) + value.encode()
     if isinstance(value, list):
@@ -24,7 +28,7 @@ NUMBERS = {0xCA: ">f", 0xCB: ">d", 0xCC: ">B", 0xCD: ">H", 0xCE: ">I", 0xCF: ">Q
 CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
 
 
-def unpack(stream):
+def unpack(stream, keeps_bytes=False):
     def take(count):
         data = stream.read(count)
         if len(data) != count:
@@ -41,12 +45,14 @@ def unpack(stream):
         return CONSTANTS[first]
     if first in NUMBERS:
         return number(NUMBERS[first])
+    if keeps_bytes and 0xC4 <= first <= 0xC6:
+        return take(number(TEXTS[first]))
     if first in TEXTS or 0xA0 <= first < 0xC0:
         return take(number(TEXTS[first]) if first in TEXTS else first & 0x1F).decode("utf-8", "replace")
     if first in ARRAYS or 0x90 <= first < 0xA0:
-        return [unpack(stream) for _ in range(number(ARRAYS[first]) if first in ARRAYS else first & 0x0F)]
+        return [unpack(stream, keeps_bytes) for _ in range(number(ARRAYS[first]) if first in ARRAYS else first & 0x0F)]
     count = number(MAPS[first]) if first in MAPS else first & 0x0F
-    return {unpack(stream): unpack(stream) for _ in range(count)}
+    return {unpack(stream): unpack(stream, keeps_bytes) for _ in range(count)}
 
 
 class SerfRpc:
@@ -57,10 +63,13 @@ class SerfRpc:
         self.sequence = 0
         self.call("handshake", {"Version": 1})
 
-    def call(self, command, body=None, answers=False):
-        """Waits for the answer; returns its body if there is to be one."""
+    def send(self, command: str, body: object = None) -> None:
         self.sequence += 1
         self.socket.sendall(pack({"Command": command, "Seq": self.sequence}) + (pack(body) if body is not None else b""))
+
+    def call(self, command, body=None, answers=False):
+        """Waits for the answer; returns its body if there is to be one."""
+        self.send(command, body)
         said = unpack(self.stream)
         if said["Error"]:
             raise OSError(f"Serf's {command}: {said['Error']}")

@@ -47,6 +47,10 @@ class Admissions final : public Service, private ConnectionUser {
   bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
 
   void on_start() override;
+  void on_term(const Succession& /*succession*/) override {
+    admitter_.on_term();
+    grants_.clear();
+  }
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_written(bool on_disk) override;
   void on_call_end() override;

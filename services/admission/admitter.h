@@ -31,6 +31,12 @@ class Admitter {
         admitted_(admitted) {}
 
   void on_start() noexcept { admits_from_ = s_.now + kSyncGrace; }
+  // The former term's invitations are void, and must not fill the book.
+  void on_term() {
+    if (!book_.next_numbers().empty()) file_.write(AdmissionBook().encode(s_.cluster));
+    book_ = {};
+    unwritten_.clear();
+  }
   // The decision that any member can make without the keymaster; empty if the keymaster must decide.
   std::optional<Decision> early_decision(const Application& application, const Digest& digest) const;
   // Requires: `record` is verified, decodes to `application`, and its grant names this node. The caller sends the

@@ -27,7 +27,9 @@ ByteVector Applicant::on_connected(const ByteArray<32>& exporter) {
   digest_ = application_digest(application);
   StreamMessage message;
   message.kind = StreamKind::rumors;
-  for (const ByteVector& record : token_.endorsements) message.rumors.push_back({RumorKind::endorsement, record, {}});
+  for (const ByteVector& record : token_.endorsements) {
+    if (!is_term_record(record)) message.rumors.push_back({RumorKind::endorsement, record, {}});
+  }
   message.rumors.push_back({kApplicationRecord, application, {}});
   ByteVector out;
   append_first_frame(message, token_.cluster(), false, exporter, out);

@@ -27,6 +27,10 @@ class Issued final : public Service {
 
   void add(AdmissionRecord admission);
   const std::vector<AdmissionRecord>& all() const noexcept { return records_; }  // oldest first
+  void on_term(const Succession& /*succession*/) override {
+    if (!records_.empty()) file_.mark_changed();
+    records_.clear();
+  }
   void on_call_end() override;
 
   static ByteVector encode(const ClusterId& cluster, const std::vector<AdmissionRecord>& records);

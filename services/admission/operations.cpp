@@ -4,6 +4,16 @@
 #include "services/operations/route_of.h"
 
 namespace quorumor {
+namespace {
+
+// The subcommand does not offer the unused field as an argument.
+ServiceRoute admissions_route() {
+  ServiceRoute route = route_of<ListAdmissions>();
+  route.fields.clear();
+  return route;
+}
+
+}  // namespace
 
 Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) const {
   const Admissions& admissions = services.get<Admissions>();
@@ -13,7 +23,7 @@ Fallible<ListAdmissions::Result> ListAdmissions::run(const Services& services) c
 }
 
 const ServiceInterface& admission_interface() {
-  static const ServiceInterface offered{.routes = {route_of<ListAdmissions>()},
+  static const ServiceInterface offered{.routes = {admissions_route()},
                                         .notices = {{.kind = kAdmissionAlarm,
                                                      .name = "admission_alarm",
                                                      .text = "A keymaster has admitted two nodes under one number."}}};

@@ -11,16 +11,14 @@ inline constexpr Event::Kind kAdmissionAlarm{kFirstNoticeKind + 4};
 
 // The credentials that keymasters have signed, as text (account.h).
 struct ListAdmissions {
-  QUORUMOR_FIELDS(ListAdmissions, (api::Text, argument));
+  QUORUMOR_FIELDS(ListAdmissions, (api::Text, argument));  // always empty; older clients send it
   QUORUMOR_JSON_OBJECT(Result, (api::Text, answer));
   static constexpr OperationInfo kInfo{
       .method = "POST",
       .path = "/v1/services/admission/admissions",
-      .text =
-          "Print the credentials that keymasters have signed, for `authority close --from`. Optional body: "
-          R"(`{"argument": "TEXT"}`. Returns `answer`.)",
+      .text = "Returns in `answer` the credentials that keymasters have signed, for `authority close --from`. No body.",
       .command = "admissions",
-      .help = "Print the credentials that keymasters have signed, for `authority close --from`."};
+      .help = "Print the credentials that keymasters have signed, for `authority close --from`"};
 
   Fallible<Result> run(const Services& services) const;
 };

@@ -89,6 +89,10 @@ Deliveries::Origins::iterator Deliveries::erase(Origins::iterator at) {
   return origins_.erase(at);
 }
 
+void Deliveries::forget(const NodeId& origin) {
+  if (const auto found = origins_.find(origin); found != origins_.end()) erase(found);
+}
+
 void Deliveries::on_timer() {
   if (s_.now < prune_at_) return;
   prune_at_ = s_.now + kPruneEvery;

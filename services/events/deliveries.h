@@ -40,6 +40,7 @@ class Deliveries {
   Verdict judge(const NodeId& origin, EventPosition at) const noexcept;
   bool has(const NodeId& origin, EventPosition at) const noexcept { return judge(origin, at) != Verdict::news; }
   void add(const NodeId& origin, EventPosition at);
+  void forget(const NodeId& origin);
   // The sequence after the last one delivered in this generation; 0 if there is none.
   Sequence next(const NodeId& origin, Generation generation) const noexcept;
   void on_timer();

@@ -49,7 +49,7 @@ void EventGaps::on_stated(Member& origin, std::uint32_t next) {
 // Whatever is missing from `begin` to before `end`, and of that no more than the newest.
 void EventGaps::notice(Member& origin, Sequence begin, Sequence end, bool is_stated) {
   EventsTaken& taken = origin.own_events();
-  if (!s_.joined) {
+  if (!s_.joined && !s_.rejoins) {
     taken.told = std::max(taken.told, end);  // history, for which no event behind it waits
     return;
   }

@@ -51,7 +51,7 @@ class EventGaps {
   static constexpr std::size_t kItems = 8;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesSampler, UsesTable, ReadsContacts, ReadsJoined,
-                                ReadsQuotas>;
+                                ReadsRejoins, ReadsQuotas>;
 
   EventGaps(const Needs& needs, EventCounters counters, Sender& sender, EventStore& store, Deliveries& deliveries)
       : s_(needs), counters_(counters), sender_(sender), store_(store), deliveries_(deliveries) {}

@@ -1,7 +1,8 @@
 #include "services/events/event_sequencer.h"
 
-#include "membership/streams/channels.h"
 #include "services/events/forwarding.h"
+#include "services/events/restarts.h"
+#include "services/events/sync_progress.h"
 
 #include <algorithm>
 #include <iterator>
@@ -17,6 +18,19 @@ EventKey key_of_notice(const Event& event) noexcept { return {event.id, {event.g
 bool has_earlier(const std::set<EventKey>& events, const EventKey& key) {
   const auto first = events.lower_bound({key.origin, {}});
   return first != events.end() && *first < key;
+}
+
+// The first sync may bring any event. Its peer may lack some, so a missing predecessor can still come with the next.
+// Syncs omit a member that has left, so after its return the same holds for the events of its earlier process.
+bool may_sync_bring_earlier(const Needs<ReadsClock, ReadsTable, ReadsJoined, ReadsServices>& node,
+                            const Deliveries& deliveries, const EventKey& key) {
+  if (!node.joined) return node.services.get<SyncProgress>().is_under_way();
+  const auto& [generation, sequence] = key.at;
+  if (sequence <= Sequence{1} || deliveries.has(key.origin, {generation, Sequence{sequence.value - 1}})) return false;
+  const Member* const origin = node.table.find(key.origin);
+  const bool has_just_returned = origin != nullptr && origin->core && origin->core->core.at.generation > generation &&
+                                 node.now < origin->state_since + 2 * EventSequencer::kPatience;
+  return has_just_returned || node.services.get<SyncProgress>().needs_more_peers();
 }
 
 }  // namespace
@@ -85,7 +99,7 @@ EventSequencer::HeldMap::iterator EventSequencer::end_of(const NodeId& origin) {
 
 bool EventSequencer::is_ready(const EventKey& key, const Held& held) {
   if (held.until <= s_.now) return true;
-  if (!s_.joined && key.origin != s_.id() && s_.services.channels().connections().size() > 0) return false;
+  if (key.origin != s_.id() && may_sync_bring_earlier(s_, deliveries_, key)) return false;
   if (has_earlier(awaited_, key) || (held.was_overtaken && has_earlier(overtaken_, key))) return false;
   const EventsTaken* const taken = taken_of(held.event);
   return taken == nullptr || held.event.sequence <= taken->told;
@@ -95,11 +109,14 @@ void EventSequencer::tell_ready() {
   has_news_ = false;
   due_.reset();
   for (auto at = held_.begin(); at != held_.end();) {
-    if (is_ready(at->first, at->second)) {
+    const Instant until = at->second.until;
+    const auto restart_until = s_.services.get<Restarts>().waits_until(at->first, deliveries_);
+    if (is_ready(at->first, at->second) && (!restart_until || until <= s_.now)) {
       tell(at->second.event);
       at = held_.erase(at);
     } else {
-      due_ = std::min(due_.value_or(at->second.until), at->second.until);
+      keep_earlier(due_, until);
+      keep_earlier(due_, restart_until);
       at = end_of(at->first.origin);
     }
   }

@@ -9,7 +9,8 @@
 // * Events do not wait for what event_gaps.h treats as history. That is not always known: the first event of an origin
 //   that a joiner hears may wait in vain for earlier ones that ended long ago. A query waits half its TTL at most.
 // * While a starting node's first sync is under way, events of other members wait that long for its end, because it
-//   may bring earlier ones.
+//   may bring earlier ones. Its peer may lack some. So until the syncs that follow a start are done (sync_progress.h),
+//   an event also waits that long for a predecessor that is history.
 // * An event also waits that long for earlier events that were taken and lack their payload, in any generation and
 //   also if they are history. An event that was overtaken delays only other overtaken ones.
 // * An event is recorded (deliveries.h) only when it is delivered. After a restart, a sync brings the waiting ones

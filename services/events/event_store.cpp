@@ -153,6 +153,19 @@ void EventStore::trim(const NodeId& id, std::size_t kept) {
   while (origin.events.size() > kept) erase(id, origin, origin.events.begin());
 }
 
+std::vector<NodeId> EventStore::keep_members() {
+  std::vector<NodeId> others;
+  for (const auto& [id, origin] : origins_) {
+    const Member* const member = s_.table.find(id);
+    member != nullptr ? static_cast<void>(open(member->credential)) : others.push_back(id);
+  }
+  for (const NodeId& id : others) {
+    trim(id, 0);
+    origins_.erase(id);
+  }
+  return others;
+}
+
 void EventStore::on_timer() {
   if (origins_.empty() || s_.now < prune_at_) return;
   prune_at_ = s_.now + 1s;

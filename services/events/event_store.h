@@ -89,6 +89,9 @@ class EventStore {
   void add(Origin& origin, const EventHeader& event, const Rumor& rumor);
   // Drops all but the newest `kept` events of the origin.
   void trim(const NodeId& origin, std::size_t kept);
+  // After a change of term: keeps only the events of members in the table, under their new credentials. Returns the
+  // other origins.
+  std::vector<NodeId> keep_members();
   // Drops what has ended or is void, about once a second.
   void on_timer();
 

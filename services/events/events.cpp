@@ -182,6 +182,10 @@ void Events::withdraw(const NodeId& origin) {
   tree_.withdraw(origin, RumorKind::event);
 }
 
+void Events::on_term(const Succession& /*succession*/) {
+  for (const NodeId& origin : store.keep_members()) withdraw(origin);
+}
+
 void Events::on_erase(const Member& member) {
   gaps.on_erase(member);
   order.on_erase(member);
@@ -200,7 +204,7 @@ void Events::on_effect(const Effect& effect) {
   if (std::holds_alternative<EventsHeld>(effect)) order.tell_ready();
   if (const auto* const ended = std::get_if<StreamEnded>(&effect)) {
     handover_.on_stream_ended(*ended);
-    order.tell_ready();  // it may have been the first sync
+    order.tell_ready();  // events may have waited for this sync
   }
 }
 
@@ -438,7 +442,7 @@ void Events::pass_on(const EventHeader& event, const Member& origin, const Rumor
   const bool is_told = event.policy == EventPolicy::question && s_.live <= kDirectMost;
   if (tree_.is_on()) {
     // The others have what a sync brings before the join.
-    if (s_.joined) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
+    if (s_.joined || s_.rejoins) tree_.spread(rumor, {event.origin, event.at, from, !is_told});
     return;
   }
   const auto purpose = is_told && &origin != s_.self ? RumorQueue::Purpose::excess : purpose_of(s_, origin, budget_);

@@ -51,8 +51,8 @@ class Events final : public Service {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf,
                                 ReadsRing, UsesTable, ReadsFloors, ReadsVerdicts, UsesQueue, UsesCounters,
-                                UsesNextEvent, ReadsJoined, ReadsLeaving, ReadsSilent, ReadsLive, UsesSnapshot,
-                                UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
+                                UsesNextEvent, ReadsJoined, ReadsRejoins, ReadsLeaving, ReadsSilent, ReadsLive,
+                                UsesSnapshot, UsesOutputs, UsesEffects, UsesOldKey, UsesQuotas, UsesPolicy>;
 
   explicit Events(const ServiceHost& host);
 
@@ -71,6 +71,7 @@ class Events final : public Service {
   IntakeResult on_rumor(RumorOffer& offer) override;
   void on_want(const WantItem& item, FunctionRef<void(const Rumor&)> add) override;
   void on_restart(const Member& member) override;
+  void on_term(const Succession& succession) override;
   void on_erase(const Member& member) override;
   void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
   void on_awaited_frame(const Member& sender, const Message& message) override;

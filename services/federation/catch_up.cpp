@@ -11,7 +11,9 @@ void Federation::on_held_again(const EventHeader& event) {
   if (event.policy == EventPolicy::question) return;
   const bool is_exported = is_own_name(event.name) ? event.name == kCarrierName && !exported_names_.empty()
                                                    : matches_any_pattern(exported_names_, event.name);
-  if (!is_exported || backlog_.size() >= events_.store.capacity()) return;
+  // The operator may have pinned a root since this node delivered the orders.
+  const bool may_have_orders = event.name == kRevokedName && pools_.all().size() > 1;
+  if ((!is_exported && !may_have_orders) || backlog_.size() >= events_.store.capacity()) return;
   backlog_.insert(key_in_store(event));
   backlog_at_ = s_.now;
   if (!has_synced_) hold_until_ = s_.now + kCatchUpMax;
@@ -42,7 +44,7 @@ void Federation::catch_up() {
   std::size_t taken = 0;
   for (auto at = backlog_.begin(); at != backlog_.end() && taken < kBacklogStepMax;) {
     const Again again = take_again(*at);
-    if (again == Again::lost && at->origin != s_.id()) note_lost();
+    if (again == Again::lost && at->origin != s_.id() && wake_) note_lost();
     taken += again == Again::done ? 1 : 0;
     at = again == Again::waits ? std::next(at) : backlog_.erase(at);
   }
@@ -58,6 +60,8 @@ Federation::Again Federation::take_again(const EventKey& key) {
   if (!events_.large.complete(notice) || !complete_carrier(notice)) return Again::waits;
   if (notice.topic == kCarrierName) {
     export_carried(notice);
+  } else if (notice.topic == kRevokedName) {
+    on_revocations(notice);
   } else if (notice.needs_quorum) {
     export_statement(key, notice.large);
   } else {

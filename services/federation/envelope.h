@@ -18,7 +18,7 @@ namespace quorumor {
 // The names of the events that gateways send.
 inline constexpr std::string_view kCarrierName = "quorumor.forward";  // an envelope with an event or a query
 inline constexpr std::string_view kBulletinName = "quorumor.sites";
-inline constexpr std::string_view kRevokedName = "quorumor.revoked";  // an envelope with revocations
+inline constexpr std::string_view kRevokedName = "quorumor.revoked";  // an envelope with revocations and orders
 
 // Selects a pool. Signatures cover the whole ClusterId.
 using PoolTag = std::uint64_t;

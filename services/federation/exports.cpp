@@ -171,6 +171,12 @@ void Federation::export_event(Envelope envelope, const Payload& large) {
     store_le(worth.data() + 8, std::uint64_t{envelope.records.size()});
     item.id = hash("quorumor forwarded quorum", {agreed_digest(envelope.pool, first), worth});
   }
+  // Under a new term's credentials, an event is no copy of the one that receivers now refuse.
+  const Authorities& signers = pools_.find(envelope.pool)->authorities;
+  item.term = signers.term().number;
+  if (item.kind == Export::Kind::event && item.term > 1) {
+    item.id = hash("quorumor forwarded term", {item.id, signers.term_id()});
+  }
   item.envelope = std::move(envelope);
   add_export(std::move(item));
 }
@@ -223,31 +229,6 @@ void Federation::announce(const Bulletin& bulletin) {
   events_.broadcast(kBulletinName, bytes, kBulletinTtl);
   announced_ = digest;
   announce_at_ = s_.now + kBulletinEvery;
-}
-
-std::map<PoolTag, std::uint64_t> Federation::revocation_versions() const {
-  std::map<PoolTag, std::uint64_t> out;
-  if (s_.verdicts.revocations() > 0) out[tag()] = s_.verdicts.revocations();
-  for (const auto& [foreign, pool] : pools_.all()) {
-    if (pool.version > 0) out[foreign] = pool.version;
-  }
-  return out;
-}
-
-Envelope Federation::revocations_of(PoolTag pool) const {
-  if (pool != tag()) return TrustedPools::revocations_of(*pools_.find(pool));
-  Envelope out{.pool = pool, .endorsements = s_.authorities.endorsements()};
-  for (std::size_t i = s_.verdicts.revocations(); i > 0 && out.records.size() < Envelope::kRecordsMax; --i) {
-    out.records.push_back({{}, to_vector(s_.verdicts.at(i - 1).record)});
-  }
-  return out;
-}
-
-std::optional<BroadcastError> Federation::send_revocations(const Envelope& revocations) {
-  const ByteVector bytes = encode_envelope(revocations);
-  if (const auto error = check(bytes.size(), kEventTtlMax)) return error;
-  events_.broadcast(kRevokedName, bytes, kEventTtlMax);
-  return std::nullopt;
 }
 
 }  // namespace quorumor

@@ -81,9 +81,7 @@ bool Federation::complete_carrier(Event& notice) {
 void Federation::on_reserved_event(const Event& event) {
   if (event.topic == kCarrierName) return on_carrier(event);
   if (event.topic == kBulletinName && !sites_.take(event)) ++counters_["forwarded_refused"];
-  if (event.topic != kRevokedName) return;
-  const auto envelope = decode_envelope(event.data());
-  if (envelope && pools_.take_revocations(*envelope)) s_.out.push(Persist{file_slot_, false, pools_.file()});
+  if (event.topic == kRevokedName) on_revocations(event);
 }
 
 void Federation::on_carrier(const Event& carrier) {

@@ -15,12 +15,13 @@
 // * A gateway cannot know what its earlier process has forwarded, so it exports all live events again. It holds new
 //   exports back for kCatchUpMax at most, so that they do not overtake those. If the earlier carrier is still in its
 //   store, it only offers that carrier's payloads again, which costs no event.
+// * It does the same when its pool enters a new term, because receivers then refuse the former credentials.
 //
 // An attacker can still: drop or delay what it should forward; bring genuine events that no rule names; and, if all
-// gateways on the way lie, hide a revocation until the credential expires.
+// gateways on the way lie, hide a revocation until the credential expires, or hide a new authority.
 //
-// federation.cpp receives events, replies.cpp handles answers, exports.cpp serves a gateway (forwarder.h), and
-// catch_up.cpp takes up the events of an earlier process.
+// federation.cpp receives events, replies.cpp handles answers, exports.cpp serves a gateway (forwarder.h),
+// catch_up.cpp takes up the events of an earlier process, and authority_news.cpp handles revocations and terms.
 #pragma once
 
 #include "services/events/forwarding.h"
@@ -44,8 +45,17 @@ struct Export {
   Envelope envelope{};  // empty for a reply
   Payload attached{};   // a large event's payload, or the encoded reply
   WallTime ends{};
+  std::uint32_t term = 1;  // of the envelope's credentials
 
   std::size_t bytes() const noexcept { return 512 * (envelope.records.size() + 1) + bytes_of(attached).size(); }
+};
+
+// What a node can tell other pools about one pool's authority.
+struct AuthorityVersion {
+  std::uint32_t term = 1;         // that this node believes
+  std::uint32_t orders = 1;       // the newest term of the orders that it can show
+  std::uint64_t revocations = 0;  // changes with them
+  friend bool operator==(const AuthorityVersion&, const AuthorityVersion&) = default;
 };
 
 class Federation final : public Service, private Forwarding {
@@ -74,11 +84,12 @@ class Federation final : public Service, private Forwarding {
 
   // Call once, before the first event.
   void accept(std::span<const ForeignPool> pools) { pools_.accept(pools); }
-  std::vector<SiteView> sites() const { return sites_.views(); }
+  std::vector<SiteView> sites() const;
   SiteReport count_members() const;
   std::uint64_t unaccepted() const noexcept { return counters_["forwarded_unaccepted"]; }
 
   void on_restart(const Member&) override { ++restarts_; }
+  void on_term(const Succession& succession) override;
   void on_effect(const Effect& effect) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
@@ -102,15 +113,15 @@ class Federation final : public Service, private Forwarding {
   const SiteTable& site_table() const noexcept { return sites_; }
   // Sends the bulletin if its counts differ from the last one, or that is old. Call it about once a second.
   void announce(const Bulletin& bulletin);
-  // The pools of which this node knows revocations, each with a number that changes with them.
-  std::map<PoolTag, std::uint64_t> revocation_versions() const;
+  // The pools of which this node knows revocations or orders of the root.
+  std::map<PoolTag, AuthorityVersion> revocation_versions() const;
   Envelope revocations_of(PoolTag pool) const;  // requires: the pool is one of those
   std::optional<BroadcastError> send_revocations(const Envelope& revocations);
 
  private:
   using Needs =
       quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsTable,
-                      ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs>;
+                      ReadsRing, ReadsVerdicts, ReadsQuotas, ReadsJoined, ReadsAblation, UsesOutputs, UsesServices>;
 
   // A quorum event of this pool that a gateway has exported.
   struct Agreed {
@@ -118,6 +129,12 @@ class Federation final : public Service, private Forwarding {
     Payload large{};
     Instant until{};
     bool has_news = false;
+  };
+
+  // A later term of an accepted pool, for which this node lacks the root.
+  struct Unfollowed {
+    std::uint32_t term = 0;
+    Instant until{}, alarm_at{};
   };
 
   enum class Again : std::uint8_t { done, waits, lost };
@@ -128,6 +145,10 @@ class Federation final : public Service, private Forwarding {
   void on_carrier(const Event& carrier);
   bool record_delivery(PoolTag pool, const ForwardedEvent& forwarded);
   Instant instant_of(WallTime time) const noexcept { return s_.now + (time - s_.wall_now()); }
+
+  // authority_news.cpp
+  void on_revocations(const Event& event);
+  void on_unfollowed(PoolTag pool, std::uint32_t term, const std::string& gateway);
 
   // replies.cpp
   ForeignAnswers on_ask(const Question& question, Sequence sequence) override;
@@ -167,6 +188,7 @@ class Federation final : public Service, private Forwarding {
   TrustedPools pools_;
   SiteTable sites_{s_, pools_};
   AnswerRoutes routes_;
+  std::map<PoolTag, Unfollowed> unfollowed_;  // at most one for each accepted pool
 
   std::function<void()> wake_;  // empty unless this node is a gateway
   std::vector<std::string> exported_names_;

@@ -3,6 +3,7 @@
 
 #include "crypto/primitives/sign.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,10 +12,11 @@ namespace quorumor {
 inline constexpr std::size_t kForeignPoolsMax = 64;
 
 struct ForeignPool {
-  std::string name{};     // as this node's application sees it in Event::origin_pool
-  PublicKey authority{};  // its root authority
-  ClusterId cluster{};    // derived from the authority and the pool's label
-  std::size_t liars = 1;  // B: a forwarded quorum event needs more signers than this
+  std::string name{};            // as this node's application sees it in Event::origin_pool
+  PublicKey authority{};         // the one that founded it
+  ClusterId cluster{};           // derived from the authority and the pool's label
+  std::size_t liars = 1;         // B: a forwarded quorum event needs more signers than this
+  std::optional<Digest> root{};  // the fingerprint of the root whose orders may replace the authority
 };
 // The service's option (CoreOptions::service_options): the pools whose forwarded events this node accepts, at most
 // kForeignPoolsMax. All sites can share one list, so an entry for this node's own cluster is ignored.

@@ -40,6 +40,7 @@ void Forwarder::forward(WallTime now) {
     sides_[from].call([&](Federation& pool) {
       exports = pool.take_exports();
       has_loss = pool.take_loss();
+      sides_[from].versions = pool.revocation_versions();
     });
     if (has_loss) {
       note_("events of the pool " + sides_[from].name +
@@ -47,6 +48,9 @@ void Forwarder::forward(WallTime now) {
             "raise payload_memory");
     }
     for (const Export& item : exports) route(from, item);
+  }
+  for (const Rule& rule : rules_) {
+    if (owes_orders(rule)) send_revocations(rule.from, sides_[rule.to], now);
   }
   for (Side& to : sides_) {
     if (!to.queues.empty()) to.call([&](Federation& pool) { drain(to, pool, now); });
@@ -116,7 +120,9 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
     if (next == to.queues.end()) next = to.queues.begin();
     cursor = next->first;
     const Export& item = next->second.items.front();
-    if (now > item.ends + Events::kSkew) {
+    if (item.term < term_of(item.envelope.pool)) {
+      // The origin's gateways export it again if its signer is still a member.
+    } else if (now > item.ends + Events::kSkew) {
       pool.note_dropped();
       note_("events expired before this gateway could send them in the pool " + to.name +
             "; check that it has joined, and its event rate and payload_memory there");
@@ -135,11 +141,12 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
 }
 
 void Forwarder::announce(WallTime now) {
+  // First, because a report of a new term needs the orders.
+  for (const Rule& rule : rules_) send_revocations(rule.from, sides_[rule.to], now);
   for (std::size_t to = 0; to < sides_.size(); ++to) {
     const Bulletin bulletin = bulletin_for(to);
     sides_[to].call([&](Federation& pool) { pool.announce(bulletin); });
   }
-  for (const Rule& rule : rules_) send_revocations(rule.from, sides_[rule.to], now);
 }
 
 Bulletin Forwarder::bulletin_for(std::size_t to) {
@@ -165,11 +172,32 @@ Bulletin Forwarder::bulletin_for(std::size_t to) {
   for (auto& [signer, report] : reports) {
     if (out.reports.size() < Bulletin::kReportsMax) out.reports.push_back(std::move(report));
   }
+  // Release 16136ea5 stops at the first report of a later term.
+  std::stable_partition(out.reports.begin(), out.reports.end(),
+                        [this](const Envelope& report) { return term_of(report.pool) == 1; });
   return out;
 }
 
+std::uint32_t Forwarder::term_of(PoolTag pool) const noexcept {
+  std::uint32_t term = 1;
+  for (const Side& side : sides_) {
+    const auto known = side.versions.find(pool);
+    if (known != side.versions.end()) term = std::max(term, known->second.term);
+  }
+  return term;
+}
+
+bool Forwarder::owes_orders(const Rule& rule) const {
+  const Side& to = sides_[rule.to];
+  return std::ranges::any_of(sides_[rule.from].versions, [&](const auto& entry) {
+    const auto told = to.revocations.find({rule.from, entry.first});
+    const AuthorityVersion sent = told != to.revocations.end() ? told->second.version : AuthorityVersion{};
+    return entry.first != to.tag && (entry.second.orders != sent.orders || entry.second.term != sent.term);
+  });
+}
+
 void Forwarder::send_revocations(std::size_t from, Side& to, WallTime now) {
-  std::map<PoolTag, std::uint64_t> versions;
+  std::map<PoolTag, AuthorityVersion> versions;
   sides_[from].call([&](Federation& pool) { versions = pool.revocation_versions(); });
   for (const auto& entry : versions) {
     if (entry.first == to.tag) continue;

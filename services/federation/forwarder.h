@@ -7,7 +7,8 @@
 // * A gateway never relies on another one: it forwards even what the target pool already has.
 // * Events wait while the gateway is above its event rate in the target pool. Origins take turns, and a full queue
 //   drops from the origin with the most bytes. So one flooding origin does not block the others.
-// * Each rule also carries site reports and revocations.
+// * Each rule also carries site reports, revocations and the root's orders. New orders go before all events, so the new
+//   term's events do not overtake them, and a flood cannot hold them back. Waiting events of earlier terms are dropped.
 //
 // Queues are in memory. After a start, the pools export their live events again (federation.h).
 #pragma once
@@ -52,7 +53,7 @@ class Forwarder {
     std::size_t bytes = 0;
   };
   struct Told {
-    std::uint64_t version = 0;
+    AuthorityVersion version{};
     WallTime at{};
   };
   struct Side : Pool {
@@ -61,6 +62,7 @@ class Forwarder {
     std::size_t bytes = 0;
     NodeId served{};                                                // the origin that had the last turn
     std::map<std::pair<std::size_t, PoolTag>, Told> revocations{};  // by source and pool
+    std::map<PoolTag, AuthorityVersion> versions{};                 // of this side, at the last `forward`
   };
   struct Seen {
     std::set<std::size_t> sources{}, targets{};
@@ -71,6 +73,8 @@ class Forwarder {
   void drain(Side& to, Federation& pool, WallTime now);
   static void pop(Side& side, NodeId origin);
   Bulletin bulletin_for(std::size_t to);
+  std::uint32_t term_of(PoolTag pool) const noexcept;
+  bool owes_orders(const Rule& rule) const;
   void send_revocations(std::size_t from, Side& to, WallTime now);
 
   std::vector<Side> sides_;

@@ -11,6 +11,8 @@ namespace {
 api::Site site_json(const RouteContext& context, SiteView view) {
   const bool is_own = view.name.empty();
   api::Site out{is_own ? context.label() : view.name, to_hex(view.cluster), is_own};
+  out.term = view.term;
+  if (view.unfollowed_term) out.unfollowed_term = *view.unfollowed_term;
   const auto counts = [](const SiteView::Report& report) { return std::pair(report.live, report.failed); };
   for (const SiteView::Report& report : view.reports) {
     const api::Integer age = std::max<api::Integer>((context.wall_now() - report.at).count(), 0);
@@ -43,7 +45,15 @@ Fallible<RouteAnswer> ListSites::serve(const RouteContext& context) {
 }
 
 const ServiceInterface& federation_interface() {
-  static const ServiceInterface offered{.routes = {route_of<ListSites>()}};
+  static const ServiceInterface offered{
+      .routes = {route_of<ListSites>()},
+      .notices = {{.kind = kPoolTermNotice,
+                   .name = "pool_term",
+                   .text = "An accepted pool has a new authority, by an order of the root that this node has pinned.",
+                   .level = LogLevel::info},
+                  {.kind = kPoolAlarm,
+                   .name = "pool_alarm",
+                   .text = "A gateway says that an accepted pool has a new authority, and this node lacks its root."}}};
   return offered;
 }
 

@@ -25,18 +25,29 @@ bool SiteTable::take(const Event& event) {
   held = {position, s_.now + std::min<Duration>(event.sent_at + event.ttl - now, kReportLife),
           std::move(bulletin->queries)};
   std::set<std::pair<PoolTag, NodeId>> signers;
+  std::set<PoolTag> refused;
   for (Envelope& envelope : bulletin->reports) {
-    if (pools_.find(envelope.pool) == nullptr) continue;
+    if (pools_.find(envelope.pool) == nullptr || refused.contains(envelope.pool)) continue;
     const auto report = decode_site_report(content_of(envelope.records.front().record));
     if (!report) return false;
     if (report->at > now + EventStore::kSkew) continue;
     if (!pools_.verify(envelope, envelope.records.front(), now, true)) continue;  // revoked or expired since
     const auto signer = pools_.verify(envelope, envelope.records.front(), now);
-    if (!signer || !signers.emplace(envelope.pool, signer->id).second) return false;
+    if (!signer) {
+      refused.insert(envelope.pool);
+      continue;
+    }
+    if (!signers.emplace(envelope.pool, signer->id).second) return false;
     if (envelope.pool == pools_.own() && signer->id != event.id) return false;
     held.reports.push_back({std::move(envelope), signer->id, signer->name, *report});
   }
-  return true;
+  return refused.empty();
+}
+
+void SiteTable::forget_reports(PoolTag pool) {
+  for (auto& [gateway, held] : bulletins_) {
+    std::erase_if(held.reports, [pool](const Report& report) { return report.envelope.pool == pool; });
+  }
 }
 
 SiteTable::Reports SiteTable::reports(std::optional<PoolTag> not_via) const {
@@ -56,7 +67,7 @@ std::vector<SiteView> SiteTable::views() const {
   const Reports all = reports();
   std::vector<SiteView> out;
   for (const auto& [tag, pool] : pools_.all()) {
-    SiteView view{pool.given.name, pool.given.cluster};
+    SiteView view{.name = pool.given.name, .cluster = pool.given.cluster, .term = pool.term()};
     for (auto at = all.lower_bound({tag, {}}); at != all.end() && at->first.first == tag; ++at) {
       const Report& report = *at->second;
       view.reports.push_back({report.name, report.signer, report.counts.live, report.counts.failed, report.counts.at});

@@ -3,8 +3,9 @@
 // * A bulletin counts while its gateway is live and its TTL lasts. So the reports of a crashed gateway, and those that
 //   only it had relayed, disappear as fast as the failure detector works.
 // * A report is signed by a member of its pool and counts for kReportLife. A relay can drop it, but not change it.
-// * A bulletin is read up to its first forged or repeated report. Reports of pools that are not accepted, and of
-//   revoked or expired signers, are skipped.
+// * A bulletin is read up to its first repeated report. After a report with a wrong signature, only that pool's others
+//   are skipped, because the pool may have a new authority. Reports of pools that are not accepted, and of revoked or
+//   expired signers, are skipped.
 //
 // Any member can send a bulletin. It can then report wrong counts for its own pool, which shows as a disagreement.
 // Bound: kGatewaysMost bulletins; a further one is ignored until one has ended.
@@ -34,6 +35,8 @@ class SiteTable {
 
   // False if the event's payload is no valid bulletin.
   bool take(const Event& event);
+  void forget_reports(PoolTag pool);
+  void clear() noexcept { bulletins_.clear(); }
   // The newest report of each signer, without those that have come by way of `not_via`. Valid until the next `take`.
   Reports reports(std::optional<PoolTag> not_via = std::nullopt) const;
   // The own pool first, then each accepted pool by name.

@@ -4,6 +4,7 @@
 #include "base/time.h"
 #include "crypto/identity/cluster.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,9 @@ struct SiteView {
   };
   std::string name{};  // empty for this node's own pool
   ClusterId cluster{};
-  std::vector<Report> reports{};  // the newest of each gateway, sorted by name
+  std::vector<Report> reports{};                   // the newest of each gateway, sorted by name
+  std::uint32_t term = 1;                          // whose authority this node believes
+  std::optional<std::uint32_t> unfollowed_term{};  // a later one that a gateway has stated
 };
 
 }  // namespace quorumor

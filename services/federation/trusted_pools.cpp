@@ -21,7 +21,36 @@ std::optional<std::vector<Envelope>> decode_file(const ClusterId& cluster, Bytes
   return out;
 }
 
+// A root that has handed over to another one does not come back by an old setting.
+void follow_orders(TrustedPools::Pool& pool, SuccessionHead head) {
+  bool has_handed_over = false;
+  for (std::uint32_t number = 1; number < head.newest().number; ++number) {
+    has_handed_over = has_handed_over || pool.given.root == head.term(number).root.fingerprint();
+  }
+  pool.authorities = head.authorities();
+  pool.authorities.pin_root(has_handed_over ? std::nullopt : pool.given.root);
+  pool.revoked.clear();
+  pool.orders = std::move(head);
+  ++pool.version;
+}
+
+// Keeps orders that this node does not follow, if the authority has named their root. So a liar without that
+// authority's key cannot make a gateway send anything.
+void keep_for_others(TrustedPools::Pool& pool, SuccessionHead head) {
+  if (pool.term() > 1 || (pool.orders && head.newest().number <= pool.orders->newest().number)) return;
+  Authorities unpinned = pool.authorities;
+  unpinned.pin_root(std::nullopt);
+  if (judge_succession(head, unpinned, true) != Heir::next) return;
+  pool.orders = std::move(head);
+  ++pool.version;
+}
+
 }  // namespace
+
+void attach_orders(Envelope& revocations, const SuccessionHead& head) {
+  revocations.payload = encode_succession_head(head);
+  if (revocations.records.empty()) revocations.records.push_back({{}, head.term_record()});
+}
 
 TrustedPools::TrustedPools(const Authorities& own, Bytes file) : cluster_(own.cluster()) {
   pools_.emplace(pool_tag(cluster_), Pool{{"", own.root(), cluster_}, own});
@@ -33,7 +62,11 @@ bool TrustedPools::is_sound(const ClusterId& cluster, Bytes file) { return decod
 ByteVector TrustedPools::file() const {
   std::vector<ByteVector> parts;
   for (const auto& [tag, pool] : pools_) {
-    if (!pool.revoked.empty()) parts.push_back(encode_envelope(revocations_of(pool)));
+    const bool follows = tag != own() && pool.term() > 1;
+    if (pool.revoked.empty() && !follows) continue;
+    Envelope stored = revocations_of(pool);
+    if (!follows) stored.payload.clear();  // the next start follows the orders in the file
+    parts.push_back(encode_envelope(stored));
   }
   for (const Envelope& envelope : unaccepted_) parts.push_back(encode_envelope(envelope));
   std::size_t size = kContainerOverhead + sizeof(ClusterId);
@@ -51,9 +84,19 @@ ByteVector TrustedPools::file() const {
 
 void TrustedPools::accept(std::span<const ForeignPool> pools) {
   for (const ForeignPool& pool : pools.first(std::min(pools.size(), kForeignPoolsMax))) {
-    pools_.emplace(pool_tag(pool.cluster), Pool{pool, {pool.authority, pool.cluster}});
+    Authorities founding(pool.authority, pool.cluster);
+    founding.pin_root(pool.root);
+    pools_.emplace(pool_tag(pool.cluster), Pool{pool, std::move(founding)});
   }
-  for (const Envelope& stored : unaccepted_) take_revocations(stored);
+  for (const Envelope& stored : unaccepted_) {
+    const auto found = pools_.find(stored.pool);
+    if (found == pools_.end() || stored.pool == own()) continue;
+    auto head = decode_succession_head(stored.payload);
+    if (head && head->cluster() == found->second.given.cluster && head->is_sound()) {
+      follow_orders(found->second, std::move(*head));
+    }
+    take_revocations(stored);
+  }
   std::erase_if(unaccepted_, [this](const Envelope& stored) { return pools_.contains(stored.pool); });
   unaccepted_.resize(std::min(unaccepted_.size(), kForeignPoolsMax));
 }
@@ -91,6 +134,28 @@ std::optional<Credential> TrustedPools::verify(const Envelope& envelope, const E
   return signer;
 }
 
+TrustedPools::OrderNews TrustedPools::take_orders(const Envelope& envelope) {
+  using Kind = OrderNews::Kind;
+  const auto found = pools_.find(envelope.pool);
+  if (found == pools_.end() || envelope.pool == own() || envelope.payload.empty()) return {};
+  Pool& pool = found->second;
+  auto head = decode_succession_head(envelope.payload);
+  if (!head) return {Kind::refused};
+  if (head->newest() == pool.authorities.term()) return {};
+  const std::uint32_t term = head->newest().number;
+  const Heir verdict = judge_succession(*head, pool.authorities, false);
+  if (verdict == Heir::next) {
+    follow_orders(pool, std::move(*head));
+    return {Kind::followed, term};
+  }
+  if (term <= pool.term()) return {};
+  // A root that has signed or been named by a followed order is no mistake in the configuration.
+  const bool may_be_misconfigured = verdict == Heir::other_root && pool.authorities.pinned_root();
+  if (verdict != Heir::no_root && !may_be_misconfigured) return {Kind::refused};
+  keep_for_others(pool, std::move(*head));
+  return {Kind::unfollowed, term};
+}
+
 bool TrustedPools::take_revocations(const Envelope& envelope) {
   Pool* const pool = envelope.pool != own() ? open(envelope) : nullptr;
   if (pool == nullptr) return false;
@@ -119,6 +184,7 @@ Envelope TrustedPools::revocations_of(const Pool& pool) {
   std::ranges::stable_sort(newest_first, std::greater{}, &Revoked::at);
   Envelope out{.pool = pool_tag(pool.given.cluster), .endorsements = pool.authorities.endorsements()};
   for (const Revoked* const revoked : newest_first) out.records.push_back({{}, revoked->record});
+  if (pool.orders) attach_orders(out, *pool.orders);
   return out;
 }
 

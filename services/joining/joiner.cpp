@@ -1,6 +1,7 @@
 #include "services/joining/joiner.h"
 
 #include "membership/parts/sampler.h"
+#include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
 #include "membership/table/suspicion.h"
 #include "services/keys/foreign_chains.h"
@@ -291,7 +292,9 @@ void Joiner::sync_with_somebody() {
                                                   : s_.services.get<Zones>().draw_sync_partner(fits);
   if (whom == nullptr) return;
   synced_at_.own(*whom) = s_.now;
-  sessions_.begin(*dial_address_of(s_, *whom), cause);
+  const bool has_begun = sessions_.begin(*dial_address_of(s_, *whom), cause).has_value();
+  // The next sync waits for the end of this one (on_ended), so their rate follows the available CPU.
+  if (has_begun && s_.services.get<Overload>().is_on()) last_sync_ = s_.now + s_.config.stream_deadline;
 }
 
 std::optional<Instant> Joiner::next_deadline() const {
@@ -311,6 +314,14 @@ std::optional<Instant> Joiner::next_deadline() const {
   return next;
 }
 
+std::vector<Endpoint> Joiner::given_seeds() const {
+  std::vector<Endpoint> out;
+  for (const Seed& seed : seeds_) {
+    if (seed.source != Source::remembered) out.push_back(seed.endpoint);
+  }
+  return out;
+}
+
 void Joiner::for_each_reached_seed(const std::function<void(const Endpoint&, const NodeId&)>& visit) const {
   for (const Seed& seed : seeds_) {
     if (seed.reached) visit(seed.endpoint, *seed.reached);
@@ -322,6 +333,7 @@ void Joiner::on_ended(const StreamEnded& ended) {
   if (const auto seed = find_seed(ended.endpoint); seed != seeds_.end() && !ended.inbound) {
     seed->reached = ended.succeeded ? std::optional(ended.peer) : std::nullopt;
   }
+  if (ended.purpose == Sessions::Purpose::sync && !ended.inbound && last_sync_ > s_.now) last_sync_ = s_.now;
   if (ended.succeeded && !ended.inbound) frames_.on_synced(s_.now + s_.config.sync_interval);
   if (ended.succeeded) {
     // A ring of one's own from before is not enough: whoever has just been wiped knows no cluster to be joined.
@@ -353,7 +365,7 @@ void Joiner::set_joined(const std::string& reason) {
   if (s_.joined) return;
   s_.joined = true;
   probe_cycle_.begin_meeting();
-  s_.event(Event::Kind::joined, *s_.self, reason);
+  if (!s_.rejoins) s_.event(Event::Kind::joined, *s_.self, reason);
 }
 
 }  // namespace quorumor

@@ -24,9 +24,9 @@ namespace quorumor {
 class Joiner {
  public:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSecretRng, UsesSampler,
-                                ReadsRing, UsesTable, ReadsContacts, UsesJoined, ReadsLeaving, ReadsSilent, ReadsLive,
-                                ReadsUnanswering, UsesCensus, ReadsQuotas, UsesPolicy, UsesSyncs, UsesGrafts,
-                                UsesForeign, UsesOutputs, ReadsServices>;
+                                ReadsRing, UsesTable, ReadsContacts, UsesJoined, ReadsRejoins, ReadsLeaving,
+                                ReadsSilent, ReadsLive, ReadsUnanswering, UsesCensus, ReadsQuotas, UsesPolicy,
+                                UsesSyncs, UsesGrafts, UsesForeign, UsesOutputs, ReadsServices>;
 
   Joiner(const Needs& needs, Sessions& sessions, ProbeCycle& probe_cycle, FrameIntake& frames, Anchors& anchors)
       : s_(needs), sessions_(sessions), probe_cycle_(probe_cycle), frames_(frames), anchors_(anchors) {}
@@ -70,6 +70,8 @@ class Joiner {
   void bring_ring(const NodeId& peer);
   // False if this node was given no seed, and all members that it remembers have left or were declared dead.
   bool may_find_others() const;
+  bool was_given_seeds() const noexcept;
+  std::vector<Endpoint> given_seeds() const;
   // Who answered at each seed's address the last time: it may claim another address, behind a load balancer.
   void for_each_reached_seed(const std::function<void(const Endpoint&, const NodeId&)>& visit) const;
 
@@ -87,7 +89,6 @@ class Joiner {
   bool may_be_seed(const Endpoint& endpoint) const;
   bool make_room(bool remembered);
   Endpoint any_endpoint_of(const Member& member);
-  bool was_given_seeds() const noexcept;
   template <class Fits>
   void remember_some(const Fits& fits);
   bool is_member(const Endpoint& endpoint) const;

@@ -40,6 +40,7 @@ std::optional<Instant> taken_from_the_future(const Needs<ReadsClock, ReadsPace>&
 }  // namespace
 
 bool holds_revocations(const Verdicts& verdicts, const Announcement& announcement) noexcept {
+  if (announcement.is_post_quantum() && !has_all(verdicts.features(), kPostQuantum)) return false;
   return std::all_of(announcement.revocations.begin(), announcement.revocations.end(),
                      [&](const Digest& revocation) { return verdicts.knows(revocation); });
 }

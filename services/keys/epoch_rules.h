@@ -18,7 +18,8 @@ namespace quorumor {
 // How far ahead of this node's clock an announcement may be signed.
 inline constexpr std::chrono::minutes kSignedAheadMost{10};
 
-// True if this node knows every revocation that the announcement names.
+// True if this node knows every revocation that the announcement names. A post-quantum epoch also needs the order
+// for that feature, so that no keymaster can cut off the members that lack it.
 bool holds_revocations(const Verdicts& verdicts, const Announcement& announcement) noexcept;
 // True if the credential that the announcement is signed under is revoked, or its key convicted.
 bool is_signer_out(const Verdicts& verdicts, const Announcement& announcement) noexcept;

@@ -118,7 +118,12 @@ IntakeResult Epochs::put_off(const Rumor& rumor, const Announcement& a, const Di
 
 IntakeResult Epochs::check_signature(const HeldCredential& signer, const Announcement& a, const Rumor& rumor) {
   const ByteVector stated = signed_record_of(rumor.record);
-  const auto check = check_signer(s_, signer, a.signer_serial, SignDomain::announcement, {rumor.kind, stated, {}});
+  struct {
+    const ClusterId& cluster;
+    Counters& counters;
+    bool& has_met_old_key;
+  } in_term{s_.ring.cluster(), s_.counters, s_.has_met_old_key};
+  const auto check = check_signer(in_term, signer, a.signer_serial, SignDomain::announcement, {rumor.kind, stated, {}});
   return check == IntakeResult::accepted ? check : (refuse(AnnouncementRefusal::bad_signature), check);
 }
 
@@ -402,6 +407,12 @@ void Epochs::begin() {
   }
   if (const auto& held = s_.ring.retirement()) announce_again(s_, held->announcement);
   plan_wipes();
+}
+
+void Epochs::on_term() {
+  held_.clear();
+  told_restored_ = Epoch{};
+  for (const Member* const member : s_.table.all()) on_restart(*member);
 }
 
 void Epochs::on_ring() {

@@ -78,6 +78,7 @@ class Epochs {
   // The ring has changed, for any reason: announcements that waited for a key are tried again, and retired epochs are
   // scheduled to be wiped.
   void on_ring();
+  void on_term();  // epochs count from 1 again
   void on_timer();
   std::optional<Instant> next_deadline() const;
 

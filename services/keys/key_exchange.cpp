@@ -1,10 +1,19 @@
 #include "services/keys/key_exchange.h"
 
+#include "membership/parts/paths.h"
 #include "membership/parts/sampler.h"
 
 #include <algorithm>
 
 namespace quorumor {
+namespace {
+
+// Unanswered requests for a post-quantum key, after which the asker dials too. A holder's sync normally ends sooner.
+constexpr int kVainRequestsMax = 6;
+// All members may ask one keymaster at once. The holders of the next moment share the work.
+constexpr Duration kKeySyncPause = 100ms;
+
+}  // namespace
 
 bool is_entitled_to_keys(const ReadsClock& state, const Member& member) {
   return member.state != MemberState::evicted &&
@@ -34,14 +43,15 @@ void KeyExchange::on_stated(Member& from, const std::optional<Endpoint>& endpoin
   if (said.stated.epoch == newest->epoch() && said.stated.commitment == commitment_prefix(newest->commitment())) return;
   const Keyring::Entry* stated = s_.ring.find(said.stated.epoch, said.stated.commitment);
   if (stated == nullptr) return want_announcements(from, endpoint);
-  if (!stated->has_key() && s_.now >= ask_at_) ask(from, endpoint, stated->epoch());
+  if (!stated->has_key() && s_.now >= ask_at_) ask(from, endpoint, *stated);
 }
 
-void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, Epoch epoch) {
+void KeyExchange::ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted) {
+  if (wanted.is_post_quantum() && pause_ > kVainRequestsMax * kAskAgain) sync_over_tls(whom);
   ask_at_ = s_.now + pause_;
   pause_ = std::min(pause_ + kAskAgain, kAskAgainMost);
   Message& question = sender_.blank(MessageKind::epoch_key_request);
-  question.epoch = epoch;
+  question.epoch = wanted.epoch();
   if (sender_.send(whom, question, Sender::bare(endpoint))) ++s_.counters.keys_requested;
 }
 
@@ -74,7 +84,7 @@ bool KeyExchange::ask_a_holder(const Keyring::Entry& entry) {
     return is_peer(s_, m) && (is_it || entry.epoch() < stated.epoch);
   });
   if (holder == nullptr) return false;
-  ask(*holder, std::nullopt, entry.epoch());
+  ask(*holder, std::nullopt, entry);
   return true;
 }
 
@@ -91,7 +101,7 @@ void KeyExchange::on_timer() {
   if (!is_first) return;
   for (const Keyring::Entry& entry : entries) {
     Member* const signer = entry.has_key() ? nullptr : signer_of(entry);
-    if (signer != nullptr) ask(*signer, std::nullopt, entry.epoch());
+    if (signer != nullptr) ask(*signer, std::nullopt, entry);
   }
 }
 
@@ -137,16 +147,44 @@ bool KeyExchange::on_request(Member& from, const Endpoint& endpoint, Epoch epoch
           asker.stated.epoch == epoch && asker.stated.commitment == commitment_prefix(entry.commitment());
       if (entry.epoch() != epoch || !entry.has_key() || has_it) continue;
       if (!s_.quotas.take(s_.now, from, Channel::keys)) break;
-      Message& answer = sender_.blank(MessageKind::epoch_key);
-      answer.epoch = epoch;
-      answer.epoch_key = entry.key.key.bytes();
-      if (!sender_.send(from, answer, Sender::bare(endpoint))) continue;
-      ++s_.counters.keys_given;
-      given = true;
+      given = give(from, endpoint, entry) || given;
     }
   }
   if (!given) ++s_.counters.keys_refused;
   return given;
+}
+
+bool KeyExchange::give(Member& to, const Endpoint& endpoint, const Keyring::Entry& entry) {
+  Sender::Options options = Sender::bare(endpoint);
+  if (entry.is_post_quantum()) {
+    options.under = shared_post_quantum_epoch(to);
+    if (!options.under) return sync_over_tls(to), true;
+  }
+  Message& answer = sender_.blank(MessageKind::epoch_key);
+  answer.epoch = entry.epoch();
+  answer.epoch_key = entry.key.key.bytes();
+  if (!sender_.send(to, answer, options)) return false;
+  ++s_.counters.keys_given;
+  return true;
+}
+
+// --- post-quantum keys ---------------------------------------------------------------------------------------------
+
+std::optional<EntryName> KeyExchange::shared_post_quantum_epoch(const Member& peer) const {
+  const Contact& contact = s_.contacts[peer];
+  for (const EntryName& name : {contact.last_frame, contact.stated}) {
+    const Keyring::Entry* const entry = s_.ring.find_readable(name);
+    if (entry != nullptr && entry->is_post_quantum()) return name;
+  }
+  return std::nullopt;
+}
+
+// A sync in a tunnel would not carry the key.
+void KeyExchange::sync_over_tls(const Member& peer) {
+  const auto address = dial_address_of(s_, peer);
+  if (!address || is_stream(*address) || s_.now < sync_at_) return;
+  sync_at_ = s_.now + kKeySyncPause;
+  s_.effects.post(SyncWished{peer.id()});
 }
 
 }  // namespace quorumor

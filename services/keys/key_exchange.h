@@ -10,6 +10,8 @@
 // * Granting: a member gets a key if it is not evicted and its credential is valid now, with one hour of tolerance, and
 //   only if this node knows every revocation that the chain up to that epoch names. Why: otherwise this node could give
 //   the key to a revoked member. Limit for each member: Channel::keys.
+// * The key of a post-quantum epoch is sealed only under another such epoch. Members that share none sync instead,
+//   over hybrid TLS (docs/protocol/post-quantum.md). Either may be unable to dial the other, so both try.
 // * Telling: a member that got the newest epoch's key says so to the keymaster that began the epoch, by one datagram
 //   (each frame states the newest epoch). The keymaster's operator waits for that, and other members are asked only
 //   later (holder_poll.h).
@@ -35,13 +37,13 @@ class KeyExchange {
   static constexpr unsigned kVainWants = 5;  // then a sync is requested
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, UsesSampler, UsesRing, ReadsTable, ReadsContacts, ReadsVerdicts,
-                                UsesQuotas, UsesCounters, UsesEffects>;
+                                UsesQuotas, UsesCounters, UsesEffects, ReadsAddresses>;
 
   KeyExchange(const Needs& needs, Sender& sender) : s_(needs), sender_(sender) {}
 
   // A frame from this member was applied: the epoch that it states may be new.
   void on_stated(Member& from, const std::optional<Endpoint>& endpoint);
-  // False if it is not granted.
+  // False if it is not granted, in a frame or by a sync.
   bool on_request(Member& from, const Endpoint& endpoint, Epoch epoch);
   // False if the key was not useful.
   bool on_key(Epoch epoch, Bytes key);
@@ -50,7 +52,10 @@ class KeyExchange {
   std::optional<Instant> next_deadline() const;
 
  private:
-  void ask(Member& whom, const std::optional<Endpoint>& endpoint, Epoch epoch);
+  void ask(Member& whom, const std::optional<Endpoint>& endpoint, const Keyring::Entry& wanted);
+  bool give(Member& to, const Endpoint& endpoint, const Keyring::Entry& entry);
+  std::optional<EntryName> shared_post_quantum_epoch(const Member& peer) const;
+  void sync_over_tls(const Member& peer);
   void want_announcements(Member& from, const std::optional<Endpoint>& endpoint);
   bool lacks_keys() const noexcept;
   bool ask_a_holder(const Keyring::Entry& entry);
@@ -64,6 +69,7 @@ class KeyExchange {
   Instant look_at_;  // when to look for holders of missing keys
   Duration look_pause_ = kAskAgain;
   Instant want_at_;
+  Instant sync_at_;          // when the next sync for a post-quantum key may start
   unsigned vain_wants_ = 0;  // since the ring last changed
 };
 

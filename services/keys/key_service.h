@@ -48,6 +48,7 @@ class KeyService final : public Service {
   void on_restart(const Member& member) override { epochs_.on_restart(member); }
   void on_effect(const Effect& effect) override {
     if (std::holds_alternative<RevocationHeld>(effect)) epochs_.on_revocation();
+    if (std::holds_alternative<FeatureOrdered>(effect)) epochs_.on_revocation();  // announcements wait for both
   }
 
  private:

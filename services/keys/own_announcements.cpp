@@ -6,7 +6,7 @@ namespace quorumor {
 
 Keyring OwnAnnouncements::copy() const {
   ByteVector bytes = s_.ring.serialize();
-  auto out = Keyring::deserialize(s_.cluster, bytes);
+  auto out = Keyring::deserialize(s_.ring.cluster(), bytes);
   wipe(bytes);
   QUORUMOR_ASSERT(out.has_value());
   out.value().judge_signers([this](const NodeId& id, Serial serial) { return s_.verdicts.is_evicted(id, serial); });

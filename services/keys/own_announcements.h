@@ -38,6 +38,11 @@ class OwnAnnouncements {
   // True if the next announcement could have a number that this generation has signed already.
   bool could_repeat() const noexcept;
   void withdraw(Epoch from) { epochs_.withdraw_own(from); }
+  // Signatures of different terms do not contradict each other.
+  void on_term() noexcept {
+    pending_.reset();
+    signed_ = {};
+  }
   // The result of the write. Does nothing if no announcement is pending.
   Outcome on_written(bool on_disk);
   // The earliest time to try again after a failed write.

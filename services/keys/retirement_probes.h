@@ -28,6 +28,7 @@ class RetirementProbes {
       : s_(needs), epochs_(epochs), probes_(probes) {}
 
   void on_ring();
+  void on_term() noexcept { through_ = Epoch{}; }
   void on_timer();
   std::optional<Instant> next_deadline() const noexcept { return probe_at_; }
 

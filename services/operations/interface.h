@@ -102,7 +102,7 @@ struct ServiceInterface {
   std::vector<NoticeType> notices{};
   std::vector<Gauge> (*gauges)(const Services&) = nullptr;
   std::vector<StatusSection> status{};
-  // A failure delays /readyz. `quorumor wait` asks that route only if the status has a service's section.
+  // A failure delays /readyz. `quorumor wait` asks that route only in a cluster with agreed views.
   Fallible<void> (*check_ready)(const Services&) = nullptr;
 };
 

@@ -16,7 +16,7 @@ Renewals::Renewals(const ServiceHost& host)
       sender_(host.sender),
       counters_(host.own_counters) {
   const auto stored = decode_renewals(host.own_file);
-  if (!stored || stored->cluster != s_.cluster) return;
+  if (!stored || stored->cluster != s_.authorities.term_id()) return;
   for (const Bytes record : stored->credentials) {
     const auto credential = decode_credential(content_of(record));
     if (credential && store_.is_news(credential.value())) store_.put(credential.value(), record);
@@ -59,9 +59,13 @@ void Renewals::prune() {
   if (has_changed) file_.mark_changed();
 }
 
+void Renewals::on_term(const Succession& /*succession*/) {
+  if (store_.erase_if([](const NodeId&, const RenewalStore::Entry&) { return true; })) file_.mark_changed();
+}
+
 void Renewals::on_timer() {
   if (file_.is_due()) {
-    RenewalList list{s_.cluster};
+    RenewalList list{s_.authorities.term_id()};
     for (const auto& [id, entry] : store_.all()) list.credentials.emplace_back(entry.record);
     file_.write(encode_renewals(list));
   }

@@ -62,6 +62,7 @@ class Renewals final : public Service {
   void on_channel_room(const Member& peer) override { answer(peer); }
   void on_channel_closed(const NodeId& peer) override;
   void on_effect(const Effect& effect) override;
+  void on_term(const Succession& succession) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 

@@ -37,25 +37,30 @@ constexpr ServiceDeclaration Revocations::kDeclaration{.name = "revocation",
 
 void Revocations::persist(bool before_sending) {
   if (!file_.is_changed()) return;
-  file_.write(encode_verdicts(s_.cluster, s_.verdicts, s_.authorities.endorsements()), before_sending);
+  file_.write(encode_verdicts(s_.cluster, s_.verdicts, s_.authorities.chain()), before_sending);
 }
 
 void Revocations::on_call_end() {
-  if (file_.is_due() || s_.silent) persist(false);
+  // A node that ends cannot wait for the pause between two writes.
+  if (file_.is_due() || s_.silent || s_.leaving) persist(false);
 }
 
 // --- the boot ----------------------------------------------------------------------------------------------------
 
-void Revocations::restore(const std::vector<VerdictRecord>& records, const std::vector<ByteVector>& endorsements) {
+void Revocations::restore(const std::vector<VerdictRecord>& records) {
   QUORUMOR_ASSERT(further_ != nullptr);
-  s_.authorities.endorse_all(endorsements_of(records));
   s_.verdicts.note_endorsed(s_.authorities);
-  Authorities then = s_.authorities;
-  then.endorse_all(endorsements);
-  for (const ByteVector& record : then.endorsements()) endorsement({RumorKind::endorsement, record, {}});
+  // The records that only the bundle has are news to the file, and perhaps to the members.
+  const std::vector<ByteVector> stored = endorsements_of(records);
+  for (const ByteVector& record : s_.authorities.chain()) {
+    if (std::ranges::find(stored, record) != stored.end()) continue;
+    file_.mark_changed();
+    const auto decoded = decode_endorsement(content_of(record));
+    if (decoded) tell_of(*decoded, {RumorKind::endorsement, record, {}});
+  }
   for (const VerdictRecord& r : records) {
     const Rumor rumor{r.kind, r.record, {}};
-    if (r.kind == RumorKind::endorsement) continue;
+    if (r.kind == RumorKind::endorsement || r.kind == kTermRumor) continue;
     if (r.kind == RumorKind::revocation) {
       const auto decoded = decode_revocation(rumor.content());
       const Digest digest = revocation_digest(rumor.content());
@@ -171,8 +176,8 @@ IntakeResult Revocations::hold_feature_order(const FeatureOrder& order, const Ru
   const IntakeResult checked = check(SignDomain::features, rumor);
   if (checked != IntakeResult::accepted) return checked;
   s_.verdicts.add(order, to_vector(rumor.record));
-  // This release cannot take part in the cluster any more. The driver tells the operator.
-  if (!has_all(kSupportedFeatures, order.features)) s_.silent = true;
+  // This process cannot take part in the cluster any more. The driver tells the operator.
+  if (!has_all(s_.software.features(), order.features)) s_.silent = true;
   return checked;
 }
 
@@ -183,6 +188,7 @@ IntakeResult Revocations::feature_order(const Rumor& rumor) {
   s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
   file_.mark_changed();
   s_.queue.push(key_of(decoded.value()), rumor);
+  s_.effects.post(FeatureOrdered{});
   self_.adapt();
   return IntakeResult::accepted;
 }
@@ -194,6 +200,7 @@ IntakeResult Revocations::proof(const Rumor& rumor) {
   if (!decoded) return IntakeResult::refused;
   if (const auto early = further_->screen(decoded.value())) return *early;
   if (admits_protocol_1(s_) && quotes_new_event(decoded.value())) return IntakeResult::known;
+  if (admits_protocol_2(s_) && quotes_renewed_core(decoded.value())) return IntakeResult::known;
   const bool is_hashed = is_of_draw(decoded.value());
   const auto conviction = is_hashed ? accused_by(decoded.value()) : conviction_of(decoded.value());
   if (!conviction) return copy(decoded.value(), rumor);
@@ -251,7 +258,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
 IntakeResult Revocations::check(const Proof& proof, const PublicKey& key) {
   const SignDomain domain = domain_of(proof);
   const auto is_signed_by_key = [&](const ByteVector& record) {
-    return verify(key, domain, s_.cluster, content_of(record), signature_of(record));
+    return verify(key, domain, context_of(proof, s_.authorities), content_of(record), signature_of(record));
   };
   const auto credential =
       verify_credential(s_.authorities, content_of(proof.credential), signature_of(proof.credential));
@@ -285,9 +292,13 @@ IntakeResult Revocations::endorsement(const Rumor& rumor) {
   }
   s_.verdicts.note_endorsed(s_.authorities);
   file_.mark_changed();
-  s_.queue.push(key_of(*decoded), rumor);
-  s_.event(Event::Kind::authority_endorsed, *s_.self, "key " + to_hex(decoded->key));
+  tell_of(*decoded, rumor);
   return IntakeResult::accepted;
+}
+
+void Revocations::tell_of(const Endorsement& endorsement, const Rumor& rumor) {
+  s_.queue.push(key_of(endorsement), rumor);
+  s_.event(Event::Kind::authority_endorsed, *s_.self, "key " + to_hex(endorsement.key));
 }
 
 void Revocations::on_credential(Member& member, bool restoring) {
@@ -319,7 +330,7 @@ std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
     key = key_of(decoded.value(), revocation_digest(rumor.content()));
   } else if (kind == RumorKind::features) {
     const auto decoded = decode_feature_order(rumor.content());
-    if (!decoded || !has_all(kSupportedFeatures, decoded.value().features)) return VerdictError::malformed;
+    if (!decoded || !has_all(s_.software.features(), decoded.value().features)) return VerdictError::malformed;
     // Members state further features only once protocol 2 is on. Until then such an order would cut all of them off.
     if (!is_protocol(decoded.value().features) && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
     key = key_of(decoded.value());
@@ -351,12 +362,19 @@ std::optional<VerdictError> Revocations::publish(const Rumor& rumor, const Rumor
 std::optional<VerdictError> Revocations::endorse(std::span<const ByteVector> records) {
   if (records.empty()) return std::nullopt;
   if (s_.silent) return VerdictError::ending;
+  std::vector<ByteVector> standbys;
   for (const ByteVector& record : records) {
+    if (is_term_record(record)) continue;
     if (!is_record_size(RumorKind::endorsement, record.size())) return VerdictError::malformed;
+    standbys.push_back(record);
   }
   Authorities then = s_.authorities;
-  if (!then.endorse_all(records)) return then.full() ? VerdictError::full : VerdictError::wrong_signature;
+  if (!then.endorse_all(standbys)) return then.full() ? VerdictError::full : VerdictError::wrong_signature;
   for (const ByteVector& record : then.endorsements()) take({RumorKind::endorsement, record, {}});
+  // Under a shared secret every member can sign as the authority.
+  const auto root = std::ranges::find_if(records, is_term_record);
+  const bool takes_root = root != records.end() && !s_.self->credential->credential.admitted_itself;
+  if (takes_root && s_.authorities.endorse(*root) == Authorities::Fit::news) file_.mark_changed();
   return std::nullopt;
 }
 
@@ -398,7 +416,10 @@ void Revocations::apply_to_self() {
     s_.effects.post(MemberEvicted{s_.id()});
     s_.event(Event::Kind::revoked, *s_.self, eviction_reason(s_.verdicts.eviction_of(s_.id())));
   } else if (is_force_left(*s_.self) && !s_.leaving) {
-    self_.outlive(s_.verdicts.force_left_through(s_.id()));
+    // A thief of the authority's key must not use up this node's generations, which outlast the term.
+    const Generation through = s_.verdicts.force_left_through(s_.id());
+    const WallTime latest = std::max(s_.wall_now(), began_at(s_.self->core->core.at.generation)) + 24h;
+    if (began_at(through) <= std::min(latest, kRecordTimeMax)) self_.outlive(through);
   }
 }
 
@@ -409,7 +430,8 @@ const char* to_string(VerdictError error) noexcept {
     case VerdictError::malformed: return "not such a record of the authority";
     case VerdictError::wrong_signature: return "not signed by this cluster's authority";
     case VerdictError::own: return "it is about this very node; give it to another member's agent";
-    case VerdictError::full: return "this node holds as many as it ever will; a new cluster label begins afresh";
+    case VerdictError::full:
+      return "this node holds as many as it ever will; a new term (`quorumor root --help`) or cluster begins afresh";
     case VerdictError::needs_protocol_2:
       return "this order needs the feature protocol-2; switch that on by an order of its own, then publish this order "
              "again";

@@ -58,17 +58,18 @@ class Revocations final : public Service {
   static const ServiceDeclaration kDeclaration;
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, UsesAuthorities, ReadsSelf, ReadsRing, UsesTable,
                                 UsesVerdicts, UsesQueue, UsesCounters, ReadsAblation, ReadsJoined, ReadsLeaving,
-                                UsesSilent, UsesSnapshot, UsesOutputs, UsesEffects>;
+                                UsesSilent, UsesSnapshot, UsesOutputs, UsesEffects, ReadsSoftware>;
 
   explicit Revocations(const ServiceHost& host)
       : s_(host), counters_(host.own_counters), self_(host.self_claim), transitions_(host.transitions) {}
 
   // --- the boot ---
   // Restores the records from disk: verifies them again, and drops those not signed by the authority. Call it before
-  // any member is restored. `endorsements`: from this node's own bundle, which may contain some that are not on disk.
-  void restore(const std::vector<VerdictRecord>& records, const std::vector<ByteVector>& endorsements);
+  // any member is restored. Requires: the authorities hold the endorsements of the records and of this node's bundle.
+  void restore(const std::vector<VerdictRecord>& records);
   // The first call after a boot: reports the consequences of the restored records.
   void on_start() override;
+  void on_term(const Succession& /*succession*/) override { file_.mark_changed(); }
 
   // --- rumors ---
   IntakeResult take(const Rumor& rumor);
@@ -119,6 +120,7 @@ class Revocations final : public Service {
   IntakeResult revocation(const Rumor& rumor);
   IntakeResult force_leave(const Rumor& rumor);
   IntakeResult endorsement(const Rumor& rumor);
+  void tell_of(const Endorsement& endorsement, const Rumor& rumor);
   IntakeResult feature_order(const Rumor& rumor);
   IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
   IntakeResult proof(const Rumor& rumor);

@@ -12,14 +12,14 @@ constexpr std::string_view kVerdictMagic = "QVERD1", kVerdictDomain = "quorumor 
 bool is_verdict(RumorKind kind) noexcept {
   return kind == RumorKind::revocation || kind == RumorKind::force_leave || kind == RumorKind::endorsement ||
          kind == RumorKind::proof || kind == RumorKind::features || kind == kClosureRumor || kind == kRepeatRumor ||
-         kind == kLatestAdmissionRumor;
+         kind == kLatestAdmissionRumor || kind == kTermRumor;
 }
 
 }  // namespace
 
 ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
                            std::span<const ByteVector> endorsements) {
-  QUORUMOR_ASSERT(endorsements.size() <= kEndorsedMax);
+  QUORUMOR_ASSERT(endorsements.size() <= kChainRecordsMax);
   std::size_t size = kContainerOverhead + sizeof(ClusterId) + sizeof(std::uint32_t);
   for (const ByteVector& record : endorsements) size += 1 + 2 + record.size();
   for (std::size_t i = 0; i < verdicts.size(); ++i) size += 1 + 2 + verdicts.at(i).record.size();
@@ -28,7 +28,7 @@ ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
   w.raw(cluster);
   w.u32(static_cast<std::uint32_t>(endorsements.size() + verdicts.size()));
   for (const ByteVector& record : endorsements) {
-    w.u8(static_cast<std::uint8_t>(RumorKind::endorsement));
+    w.u8(static_cast<std::uint8_t>(is_term_record(record) ? kTermRumor : RumorKind::endorsement));
     w.bytes16(record);
   }
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
@@ -62,7 +62,7 @@ Result<std::vector<VerdictRecord>, VerdictFileError> decode_verdicts(const Clust
 std::vector<ByteVector> endorsements_of(const std::vector<VerdictRecord>& records) {
   std::vector<ByteVector> out;
   for (const VerdictRecord& r : records) {
-    if (r.kind == RumorKind::endorsement) out.push_back(r.record);
+    if (r.kind == RumorKind::endorsement || r.kind == kTermRumor) out.push_back(r.record);
   }
   return out;
 }

@@ -23,7 +23,7 @@ struct VerdictRecord {
 };
 
 inline constexpr std::size_t kVerdictsMax = Verdicts::kRevocationsMax + Verdicts::kForceLeavesMax +
-                                            Verdicts::kConvictionsMax + Verdicts::kCopiesMax + kEndorsedMax +
+                                            Verdicts::kConvictionsMax + Verdicts::kCopiesMax + kChainRecordsMax +
                                             Verdicts::kFeatureOrdersMax + Verdicts::kClosuresMax +
                                             Verdicts::kRepeatsMax + Verdicts::kLatestAdmissionsMax;
 static_assert(kFeatureOrderContentMax <= kRevocationContentMax, "the size of a revocation bounds that of any order");
@@ -34,7 +34,7 @@ inline constexpr std::size_t kVerdictBytesMax =
     Verdicts::kLatestAdmissionsMax * kAdmissionRecordMax;
 
 enum class VerdictFileError : std::uint8_t { damaged, wrong_cluster };
-// Requires: at most kEndorsedMax endorsements (content || signature).
+// `endorsements`: Authorities::chain.
 ByteVector encode_verdicts(const ClusterId& cluster, const Verdicts& verdicts,
                            std::span<const ByteVector> endorsements = {});
 Result<std::vector<VerdictRecord>, VerdictFileError> decode_verdicts(const ClusterId& cluster, Bytes bytes);

@@ -1,4 +1,5 @@
 #include "services/state/departed_states.h"
+#include "membership/spread/sender.h"
 
 #include <algorithm>
 #include <iterator>
@@ -40,8 +41,19 @@ void DepartedStates::on_digest(const Member& sender, std::uint64_t theirs) {
   candidates_.emplace(sender.id(), comparison);
 }
 
+void DepartedStates::on_orphan(const NodeId& owner) {
+  const Member* const member = s_.table.find(owner);
+  if (member == nullptr || !is_departed(*member) || missing_claims_.size() == missing_claims_.capacity()) return;
+  missing_claims_.push_back({RumorKind::core, owner, 0});
+}
+
 void DepartedStates::on_answer_end(const Member& peer, bool is_complete) {
   const std::uint64_t asked = peers_[peer].asked;
+  if (asked != 0 && !missing_claims_.empty()) {
+    Message& question = sender_.blank(MessageKind::want);
+    question.wants = std::exchange(missing_claims_, {});
+    sender_.send(*s_.table.find(peer.id()), question, Sender::bare());
+  }
   if (asked != 0) peers_.own(peer) = is_complete ? Peer{0, asked, peers_[peer].answered} : Peer{};
 }
 

@@ -36,7 +36,8 @@ MemberStates::MemberStates(const ServiceHost& host)
       pulls_(host, store_, requests_),
       departed_(host, store_, requests_),
       handover_(host, store_, own_, requests_),
-      repair_(host, store_, requests_, departed_, handover_) {}
+      repair_(host, store_, requests_, departed_, handover_),
+      checks_(host, store_) {}
 
 // --- the application ---
 
@@ -92,6 +93,21 @@ std::vector<StateView> MemberStates::views(std::string_view member, std::string_
   return views;
 }
 
+Fallible<void> MemberStates::set_checks(const CheckResults& results) {
+  const auto is_valid = [](const auto& result) { return is_check_name(result.first); };
+  if (results.size() > kChecksMax || !std::ranges::all_of(results, is_valid)) {
+    return misuse("a member has at most " + std::to_string(kChecksMax) + " checks, and a name has " + kCheckNameRule);
+  }
+  own_.set_checks(results);
+  publish();
+  return success();
+}
+
+CheckResults MemberStates::checks(const NodeId& member) const {
+  const Member* const owner = s_.table.find(member);
+  return owner != nullptr ? checks_.results(*owner) : CheckResults{};
+}
+
 std::size_t MemberStates::keys() const noexcept {
   std::size_t count = s_.self->superseded ? 0 : own_.image().keys();
   for (const auto& [owner, held] : store_.all()) {
@@ -112,7 +128,14 @@ void MemberStates::on_written(bool on_disk) {
 }
 
 void MemberStates::publish() {
-  if (own_.sign_if_due()) spread(s_.id(), nullptr);
+  if (!own_.sign_if_due()) return;
+  spread(s_.id(), nullptr);
+  checks_.touch(s_.id());
+}
+
+void MemberStates::on_call_end() {
+  handover_.on_call_end();
+  checks_.on_call_end();
 }
 
 // --- heads ---
@@ -174,6 +197,7 @@ StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std
   const StateStore::Applied applied = store_.apply(head, delta, changed_bytes);
   if (applied != StateStore::Applied::yes) return applied;
   pulls_.on_applied(head.head.owner);
+  checks_.touch(head.head.owner);
   if (!rumor_from) return applied;
   const Member& owner = *s_.table.find(head.head.owner);
   for (std::uint32_t paid = 1; paid < budgets::state_head_cost(changed_bytes); ++paid) {
@@ -205,7 +229,9 @@ void MemberStates::take_answer(const Member& peer, const StateRequests::Step& st
   const NodeId& owner = step.head.owner;
   if (owner == s_.id()) handover_.on_held(peer, rank_of(step.head));
   WantItem missing;
-  if (store_.screen(step.head, rank_of(step.head), missing) != IntakeResult::accepted) return;
+  const IntakeResult screened = store_.screen(step.head, rank_of(step.head), missing);
+  if (screened == IntakeResult::orphaned && missing.kind == RumorKind::core) departed_.on_orphan(owner);
+  if (screened != IntakeResult::accepted) return;
   SignedHead head;
   const IntakeResult result = store_.verify(step.head, step.record, head);
   if (result == IntakeResult::forged) {
@@ -253,6 +279,7 @@ void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) {
 void MemberStates::check_owner(const Member& owner) {
   const bool was_held = store_.find(owner.id()) != nullptr;
   store_.check(owner);
+  checks_.touch(owner.id());
   pulls_.check(owner);
   if (was_held && store_.find(owner.id()) == nullptr) broadcast_.withdraw(owner.id(), kStateRumor);
 }
@@ -266,6 +293,7 @@ void MemberStates::on_member(const Member& member) {
 }
 
 void MemberStates::on_restart(const Member& member) {
+  checks_.touch(member.id());
   handover_.on_lost(member);
   repair_.on_returned(member);
   departed_.on_returned(member);
@@ -275,12 +303,14 @@ void MemberStates::on_credential(Member& member, bool /*is_restored*/) { check_o
 
 void MemberStates::on_erase(const Member& member) {
   store_.drop(member);
+  checks_.on_erase(member);
   pulls_.drop(member.id());
   repair_.on_erase(member.id());
   departed_.on_erase(member.id());
 }
 
 void MemberStates::on_name(const Member& member) {
+  checks_.touch(member.id());
   if (&member == s_.self) {
     if (has_started_) store_.report_name(member, own_.version(), own_.image());
   } else if (const StateStore::Held* const held = store_.find(member.id())) {
@@ -305,6 +335,7 @@ void MemberStates::on_timer() {
   repair_.on_timer();
   departed_.on_timer();
   handover_.on_timer();
+  checks_.on_timer();
 }
 
 std::optional<Instant> MemberStates::next_deadline() const {

@@ -3,7 +3,8 @@
 // The owner signs a head, which commits to all its entries (own_state.h). The head travels along the broadcast tree,
 // with its delta if that fits. A node applies and forwards a head only after its copy matches the signed root
 // (state_store.h). Without a usable delta it pulls one (state_pulls.h). Anti-entropy brings the rest (state_repair.h,
-// departed_states.h). A leave waits until another member holds the newest state (state_handover.h).
+// departed_states.h). A leave waits until another member holds the newest state (state_handover.h). The
+// results of health checks travel with the state (member_checks.h).
 //
 // The rate limit of an owner applies to rumors. It is charged after the signature check, so a forger cannot use it up.
 // It does not apply to answers, because this node sets their pace. So the newest head always arrives.
@@ -12,6 +13,7 @@
 // whose state it never serves, each of which causes StatePulls::kSourcesMax requests; delay a pull by its timeout.
 #pragma once
 
+#include "services/state/member_checks.h"
 #include "services/state/own_state.h"
 #include "services/state/state_change.h"
 #include "services/state/state_pulls.h"
@@ -34,6 +36,9 @@ class MemberStates final : public Service {
   Fallible<void> change(std::span<const StateChange> changes, Ticket ticket = kNoTicket);
   Fallible<void> check(std::span<const StateChange> changes) const;
   std::vector<StateView> views(std::string_view member, std::string_view prefix) const;
+  // See SetChecks and ReadChecks.
+  Fallible<void> set_checks(const CheckResults& results);
+  CheckResults checks(const NodeId& member) const;
   std::size_t keys() const noexcept;  // of all members
   const OwnState& own() const noexcept { return own_; }
   const StateStore& store() const noexcept { return store_; }
@@ -52,7 +57,7 @@ class MemberStates final : public Service {
   void on_channel_closed(const NodeId& peer) override;
   void on_start() override;
   bool delays_leave() const noexcept override { return handover_.delays_leave(); }
-  void on_call_end() override { handover_.on_call_end(); }
+  void on_call_end() override;
   void on_effect(const Effect& effect) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
@@ -79,6 +84,7 @@ class MemberStates final : public Service {
   DepartedStates departed_;
   StateHandover handover_;
   StateRepair repair_;
+  MemberChecks checks_;
   struct OpenChange {
     Ticket ticket;
     std::uint64_t version;  // of the image that has the change

@@ -76,6 +76,22 @@ NoticeType state_notice() {
           .fill_input = fill_input};
 }
 
+NoticeType checks_notice() {
+  const auto results_json = [](const Event& event) {
+    api::TextMap out;
+    for (const auto& [name, is_passing] : event.details<CheckResults>()) out.emplace(name, check_word(is_passing));
+    return api::to_json(out);
+  };
+  return {.kind = kChecksNotice,
+          .name = "checks",
+          .text = "The results of a member's health checks changed.",
+          .level = LogLevel::info,
+          .sentence = [](const Event& event) { return "health checks of " + member_text(event) + ": " + event.reason; },
+          .json = results_json,
+          .backlog = Backlog::newest_by_topic,
+          .fill_input = add_sender};
+}
+
 std::vector<Gauge> state_gauges(const Services& services) {
   return {{"state_keys", "Keys in the state of all members.", services.get<MemberStates>().keys()}};
 }
@@ -109,6 +125,13 @@ Fallible<void> ChangeState::begin(const Services& services, Ticket ticket) const
 std::vector<StateView> ReadStates::read(const Services& services) const {
   return services.get<MemberStates>().views(member, prefix);
 }
+
+Fallible<NoResult> SetChecks::run(const Services& services) const {
+  BOOST_OUTCOME_TRYV(services.get<MemberStates>().set_checks(results));
+  return NoResult{};
+}
+
+CheckResults ReadChecks::read(const Services& services) const { return services.get<MemberStates>().checks(member); }
 
 Fallible<void> SetStateKey::begin(const Services& services, Ticket ticket) const {
   return ChangeState{{{key, value}}}.begin(services, ticket);
@@ -181,7 +204,7 @@ void ListState::add_changes(const Event& event, LineQueue& lines) const {
 const ServiceInterface& state_interface() {
   static const ServiceInterface offered{.routes = {route_of<ListState>(), route_of<GetStateValue>(),
                                                    route_of<SetStateKey>(), route_of<ChangeStateKeys>()},
-                                        .notices = {state_notice()},
+                                        .notices = {state_notice(), checks_notice()},
                                         .gauges = state_gauges};
   return offered;
 }

@@ -3,6 +3,7 @@
 
 #include "services/operations/fields.h"
 #include "services/operations/interface.h"
+#include "services/state/check_results.h"
 #include "services/state/state_change.h"
 
 namespace quorumor {
@@ -39,6 +40,23 @@ struct ReadStates {
   std::string member{};  // only the members of this name, or the member of this id; empty for all
   std::string prefix{};
   using Result = std::vector<StateView>;
+
+  Result read(const Services& services) const;
+};
+
+// Replaces the results of this node's health checks. They are published as soon as the rate limit allows, and not
+// before the cluster has protocol-3. The error has `usage` if a name is wrong, or there are too many results.
+struct SetChecks {
+  CheckResults results{};
+  using Result = NoResult;
+
+  Fallible<Result> run(const Services& services) const;
+};
+
+// The results of a member's health checks, as member_checks.h defines them.
+struct ReadChecks {
+  NodeId member{};
+  using Result = CheckResults;
 
   Result read(const Services& services) const;
 };

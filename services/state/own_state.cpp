@@ -72,22 +72,42 @@ void OwnState::on_written(bool on_disk) {
   if (next) write(std::move(*next));
 }
 
-bool OwnState::needs_head() const noexcept {
-  if (!has_state_ || !s_.joined || s_.silent || claim_.awaits_generation()) return false;
+// Members show the checks of a departed member as failing, so a leaving node has nothing to add.
+void OwnState::set_checks(const CheckResults& results) {
+  if (!s_.leaving) checks_ = encode_check_results(results);
+}
+
+Payload OwnState::checks_to_publish() const noexcept {
+  return checks_ && has_all(cluster_features(s_), kProtocol3) ? checks_ : nullptr;
+}
+
+OwnState::Due OwnState::due() const noexcept {
+  const Payload checks = checks_to_publish();
+  if ((!has_state_ && !checks) || !s_.joined || s_.silent || claim_.awaits_generation()) return Due::nothing;
   const StateStore::Held* const held = store_.find(s_.id());
   const bool is_current = held != nullptr && held->image.last() == image_.last() &&
                           held->head.generation == s_.generation &&
                           held->head.serial == s_.self->credential->credential.serial;
-  return !is_current && has_all(cluster_features(s_), kProtocol2);
+  if (!is_current) return has_all(cluster_features(s_), kProtocol2) ? Due::state : Due::nothing;
+  return equal(bytes_of(held->image.checks()), bytes_of(checks)) ? Due::nothing : Due::checks;
 }
 
 std::optional<Instant> OwnState::next_deadline() const {
-  if (!needs_head()) return std::nullopt;
-  return s_.leaving ? s_.now : heads_.ready_at(rate(), cost_);
+  const Due what = due();
+  if (what == Due::nothing) return std::nullopt;
+  if (s_.leaving) return s_.now;
+  const Instant ready = heads_.ready_at(rate(), cost_);
+  return what == Due::checks ? std::max(ready, check_heads_.ready_at(check_rate())) : ready;
 }
 
 bool OwnState::sign_if_due() {
-  if (!needs_head() || (!heads_.take(s_.now, rate(), cost_) && !s_.leaving)) return false;
+  const Due what = due();
+  if (what == Due::nothing) return false;
+  const bool is_held_back = what == Due::checks && !check_heads_.allows(s_.now, check_rate());
+  if ((is_held_back || !heads_.take(s_.now, rate(), cost_)) && !s_.leaving) return false;
+  if (what == Due::checks) check_heads_.take(s_.now, check_rate());
+  has_state_ = true;
+  StateImage image = image_.with_checks(checks_to_publish());
   const StateStore::Held* const held = store_.find(s_.id());
   StateHead head;
   head.owner = s_.id();
@@ -96,11 +116,11 @@ bool OwnState::sign_if_due() {
   head.version = std::max(image_.last(), held != nullptr ? held->head.version + 1 : 0);
   head.at = std::clamp(s_.wall_now(), WallTime{}, kRecordTimeMax);
   head.size = static_cast<std::uint32_t>(image_.size());
-  head.root = image_.root();
+  head.root = image.root();
   // After a restart, members may hold the state already. If it is too large for a datagram, assume that they do.
-  const std::uint64_t first_start = image_.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
+  const std::uint64_t first_start = image.delta_size(0) <= kStateInlineMax ? 0 : image_.last();
   store_.put_own({head, rank_of(head), sign_state_head(s_.identity, s_.cluster, head), s_.identity.public_key()},
-                 image_, held != nullptr ? held->image.last() : first_start);
+                 std::move(image), held != nullptr ? held->image.last() : first_start);
   cost_ = 1;
   ++counters_["state_heads_signed"];
   return true;

@@ -6,6 +6,9 @@
 //  * Versions only rise within a process, and each process has its own generation. So no version is signed twice.
 //  * Above the rate limit, changes wait and share the next head. A leaving node signs at once.
 //  * A new generation or serial needs a new head, whose delta is empty.
+//  * The results of health checks are never stored: they end with the process, and a full disk cannot hold them back.
+//    Every head has the newest results. Heads for results alone have a lower rate limit. Results wait for protocol-3,
+//    because older releases refuse their entry.
 #pragma once
 
 #include "services/state/state_store.h"
@@ -32,7 +35,10 @@ class OwnState {
   // Members hold a head of this node. If this node has lost its file, an empty state must replace that head.
   void on_own_head() noexcept { has_state_ = true; }
 
-  bool needs_head() const noexcept;
+  void set_checks(const CheckResults& results);
+  bool has_checks() const noexcept { return checks_ != nullptr; }
+
+  bool needs_head() const noexcept { return due() != Due::nothing; }
   // Signs a head and puts it into the store, if one is due.
   bool sign_if_due();
   std::optional<Instant> next_deadline() const;
@@ -42,7 +48,12 @@ class OwnState {
       quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsGeneration, ReadsSelf, ReadsRing,
                       ReadsVerdicts, ReadsLive, ReadsJoined, ReadsLeaving, ReadsSilent, UsesOutputs>;
 
+  enum class Due : std::uint8_t { nothing, checks, state };
+
+  Due due() const noexcept;
+  Payload checks_to_publish() const noexcept;
   void write(StateImage image);
+  Rate check_rate() const noexcept { return budgets::own_check_heads({1s, s_.live}); }
   Rate rate() const noexcept { return budgets::own_state_heads({1s, s_.live}); }
 
   Needs s_;
@@ -55,7 +66,8 @@ class OwnState {
   std::optional<StateImage> waiting_;  // for the end of that write
   bool has_state_ = false;
   std::uint32_t cost_ = 1;  // of the next head
-  Gcra heads_;
+  Payload checks_;          // encoded
+  Gcra heads_, check_heads_;
 };
 
 }  // namespace quorumor

@@ -18,6 +18,10 @@ using StateChangeList = std::vector<StateChange>;
 // the member is forgotten or evicted, all its keys are deleted.
 inline constexpr Event::Kind kStateNotice{kFirstNoticeKind + 1};
 
+// The results of the health checks of the member `id` (perhaps this node) have changed. The detail has all its
+// CheckResults (check_results.h). `large` has a line for each, "web passing", and is null if there are none.
+inline constexpr Event::Kind kChecksNotice{kFirstNoticeKind + 8};
+
 // Handlers run once for each changed key. This returns an event for one change, with the key as its topic and the value
 // as its `large` payload, which is null after a deletion.
 Event state_key_event(const Event& notice, const StateChange& change);

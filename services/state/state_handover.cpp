@@ -47,8 +47,9 @@ void StateHandover::on_probe_acked(const Member& member) {
   if (!holds_newest(member) && is_crowded()) offer(member);
 }
 
-// A node that is alone has nobody to wait for, and its state is on its disk.
+// A node that is alone has nobody to wait for, and its state is on its disk. The results of checks end with the leave.
 bool StateHandover::is_unconfirmed() const noexcept {
+  if (own_.has_checks() && own_.accepted().last() == 0) return false;
   const bool is_unsigned = own_.needs_head() || own_.accepted().last() != own_.image().last();
   if (!is_unsigned && store_.find(s_.id()) == nullptr) return false;
   bool has_others = false;

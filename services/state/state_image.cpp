@@ -25,6 +25,13 @@ std::shared_ptr<const StateEntry> make_entry(std::string_view key, std::uint64_t
 
 bool is_same_value(const Payload& a, const Payload& b) noexcept { return a == b || (a && b && *a == *b); }
 
+void write_state_entry(Writer& writer, const StateEntry& entry) {
+  writer.u64(entry.version);
+  writer.bytes8(as_bytes(entry.key));
+  writer.u32(entry.value ? static_cast<std::uint32_t>(entry.value->size()) : kTombstoneSize);
+  writer.raw(bytes_of(entry.value));
+}
+
 }  // namespace
 
 bool is_state_key(std::string_view key) noexcept {
@@ -33,9 +40,10 @@ bool is_state_key(std::string_view key) noexcept {
 }
 
 Digest StateImage::root() const {
-  ByteVector listed(8 + entries_.size() * sizeof(Digest));
+  ByteVector listed(8 + (entries_.size() + (checks_ ? 1 : 0)) * sizeof(Digest));
   Writer writer(listed);
   writer.u64(floor_);
+  if (checks_) writer.raw(checks_->digest);
   for (const auto& entry : entries_) writer.raw(entry->digest);
   return hash("quorumor state root", {listed});
 }
@@ -44,6 +52,12 @@ Payload StateImage::find(std::string_view key) const {
   const auto is_before = [key](const auto& entry) { return entry->key < key; };
   const auto found = std::partition_point(entries_.begin(), entries_.end(), is_before);
   return found != entries_.end() && (*found)->key == key ? (*found)->value : nullptr;
+}
+
+StateImage StateImage::with_checks(Payload checks) const {
+  StateImage image = *this;
+  image.checks_ = checks ? make_entry({}, 0, std::move(checks)) : nullptr;
+  return image;
 }
 
 // Of two entries with one key, set_union takes that of the first range.
@@ -114,7 +128,7 @@ std::uint64_t StateImage::start_of(std::uint64_t after) const noexcept {
 
 std::size_t StateImage::delta_size(std::uint64_t after) const noexcept {
   const std::uint64_t start = start_of(after);
-  std::size_t size = kStateDeltaOverhead;
+  std::size_t size = kStateDeltaOverhead + (checks_ ? kStateEntryOverhead + checks_->value->size() : 0);
   for (const auto& entry : entries_) {
     if (entry->version > start) size += kStateEntryOverhead + entry->key.size() + bytes_of(entry->value).size();
   }
@@ -127,12 +141,9 @@ ByteVector StateImage::delta(std::uint64_t after) const {
   Writer writer(out);
   writer.u64(start);
   writer.u64(floor_);
+  if (checks_) write_state_entry(writer, *checks_);
   for (const auto& entry : entries_) {
-    if (entry->version <= start) continue;
-    writer.u64(entry->version);
-    writer.bytes8(as_bytes(entry->key));
-    writer.u32(entry->value ? static_cast<std::uint32_t>(entry->value->size()) : kTombstoneSize);
-    writer.raw(bytes_of(entry->value));
+    if (entry->version > start) write_state_entry(writer, *entry);
   }
   return out;
 }
@@ -143,17 +154,24 @@ std::optional<StateImage> StateImage::patched(Bytes delta) const {
   const std::uint64_t floor = reader.u64();
   if (reader.failed() || start > last_ || delta.size() > state_delta_max(kStateSizeMax)) return std::nullopt;
   Entries newer;
+  std::shared_ptr<const StateEntry> checks;
   while (reader.left() > 0) {
     const std::uint64_t version = reader.u64();
     const std::string_view key = as_text(reader.bytes8());
     const std::uint32_t size = reader.u32();
     const Bytes value = reader.raw(size == kTombstoneSize ? 0 : size);
+    const bool is_first = newer.empty() && !checks;
+    if (is_first && key.empty() && version == 0 && size <= kCheckResultsSizeMax && !reader.failed()) {
+      checks = make_entry({}, 0, make_payload(value));
+      continue;
+    }
     const bool is_in_order = newer.empty() || newer.back()->key < key;
     if (reader.failed() || version <= start || !is_state_key(key) || !is_in_order) return std::nullopt;
     if (newer.size() == kStateKeysMax + kStateTombstonesMax) return std::nullopt;
     newer.push_back(make_entry(key, version, size == kTombstoneSize ? nullptr : make_payload(value)));
   }
   StateImage image = make(start == 0 ? std::move(newer) : merged(newer), floor);
+  image.checks_ = std::move(checks);
   const std::size_t tombstones = image.entries_.size() - image.keys_;
   if (image.keys_ > kStateKeysMax || tombstones > kStateTombstonesMax || image.size_ > kStateSizeMax) {
     return std::nullopt;

@@ -3,11 +3,15 @@
 // Each entry has the version that last changed it, and a deleted key stays as a tombstone. So any holder of an image
 // can produce the delta for any older version, back to `floor`. The root commits to all of it. Pure; entries are shared
 // between images and never change.
+//
+// The results of the owner's health checks are one more entry, under the empty key, which no application can use. They
+// belong to a process and not to its file, so they have no version, are in every delta, and count towards no limit.
 #pragma once
 
 #include "crypto/identity/cluster.h"
 #include "crypto/primitives/hash.h"
 #include "membership/parts/output.h"
+#include "services/state/check_results.h"
 #include "services/state/state_change.h"
 
 #include <memory>
@@ -27,7 +31,7 @@ inline constexpr std::size_t kStateEntryOverhead = 8 + 1 + 4;
 // The longest delta of a state with `size` bytes of keys and values.
 constexpr std::size_t state_delta_max(std::size_t size) noexcept {
   return kStateDeltaOverhead + size + kStateKeysMax * kStateEntryOverhead +
-         kStateTombstonesMax * (kStateEntryOverhead + kStateKeyMax);
+         kStateTombstonesMax * (kStateEntryOverhead + kStateKeyMax) + kStateEntryOverhead + kCheckResultsSizeMax;
 }
 inline constexpr std::size_t kStateFileMax = state_delta_max(kStateSizeMax) + 128;
 
@@ -50,7 +54,10 @@ class StateImage {
   std::size_t size() const noexcept { return size_; }           // bytes of keys and values, without tombstones
   std::size_t keys() const noexcept { return keys_; }           // without tombstones
   Digest root() const;
-  Payload find(std::string_view key) const;  // null if the key is absent
+  Payload find(std::string_view key) const;                                       // null if the key is absent
+  Payload checks() const noexcept { return checks_ ? checks_->value : nullptr; }  // as encoded; null if there are none
+  // Requires: at most kCheckResultsSizeMax bytes, or null.
+  StateImage with_checks(Payload checks) const;
 
   // Applies the owner's changes; of two for one key the later counts. Each effective change gets the next version
   // after `version`. The result may exceed the limits. Requires: valid keys; version >= last().
@@ -71,6 +78,7 @@ class StateImage {
   static StateImage make(Entries entries, std::uint64_t floor);
 
   Entries entries_;
+  std::shared_ptr<const StateEntry> checks_;
   std::uint64_t floor_ = 0;  // tombstones up to this version are dropped
   std::uint64_t last_ = 0;
   std::size_t size_ = 0;

@@ -26,6 +26,11 @@ constexpr Rate state_heads(const Crowd& c) {
 constexpr Rate own_state_heads(const Crowd& c) {
   return {90, Duration{1s} * std::max<std::int64_t>(10, c.over(1, 16'384)), 20};
 }
+// Heads that only change the results of health checks get a third of that, and at most one a second. They count as
+// the owner's heads too, so flapping checks leave it two thirds.
+constexpr Rate own_check_heads(const Crowd& c) {
+  return {30, Duration{1s} * std::max<std::int64_t>(30, c.over(1, 16'384)), 8};
+}
 // A head counts once, and once more for each 16 KiB that it changes.
 constexpr std::uint32_t state_head_cost(std::size_t changed_bytes) noexcept {
   return static_cast<std::uint32_t>(std::min<std::size_t>(1 + (changed_bytes >> 14), own_state_heads({}).burst()));

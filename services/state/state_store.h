@@ -67,7 +67,7 @@ class StateStore {
   void report_name(const Member& owner, std::uint64_t version, const StateImage& image) const;
 
  private:
-  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsSelf, ReadsTable, ReadsVerdicts,
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsSelf, ReadsTable, ReadsRing, ReadsVerdicts,
                                 ReadsAblation, UsesCounters, UsesOldKey, UsesOutputs>;
 
   void put(Held held);

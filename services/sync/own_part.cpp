@@ -23,8 +23,9 @@ using RingGiving =
 
 // The ring as it is handed to an authenticated peer: announcements, their signers' credentials and keys; beside
 // the live epochs those that have retired and can still be read, as far as there is room. Keys only of epochs whose
-// revocations this node knows. The views point into the state and into `storage`. Contains secrets.
-StreamMessage make_ring(const RingGiving& state, std::vector<ByteVector>& storage) {
+// revocations this node knows, and of post-quantum epochs only for a hybrid stream. The views point into the state and
+// into `storage`. Contains secrets.
+StreamMessage make_ring(const RingGiving& state, bool is_hybrid, std::vector<ByteVector>& storage) {
   StreamMessage out;
   storage.reserve(storage.size() + 2 * kLiveEpochsMax);  // the views must not move
   out.kind = StreamKind::ring;
@@ -44,7 +45,7 @@ StreamMessage make_ring(const RingGiving& state, std::vector<ByteVector>& storag
   }
   // An epoch of a chain that this node has left may state features, which members of protocol 1 cannot decode.
   std::erase_if(chosen, [held = epoch_features(state.ring)](const Keyring::Entry* entry) {
-    return !has_all(held, entry->announcement.announcement.parameters.features & kSupportedFeatures);
+    return !has_all(held, announced_features(entry->announcement.announcement));
   });
   std::sort(chosen.begin(), chosen.end(), [](const auto* a, const auto* b) { return a->stands_before(*b); });
   bool may_know = true;
@@ -59,7 +60,7 @@ StreamMessage make_ring(const RingGiving& state, std::vector<ByteVector>& storag
     storage.push_back(join_record(entry->announcement.content, entry->announcement.signature));
     view.announcement = storage.back();
     view.signer = credential;
-    if (may_know) view.key = entry->key.key.bytes();
+    if (may_know && (is_hybrid || !entry->is_post_quantum())) view.key = entry->key.key.bytes();
     out.ring.entries.push_back(view);
   }
   return out;
@@ -75,9 +76,9 @@ void add_retirement(const RingGiving& state, std::vector<ByteVector>& storage, S
   rumors.rumors.push_back({RumorKind::announcement, storage.back(), {}});
 }
 
-void append_ring(const RingGiving& state, ByteVector& out) {
+void append_ring(const RingGiving& state, bool is_hybrid, ByteVector& out) {
   std::vector<ByteVector> storage;
-  append_stream_message(make_ring(state, storage), out);
+  append_stream_message(make_ring(state, is_hybrid, storage), out);
   StreamMessage retirement;
   retirement.kind = StreamKind::rumors;
   add_retirement(state, storage, retirement);
@@ -133,7 +134,8 @@ void append_reserved(ByteVector& out) {
 
 // Both members' claims are told in any case, so the trees leave them out: a claim is often new since the last sync, and
 // its owner may not know its own past.
-void OwnPart::begin(Features peer_features, bool tells_all, ByteVector& out) {
+void OwnPart::begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out) {
+  is_hybrid_ = is_hybrid;
   if (may_send_reserved(s_, peer_features)) append_reserved(out);
   append_belief(s_, peer_, out);
   const auto& all = s_.table.all();
@@ -170,7 +172,8 @@ std::optional<StreamKind> OwnPart::append_chunk(ByteVector& out) {
   if (are_verdicts_told && !is_ring_told_) {
     append_if_any(chunk, out);
     size = 0;
-    append_ring(s_, out);  // without a ring, an empty one: the peer gives its own, whichever of the two dialled
+    append_ring(s_, is_hybrid_,
+                out);  // without a ring, an empty one: the peer gives its own, whichever of the two dialled
     is_ring_told_ = true;
   }
   if (are_verdicts_told) add_members(chunk, size);

@@ -34,8 +34,9 @@ class OwnPart {
           const NodeId& peer)
       : s_(needs), store_(store), events_sent_(events_sent), comparison_(comparison), peer_(peer) {}
 
-  // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself.
-  void begin(Features peer_features, bool tells_all, ByteVector& out);
+  // Appends what precedes the first chunk. `tells_all`: the peer knows no member but itself. `is_hybrid`: the stream
+  // may carry the keys of post-quantum epochs.
+  void begin(Features peer_features, bool tells_all, bool is_hybrid, ByteVector& out);
   // Appends the next chunk. If it is the last of this turn, returns the message that it ends with: `done` or `over`.
   std::optional<StreamKind> append_chunk(ByteVector& out);
   std::size_t members_told() const noexcept { return members_told_; }  // other than the two sides
@@ -57,6 +58,7 @@ class OwnPart {
   NodeId peer_;
   std::size_t verdicts_told_ = 0, members_told_ = 0;
   bool is_ring_told_ = false;
+  bool is_hybrid_ = false;
   std::vector<std::uint64_t>
       renewed_;  // members with a credential that no leaf covers yet; prefixes of ids, last first
   std::vector<std::uint64_t> members_;  // likewise

@@ -21,7 +21,7 @@ std::optional<SignedAnnouncement> verified(const RingTaking& state, const Keyrin
   if (!is_signed_record(entry.announcement) || !is_signed_record(entry.signer)) return std::nullopt;
   const auto signer = verify_credential(state.authorities, content_of(entry.signer), signature_of(entry.signer));
   if (!signer || !signer.value().credential.has_role(kKeymasterRole)) return std::nullopt;
-  auto announcement = verify_announcement(signer.value().credential.identity, state.cluster,
+  auto announcement = verify_announcement(signer.value().credential.identity, state.ring.cluster(),
                                           content_of(entry.announcement), signature_of(entry.announcement));
   if (!announcement || announcement.value().announcement.signer != signer.value().credential.id) return std::nullopt;
   const bool is_drawn = ring.has_verified(announcement.value().digest()) ||
@@ -252,7 +252,7 @@ bool meet(const Line& one, const Line& other) {
 }
 
 bool begin_from(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
-  Keyring fresh(state.cluster);
+  Keyring fresh(state.ring.cluster());
   if (!accept_entries(state, fresh, theirs, {giver, true})) return false;
   const Keyring::Entry* newest = fresh.newest_with_key();
   if (newest == nullptr) return true;
@@ -263,7 +263,7 @@ bool begin_from(const RingTaking& state, const RingView& theirs, const NodeId& g
 
 // The giver's chain takes the place of this node's own, for example because an operator has named it.
 bool adopt_ring(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
-  Keyring fresh(state.cluster);
+  Keyring fresh(state.ring.cluster());
   if (!accept_entries(state, fresh, theirs, {giver, true})) return false;
   const Keyring::Entry* newest = fresh.newest_with_key();
   if (newest == nullptr) return true;
@@ -309,12 +309,21 @@ Digest floor_question(const Keyring& ring) {
   return hash("quorumor presumed floor", {number});
 }
 
+// A tunnel carries no post-quantum key, so the keys in it may end at a branch that the giver has left.
+bool shows_own_newest(const Keyring& ring, const RingView& theirs) {
+  const Keyring::Entry* const newest = ring.newest_with_key();
+  return newest != nullptr && std::ranges::any_of(theirs.entries, [newest](const RingEntryView& entry) {
+           return entry.key.empty() &&
+                  announcement_digest(content_of(entry.announcement)) == newest->announcement.digest();
+         });
+}
+
 // Others confirm what one member's word began, or contradict it; what three contradict does not outlive that.
 bool reconsider(const RingTaking& state, const RingView& theirs, const NodeId& giver) {
   const Line shown = line_of(theirs);
   if (shown.empty()) return true;
   if (!meet(shown, line_of(state.ring))) {
-    if (shows_outlaw(state, theirs)) return true;
+    if (shows_outlaw(state, theirs) || shows_own_newest(state.ring, theirs)) return true;
     if (!agree_on(state, theirs, giver, shown.front(), Grafts::kAgreeing)) return true;
     state.provisional.start_over();
     ++state.counters.chains_left;

@@ -1,5 +1,7 @@
 #include "services/sync/sessions.h"
 
+#include "membership/spread/overload.h"
+#include "services/events/sync_progress.h"
 #include "services/sync/own_part.h"
 #include "services/sync/ring_exchange.h"
 #include "services/sync/turns.h"
@@ -60,6 +62,7 @@ Sessions::~Sessions() = default;
 // --- the beginning -------------------------------------------------------------------------------------------------
 
 Sessions::Session& Sessions::add(Connection& connection, Purpose purpose, SyncCause cause) {
+  if (purpose != Purpose::probe) s_.services.get<SyncProgress>().on_begun();
   return *sessions_.emplace(connection.id, std::make_unique<Session>(connection, purpose, cause)).first->second;
 }
 
@@ -69,7 +72,7 @@ bool Sessions::dial(const Endpoint& to, Purpose purpose, std::optional<Duration>
   for (const auto& [id, session] : sessions_) {
     if (session->connection.is_inbound()) continue;
     if (session->connection.endpoint == to) {
-      const bool is_slow = s_.now - session->connection.moved_at >= kSlow;
+      const bool is_slow = s_.now - session->connection.moved_at >= kSlow && !s_.services.get<Overload>().is_on();
       if (purpose != Purpose::join || !is_slow || ++slow > 1) return false;
     }
     probes += session->purpose == Purpose::probe ? 1 : 0;
@@ -313,7 +316,8 @@ void Sessions::send_next_chunk(Session& session) {
   if (!session.part) {
     intake_.adapt_own_claim();  // the keyring may have come in this very call
     session.part.emplace(s_, event_store_, events_sent_, session.comparison, session.peer());
-    session.part->begin(connection.peer_features, session.tells_all, connection.out);
+    session.part->begin(connection.peer_features, session.tells_all, connection.tls == Connection::Tls::hybrid,
+                        connection.out);
     if (connection.is_inbound() && !session.tells_all) differences(session).begin();
   }
   if (const auto end = session.part->append_chunk(connection.out)) {
@@ -349,6 +353,7 @@ void Sessions::on_closed(Connection& connection) {
   if (synced) confirm_alike(session);
   // Who has no ring has seen nothing of the cluster either: another side of the story is still missing.
   if (synced && session.peer_has_ring) s_.note_synced(session.peer());
+  if (session.purpose != Purpose::probe) s_.services.get<SyncProgress>().on_ended(s_.synced_with.size());
   if (!connection.is_inbound() || synced) {
     s_.effects.post(StreamEnded{connection.endpoint, session.purpose, session.succeeded, connection.refusal,
                                 session.peer(), connection.is_inbound(), connection.refused_here, session.peer_has_ring,

@@ -65,7 +65,7 @@ class Sessions final : public StreamProber, private ConnectionUser {
 
  private:
   struct Session;
-  bool serves(const Hello& hello) const override { return !hello.channels; }
+  bool serves(const Hello& hello) const override { return !hello.channels && !hello.watch; }
   bool admits(const Credential& peer, const Hello& hello) override;
   void on_connected(Connection& connection) override;
   void on_open(Connection& connection, const Hello& hello) override;

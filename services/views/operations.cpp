@@ -72,6 +72,7 @@ api::WholeView whole_view_of(const ViewStatus& status, const Among& among) {
                      .beta = beta_text(view.beta_ppm),
                      .in_touch = status.in_touch,
                      .reason = api::only_if(!status.reason.empty(), status.reason)};
+  out.lease_ms = view.lease.count();
   out.voting = view.voting == Voting::named ? "named" : "everybody";
   if (const ViewMember* const leader = leader_of(view, among)) out.leader = leader->name;
   for (const ViewMember& member : view.members) {

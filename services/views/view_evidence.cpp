@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/names.h"
 #include "membership/state/transitions.h"
+#include "services/crashes/crashes.h"
 #include "services/views/view_roles.h"
 
 #include <algorithm>
@@ -13,12 +14,16 @@ namespace {
 
 constexpr int kLostToAccept = 5, kLostToPropose = 6;  // of kChecksKept
 constexpr int kLostToStayOut = 8;                     // without accusations; rare on a network that loses a fifth
+constexpr int kDecisionPeriods = 10;                  // that a removal may take after the member has recovered
 constexpr unsigned kLastTwo = 0b11, kLastThree = 0b111;
 constexpr int kSilentToAccept = 4, kSilentToPropose = 5;  // periods in a row, with named voters
 
 bool is_answering(const Member& member) noexcept { return member.counts() && !member.is_failed(); }
 
 }  // namespace
+
+ViewEvidence::ViewEvidence(const ServiceHost& host, const ViewPtr& view, ViewOutbox& outbox)
+    : s_(host), transitions_(host.transitions), crashes_(host.services.get<Crashes>()), view_(view), outbox_(outbox) {}
 
 // --- collecting ---
 
@@ -32,6 +37,10 @@ void ViewEvidence::attend(const Member& member) {
   Record& record = records_[member.id()];
   note_accusers(record, member);
   if (!member.is_live()) record.has_view = false;
+  if (member.core && member.is_failed() && view_->find(member.id()) != nullptr) {
+    record.failed_at = s_.now;
+    record.silent_process = member.core->core.at.generation;
+  }
   if (record.is_quarantined && !is_answering(member)) record.quiet_since = s_.now;
 }
 
@@ -78,6 +87,10 @@ void ViewEvidence::on_change(const ViewChange& change) {
     if (is_signed_departure(removal.reason)) continue;
     record.removals = std::min(record.removals, kDoublingsMax) + 1;
     record.is_quarantined = true;
+    // The member may have restarted during the decision.
+    const Member* const member = s_.table.find(removal.id);
+    if (!record.failed_at && member != nullptr && member->core)
+      record.silent_process = member->core->core.at.generation;
     record.quiet_since = s_.now;
   }
   for (const ViewMember& added : change.added) {
@@ -110,6 +123,9 @@ void ViewEvidence::end_check(Record& record, bool in_touch) const {
 
 void ViewEvidence::age(const NodeId& id, Record& record, const Member& member) const {
   const Instant lately = s_.now - kLatelyPeriods * s_.config.probe_interval;
+  if (record.failed_at && member.is_failed()) record.failed_at = s_.now;
+  if (record.failed_at && s_.now >= *record.failed_at + kDecisionPeriods * s_.config.probe_interval)
+    record.failed_at.reset();
   // The accusations of a member that is out and gone change nothing, and there may be thousands of such members.
   if (member.is_live() || view_->find(id) != nullptr) note_accusers(record, member);
   if (std::erase_if(record.accusers, [&](const Witness& witness) { return witness.heard_at < lately; }) != 0) {
@@ -151,6 +167,7 @@ void ViewEvidence::watch_leaders() {
 
 bool ViewEvidence::needs_check(const Record& record, const Member& member) const {
   if (&member == s_.self || departure_of(member.id(), &member)) return false;
+  if (transitions_.awaits(member) || s_.ring.newest() == nullptr) return false;  // no check could be answered
   if (view_->find(member.id()) == nullptr) return is_answering(member) && (record.is_quarantined || !record.has_view);
   if (record.is_accused || member.state == MemberState::dead || is_superseded(s_, member)) return true;
   return view_->voting == Voting::named && (record.is_watched || (record.lost & 1) != 0 || is_doubted(member));
@@ -162,8 +179,9 @@ bool ViewEvidence::is_open(const NodeId& id, const Record& record, const Member*
   if (member == nullptr) return entry != nullptr;
   if (!record.accusers.empty() || record.removals != 0) return true;
   if (entry == nullptr) return member->is_live();
-  return record.is_checked || member->state != MemberState::alive || is_doubted(*member) ||
-         is_superseded(s_, *member) || departure_of(id, member) || is_outdated(*entry, *member);
+  return record.is_checked || record.failed_at || member->is_failed() || crashes_.is_refusing(*member) ||
+         member->state != MemberState::alive || is_doubted(*member) || is_superseded(s_, *member) ||
+         departure_of(id, member) || is_outdated(*entry, *member);
 }
 
 void ViewEvidence::on_period(bool is_voter, bool in_touch) {
@@ -246,10 +264,9 @@ std::optional<RemovalReason> ViewEvidence::failure_of(const Record& record, cons
   const bool is_strict = standard == Standard::to_propose;
   const int silent = is_strict ? kSilentToPropose : kSilentToAccept;
   if (view_->voting == Voting::named && std::countr_one(record.lost) >= silent) return RemovalReason::silent;
-  // Older voters would refuse to remove a member that answers.
-  if (is_displaced(member) && may_answer(member) && has_all(cluster_features(s_), kProtocol3)) {
-    return RemovalReason::silent;
-  }
+  // Older voters would refuse these removals.
+  const bool is_gone = crashes_.has_crashed(member) || (is_displaced(member) && may_answer(member));
+  if (is_gone && has_all(cluster_features(s_), kProtocol3)) return RemovalReason::silent;
   if ((record.lost & kLastTwo) == kLastTwo) {
     const bool is_dead = member.state == MemberState::dead || is_superseded(s_, member);
     if (is_dead || (!is_strict && transitions_.judge(member).condemned)) return RemovalReason::silent;
@@ -282,8 +299,19 @@ std::optional<RemovalReason> ViewEvidence::reason_to_remove(const NodeId& id, St
   return s_.floors.find(id) != nullptr ? std::optional(RemovalReason::silent) : std::nullopt;
 }
 
-bool ViewEvidence::is_kept_out(const Record& record, Standard standard) const {
+// Older voters would refuse the return.
+bool ViewEvidence::has_second_chance(const Record& record) const {
+  return record.removals == 1 && has_all(cluster_features(s_), kProtocol3);
+}
+
+bool ViewEvidence::is_self_quarantined() const {
+  const Record& record = record_of(s_.id());
+  return record.is_quarantined && !has_second_chance(record);
+}
+
+bool ViewEvidence::is_kept_out(const Record& record, const Member& member, Standard standard) const {
   if (!record.is_quarantined) return false;
+  if (has_second_chance(record) && member.core && member.core->core.at.generation > record.silent_process) return false;
   const Duration whole = view_quarantine(s_.config) * (1 << (record.removals - 1));
   return s_.now < record.quiet_since + (standard == Standard::to_propose ? whole : whole * 3 / 4);
 }
@@ -291,7 +319,8 @@ bool ViewEvidence::is_kept_out(const Record& record, Standard standard) const {
 bool ViewEvidence::is_candidate(const NodeId& id) const {
   const Member* const member = s_.table.find(id);
   if (member == nullptr || member == s_.self || view_->find(id) != nullptr || is_superseded(s_, *member)) return false;
-  return is_answering(*member) && !departure_of(id, member) && !is_kept_out(record_of(id), Standard::to_propose);
+  return is_answering(*member) && !departure_of(id, member) &&
+         !is_kept_out(record_of(id), *member, Standard::to_propose);
 }
 
 // A name stands for one member in a view, so its former holder goes first, or in the same change.
@@ -312,7 +341,7 @@ std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard 
   } else if (member == s_.self) {
     // The others know whether this node is in quarantine, so they propose it.
     if (standard == Standard::to_propose && view_->voters.size() > 1) return std::nullopt;
-  } else if (!is_last_resort && is_kept_out(record, standard)) {
+  } else if (!is_last_resort && is_kept_out(record, *member, standard)) {
     return std::nullopt;
   } else if (standard == Standard::to_propose) {
     // A voter without the view would count against the quorum.
@@ -325,7 +354,8 @@ std::optional<ViewMember> ViewEvidence::entry_to_add(const NodeId& id, Standard 
 bool ViewEvidence::is_in_doubt(const NodeId& id) const {
   const Member* const member = s_.table.find(id);
   if (member == nullptr || view_->find(id) == nullptr) return false;
-  if (member->state == MemberState::alive) return (record_of(id).lost & kLastThree) != 0;
+  if (member->state == MemberState::alive)
+    return (record_of(id).lost & kLastThree) != 0 || crashes_.is_refusing(*member);
   return member->state == MemberState::suspect || s_.now < member->state_since + transitions_.window_min();
 }
 

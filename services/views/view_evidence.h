@@ -7,12 +7,14 @@
 //  * if k observers accused it lately, at any incarnations, and half of this voter's last ten checks got no answer;
 //  * if no claim of it has reached this voter for half of kLatelyPeriods, although a quorum was in reach. Nobody can
 //    accuse such a member, which an order may have named;
+//  * with protocol-3, if it has failed early at this voter (services/crashes/crashes.h);
 //  * if another member has its name now (membership/parts/names.h);
 //  * with named voters, if this voter's checks of it got no answer for five periods. Its observers may have vanished
 //    with it. While any member is in doubt, the voter also checks the members that would lead next.
 // A check is a ping of this service. Where everybody votes, a voter sends one a period to each member that k observers
 // accused lately, so fewer liars cause none. After a removal without a signed departure, the member stays out until it
-// has been quiet for `view_quarantine`, doubled for each earlier removal.
+// has been quiet for `view_quarantine`, doubled for each earlier removal. With protocol-3, a new process of
+// the member is exempt after the first removal.
 //
 // A voter needs more evidence to propose a change than to accept it, so honest proposals pass although voters differ.
 //
@@ -25,6 +27,8 @@
 
 namespace quorumor {
 
+class Crashes;
+
 enum class Standard : std::uint8_t { to_accept, to_propose };
 
 class ViewEvidence {
@@ -36,8 +40,7 @@ class ViewEvidence {
   static constexpr std::size_t kRepeatedMax = 256;  // checks at a time
 
   // `view` must outlive this object. All calls require that it is not null.
-  ViewEvidence(const ServiceHost& host, const ViewPtr& view, ViewOutbox& outbox)
-      : s_(host), transitions_(host.transitions), view_(view), outbox_(outbox) {}
+  ViewEvidence(const ServiceHost& host, const ViewPtr& view, ViewOutbox& outbox);
 
   // Something about the member has changed.
   void attend(const Member& member);
@@ -67,7 +70,8 @@ class ViewEvidence {
   // A live member is not in the view, and nothing counts against it.
   bool is_candidate(const NodeId& id) const;
   bool is_reachable(const ViewVoter& voter) const;
-  bool is_quarantined(const NodeId& id) const { return record_of(id).is_quarantined; }
+  // For a process that the view has not listed yet.
+  bool is_self_quarantined() const;
 
  private:
   struct Record {
@@ -78,6 +82,8 @@ class ViewEvidence {
     bool is_checked = false, has_replied = false;  // in this period
     bool has_view = false;                         // so it could vote at once
     bool is_watched = false;                       // it would lead soon, and another member is in doubt
+    std::optional<Instant> failed_at{};            // when it was last seen as failed, if lately
+    Generation silent_process{};                   // the one that failed then, or that was removed
     unsigned removals = 0;
     bool is_quarantined = false;
     Instant quiet_since{};
@@ -96,12 +102,14 @@ class ViewEvidence {
   bool is_outdated(const ViewMember& entry, const Member& member) const;
   std::optional<RemovalReason> departure_of(const NodeId& id, const Member* member) const;
   std::optional<RemovalReason> failure_of(const Record& record, const Member& member, Standard standard) const;
-  bool is_kept_out(const Record& record, Standard standard) const;
+  bool has_second_chance(const Record& record) const;
+  bool is_kept_out(const Record& record, const Member& member, Standard standard) const;
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsContacts, ReadsFloors, ReadsVerdicts, UsesPolicy,
         ReadsLeaving, ReadsRing>
       s_;
   const Transitions& transitions_;
+  const Crashes& crashes_;
   const ViewPtr& view_;
   ViewOutbox& outbox_;
   std::map<NodeId, Record> records_;

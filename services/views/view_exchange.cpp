@@ -107,10 +107,13 @@ bool Views::dispatch(const Member& sender, const ViewMessage& message) {
 void Views::on_check(const Member& sender, const ViewMessage::Check& check) {
   // See view_leave.h and view_poll.h.
   if (check.ticket == kLeaveTicket && voter_ && voter_->may_add(sender.id())) return;
+  // The reply lets the member go, and its signed leave may have been lost. So it must not count as a new voter.
+  if (check.ticket == kLeaveTicket && view() && !view()->lists(sender.id())) able_.on_reply(sender, false);
   if (!view() || log_.is_orphaned() || (check.ticket == kPollTicket && !view()->lists(s_.id()))) {
     return outbox_.send_without_view(sender.id(), ViewMessage::Reply{check.ticket});
   }
-  outbox_.send(sender.id(), ViewMessage::Reply{check.ticket, view()->digest, file_.is_on_disk() && !is_disk_failing()});
+  const bool is_able = file_.is_on_disk() && !is_disk_failing() && (!s_.leaving || view()->lists(s_.id()));
+  outbox_.send(sender.id(), ViewMessage::Reply{check.ticket, view()->digest, is_able});
 }
 
 void Views::on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply) {
@@ -211,6 +214,7 @@ Views::Taking Views::take(const Member& sender, const ViewNumber& held, const Pa
       const ViewPtr before = view();
       ViewPtr confirmed = view_digest(bytes) == parcel.digest ? decode_view(bytes) : nullptr;
       if (!confirmed || confirmed->number != parcel.number) return Taking::forged;
+      if (!is_era_of_term(parcel.number.era, s_.authorities)) return Taking::forged;
       if (confirmed->voting != poll_.voting()) return Taking::unproven;  // the poll asked the wrong witnesses
       // A newcomer that a liar's view lists would be a witness for it.
       if (!before && poll_.had_few_holders() && confirmed->lists(s_.id())) return Taking::unproven;

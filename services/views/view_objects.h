@@ -18,7 +18,8 @@ QUORUMOR_JSON_OBJECT(NamedVoter, (Text, name), (Text, id), (bool, reachable));
 QUORUMOR_JSON_OBJECT(WholeView, (Text, view), (std::uint64_t, token), (std::uint32_t, era), (std::uint32_t, count),
                      (Text, digest), (optional<Text>, leader), (Count, size), (Count, voters), (Count, quorum),
                      (Count, tolerated), (Count, liars), (Text, beta), (bool, in_touch), (optional<Text>, reason),
-                     (vector<ViewEntry>, members), (Text, voting), (vector<NamedVoter>, named_voters));
+                     (vector<ViewEntry>, members), (Text, voting), (vector<NamedVoter>, named_voters),
+                     (Integer, lease_ms));
 // POST /v1/view/retire
 QUORUMOR_JSON_OBJECT(VoteRetirement, (bool, retired));
 // GET /v1/leader

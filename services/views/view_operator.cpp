@@ -1,5 +1,6 @@
 // What operators ask of the service of agreed views, and what it tells them.
 #include "base/text.h"
+#include "crypto/identity/evidence_chain.h"
 #include "membership/parts/cluster_features.h"
 #include "membership/state/self_claim.h"
 #include "services/views/view_objects.h"
@@ -132,7 +133,7 @@ ByteVector Views::export_chain() const {
   if (!view()) return {};
   ViewChain chain = log_.chain();
   chain.confirmations = {{s_.id(), ViewStatement::confirming(*view()).sign(s_.identity, s_.cluster)}};
-  chain.endorsements = s_.authorities.endorsements();
+  chain.endorsements = evidence_chain(s_.authorities);
   std::set<NodeId> signers{s_.id()};
   ViewPtr before = chain.first;
   for (const ViewStep& step : chain.steps) {
@@ -157,8 +158,10 @@ Fallible<void> Views::take_order(Bytes encoded) {
         "agreed views need protocol-2; switch it on with `quorumor authority enable protocol-2 --authority DIR --out "
         "FILE`");
   }
-  if (order->view->voting == Voting::named && !has_all(cluster_features(s_), kProtocol3)) {
-    return fail("named voters need protocol-3; pass the whole order to `quorumor start-views FILE --dir NODEDIR`");
+  if (order->view->needs_protocol_3() && !has_all(cluster_features(s_), kProtocol3)) {
+    return fail(
+        std::string(order->view->voting == Voting::named ? "named voters need" : "this length of the lease needs") +
+        " protocol-3; pass the whole order to `quorumor start-views FILE --dir NODEDIR`");
   }
   has_news_ = true;
   const std::uint32_t era = order->view->number.era;

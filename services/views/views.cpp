@@ -3,6 +3,7 @@
 #include "membership/parts/cluster_features.h"
 #include "membership/parts/sampler.h"
 #include "membership/state/transitions.h"
+#include "services/succession/order/succession.h"
 #include "services/views/chain/ownership.h"
 #include "services/views/operations.h"
 #include "services/views/view_roles.h"
@@ -28,6 +29,7 @@ constexpr int kScanPeriods = 30;         // between comparisons of the whole tab
 constexpr std::size_t kOrderFanout = 6;  // an order may name members that are gone, so it spreads at random
 constexpr int kHealPeriods = 3;          // after a partition, until checks have shown who answers again
 constexpr int kReadyPeriodsMax = 30;     // for which `wait` and /readyz wait for the view
+constexpr int kLeasePeriods = 5;         // of the first era's lease, where periods are long
 
 }  // namespace
 
@@ -70,6 +72,11 @@ void Views::on_start() {
   is_started_ = true;
   // A bootstrap ended before its epoch was on disk, so no other node has seen this view.
   if (view() && view()->number == ViewNumber{1, 1} && s_.ring.newest() == nullptr) log_ = ViewLog(s_.cluster);
+  // The file keeps the views of a former term until this one has a view. A view may reach the disk before the feature.
+  if (s_.authorities.term().number > 1 && view()) {
+    const bool has_views = has_all(cluster_features(s_), kViews) || open_view_order(log_.order(), s_.authorities);
+    if (!has_views || !is_era_of_term(view()->number.era, s_.authorities)) drop_views();
+  }
   has_news_ = is_on();
   forks_.on_ring();
   if (!view()) return;
@@ -77,6 +84,32 @@ void Views::on_start() {
   begin_voting();
   begin_confirmation();
   report(nullptr);
+}
+
+void Views::drop_views() {
+  voter_.reset();
+  confirmers_.reset();
+  out_of_touch_since_.reset();
+  forks_.on_era();
+  log_ = ViewLog(s_.cluster);
+  order_ = {};
+  votes_.restored.reset();
+}
+
+void Views::on_term(const Succession& succession) {
+  if (view()) votes_.file.write(encode_vote_file(s_.cluster, {}), true);
+  drop_views();
+  has_news_ = true;
+  const auto order = open_view_order(succession.first_view(), s_.authorities);
+  if (!order) return;
+  is_write_urgent_ = true;
+  if (is_started_) return adopt_order(*order, false);
+  log_.begin(*order);
+  file_.mark_changed();
+}
+
+void Views::recover_first_view(const Succession& succession) {
+  if (view() && !is_era_of_term(view()->number.era, s_.authorities)) on_term(succession);
 }
 
 void Views::check_origin() {
@@ -95,12 +128,15 @@ void Views::on_ring() {
   forks_.on_ring();
   check_origin();
   const Keyring::Entry* const epoch = s_.ring.newest_with_key();
-  if (view() || epoch == nullptr || epoch->epoch() != Epoch{1}) return;
+  if (view() || epoch == nullptr || epoch->epoch() != Epoch{1} || s_.authorities.term().number != 1) return;
   const Announcement& first = epoch->announcement.announcement;
   if (first.signer != s_.id() || first.generation != s_.generation) return;
   const Voting voting = has_all(first.parameters.features, kVoters) ? Voting::named : Voting::everybody;
-  ViewPtr founded =
-      first_view(1, first.parameters.beta_ppm, epoch->seed, {ViewMember::of(s_.self->credential->whole())}, voting);
+  const auto periods = std::chrono::ceil<std::chrono::milliseconds>(kLeasePeriods * s_.config.probe_interval);
+  const auto lease =
+      has_all(first.parameters.features, kProtocol3) ? std::clamp(periods, kLeaseDefault, kLeaseMax) : kLeaseDefault;
+  ViewPtr founded = first_view(1, first.parameters.beta_ppm, epoch->seed,
+                               {ViewMember::of(s_.self->credential->whole())}, voting, lease);
   if (!founded) return;
   log_.begin(std::move(founded));
   is_write_urgent_ = true;
@@ -176,7 +212,7 @@ void Views::advance() {
     keep_earlier(due_, evidence_.repeat_checks());
     keep_earlier(due_, able_.advance());
   }
-  if (file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
+  if (view() && file_.is_due()) file_.write(log_.encode(), std::exchange(is_write_urgent_, false));
   advance_readiness();
   if (!view() && is_on() && s_.joined) poll_.ask();
   if (is_on()) keep_earlier(due_, poll_.advance(view() && !out_of_touch_since_));
@@ -263,7 +299,7 @@ void Views::advance_readiness() {
   if (is_ready_ || !is_on() || !s_.joined) return;
   if (!joined_at_) joined_at_ = s_.now;
   const bool is_member = view() && view()->find(s_.id()) != nullptr && is_confirmed() && file_.is_on_disk();
-  is_ready_ = is_member || (view() && evidence_.is_quarantined(s_.id())) ||
+  is_ready_ = is_member || (view() && evidence_.is_self_quarantined()) ||
               s_.now >= *joined_at_ + kReadyPeriodsMax * s_.config.probe_interval;
 }
 

@@ -48,6 +48,7 @@ class Views final : public Service {
   const ViewVoting* voter() const noexcept { return voter_.get(); }  // nullptr: this node does not vote
   std::size_t voters_reachable() const;
   bool is_reachable(const ViewVoter& voter) const;  // and able to vote
+  bool is_orphaned() const noexcept { return log_.is_orphaned(); }
   bool is_confirmed() const noexcept { return !confirmers_; }
   std::string name_of(const ViewVoter& voter) const;
   std::string trouble() const;  // empty if there is none
@@ -70,6 +71,10 @@ class Views final : public Service {
   void on_effect(const Effect& effect) override;
   void on_start() override;
   void on_ring() override;
+  void on_term(const Succession& succession) override;
+  // Before the start: this node may have stopped after it had entered the term, and before it had stored the first
+  // view.
+  void recover_first_view(const Succession& succession);
   void on_gap() override { evidence_.on_gap(); }
   bool delays_leave() const noexcept override;
   void on_call_end() override;
@@ -83,6 +88,7 @@ class Views final : public Service {
   bool is_disk_failing() const noexcept { return file_.is_failing() || votes_.file.is_failing(); }
   ViewLeave::Situation situation() const { return {!out_of_touch_since_, voter_ && voter_->is_deciding()}; }
   void check_origin();
+  void drop_views();
   void advance();
   void on_period();
   void watch_quorum();

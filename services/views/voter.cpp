@@ -10,7 +10,6 @@ namespace quorumor {
 namespace {
 
 using agreement::Backed;
-using agreement::Intake;
 using agreement::Judgement;
 using agreement::Phase;
 
@@ -90,6 +89,13 @@ bool ViewVoting::may_add(const NodeId& id) const {
   return !view_->lists(id) && std::ranges::any_of(contents_, adds);
 }
 
+const AgreedView* ViewVoting::precommitted() const {
+  const std::optional<Backed>& locked = state().locked;
+  if (!locked) return view_.get();
+  const auto content = contents_.find(locked->value);
+  return content != contents_.end() ? content->second.next.get() : nullptr;
+}
+
 // --- receiving ---
 
 void ViewVoting::raise_alarm(const Member& sender, agreement::Round round) {
@@ -108,9 +114,9 @@ bool ViewVoting::on_proposal(const Member& sender, const ViewMessage::Proposal& 
     return false;
   }
   if (proposal.valid_round < proposal.round) on_backed(sender, {proposal.valid_round, proposal.value});
-  const Intake intake = machine_.on_proposal({proposal.round, proposal.value, std::nullopt});
-  if (intake == Intake::kContradiction) raise_alarm(sender, proposal.round);
-  if (intake == Intake::kHeld) proposals_[proposal.round] = proposal.value;
+  const agreement::Intake intake = machine_.on_proposal({proposal.round, proposal.value, std::nullopt});
+  if (intake == agreement::Intake::kContradiction) raise_alarm(sender, proposal.round);
+  if (intake == agreement::Intake::kHeld) proposals_[proposal.round] = proposal.value;
   const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, proposal.value};
   if (!needs(parcel)) return true;
   if (!proposal.change.empty()) return take(parcel, proposal.change);
@@ -128,9 +134,9 @@ bool ViewVoting::on_vote(const Member& sender, const ViewMessage::Vote& message)
       !statement_of(view_->number, message).is_signed_by(key, p_.node.cluster, message.signature)) {
     return false;
   }
-  const Intake intake = machine_.on_vote(vote);
-  if (intake == Intake::kContradiction) raise_alarm(sender, vote.round);
-  if (intake == Intake::kHeld) signed_[*index].push_back({vote, message.signature});
+  const agreement::Intake intake = machine_.on_vote(vote);
+  if (intake == agreement::Intake::kContradiction) raise_alarm(sender, vote.round);
+  if (intake == agreement::Intake::kHeld) signed_[*index].push_back({vote, message.signature});
   // A voter that votes for a change has it, so a proposer cannot withhold it from some.
   const Parcel parcel{Parcel::Kind::change, view_->number.next(), 0, message.value};
   if (needs(parcel)) p_.fetcher.offer(sender.id(), parcel);
@@ -170,7 +176,7 @@ bool ViewVoting::take_backing(const Parcel& parcel, Bytes bytes) {
   };
   if (!std::ranges::all_of(backing->precommits, is_genuine)) return false;
   if (!contents_[keep_content(backing->change)].change) return false;
-  if (machine_.on_prevote_quorum({parcel.round, parcel.digest}) == Intake::kHeld) {
+  if (machine_.on_prevote_quorum({parcel.round, parcel.digest}) == agreement::Intake::kHeld) {
     backing_ = std::move(backing);
     backed_ = state().valid;
   }

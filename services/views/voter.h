@@ -54,6 +54,8 @@ class ViewVoting final : private agreement::Host {
   bool is_deciding() const { return machine_.next_timeout() || machine_.decision(); }
   // A change that this voter may have supported adds the member.
   bool may_add(const NodeId& id) const;
+  // The view that this voter's latest precommit leads to; the present one if it has made none. nullptr: unknown.
+  const AgreedView* precommitted() const;
 
  private:
   struct Content {

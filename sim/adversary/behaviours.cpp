@@ -156,6 +156,17 @@ constexpr Behaviour kBehaviours[] = {
              "pair keys need a session secret too", "target, rate", make_epoch_thief),
     outsider("handshake-flooder", "opens streams that never authenticate", kPlaces, "target, rate",
              make_handshake_flooder),
+    // --- early failure ---
+    drawn_apart(insider("lying-watcher", "tells all members that the targets (or any members) have crashed",
+                        "a hint only starts pings; a member needs a refusal of its own", "target, rate",
+                        make_lying_watcher)),
+    drawn_apart(outsider("icmp-forger", "sends all members ICMP errors in the name of the targets (or of any members)",
+                         "an error must quote a ping", "target, rate", make_icmp_forger)),
+    out_of_bounds(outsider("reset-forger",
+                           "on the path of the targets, answers each datagram with an ICMP error that quotes it, and "
+                           "resets their connections every `delay`",
+                           "after a refusal, direct and indirect pings must stay unanswered", "target, delay",
+                           make_reset_forger)),
     // --- paths to hidden members ---
     behind_nat(insider("relay-dropper", "as a relay, drops `share` of the frames from and to the targets (or of all)",
                        "three relays, end-to-end tests, replacement", "target, share", make_relay_dropper)),

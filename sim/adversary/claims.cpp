@@ -110,7 +110,8 @@ class IncarnationInflator final : public SelfLiars {
   void act(Index liar) override {
     with_core(world(), liar, [&](CoreAccess::Impl& impl) {
       Core core = impl.state.self->core->whole();
-      if (core.at.incarnation.value > ~std::uint64_t{0} / 2) return;  // it still wants to be heard
+      const std::uint64_t most = core.key_number != 0 ? kRenewedIncarnationMax.value : ~std::uint64_t{0};
+      if (core.at.incarnation.value > most / 2) return;  // it still wants to be heard
       core.at.incarnation.value += kStep;
       publish_core(impl.state, core);
       count();

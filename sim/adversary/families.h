@@ -22,6 +22,7 @@ Maker make_zone_blocker;                                                        
 Maker make_lying_gateway;                                                         // gateway_liars.cpp
 Maker make_silent_proposer, make_equivocating_proposer, make_join_censor;         // view_liars.cpp
 Maker make_removal_forger, make_vote_withholder, make_vote_splitter;
+Maker make_icmp_forger, make_reset_forger, make_lying_watcher;                     // crash_liars.cpp
 Maker make_twins;                                                                  // twins.cpp
 Maker make_coordinate_liar, make_coordinate_drifter;                               // coordinate_liars.cpp
 Maker make_eclipser;                                                               // eclipse.cpp

@@ -35,14 +35,14 @@ class Keymasters : public Scheme {
     a.generation = s.generation;
     a.epoch = *next;
     a.predecessor = newest.announcement.digest();
-    a.commitment = key.commitment(s.cluster);
+    a.commitment = key.commitment(s.ring.cluster());
     a.parameters.min_interval_s =
         std::max({min_interval_s, a.parameters.interval_floor_s, (a.parameters.min_interval_s + 1) / 2});
     a.revocations.clear();
     a.signed_at = signed_at;
     a.link = due_link(s, signed_at);
     const Commitment commitment = a.commitment;
-    const SignedAnnouncement made = sign_announcement(s.identity, s.cluster, std::move(a));
+    const SignedAnnouncement made = sign_announcement(s.identity, s.ring.cluster(), std::move(a));
     if (impl.epochs.announce(made, std::move(key))) return std::nullopt;
     return commitment;
   }
@@ -139,7 +139,7 @@ class Announcers : public Keymasters {
   void tell(CoreAccess::Impl& impl, const ByteVector& content) {
     NodeParts& s = impl.state;
     const ByteVector record =
-        join_record(content, s.identity.sign(SignDomain::announcement, s.cluster, statement_of(content)));
+        join_record(content, s.identity.sign(SignDomain::announcement, s.ring.cluster(), statement_of(content)));
     s.queue.push(announcement_key(announcement_digest(content)), {RumorKind::announcement, record, {}});
     count();
   }
@@ -225,8 +225,8 @@ class TwoEpochs final : public Announcers {
       for (int i = 0; a && i < 2; ++i) {
         EpochKey key = EpochKey::generate(impl.state.secret_rng);
         a->generation = s.generation;
-        a->commitment = key.commitment(s.cluster);
-        const SignedAnnouncement made = sign_announcement(s.identity, s.cluster, *a);
+        a->commitment = key.commitment(s.ring.cluster());
+        const SignedAnnouncement made = sign_announcement(s.identity, s.ring.cluster(), *a);
         stories.push_back({std::move(key), made.record(), a->epoch});
       }
     });
@@ -273,9 +273,9 @@ class Chooser final : public Announcers {
     auto a = draft(impl);
     if (!a) return;
     EpochKey key = EpochKey::generate(impl.state.secret_rng);
-    a->commitment = key.commitment(s.cluster);
+    a->commitment = key.commitment(s.ring.cluster());
     a->link = hash("quorumor draw link", {a->link});
-    SignedAnnouncement made = sign_announcement(s.identity, s.cluster, std::move(*a));
+    SignedAnnouncement made = sign_announcement(s.identity, s.ring.cluster(), std::move(*a));
     ByteVector record = made.record();
     choice = {std::move(key), std::move(made), std::move(record), s.self->credential->record};
   }

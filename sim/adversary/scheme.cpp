@@ -32,7 +32,11 @@ bool Scheme::is_colluder(Index node) const {
          std::find(context_.liars.begin(), context_.liars.end(), node) != context_.liars.end();
 }
 
-bool Scheme::is_active(Index liar) const { return context_.world.is_running(liar) && !context_.world.is_paused(liar); }
+bool Scheme::is_active(Index liar) const {
+  const World& world = context_.world;
+  if (!world.is_running(liar) || world.is_paused(liar)) return false;
+  return world.term_of(liar) == 1 || world.peek(liar).ring().newest_with_key() != nullptr;
+}
 
 std::optional<Scheme::Index> Scheme::draw_victim() {
   if (victims_.empty()) return std::nullopt;

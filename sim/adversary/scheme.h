@@ -43,7 +43,7 @@ class Scheme : public Adversary {
   const std::vector<Index>& twins() const noexcept { return context_.twins; }
   void note_cut(Index member) const { context_.note_cut(member); }
   bool is_colluder(Index node) const;
-  bool is_active(Index liar) const;  // runs, and is not paused
+  bool is_active(Index liar) const;  // runs, is not paused, and is not waiting for the first key of a term
   bool is_on() const noexcept { return on_; }
   // As of this tick: the running targets or, if none are named, all running members that do not lie.
   const std::vector<Index>& victims() const noexcept { return victims_; }

@@ -13,6 +13,17 @@ Cast::Index Cast::add_twin() {
   return roles_.size() - 1;
 }
 
+Cast::Index Cast::add_thief() {
+  Role& role = roles_.emplace_back();
+  role.byzantine = role.is_thief = true;
+  return roles_.size() - 1;
+}
+
+void Cast::steal(std::uint32_t term) {
+  stolen_term_ = term;
+  for (Role& role : roles_) role.is_captive = true;
+}
+
 void Cast::corrupt(Index i) {
   if (!roles_[i].byzantine) ++byzantine_;
   roles_[i].byzantine = true;

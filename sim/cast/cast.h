@@ -24,6 +24,9 @@ enum class Fault : std::uint8_t {
 // Begins the runner's note that the operator has waited in vain for something that the manual promises.
 inline constexpr std::string_view kOverdue = "overdue: ";
 
+// The runner's notes that the operator gives a planned order of the root, and that a thief has got an order's list.
+inline constexpr std::string_view kPlannedOrder = "planned succession", kListLeaked = "the thief gets the list";
+
 class Cast {
  public:
   using Index = std::size_t;
@@ -31,6 +34,10 @@ class Cast {
   struct Role {
     bool byzantine = false;  // from the beginning to the end of the run
     bool is_twin = false;    // a liar's second machine; its adversary starts and stops it, so `running` stays false
+    bool is_thief = false;   // admitted with a stolen authority key; `running` stays false as well
+    // In a term whose authority key has leaked. The thief can make such a member do and believe almost anything.
+    bool is_captive = false;
+    bool is_victim = false;  // a thief has revoked, stopped, force-left or renewed it
     bool running = false;
     bool paused = false;
     bool blocked = false;       // it handles no message, but its timers run; still a reader
@@ -54,17 +61,26 @@ class Cast {
   std::size_t size() const noexcept { return roles_.size(); }
   const Role& operator[](Index i) const { return roles_[i]; }
   std::size_t byzantine() const noexcept { return byzantine_; }
-  bool is_honest(Index i) const { return !roles_[i].byzantine; }
+  // Promises are made to and about such members.
+  bool is_honest(Index i) const { return !roles_[i].byzantine && !roles_[i].is_captive; }
   // Running, not paused, honest, not revoked: only the views of such members count.
   bool is_reader(Index i) const {
     const Role& role = roles_[i];
-    return role.running && !role.paused && !role.byzantine && !role.revoked;
+    return role.running && !role.paused && is_honest(i) && !role.revoked;
   }
+  std::uint32_t stolen_term() const noexcept { return stolen_term_; }  // the last one; 0: no key has leaked
+  // As sim/run/operator.h defines it.
+  bool is_calm_since(Instant since) const noexcept { return calm_since_ && *calm_since_ <= since; }
 
   // --- for the runner ---
-  Index add();       // the next machine
-  Index add_twin();  // the next machine; its identity is a liar's, and is not counted again
+  Index add();        // the next machine
+  Index add_twin();   // the next machine; its identity is a liar's, and is not counted again
+  Index add_thief();  // the next machine; it does not count among the liars that a quorum must tolerate
   void corrupt(Index i);
+  void steal(std::uint32_t term);  // requires: it is the newest
+  void note_term(Index i, std::uint32_t term) { roles_[i].is_captive = term <= stolen_term_; }
+  void make_victim(Index i) { roles_[i].is_victim = true; }
+  void set_calm_since(std::optional<Instant> since) { calm_since_ = since; }
   void revoke(Index i) { roles_[i].revoked = true; }
   void discard(Index i) { roles_[i].is_discarded = true; }
   void make_gateway(Index i) { roles_[i].is_gateway = true; }
@@ -80,6 +96,8 @@ class Cast {
 
   std::vector<Role> roles_;
   std::size_t byzantine_ = 0;
+  std::uint32_t stolen_term_ = 0;
+  std::optional<Instant> calm_since_;
 };
 
 }  // namespace quorumor::sim

@@ -13,8 +13,8 @@ Bytes OwnFrame::unseal(const World& world, World::Index sender, World::Index rec
   if (!frame || !frame->under->has_key() || link == Links::kNone) return {};
   entry_ = frame->under;
   introduction_ = to_vector(datagram.first(datagram.size() - frame->bytes.size()));
-  keys_ = own.links.keys_of(link, *entry_);
   header_ = unmask_short(frame->bytes, receiver_, entry_->secrets);
+  keys_ = own.links.keys_of(link, *entry_, header_);
   const MutableBytes plain = MutableBytes(plain_).first(frame->bytes.size() - limits::kShortOverhead);
   if (!keys_ || !open_short(plain, frame->bytes, header_, receiver_, suite(), keys_.send())) return {};
   return plain;

@@ -52,7 +52,7 @@ std::vector<World::Index> ViewHistory::removed_by(const World& world, const Agre
 bool ViewHistory::is_within_bounds(const Stage& stage, const ViewNumber& number) const {
   const auto is_faulty = [&](const ViewVoter& voter) {
     const auto machine = stage.world.find(voter.id);
-    return !machine || !stage.cast.is_honest(*machine) || has_lost_votes(stage.world, *machine);
+    return !machine || stage.cast[*machine].byzantine || has_lost_votes(stage.world, *machine);
   };
   for (auto at = views_.lower_bound({number.era, 0}); at != views_.end() && at->first <= number; ++at) {
     const AgreedView& view = *at->second;

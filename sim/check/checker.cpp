@@ -38,6 +38,7 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   out.push_back(heard_is_alive_checker(shared));
   out.push_back(unheard_checker(shared));
   out.push_back(crash_is_failed_checker(shared));
+  out.push_back(early_failure_checker(shared));
   out.push_back(on_disk_checker(shared));
   out.push_back(memory_bound_checker(shared));
   out.push_back(no_oversize_checker(shared));
@@ -45,6 +46,9 @@ std::vector<std::unique_ptr<Checker>> safety_checkers(const Stage& stage) {
   if (stage.scenario.has_operations()) {
     out.push_back(views_go_on_checker(shared));
     out.push_back(nobody_stranded_checker(shared));
+  }
+  if (stage.scenario.has_successions()) {
+    for (auto& checker : term_checkers(shared)) out.push_back(std::move(checker));
   }
   if (stage.scenario.cluster.views) {
     for (auto& checker : view_checkers(shared)) out.push_back(std::move(checker));
@@ -73,6 +77,22 @@ std::optional<World::Index> evicted_by(const Stage& stage, const Event& event) {
                                 stage.world.credential(*machine).credential.name != event.name &&
                                 event.name != to_hex(event.id);
   return is_second_holder ? std::nullopt : machine;
+}
+
+bool is_dropped_with_term(const Stage& stage, const Recorded& r, World::Index subject) {
+  if (stage.world.term_since(r.node) != r.at) return false;
+  return stage.cast[subject].is_victim || !stage.world.is_listed(subject, stage.world.term_of(r.node));
+}
+
+bool is_awaited(const Stage& stage, World::Index reader, const Member& member) {
+  constexpr int kAwaitedPeriods = 30;
+  const auto entered = stage.world.term_since(reader);
+  return entered && stage.world.now() < *entered + kAwaitedPeriods * stage.scenario.cluster.config.probe_interval &&
+         member.has_former_claim();
+}
+
+unsigned stint_of(const Stage& stage, World::Index node) {
+  return stage.cast[node].boots * kTermsMax + stage.world.term_of(node) - 1;
 }
 
 std::string name_of(const Stage& stage, World::Index node) {

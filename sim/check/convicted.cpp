@@ -16,6 +16,7 @@ class Convicted final : public Checker {
     look_for_pardon(stage, r);
     const auto subject = evicted_by(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.world.is_running(r.node)) return;
+    if (is_dropped_with_term(stage, r, *subject)) return;
     const Rumor verdict = look_into(stage.world, r.node).verdicts.eviction_of(r.event.id);
     if (verdict.record.empty()) return report(stage, r.node, *subject, "without a verdict");
     const bool is_wronged = verdict.kind == RumorKind::proof && stage.cast.is_honest(*subject);

@@ -45,6 +45,7 @@ class OwnIncarnations final : public Checker {
     unsigned boot = 0;
     Coordinate at;
     bool known = false;
+    std::uint32_t term = 1;
   };
 
   void check_reader(const Stage& stage, World::Index reader) {
@@ -77,12 +78,15 @@ class OwnIncarnations final : public Checker {
     Own& own = own_[node];
     const Coordinate& at = state.self->core->core.at;
     const unsigned boot = stage.cast[node].boots;
+    // A new term's serial may be below the one that a thief has given.
+    const std::uint32_t term = state.authorities.term().number;
+    if (term != own.term) own.at.serial = at.serial;
     const bool back = own.known && (boot == own.boot ? at < own.at : at.generation <= own.at.generation);
     if (back) {
       violated(stage, name_of(stage, node) + " went back from " + text(own.at) + " to " + text(at),
                shared_->trace.window(stage, node, node));
     }
-    own = {boot, at, true};
+    own = {boot, at, true, term};
   }
 
   SharedPtr shared_;

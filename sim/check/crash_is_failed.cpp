@@ -3,7 +3,8 @@
 //
 // The limit, in probe periods, depends on the most members that ever ran at once: 45 up to 10, 60 up to 50, and 300
 // above. It starts at the latest of: the crash; the last frame of the member at the reader; the moment at which the
-// reader first lists that process; the reader's own join, or the end of its last pause.
+// reader first lists that process; the reader's own join, the end of its last pause, or the end of the 30 periods for
+// which it awaits the member in a new term.
 //
 // Not demanded without the defense. Each second looks at kSample readers. Bound: one entry for each pair of a reader
 // and a crashed member that it has not reported yet.
@@ -64,6 +65,7 @@ class CrashIsFailed final : public Checker {
     for (const World::Index subject : crashed_) {
       const Member* const m = state.table.find(stage.world.id(subject));
       if (m == nullptr || m->is_failed() || !(m->is_live() || m->state == MemberState::unreachable)) continue;
+      if (is_awaited(stage, index, *m)) continue;
       Owed owed{m->core->core.at.generation, now};
       const auto held = before.owed.find(subject);
       if (ran_on && held != before.owed.end() && held->second.generation == owed.generation) {

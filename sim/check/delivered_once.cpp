@@ -9,7 +9,8 @@
 //  * A member that stays in touch with the origin (in_touch.h) gets the event within `patience`, and within its TTL
 //    unless that is too short for the transfer.
 //  * After the heal, when membership has settled, every honest member gets a due event within `patience`. An event is
-//    due while its TTL runs by every member's clock, its origin is honest and not evicted, and the cluster holds it.
+//    due while its TTL runs by every member's clock, its origin is honest, not evicted and not left out of
+//    the newest term, and the cluster holds it.
 //
 // The cluster holds an event while a process runs that has sent or delivered it. When the last such process leaves, its
 // heirs hold the event, unless `leave_linger` is too short for the transfer. The checker cannot tell which heir, so
@@ -46,6 +47,7 @@ class DeliveredOnce final : public Checker {
     sent.size = event.size;
     sent.zone = event.zone;
     if (is_far) return;
+    sent.term = stage.world.term_of(event.from);
     sent.holders[event.from] = stage.world.now() + event.ttl;
     const Duration transfer = transfer_time(stage, event.size);
     if (event.ttl < kExchangeTime + transfer) return;
@@ -56,8 +58,10 @@ class DeliveredOnce final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     const Event& event = r.event;
     if (event.kind == Event::Kind::left) on_process_end(stage, r.node, !leaves_.heirs_of(stage, r.node).empty());
-    if (const auto evicted = evicted_by(stage, event)) evicted_.insert(*evicted);
-    if (event.kind != Event::Kind::user_event || !stage.cast.is_honest(r.node)) return;
+    const auto evicted = evicted_by(stage, event);
+    if (evicted && !stage.cast[*evicted].is_victim) evicted_.insert(*evicted);
+    // What a member delivers under a thief's authority counts too.
+    if (event.kind != Event::Kind::user_event || stage.cast[r.node].byzantine) return;
     const Delivery now = delivery_at(stage, r);
     if (event.needs_quorum) {
       const auto [first, is_new] = agreed_.try_emplace({r.node, event.topic, event.payload}, now);
@@ -66,10 +70,10 @@ class DeliveredOnce final : public Checker {
       return;
     }
     const auto origin = event.origin_pool.empty() ? stage.world.find(event.id) : kFarPool;
-    if (!origin || (origin != kFarPool && !stage.cast.is_honest(*origin))) return;
-    if (origin == kFarPool && !sent_.contains({kFarPool, event.generation, event.sequence})) return;
+    if (!origin || (origin != kFarPool && stage.cast[*origin].byzantine)) return;
     const Key key{*origin, event.generation, event.sequence};
-    if (sent_.size() == kEventsMost && !sent_.contains(key)) return;
+    const bool may_be_new = origin != kFarPool && stage.cast.is_honest(*origin) && sent_.size() < kEventsMost;
+    if (!may_be_new && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
     sent.at = event.sent_at;
     sent.ends = now.ends;
@@ -131,6 +135,7 @@ class DeliveredOnce final : public Checker {
     WallTime at, ends;
     std::size_t size = 0;
     std::string zone;
+    std::uint32_t term = 0;                       // of the origin; 0 unless the runner has sent the event
     std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
     std::optional<Instant> inherited_until;       // some heir of a leaver holds it
     std::map<World::Index, Delivery> deliveries;  // the last at each node
@@ -230,7 +235,9 @@ class DeliveredOnce final : public Checker {
   }
 
   bool is_held(const Stage& stage, World::Index origin, const Sent& sent) const {
-    if (stage.cast[origin].revoked || evicted_.contains(origin)) return false;
+    if (stage.cast[origin].revoked || evicted_.contains(origin) || stage.world.is_left_out(origin)) return false;
+    // A member that a thief has harmed may return like a newcomer, without its events.
+    if (stage.cast[origin].is_victim && sent.term <= stage.cast.stolen_term()) return false;
     const Instant now = stage.world.now();
     const auto holds = [&](const auto& holder) { return is_member(stage, holder.first) && holder.second > now; };
     if (sent.inherited_until > now || std::ranges::any_of(sent.holders, holds)) return true;

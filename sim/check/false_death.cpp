@@ -38,7 +38,8 @@ class NoFalseDeath final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     shared_->trace.note(stage, r);
-    if (r.event.kind == Event::Kind::epoch_began) epoch_began_[r.node] = stage.world.now();
+    const bool has_first_key = r.event.kind == Event::Kind::joined && stage.world.term_of(r.node) > 1;
+    if (r.event.kind == Event::Kind::epoch_began || has_first_key) epoch_began_[r.node] = stage.world.now();
     const bool is_unanswered = r.event.kind == Event::Kind::member_failed && r.event.reason == Transitions::kNoAnswer;
     const auto subject = is_unanswered ? stage.world.find(r.event.id) : subject_of(stage, r.event);
     if (!subject || !stage.cast.is_honest(r.node) || !stage.cast.is_honest(*subject)) return;
@@ -194,6 +195,10 @@ class NoFalseDeath final : public Checker {
   bool shares_epoch(const Stage& stage, World::Index reader, World::Index subject, Instant since) const {
     const auto began = epoch_began_.find(reader);
     if (began != epoch_began_.end() && began->second > since) return false;
+    // In a later term, a running subject may have been without any key until it took its last one.
+    const auto taken = epoch_began_.find(subject);
+    const bool has_new_key = taken != epoch_began_.end() && taken->second > since;
+    if (stage.world.term_since(subject) > since || (has_new_key && stage.world.term_of(subject) > 1)) return false;
     const Keyring& theirs = look_into(stage.world, subject).ring;
     const auto& held = look_into(stage.world, reader).ring.entries();
     return std::any_of(held.begin(), held.end(), [&](const Keyring::Entry& entry) {

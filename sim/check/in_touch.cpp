@@ -14,6 +14,8 @@ Duration recovery_time(const Stage& stage) { return kRecoveryPeriods * stage.sce
 
 bool is_undisturbed(const Stage& stage, World::Index node, Instant since) {
   const Cast::Role& role = stage.cast[node];
+  const World& world = stage.world;
+  if (world.term_of(node) != world.term() || world.term_since(node) > since - recovery_time(stage)) return false;
   return !role.paused && !role.blocked && (!role.disturbed_at || *role.disturbed_at + recovery_time(stage) <= since);
 }
 

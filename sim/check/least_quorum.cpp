@@ -7,9 +7,10 @@ namespace quorumor::sim {
 LeastQuorum::Process& LeastQuorum::process_of(const Stage& stage, World::Index node) {
   processes_.resize(stage.world.size());
   Process& process = processes_[node];
-  if (process.boot != stage.world.boot(node)) {
+  if (process.boot != stage.world.boot(node) || process.term != stage.world.term_of(node)) {
     process = {};
     process.boot = stage.world.boot(node);
+    process.term = stage.world.term_of(node);
   }
   process.peers.resize(stage.world.size());
   return process;

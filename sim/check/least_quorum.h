@@ -36,6 +36,7 @@ class LeastQuorum {
   enum class Peer : std::uint8_t { unheard, gone, live };
   struct Process {
     std::uint64_t boot = 0;
+    std::uint32_t term = 1;  // a new term drops the peak
     std::vector<Peer> peers;
     std::size_t live = 1, peak = 1;  // the node itself included
     Instant peak_at;

@@ -121,6 +121,20 @@ std::optional<std::pair<World::Index, World::Index>> find_wrong_view(const Stage
   return std::nullopt;
 }
 
+std::optional<std::string> find_outside_term(const Stage& stage) {
+  const World& world = stage.world;
+  if (world.term() == 1) return std::nullopt;
+  for (World::Index i = 0; i < stage.cast.size(); ++i) {
+    const Cast::Role& role = stage.cast[i];
+    if (role.byzantine || role.revoked || !world.is_running(i) || world.is_left_out(i)) continue;
+    const bool has_entered = world.term_of(i) == world.term();
+    if (has_entered && look_into(world, i).joined) continue;
+    return name_of(stage, i) + (has_entered ? " has not joined in term " : " has not entered term ") +
+           std::to_string(world.term());
+  }
+  return std::nullopt;
+}
+
 class LivenessChecker final : public Checker {
  public:
   explicit LivenessChecker(SharedPtr shared) : shared_(std::move(shared)) {}
@@ -135,6 +149,7 @@ class LivenessChecker final : public Checker {
     if (phase != Phase::over || !healed_at_) return;
     // Who stops the run before the limit has stopped it because it settled, or has been interrupted.
     if (stage.world.now() - *healed_at_ < liveness_limit(stage)) return;
+    if (const auto what = find_outside_term(stage)) return violated(stage, *what, {});
     if (const auto wrong = find_wrong_view(stage)) {
       return violated(stage, sentence(stage, wrong->first, wrong->second),
                       shared_->trace.window(stage, wrong->first, wrong->second));
@@ -151,6 +166,7 @@ class LivenessChecker final : public Checker {
 
 std::optional<std::string> find_unsettled(const Stage& stage) {
   const World& world = stage.world;
+  if (auto outside = find_outside_term(stage)) return outside;
   const auto readers = honest_running(stage);
   if (readers.size() < 2) return std::nullopt;
   if (const auto wrong = find_wrong_view(stage)) return sentence(stage, wrong->first, wrong->second);

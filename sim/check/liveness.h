@@ -1,6 +1,7 @@
 // The state that the healed world must reach, and the time limit for it.
 //
 // The world is settled if, at the honest members that run:
+//   * each has entered the newest term, unless its order does not list them, and has joined in it;
 //   * each of them is Alive, and not failed, at each other one;
 //   * crashed members are Dead (or unknown), and members that left are Left or Dead. Unreachable is accepted if there
 //     is no quorum, or if fewer than k of the members that may accuse the subject still live, or at a newcomer if fewer

@@ -29,17 +29,17 @@ class StatesSigned final : public Checker {
     const bool is_dropped = kind == Event::Kind::member_forgotten || kind == Event::Kind::member_evicted;
     if (kind != kStateNotice && !is_dropped) return;
     const auto owner = stage.world.find(r.event.id);
-    if (!owner || !stage.cast.is_honest(r.node)) return;
+    if (!owner || stage.cast[r.node].byzantine) return;
     const Holder holder{r.node, stage.world.boot(r.node), *owner};
     if (is_dropped) newest_.erase(holder);
     const HeldState held = held_state(stage.world, r.node, *owner);
     if (held.is_empty()) return;
     if (r.node == *owner) had_.emplace(*owner, held.content);
-    if (stage.cast.is_honest(*owner) && !had_.contains({*owner, held.content})) {
+    if (!stage.cast[*owner].byzantine && !had_.contains({*owner, held.content})) {
       report(stage, r.node, *owner, " holds a state that it never got from ");
     }
     const Version version{held.generation, held.version};
-    if (version < std::exchange(newest_[holder], version))
+    if (version < std::exchange(newest_[holder], version) && stage.cast.is_honest(r.node))
       report(stage, r.node, *owner, " goes back to an older state of ");
   }
 

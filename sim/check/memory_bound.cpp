@@ -143,6 +143,7 @@ std::string find_overflow(const World& world, World::Index node) {
   check("pen's places", impl.frames.waiting(), Pen::kHeldMax);
   check("late claims", impl.late.size(), LateClaims::kMost);
   check("links", s.links.size(), kLinksMax);
+  check("session keys", s.links.own_keys(), kOwnKeysMax);
   check("streams", impl.connections.size(), s.config.streams_max);
   check("tunnels", impl.network.tunnels.size(), 2 * s.config.streams_max);
   check("relay's clients", impl.network.routes.clients(), s.config.relay_members);

@@ -70,7 +70,10 @@ class OnDisk final : public Checker {
     known.newest = known.retirement = Epoch{};
     const ByteVector& bytes = disk.file(Persist::What::ring);
     if (bytes.empty()) return known;
-    const auto ring = Keyring::deserialize(stage.world.cluster(), bytes);
+    // After a crash, the ring may be of an earlier term than the credential.
+    std::uint32_t term = stage.world.term_of(i);
+    auto ring = Keyring::deserialize(stage.world.term_id(term), bytes);
+    while (!ring && --term > 0) ring = Keyring::deserialize(stage.world.term_id(term), bytes);
     if (!ring) return known;  // a stranger's, of another cluster
     const auto take = [&](const Keyring::Entry& entry) {
       const std::uint64_t commitment = commitment_prefix(entry.commitment());

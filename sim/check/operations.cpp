@@ -39,6 +39,7 @@ class ViewsGoOn final : public Checker {
 
   std::optional<Stop> find_stop(const Stage& stage) const {
     const ViewPtr decided = history_.newest();
+    if (stage.cast.stolen_term() == stage.world.term()) return std::nullopt;  // no order has followed the leak
     if (!decided || !history_.is_within_bounds(stage, decided->number)) return std::nullopt;
     const ViewPtr held = newest_held(stage);
     if (!held) return Stop{World::kNobody, "no member holds a view"};
@@ -79,7 +80,7 @@ class NobodyStranded final : public Checker {
 
   void on_event(const Stage& stage, const Recorded& r) override {
     const auto subject = evicted_by(stage, r.event);
-    if (!subject || !stage.cast.is_honest(r.node)) return;
+    if (!subject || !stage.cast.is_honest(r.node) || is_dropped_with_term(stage, r, *subject)) return;
     const Cast::Role& role = stage.cast[*subject];
     if (role.byzantine || role.revoked || role.is_discarded || !evicted_.insert(*subject).second) return;
     violated(stage, name_of(stage, r.node) + " has evicted " + name_of(stage, *subject) + ", which nobody revoked",

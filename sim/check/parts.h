@@ -39,11 +39,13 @@ std::unique_ptr<Checker> malformed_checker(SharedPtr shared);
 std::unique_ptr<Checker> heard_is_alive_checker(SharedPtr shared);
 std::unique_ptr<Checker> unheard_checker(SharedPtr shared);
 std::unique_ptr<Checker> crash_is_failed_checker(SharedPtr shared);
+std::unique_ptr<Checker> early_failure_checker(SharedPtr shared);
 std::unique_ptr<Checker> on_disk_checker(SharedPtr shared);
 std::unique_ptr<Checker> no_reflection_checker(SharedPtr shared);
 std::unique_ptr<Checker> views_go_on_checker(SharedPtr shared);
 std::unique_ptr<Checker> nobody_stranded_checker(SharedPtr shared);
 std::unique_ptr<Checker> honest_votes_checker(SharedPtr shared);
+std::vector<std::unique_ptr<Checker>> term_checkers(const SharedPtr& shared);
 std::vector<std::unique_ptr<Checker>> view_checkers(const SharedPtr& shared);  // with honest_votes_checker
 
 // The member that an event is about, if it is one of those that tell a member's state or claim.
@@ -51,6 +53,13 @@ std::optional<World::Index> subject_of(const Stage& stage, const Event& event);
 // The machine that an event of an eviction is about. Empty for other events, and for a second holder of a machine's id,
 // which a restored keymaster has admitted under another name.
 std::optional<World::Index> evicted_by(const Stage& stage, const Event& event);
+// True for an eviction that the change of term causes: the order does not list the machine, or a thief has harmed it.
+bool is_dropped_with_term(const Stage& stage, const Recorded& r, World::Index subject);
+// True for 30 periods after the reader has entered a term, if the member has no claim of that term yet. The reader then
+// ignores its failed probes.
+bool is_awaited(const Stage& stage, World::Index reader, const Member& member);
+// Changes with each start of the machine, and with each term that it enters. Never 0 for a machine that has started.
+unsigned stint_of(const Stage& stage, World::Index node);
 // "n3", "n3 of n5": for sentences.
 std::string name_of(const Stage& stage, World::Index node);
 

@@ -51,13 +51,14 @@ class NoReplay final : public Checker {
     const std::uint64_t pair = pair_key(from, *to);
     if (counters_.size() >= kPairsKept && !counters_.contains(pair)) return;
     Used& used = counters_[pair];
-    if (used.boot == stage.cast[from].boots && header->counter <= used.counter) {
+    const std::uint64_t counter = FrameCounter::unpack(header->counter).value;
+    if (used.boot == stage.cast[from].boots && counter <= used.counter) {
       violated(stage,
                name_of(stage, from) + " sealed for " + name_of(stage, *to) + " under counter " +
-                   std::to_string(header->counter) + " after " + std::to_string(used.counter),
+                   std::to_string(counter) + " after " + std::to_string(used.counter),
                shared_->trace.window(stage, from, *to));
     }
-    used = {header->counter, stage.cast[from].boots};
+    used = {counter, stage.cast[from].boots};
   }
 
  private:

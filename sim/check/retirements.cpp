@@ -56,7 +56,7 @@ class Retirements final : public Checker {
     std::size_t heard = 0;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
       const auto found = heard_.find(pair_key(r.node, i));
-      heard += found != heard_.end() && found->second.boot == stage.cast[r.node].boots && floor < found->second.under;
+      heard += found != heard_.end() && found->second.stint == stint_of(stage, r.node) && floor < found->second.under;
     }
     if (heard >= needed) return;
     complain(stage, r.node,
@@ -66,13 +66,13 @@ class Retirements final : public Checker {
 
  private:
   struct Heard {
-    unsigned boot = 0;  // the reader's
-    Epoch under;        // the greatest
+    unsigned stint = 0;  // the reader's
+    Epoch under;         // the greatest
   };
   void note(const Stage& stage, World::Index reader, World::Index speaker, Epoch under) {
     Heard& heard = heard_[pair_key(reader, speaker)];
-    const unsigned boot = stage.cast[reader].boots;
-    if (heard.boot != boot) heard = {boot, {}};
+    const unsigned stint = stint_of(stage, reader);
+    if (heard.stint != stint) heard = {stint, {}};
     heard.under = std::max(heard.under, under);
   }
   void note_wrapped(const Stage& stage, World::Index reader) {

@@ -1,6 +1,6 @@
 // Nobody's claim is believed without its owner's signature: every credential, core and body that an honest member holds
-// is one that the authority, or the owner's own process, has really signed. Of an honest owner a good signature is not
-// enough: it must be the very core that its process published at that coordinate.
+// is one that the authority of its term, or the owner's own process, has really signed. Of an honest owner a good
+// signature is not enough: it must be the very core that its process published at that coordinate.
 //
 // When: whatever an event tells of; each second kSample held members in turn; at the end all (kAtEnd at most).
 #include "sim/check/parts.h"
@@ -67,7 +67,7 @@ class SignedClaims final : public Checker {
     if (!stage.cast.is_honest(reader)) return;
     const Member* member = held_by(stage.world, reader, id);
     if (member == nullptr) return;
-    const std::string what = find_fault(stage, *member);
+    const std::string what = find_fault(stage, look_into(stage.world, reader).authorities.term().number, *member);
     if (what.empty()) return;
     const auto subject = stage.world.find(id).value_or(World::kNobody);
     violated(stage, name_of(stage, reader) + " holds " + what + " of " + name_of(stage, subject),
@@ -75,9 +75,9 @@ class SignedClaims final : public Checker {
   }
 
   // What is wrong with it; empty: nothing.
-  std::string find_fault(const Stage& stage, const Member& member) {
+  std::string find_fault(const Stage& stage, std::uint32_t term, const Member& member) {
     SignedRecords& records = shared_->records;
-    if (!records.is_good_credential(stage, member)) return "a credential without the authority's signature";
+    if (!records.is_good_credential(stage, term, member)) return "a credential without the authority's signature";
     if (!member.core) return {};
     if (member.body && body_digest(member.body->record) != member.core->whole().body_digest) {
       return "a body that is not its core's";

@@ -54,9 +54,9 @@ bool SignedRecords::is_good_core(const Stage& stage, const Member& member) {
   });
 }
 
-bool SignedRecords::is_good_credential(const Stage& stage, const Member& member) {
+bool SignedRecords::is_good_credential(const Stage& stage, std::uint32_t term, const Member& member) {
   const Bytes record = member.credential->record;
-  const PublicKey& key = stage.world.authority().public_key();
+  const PublicKey& key = stage.world.authority_of(term).public_key();
   return once(record, key, [&] {
     const auto good = verify_credential(key, stage.world.cluster(), content_of(record), signature_of(record));
     return good && good.value().credential.id == member.id() &&

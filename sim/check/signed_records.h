@@ -28,7 +28,7 @@ class SignedRecords {
 
   // Verified with the record's own signature; the answer is remembered.
   bool is_good_core(const Stage& stage, const Member& member);
-  bool is_good_credential(const Stage& stage, const Member& member);
+  bool is_good_credential(const Stage& stage, std::uint32_t term, const Member& member);
 
  private:
   struct Owner {

@@ -36,7 +36,7 @@ class Unheard final : public Checker {
   struct Claim {  // that a reader, without a pause or a new start, holds for alive
     Coordinate at;
     std::uint64_t gaps = 0;
-    unsigned boot = 0;
+    unsigned stint = 0;
     friend bool operator==(const Claim&, const Claim&) = default;
   };
   struct Held {
@@ -58,11 +58,12 @@ class Unheard final : public Checker {
       const std::uint64_t pair = pair_key(reader, *subject);
       const Contact& contact = state.contacts[*m];
       const bool kept = contact.unanswered_since || stage.cast.size() <= kAllKept;
-      if (!asked || !kept || role.blocked || m->state != MemberState::alive || !m->core) {
+      if (!asked || !kept || role.blocked || m->state != MemberState::alive || !m->core ||
+          is_awaited(stage, reader, *m)) {
         held_.erase(pair);
         continue;
       }
-      const Claim claim{m->core->core.at, state.counters.gaps, role.boots};
+      const Claim claim{m->core->core.at, state.counters.gaps, stint_of(stage, reader)};
       const auto found = held_.find(pair);
       if (found == held_.end() || found->second.claim != claim) {
         if (found != held_.end() || held_.size() < kPairsKept)

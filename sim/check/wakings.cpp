@@ -49,14 +49,14 @@ class EqualIncarnation final : public Checker {
  private:
   static constexpr unsigned kSample = 1024;
   struct Doubted {
-    unsigned boot = 0;  // the reader's
+    unsigned stint = 0;  // the reader's
     MemberState state = MemberState::suspect;
     Generation generation;
     Incarnation incarnation;
     bool unheard = false;  // its reason: nobody accuses it
   };
   struct Held {
-    unsigned boot = 0;
+    unsigned stint = 0;
     Coordinate at;
     Digest digest{};
   };
@@ -65,8 +65,9 @@ class EqualIncarnation final : public Checker {
     const MemberState to = state_told_by(r.event.kind);
     if (to == MemberState::unknown) return;
     const std::uint64_t pair = pair_key(r.node, subject);
+    if (to == MemberState::evicted && is_dropped_with_term(stage, r, subject)) return void(doubted_.erase(pair));
     const bool unheard = to == MemberState::unreachable && r.event.cause.kind == Cause::Kind::silence;
-    const Doubted now{stage.cast[r.node].boots, to, r.event.generation, r.event.incarnation, unheard};
+    const Doubted now{stint_of(stage, r.node), to, r.event.generation, r.event.incarnation, unheard};
     const auto found = doubted_.find(pair);
     const std::optional<Doubted> was = found == doubted_.end() ? std::nullopt : std::optional{found->second};
     if (to == MemberState::alive) {
@@ -74,7 +75,10 @@ class EqualIncarnation final : public Checker {
     } else if (was || doubted_.size() < kPairsKept) {
       doubted_[pair] = now;
     }
-    if (!was || was->boot != now.boot || to >= was->state) return;
+    // A change of term ends accusations, forced leaves and evictions, but not a death.
+    const bool is_same_boot = was && was->stint / kTermsMax == now.stint / kTermsMax;
+    if (!is_same_boot || to >= was->state) return;
+    if (was->stint != now.stint && (was->state != MemberState::dead || stage.cast[subject].is_victim)) return;
     if (std::tie(was->generation, was->incarnation) < std::tie(now.generation, now.incarnation)) return;
     if (to == MemberState::alive && was->unheard) return;
     if (to == MemberState::alive && was->state < MemberState::dead && has_lapsed(stage, r)) return;
@@ -112,8 +116,8 @@ class EqualIncarnation final : public Checker {
     const std::uint64_t pair = pair_key(reader, subject);
     if (held_.size() >= kPairsKept && !held_.contains(pair)) return;
     Held& held = held_[pair];
-    const Held now{stage.cast[reader].boots, member->core->core.at, member->core->digest()};
-    const bool good = held.boot != now.boot || held.at < now.at ||
+    const Held now{stint_of(stage, reader), member->core->core.at, member->core->digest()};
+    const bool good = held.stint != now.stint || held.at < now.at ||
                       (held.at == now.at && (held.digest == now.digest || now.digest < held.digest));
     if (!good) {
       violated(stage,

@@ -112,7 +112,7 @@ void add_swarm_command(CLI::App& app, Chosen& chosen) {
       command->add_flag("--views", asked->options.views, "Give every seed agreed views, and attack them");
   command
       ->add_flag("--operations", asked->options.operations,
-                 "Let an operator roll, replace, scale, stop and restore machines")
+                 "Let an operator roll, replace, scale, stop and restore machines, and replace the authority")
       ->excludes(views);
   command->add_flag("--first-failure", asked->first_only, "Stop at the first seed that does not pass");
   command

@@ -29,6 +29,7 @@ class SimulatedHost final : public Host, public Driver {
   void wait(Duration limit, const std::function<bool()>& is_done) override;
   bool guard(const char* callback, const Work& work) override;
   void close() override;
+  Duration boot_time() const override { return world_.now().time_since_epoch(); }
 
   void perform(const Call& call) override;
   void post(std::function<void()> then) override { world_.call_at(world_.now(), std::move(then)); }

@@ -3,6 +3,7 @@
 //
 // A crash of the measured time gives one sample: the time until the last report among the honest members that ran at
 // the crash and have not been restarted since. It gives none if its member starts again first.
+#include "services/crashes/crashes.h"
 #include "sim/cast/inspect.h"
 #include "sim/measure/parts.h"
 
@@ -31,6 +32,7 @@ class Failures final : public Measure {
     if (r.event.kind != Event::Kind::member_failed || phase_ == Phase::warm_up || !stage.cast.is_honest(r.node)) return;
     const auto subject = stage.world.find(r.event.id);
     if (!subject || *subject >= stage.cast.size()) return;
+    early_failures_ += r.event.reason == Crashes::kReason ? 1 : 0;
     if (const auto found = open_.find(*subject); found != open_.end()) {
       if (stage.cast[r.node].started_at <= found->second.at) found->second.last = r.at;
     } else if (stage.cast.is_reader(*subject) && stage.world.is_running(*subject)) {
@@ -55,6 +57,7 @@ class Failures final : public Measure {
     }
     if (has_crashes_) out.figures["unreported"] = static_cast<double>(unreported);
     out.figures["false_failures"] = static_cast<double>(false_failures_);
+    out.figures["early_failures"] = static_cast<double>(early_failures_);
     put_samples(out, "failed_s", std::move(samples_));
   }
 
@@ -86,7 +89,7 @@ class Failures final : public Measure {
   Phase phase_ = Phase::warm_up;
   std::map<World::Index, Crash> open_;  // by the member that crashed
   std::vector<double> samples_;
-  std::uint64_t false_failures_ = 0;
+  std::uint64_t false_failures_ = 0, early_failures_ = 0;
   bool has_crashes_ = false;
 };
 

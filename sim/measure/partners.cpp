@@ -70,7 +70,7 @@ class Partners final : public Measure {
     const Probes& probes = CoreAccess::impl(stage.world.peek(by)).probes;
     const auto is_by = [&](ProbeKind kind) { return probes.is_running(stage.world.id(node), kind); };
     return is_by(ProbeKind::cycle) || is_by(ProbeKind::verify) || is_by(ProbeKind::first) || is_by(ProbeKind::last) ||
-           is_by(ProbeKind::check);
+           is_by(ProbeKind::check) || is_by(ProbeKind::crash);
   }
 
   struct Isolated {

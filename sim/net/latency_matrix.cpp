@@ -54,6 +54,14 @@ std::optional<double> millis_of(std::string_view cell) {
 
 bool is_number(std::string_view cell) { return millis_of(cell).has_value(); }
 
+// A spreadsheet may leave the diagonal empty. Splitting drops an empty cell at the start of a line and between tabs.
+bool has_empty_diagonal(std::string_view first_line, const Cells& cells) {
+  const std::string_view first_value = cells[is_number(cells[0]) ? 0 : 1];
+  const bool has_dropped_cell = first_line.find_first_of(",;\t") == 0 || first_line.starts_with("\"\"") ||
+                                first_line.find("\t\t") != std::string_view::npos;
+  return first_value.empty() || (has_dropped_cell && millis_of(first_value) > 0.0);
+}
+
 std::string shown_cell(std::string_view cell) {
   std::string out(cell.substr(0, 24));
   std::ranges::replace_if(
@@ -67,11 +75,20 @@ class MatrixRows {
   std::string take_line(std::string_view line) {
     Cells cells = cells_of(line.substr(0, line.find('#')));
     const auto numbers = static_cast<std::size_t>(std::ranges::count_if(cells, is_number));
-    const bool is_title = rows == 0 && (numbers < 2 || numbers * 2 <= cells.size());
+    const bool is_title = rows == 0 && (numbers < 2 || numbers * 2 <= cells.size() - (cells[1].empty() ? 1 : 0));
     if (cells.empty() || is_title || line.starts_with("```")) return {};
-    if (rows == 0) has_names_ = !is_number(cells[0]) && millis_of(cells[1]) == 0.0;
+    if (rows == 0) {
+      is_diagonal_empty_ = has_empty_diagonal(line, cells);
+      has_names_ = !is_number(cells[0]) && (is_diagonal_empty_ || millis_of(cells[1]) == 0.0);
+      if (is_diagonal_empty_ && cells[0] == "1" && cells[1] == "2") {
+        return "1, 2, ... after an empty cell could be column numbers; remove those, or write 0 on the diagonal";
+      }
+    }
     if (has_names_) cells.erase(cells.begin());
-    if (rows == 0) columns = cells.size();
+    if (rows == 0) columns = cells.size() + (is_diagonal_empty_ && !cells[0].empty() ? 1 : 0);
+    if (is_diagonal_empty_ && cells.size() + 1 == columns && rows < columns) {
+      cells.emplace(cells.begin() + static_cast<std::ptrdiff_t>(rows));
+    }
     if (columns > LatencyMatrix::kHostsMax) return "more than " + std::to_string(LatencyMatrix::kHostsMax) + " hosts";
     if (rows == columns) return "more rows than the " + std::to_string(columns) + " columns; give one square matrix";
     if (cells.size() != columns) {
@@ -92,7 +109,9 @@ class MatrixRows {
 
  private:
   std::string take_cell(std::string_view cell, bool is_diagonal) {
-    const auto millis = millis_of(cell);
+    const bool must_be_empty = is_diagonal && is_diagonal_empty_;
+    if (must_be_empty && !cell.empty()) return "is on the diagonal, and must be empty as in the first row";
+    const auto millis = millis_of(must_be_empty ? "0" : cell);
     if (!millis) return "is not a number of milliseconds; write -1 for a missing value";
     if (*millis > LatencyMatrix::kRoundTripMaxMillis) return "is more than two minutes; the unit is milliseconds";
     if (is_diagonal && *millis != 0) return "is a host's round trip to itself, and must be 0";
@@ -103,7 +122,7 @@ class MatrixRows {
     return {};
   }
 
-  bool has_names_ = false, has_point_ = false, has_comma_ = false;
+  bool has_names_ = false, is_diagonal_empty_ = false, has_point_ = false, has_comma_ = false;
 };
 
 }  // namespace

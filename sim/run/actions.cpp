@@ -305,7 +305,7 @@ void Run::install_renewal(Index i, const SignedCredential& next) {
 // All that was ever issued to it.
 Serial Run::newest_serial_of(Index i) const {
   const auto issued = issued_.find(i);
-  Serial newest = world_.credential(i).credential.serial;
+  Serial newest = (cast_[i].is_captive ? world_.ledger_entry(i) : world_.credential(i).credential).serial;
   for (const Hired& h : hired_) newest = std::max(newest, h.adversary->spare_serial(i));
   return issued == issued_.end() ? newest : std::max(issued->second, newest);
 }
@@ -337,9 +337,11 @@ void Run::on_fallen(Index i) {
 
 void Run::on_disk(const Action& action) {
   for (const Index i : pick(action.who, world_, cast_, Eligible::any, rng_)) {
-    if (!cast_.is_honest(i)) continue;  // a liar starts again whenever it likes, whatever its disk does
+    if (cast_[i].byzantine) continue;  // a liar starts again whenever it likes, whatever its disk does
     note(action.disk == Disk::Fault::fail ? "disk fails" : "disk loses", i);
     world_.set_disk_fault(i, action.disk);
+    // A member that cannot write an order stays in its term, cut off from the others.
+    if (action.disk == Disk::Fault::fail && scenario_.has_successions()) cast_.note_disturbed(i, world_.now());
     if (!action.lasts) continue;
     later(*action.lasts, [this, i] {
       note("disk works", i);

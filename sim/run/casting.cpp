@@ -11,8 +11,8 @@ using Index = World::Index;
 
 bool is_eligible(const Cast& cast, Index i, Eligible eligible) {
   if (cast[i].is_discarded) return false;
-  if (eligible == Eligible::any) return !cast[i].is_twin;
-  return cast.is_honest(i) && !cast[i].revoked && cast[i].running == (eligible == Eligible::running);
+  if (eligible == Eligible::any) return !cast[i].is_twin && !cast[i].is_thief;
+  return !cast[i].byzantine && !cast[i].revoked && cast[i].running == (eligible == Eligible::running);
 }
 
 }  // namespace

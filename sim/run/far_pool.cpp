@@ -3,6 +3,7 @@
 #include "services/federation/operations.h"
 #include "sim/cast/inspect.h"
 #include "sim/world/formed.h"
+#include "sim/world/succession.h"
 
 #include <utility>
 
@@ -29,9 +30,12 @@ FarPool::FarPool(World& home, Cast& cast, Audience& audience, std::uint64_t seed
   far_.set_parameters(parameters);
   far_.set_recording(false);
   far_.set_listener([this](const Recorded& r) { on_far_event(r); });
-  far_.set_edit_options([this](Index, CoreOptions& options) {
-    options.service_options.emplace_back(ForeignPools{{"home", home_.authority().public_key(), home_.cluster()}});
-  });
+  const ForeignPool accepted{.name = "home",
+                             .authority = home_.authority_of(1).public_key(),
+                             .cluster = home_.cluster(),
+                             .root = root_keys().root.fingerprint()};
+  far_.set_edit_options(
+      [accepted](Index, CoreOptions& options) { options.service_options.emplace_back(ForeignPools{accepted}); });
   start_formed(far_, 1, by_command({}));
   step();
 }

@@ -60,13 +60,16 @@ void Operator::perform(const Action& action) {
     case What::enable: return enable(action);
     case What::backup: return back_up(action);
     case What::restore: return restore(action);
+    case What::name_root: give_root(); return;
+    case What::succeed:
+    case What::leak: return succeed(action);
     default: QUORUMOR_ASSERT(!is_operation(action.what));
   }
 }
 
 void Operator::start_remaining() {
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (cast_.is_honest(i) && !cast_[i].revoked && !world_.is_running(i)) run_.start_member(i);
+    if (!cast_[i].byzantine && !cast_[i].revoked && !world_.is_running(i)) run_.start_member(i);
   }
   refresh_seeds();
 }
@@ -84,7 +87,7 @@ void Operator::on_event(const Recorded& r) {
 
 void Operator::on_fault(Instant until) {
   faults_until_ = std::max(faults_until_, until);
-  calm_since_.reset();
+  cast_.set_calm_since(std::nullopt);
 }
 
 // --- waiting ---
@@ -125,7 +128,9 @@ bool Operator::wait_ready(const Machines& machines) {
 // The running members of `who`, in a random order.
 Operator::Machines Operator::choose(const Action& action) {
   Machines out = pick(action.who, world_, cast_, Eligible::running, run_.rng_);
-  std::erase_if(out, [this](Index i) { return !cast_[i].running || !cast_.is_honest(i) || cast_[i].revoked; });
+  std::erase_if(out, [this](Index i) {
+    return !cast_[i].running || !cast_.is_honest(i) || cast_[i].revoked || !is_in_term(i);
+  });
   run_.rng_.shuffle(std::span(out));
   return out;
 }
@@ -134,7 +139,7 @@ Operator::Machines Operator::choose(const Action& action) {
 Operator::Machines Operator::members() const {
   Machines out;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (!cast_.is_reader(i)) continue;
+    if (!cast_.is_reader(i) || !is_in_term(i)) continue;
     const NodeParts& state = look_into(world_, i);
     if (state.joined && !state.leaving && !state.silent) out.push_back(i);
   }
@@ -169,12 +174,24 @@ bool Operator::is_agreed() const {
   for (Index i = 0; i < cast_.size(); ++i) {
     if (!cast_[i].running) continue;
     ++running;
-    if (!look_into(world_, i).joined) return false;
+    if (!look_into(world_, i).joined || !is_in_term(i)) return false;
+    if (!thieves_.empty() && cast_.is_honest(i) && !sees_all_alive(i)) return false;
     if (!newest_view_) continue;
     const ViewStatus status = world_.peek(i).read(ReadViewStatus{});
     if (!status.in_touch || !status.is_member || status.view->number != newest_view_->number) return false;
   }
-  return running > 0 && (!newest_view_ || newest_view_->members.size() == running) && world_.all_alive();
+  // A thief's machines run too.
+  const bool are_alive = !thieves_.empty() || world_.all_alive();
+  return running > 0 && (!newest_view_ || newest_view_->members.size() == running) && are_alive;
+}
+
+// Of the honest machines that run.
+bool Operator::sees_all_alive(Index reader) const {
+  for (Index i = 0; i < cast_.size(); ++i) {
+    if (i == reader || !cast_[i].running || cast_[i].byzantine || cast_[i].revoked) continue;
+    if (world_.state_of(i, reader) != MemberState::alive) return false;
+  }
+  return true;
 }
 
 bool Operator::is_clean_run() const {
@@ -184,19 +201,19 @@ bool Operator::is_clean_run() const {
     latency = std::max(latency, link.profile.latency.value_or(Latency{}).most);
   }
   const Duration round_trip = 2 * (latency + network.reorder_delay.value_or(Duration{}));
-  return scenario_.adversaries.empty() && !world_.is_routed() && !scenario_.latency_matrix &&
+  return scenario_.adversaries.empty() && thieves_.empty() && !world_.is_routed() && !scenario_.latency_matrix &&
          network.loss_ppm.value_or(0) <= kCalmLossPpmMax && round_trip < scenario_.cluster.config.probe_timeout / 2;
 }
 
 void Operator::look_for_calm() {
-  if (calm_since_ || world_.now() - kCalmAfterPeriods * period_ < faults_until_ || !is_clean_run()) return;
+  if (is_calm() || world_.now() - kCalmAfterPeriods * period_ < faults_until_ || !is_clean_run()) return;
   const auto runs = [this](const ViewVoter& voter) {
     const auto machine = world_.find(voter.id);
     return machine && cast_[*machine].running;
   };
   if (newest_view_ && !std::ranges::all_of(newest_view_->voters, runs)) return;
   if (!is_agreed()) return;
-  calm_since_ = world_.now();
+  cast_.set_calm_since(world_.now());
   run_.mark("calm");
 }
 
@@ -254,8 +271,9 @@ void Operator::discard(Index machine) {
 Operator::Machines Operator::seeds_for(Index machine) {
   Machines out, others;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (i == machine || !cast_.is_honest(i) || cast_[i].is_discarded || !is_public(world_, i)) continue;
-    const bool is_member = world_.is_running(i) && look_into(world_, i).joined && !look_into(world_, i).leaving;
+    if (i == machine || cast_[i].byzantine || cast_[i].is_discarded || !is_public(world_, i)) continue;
+    const bool is_member =
+        world_.is_running(i) && is_in_term(i) && look_into(world_, i).joined && !look_into(world_, i).leaving;
     (is_member ? out : others).push_back(i);
   }
   run_.rng_.shuffle(std::span(out));

@@ -8,6 +8,11 @@
 //    cluster was calm. Otherwise the machine returns when the run heals.
 //  * One member that others can dial stays, and so do enough members to tolerate the liars.
 //  * Seeds behave like a DNS name: they name machines that still exist.
+//  * A voter is restored only while the other voters run.
+//  * An order of the root lists every machine that is neither discarded, revoked nor convicted. The operator gives it
+//  to
+//    one member, and again while no running member has it. Agents that a thief has stopped are restarted.
+//  * Machines that are still in an earlier term are left alone.
 //
 // The cluster is calm from the moment at which all members agree on the view and no fault is in force, until the next
 // fault. A run with liars, routers or a bad network is never calm. In a calm cluster, a wait that reaches its limit is
@@ -16,7 +21,9 @@
 
 #include "services/views/chain/view.h"
 #include "sim/cast/cast.h"
+#include "sim/measure/result.h"
 #include "sim/scenario/scenario.h"
+#include "sim/world/authority_thief.h"
 #include "sim/world/invitations.h"
 
 #include <deque>
@@ -30,6 +37,7 @@
 namespace quorumor::sim {
 
 class Run;
+struct TermPlan;
 
 class Operator {
  public:
@@ -46,11 +54,14 @@ class Operator {
   // A fault is in force until then.
   void on_fault(Instant until);
   Machines seeds_for(Index machine);
+  // Adds the figures of successions and thieves.
+  void report(RunResult& out) const;
 
  private:
   struct Backup {
     Disk disk;
     SignedCredential credential;
+    std::vector<ByteVector> chain;
   };
   struct Invitation {
     InvitationToken token;
@@ -76,7 +87,10 @@ class Operator {
   bool is_named_voter(Index machine) const;
   bool is_agreed() const;
   bool is_clean_run() const;
-  bool is_calm_since(Instant since) const { return calm_since_ && *calm_since_ <= since; }
+  bool is_calm_since(Instant since) const { return cast_.is_calm_since(since); }
+  bool is_calm() const { return is_calm_since(world_.now()); }
+  bool is_in_term(Index machine) const { return world_.term_of(machine) == world_.term(); }
+  bool sees_all_alive(Index reader) const;
   void look_for_calm();
   Machines spare(const Machines& machines) const;
   Machines stop(const Machines& machines, Duration gap = {});
@@ -110,7 +124,20 @@ class Operator {
   void enable(const Action& action);
   void back_up(const Action& action);
   void restore(const Action& action);
+  bool may_restore(Index machine) const;
   bool apply_to_restored(Index keymaster, Duration isolation);
+
+  // operator_terms.cpp
+  bool give_root();
+  bool prepare_succession();
+  void steal(const Action& action);
+  void harm(AuthorityThief& thief, const Machines& victims);
+  bool is_convicted(Index machine) const;
+  TermPlan plan_term(bool is_planned) const;
+  void adopt_term(const TermPlan& plan);
+  void succeed(const Action& action);
+  void attend_term();
+  void restart_stopped(Index machine);
 
   Run& run_;
   World& world_;
@@ -119,14 +146,16 @@ class Operator {
   const Duration period_;
   ViewPtr newest_view_;  // that any honest member has held
   Instant faults_until_;
-  std::optional<Instant> calm_since_;
   std::map<Index, Instant> leaving_since_;
   std::set<Index> left_without_vote_;
   std::map<Index, Backup> backups_;
   std::deque<Invitation> invitations_;
   std::set<Index> learnt_;  // invited machines that are in the authority's ledger
   std::size_t applicants_ = 0;
-  bool has_protocol_3_ = false;
+  bool has_protocol_3_ = false, is_post_quantum_ = false;
+  std::deque<AuthorityThief> thieves_;
+  bool is_list_leaked_ = false;
+  std::vector<double> succession_seconds_;
 };
 
 }  // namespace quorumor::sim

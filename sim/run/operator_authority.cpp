@@ -57,7 +57,8 @@ Operator::Invitation* Operator::open_invitation(std::size_t applicants) {
     return !held.is_closed && held.applicants + applicants <= kApplicantsMax && held.keymasters == keymasters;
   };
   if (invitations_.empty() || !serves(invitations_.back())) {
-    const std::string label = std::to_string(invitations_.size());
+    // The ids of invited machines follow from the label, so each term has its own.
+    const std::string label = std::string(world_.term() - 1, '+') + std::to_string(invitations_.size());
     invitations_.push_back({invite(world_, label, keymasters, kUsesPerKeymaster), keymasters});
   }
   invitations_.back().applicants += applicants;
@@ -201,13 +202,14 @@ void Operator::renew_all() {
   std::vector<ByteVector> records;
   Machines running;
   for (Index i = 0; i < cast_.size(); ++i) {
-    Credential next = world_.credential(i).credential;
-    if (cast_[i].revoked || cast_[i].is_twin || (next.admitted && !learnt_.contains(i))) continue;
+    Credential next = world_.ledger_entry(i);
+    if (cast_[i].revoked || cast_[i].is_twin || world_.is_left_out(i) || (next.admitted && !learnt_.contains(i)))
+      continue;
     next.serial = run_.issued_[i] = Serial{run_.newest_serial_of(i).value + 1};
     next.admitted.reset();
     const SignedCredential issued = issue_credential(world_.authority(), world_.cluster(), next);
     records.push_back(join_record(issued.content, issued.signature));
-    if (cast_.is_reader(i)) running.push_back(i);
+    if (cast_.is_reader(i) && is_in_term(i)) running.push_back(i);
   }
   const std::vector<Bytes> credentials(records.begin(), records.end());
   run_.note("renew", *by);
@@ -218,12 +220,13 @@ void Operator::renew_all() {
 // An order for views lists the live members, so the operator first waits until the list is right.
 void Operator::enable(const Action& action) {
   const bool is_views = action.feature == Action::Feature::views;
+  const Features features = action.feature == Action::Feature::post_quantum ? kPostQuantum : initial_features(3);
   if (is_views) wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_);
   const auto has_it = [&](Index i) {
     if (!cast_.is_reader(i)) return true;
     const NodeParts& state = look_into(world_, i);
     return is_views ? state.services.get<quorumor::Views>().view() != nullptr
-                    : has_all(cluster_features(state), kProtocol3);
+                    : has_all(cluster_features(state), features);
   };
   const Machines all = members();
   const auto by = any_of(all);
@@ -232,15 +235,28 @@ void Operator::enable(const Action& action) {
     run_.order_views({*by});
   } else {
     run_.note("enable", *by);
-    run_.enable_features(*by, initial_features(3));
+    run_.enable_features(*by, features);
   }
-  if (expect("the order", all, has_it) && !is_views) has_protocol_3_ = true;
+  if (!expect("the order", all, has_it) || is_views) return;
+  (features == kPostQuantum ? is_post_quantum_ : has_protocol_3_) = true;
 }
 
 // --- backups ---
 
 void Operator::back_up(const Action& action) {
-  for (const Index i : choose(action)) backups_[i] = {world_.disk(i), world_.credential(i)};
+  for (const Index i : choose(action)) backups_[i] = {world_.disk(i), world_.credential(i), world_.chain_of(i)};
+}
+
+// A restored voter has forgotten its later views, and gets them from the other voters.
+bool Operator::may_restore(Index machine) const {
+  if (!newest_view_ || newest_view_->voting != Voting::named || !is_named_voter(machine)) return true;
+  std::size_t others = 0;
+  for (const ViewVoter& voter : newest_view_->voters) {
+    const auto other = world_.find(voter.id);
+    if (!other || !cast_[*other].running) return false;
+    others += *other != machine ? 1 : 0;
+  }
+  return others > 0;
 }
 
 // As docs/RECOVERY.md says: without protocol 3 invitations are closed first, and `votes` is not restored, unless `wipe`
@@ -253,11 +269,12 @@ void Operator::restore(const Action& action) {
     if (backup == backups_.end() || (closes && !close_invitations())) continue;
     // Other members must hold what the backup lacks.
     if (!wait_until([this] { return is_agreed(); }, kAgreedWaitPeriods * period_) || spare({i}).empty()) continue;
+    if (!may_restore(i)) continue;
     sleep(2 * period_);
     if (stop({i}).empty()) continue;
     const Persist::What votes = slot_of(*Votes::kDeclaration.file);
     world_.restore_disk(i, backup->second.disk, action.wipe ? std::nullopt : std::optional(votes));
-    world_.set_credential(i, backup->second.credential);
+    world_.set_bundle(i, backup->second.credential, backup->second.chain);
     run_.note("restore", i);
     const Duration isolation = action.lasts.value_or(Duration{});
     on_fault(world_.now() + isolation);

@@ -134,7 +134,7 @@ void Operator::stop_some(const Action& action) {
 // Once all machines run again, or a quorum of the named voters does, the views must go on.
 void Operator::start_some(const Action& action) {
   const auto is_startable = [this](Index i) {
-    return !cast_[i].running && !cast_[i].is_discarded && !cast_[i].revoked && cast_.is_honest(i);
+    return !cast_[i].running && !cast_[i].is_discarded && !cast_[i].revoked && !cast_[i].byzantine;
   };
   Machines all, chosen = pick(action.who, world_, cast_, Eligible::stopped, run_.rng_);
   run_.rng_.shuffle(std::span(chosen));
@@ -161,7 +161,7 @@ void Operator::start_some(const Action& action) {
 // No change of the view is under way in a calm cluster that agrees, so the present voters decide the next one.
 bool Operator::can_lose(Index machine) const {
   if (!newest_view_ || (newest_view_->voting == Voting::named && !is_named_voter(machine))) return true;
-  return calm_since_ && is_agreed() && newest_view_->voters.size() > newest_view_->quorum();
+  return is_calm() && is_agreed() && newest_view_->voters.size() > newest_view_->quorum();
 }
 
 // A named voter is then replaced: a forced leave ends its vote, and a new machine gets its roles.

@@ -6,6 +6,7 @@
 #include "sim/measure/measures.h"
 #include "sim/run/applications.h"
 #include "sim/run/casting.h"
+#include "sim/run/lease_jobs.h"
 #include "sim/run/operator.h"
 #include "sim/run/placement.h"
 #include "sim/run/runner.h"
@@ -124,6 +125,7 @@ class Run : private Watcher {
   Audience audience_{stage_};
   std::unique_ptr<FarPool> far_pool_;  // null in most runs
   Applications applications_;
+  std::unique_ptr<LeaseJobs> lease_jobs_;  // in runs with views and a workload
   Operator operator_{*this};
   const bool has_operations_ = scenario_.has_operations();
   Phase phase_ = Phase::warm_up;

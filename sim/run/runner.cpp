@@ -56,9 +56,14 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
       return promise == "data-intact" || promise == "states-agree" || promise == "no-false-removal";
     });
   }
+  if (scenario_.cluster.views && scenario_.workload) {
+    lease_jobs_ = std::make_unique<LeaseJobs>(stage_, seed);
+    if (scenario_.check.safety) checkers_.push_back(lease_jobs_->make_checker());
+  }
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   audience_.add(applications_);
+  if (lease_jobs_) audience_.add(*lease_jobs_);
   if (far_pool_) audience_.add(*far_pool_);
   for (const auto& m : measures_) audience_.add(*m);
   for (const auto& c : checkers_) audience_.add(*c);
@@ -75,6 +80,7 @@ void Run::enter(Phase phase) {
 
 void Run::on_event(const Stage&, const Recorded& r) {
   if (options_.trace != nullptr) options_.trace->event(r);
+  cast_.note_term(r.node, world_.term_of(r.node));
   operator_.on_event(r);
   if (r.event.kind != Event::Kind::left) return;
   // The process ends, but not in the middle of its own call.
@@ -182,17 +188,13 @@ RunResult Run::report() {
     out.figures.erase("settle_s");  // the time of the last rotation is no part of it
     if (settle_time_) out.figures["settle_s"] = seconds(*settle_time_);
   }
-  double acts = 0, successes = 0;
   for (const Hired& h : hired_) {
-    acts += static_cast<double>(h.adversary->acts());
-    successes += static_cast<double>(h.adversary->successes());
+    out.figures["adversary_acts"] += static_cast<double>(h.adversary->acts());
+    out.figures["adversary_successes"] += static_cast<double>(h.adversary->successes());
   }
-  if (!hired_.empty()) {
-    out.figures["adversary_acts"] = acts;
-    out.figures["adversary_successes"] = successes;
-  }
+  operator_.report(out);
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (!cast_.is_honest(i)) out.liars.push_back(i);
+    if (cast_[i].byzantine) out.liars.push_back(i);
   }
   out.virtual_seconds = std::chrono::duration<double>(world_.now() - Instant{1000s}).count();
   if (options_.cpu_seconds) {

@@ -102,6 +102,7 @@ void Run::start_member(Index i, bool bootstrap) {
       if (!world_.is_running(i)) start_member(i);
     });
   }
+  cast_.note_term(i, world_.term_of(i));
   cast_.note_started(i, world_.now());  // first: what it does as it starts is of this boot
   world_.start(i, bootstrap);
   ablate(i);
@@ -121,7 +122,8 @@ void Run::stop_member(Index i, Fault why) {
         Persist{Persist::What::members, false, encode_members(world_.cluster(), world_.peek(i).snapshot())};
     world_.act(i, [&](NodeCore&) { return std::span(&write, 1); });
   }
-  world_.crash(i);
+  const auto draw_ending = [&] { return static_cast<Ending>(rng_.below(why == Fault::leave ? 2 : 3)); };
+  world_.crash(i, scenario_.cluster.endings ? *scenario_.cluster.endings : draw_ending());
   cast_.note_stopped(i, world_.now(), why);
   if (why == Fault::crash) operator_.on_fault(world_.now());
   note(why == Fault::leave ? "left" : "crash", i);
@@ -164,6 +166,9 @@ void Run::ablate(Index i) {
   s.without.forwarded_proofs = !is_quorumor || !defenses.forwarded_proofs;
   s.without.proposer_rotation = !is_quorumor || !defenses.proposer_rotation;
   s.without.removal_evidence = !is_quorumor || !defenses.removal_evidence;
+  s.without.own_refusals = !is_quorumor || !defenses.own_refusals;
+  s.without.refusal_quotes = !is_quorumor || !defenses.refusal_quotes;
+  s.without.crash_probes = !is_quorumor || !defenses.crash_probes;
   if (scenario_.cluster.links_active != 0) s.links.set_active_max(scenario_.cluster.links_active);
 }
 
@@ -180,7 +185,10 @@ void Run::form() {
   // A formed cluster gets them by an order.
   if (has_views && !is_formed) parameters.features |= c.voters > 0 ? kViews | kVoters : kViews;
   world_.set_parameters(parameters);
+  // SWIM has none, except where a scenario compares the defenses of early failure.
+  world_.set_early_failure(c.protocol == Protocol::quorumor || c.endings == Ending::process);
   world_.set_reserved_kinds(c.reserved_kinds);
+  world_.set_all_hybrid_tls(c.hybrid_tls);
   world_.set_shared_secret(c.shared_secret);
   world_.set_signed_zones(c.signed_zones);
   world_.set_keep_snapshots(c.nodes <= 200);

@@ -255,6 +255,22 @@ void draw_backlog(std::uint64_t seed, Scenario& s) {
   s.actions.push_back(join);
 }
 
+// One more behaviour of a member that lies already, or an outsider that forges refusals.
+void draw_crash_liars(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm crash liars");
+  if (!draw.chance(20)) return;
+  const auto liar = std::ranges::find_if(s.adversaries, [](const AdversaryPart& a) { return !a.who.text.empty(); });
+  AdversaryPart part;
+  part.behaviour = liar != s.adversaries.end() && draw.chance(50) ? "lying-watcher" : "icmp-forger";
+  if (part.behaviour == "lying-watcher") {
+    part.who = liar->who;
+    if (part.who.kind != Picks::Kind::listed) return;  // another draw would add liars
+  }
+  part.from = draw.between(Duration{}, s.duration / 2);
+  part.rate = static_cast<std::uint32_t>(draw.between(1, 10));
+  s.adversaries.push_back(std::move(part));
+}
+
 }  // namespace
 
 Picks random_members(std::size_t count) {
@@ -286,6 +302,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   Scenario s;
   s.name = "swarm-" + std::to_string(seed);
   s.seed = seed;
+  s.cluster.endings.reset();
   if (options.operations) {
     draw_operations(seed, options.nodes_most, s);
     draw_workload(seed, s);
@@ -323,6 +340,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_mass_crash(seed, options.nodes_most, s);
   draw_disk_faults(seed, s);
   draw_reflection(seed, s);
+  draw_crash_liars(seed, s);
   draw_forgetting(seed, s);
   draw_backlog(seed, s);
   draw_networks(seed, s);
@@ -338,6 +356,7 @@ std::string describe(const Scenario& s) {
   if (s.cluster.views) out += ", views";
   if (s.cluster.voters > 0) out += ", " + std::to_string(s.cluster.voters) + " named voters";
   if (has_all(s.cluster.parameters.features, kProtocol3)) out += ", protocol 3";
+  if (s.cluster.hybrid_tls) out += ", hybrid TLS";
   if (s.cluster.signed_zones) out += ", " + std::to_string(s.cluster.zones) + " signed zones";
   if (s.cluster.config.reap_after < 1min) out += ", forgets";
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";

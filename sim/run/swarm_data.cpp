@@ -94,7 +94,10 @@ void draw_workload(std::uint64_t seed, Scenario& s) {
   workload.has_bursts = is_small && draw.chance(25);
   workload.has_far_pool =
       draw.chance(25) && is_small && !workload.has_bursts && s.adversaries.empty() && s.cluster.nodes <= kTinyFleetMax;
+  workload.has_far_pool = workload.has_far_pool && !s.has_thief();
   if (workload.has_far_pool) workload.kinds.push_back(Kind::event);
+  // Two keymasters that a long cut separates would each begin a first epoch.
+  if (s.has_successions() && s.cluster.keymasters > 1) return;
   if (is_small && s.cluster.nodes <= kTinyFleetMax && period >= 1s && draw.chance(4)) draw_long_cut(draw, s);
 }
 

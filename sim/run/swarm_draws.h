@@ -10,8 +10,8 @@ namespace quorumor::sim {
 
 Picks random_members(std::size_t count);
 LinkProfile draw_network(Draws& draw);
-// A whole scenario: a cluster of at most `nodes_most` members, operations, and passing faults. With the default limit
-// or more, every 250th seed has enough members for drawn voters instead.
+// A whole scenario: a cluster of at most `nodes_most` members, operations, successions, and passing faults. With the
+// default limit or more, every 250th seed has enough members for drawn voters instead.
 void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& scenario);
 // Several keymasters, some of which lie.
 void draw_keymasters(std::uint64_t seed, Scenario& scenario);

@@ -245,6 +245,66 @@ void draw_plan(Draws& draw, Scenario& s, bool is_tenfold) {
   s.duration = plan.end() + 10 * c.config.probe_interval;
 }
 
+// One or two successions, each planned or after a leak. Sometimes a member is off meanwhile.
+std::vector<Action> draw_term_change(Draws& draw, const Scenario& s) {
+  const Duration period = s.cluster.config.probe_interval;
+  std::vector<Action> out;
+  const auto add = [&out](What what, Picks who = {}) -> Action& {
+    Action& action = out.emplace_back();
+    action.what = what;
+    action.who = std::move(who);
+    return action;
+  };
+  const bool has_absent = s.cluster.nodes > 2 && draw.chance(30);
+  if (has_absent) add(What::stop, random_members(1)).cuts_power = draw.chance(30);
+  for (int terms = draw.chance(20) ? 2 : 1; terms > 0; --terms) {
+    Action& action = add(draw.chance(40) ? What::leak : What::succeed);
+    action.cuts_power = draw.chance(25);
+    if (action.what != What::leak) continue;
+    action.who = draw.chance(30) ? all_members() : random_members(draw.between(1, s.cluster.nodes));
+    action.count = draw.between(1, 2);
+    action.lasts = draw.between(period, 8 * period);
+  }
+  if (has_absent) add(What::start, all_members());
+  return out;
+}
+
+// Inserts operations among those of the plan, also within a sequence such as backup and restore. An operation that has
+// the time of an earlier one follows it at once.
+void draw_terms(std::uint64_t seed, Scenario& s) {
+  Draws draw(seed, "swarm terms");
+  const bool has_succession = draw.chance(26);
+  s.cluster.hybrid_tls = draw.chance(has_succession ? 30 : 6);
+  if (!has_succession && !s.cluster.hybrid_tls) return;
+  const auto add = [&s](What what, Duration at) -> Action& {
+    Action& action = s.actions.emplace_back();
+    action.what = what;
+    action.at = at;
+    return action;
+  };
+  std::vector<Duration> times;  // from the order for protocol 3 on
+  for (const Action& action : s.actions) {
+    if (action.feature == Action::Feature::protocol_3) times.clear();
+    if (is_operation(action.what)) times.push_back(action.at);
+  }
+  if (!has_all(s.cluster.parameters.features, kProtocol3) && !s.enables(Action::Feature::protocol_3)) {
+    add(What::enable, {}).feature = Action::Feature::protocol_3;
+  }
+  const auto draw_time = [&] { return times[draw.below(times.size())]; };
+  if (s.cluster.hybrid_tls && draw.chance(80)) add(What::enable, draw_time()).feature = Action::Feature::post_quantum;
+  if (!has_succession) return;
+  const Duration at = draw_time();
+  add(What::name_root, std::min(at, draw_time()));
+  for (Action& action : draw_term_change(draw, s)) {
+    action.at = at;
+    s.actions.push_back(std::move(action));
+  }
+  if (!draw.chance(30)) return;
+  Action fault = draw_passing_fault(draw, s);
+  fault.at = at + draw.between(Duration{}, 8 * s.cluster.config.probe_interval);
+  s.actions.push_back(std::move(fault));
+}
+
 void draw_large_fleet(Draws& draw, Scenario& s) {
   ClusterPart& c = s.cluster;
   c.nodes = kDrawnVotersNodes;
@@ -277,6 +337,7 @@ void draw_operations(std::uint64_t seed, std::size_t nodes_most, Scenario& s) {
   for (std::uint64_t faults = draw.chance(50) ? 0 : draw.between(1, 3); faults > 0; --faults) {
     s.actions.push_back(draw_passing_fault(draw, s));
   }
+  if (!is_tenfold) draw_terms(seed, s);
 }
 
 }  // namespace quorumor::sim

@@ -27,7 +27,7 @@ void Run::enable_features(Index by, Features features) {
 void Run::order_views(const std::vector<Index>& told) {
   std::vector<ViewMember> members;
   for (Index i = 0; i < cast_.size(); ++i) {
-    if (cast_[i].running && !cast_[i].revoked) members.push_back(ViewMember::of(world_.credential(i).credential));
+    if (cast_[i].running && !cast_[i].revoked) members.push_back(ViewMember::of(world_.ledger_entry(i)));
   }
   Digest seed{};
   rng_.fill(seed);

@@ -1,6 +1,8 @@
 // The random steps of a workload (applications.h).
 #include "sim/run/applications.h"
 
+#include "services/state/operations.h"
+
 #include <algorithm>
 #include <array>
 
@@ -68,6 +70,13 @@ void Applications::draw_state_changes(Index member) {
   for (std::size_t left = draw_burst(40); left > 0; --left) {
     std::string key = "k" + std::to_string(draw_.below(3));
     change_state(member, std::move(key), draw_.chance(25) ? std::nullopt : std::optional(draw_size()));
+    if (left % 3 != 0) continue;
+    // The results of health checks share the heads and deltas of the keys. A node without protocol-3 holds them back.
+    const SetChecks checks{left % 9 == 0 ? CheckResults{} : CheckResults{{"c", left % 2 == 0}}};
+    world_.act(member, [&](NodeCore& core) {
+      const auto done = core.call(world_.now(), checks);
+      return done ? done.value() : std::span<const Output>{};
+    });
   }
 }
 

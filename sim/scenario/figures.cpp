@@ -11,6 +11,7 @@ constexpr Figure kFigures[] = {
     {"false_deaths", "", false,
      "how often a reader declared a running, unpaused, honest member dead (deaths of its earlier processes do not "
      "count)"},
+    {"early_failures", "", false, "how often an honest reader marked a member as failed after a refusal"},
     {"false_failures", "", false,
      "how often a reader reported a running, unpaused, honest member as failed; a broken path is a valid reason"},
     {"false_positives", "", false,
@@ -144,6 +145,8 @@ constexpr Figure kFigures[] = {
     // Network coordinates, at the end of the measured time.
     {"rtt_error", "", true, "the relative error of an honest member's estimate for two other honest members"},
     {"rtt_estimated_share", "", false, "the share of such pairs for which the member has an estimate"},
+    // Successions.
+    {"succession_s", "s", true, "from an order of the root until all running members are together in its term"},
     // The instrument and the cost.
     {"adversary_acts", "", false, "how often adversaries did something"},
     {"adversary_successes", "", false, "acts that gave an adversary what the threat model denies it"},

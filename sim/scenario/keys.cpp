@@ -15,16 +15,17 @@ constexpr std::uint64_t kAnyNumber = 1'000'000'000;
 
 constexpr std::array<std::string_view, 4> kProtocols = {"quorumor", "swim+lifeguard", "swim", "heartbeat"};
 constexpr std::array<std::string_view, 3> kStarts = {"formed", "together", "staggered"};
+constexpr std::array<std::string_view, 4> kEndings = {"container", "process", "machine", "any"};
 constexpr std::array<std::string_view, 3> kPresets = {"lan", "wan", "local"};
 constexpr std::array<std::string_view, 2> kSuites = {"chacha20-poly1305", "aes-256-gcm"};
 constexpr std::array<std::string_view, 3> kShapes = {"uniform", "exponential", "lognormal"};
-constexpr std::array<std::string_view, 40> kActions = {
-    "crash",     "restart", "leave",    "pause",  "block",  "join",    "churn",  "cut",         "flip-flop",
-    "degrade",   "mend",    "skew",     "event",  "rotate", "retire",  "revoke", "renew",       "fall",
-    "disk",      "roam",    "renumber", "close",  "reach",  "message", "state",  "order-views", "roll",
-    "replace",   "grow",    "shrink",   "stop",   "start",  "lose",    "invite", "reinstall",   "close-invitations",
-    "renew-all", "enable",  "backup",   "restore"};
-constexpr std::array<std::string_view, 2> kFeatures = {"protocol-3", "views"};
+constexpr std::array<std::string_view, 43> kActions = {
+    "crash",     "restart", "leave",    "pause",   "block",     "join",    "churn",  "cut",         "flip-flop",
+    "degrade",   "mend",    "skew",     "event",   "rotate",    "retire",  "revoke", "renew",       "fall",
+    "disk",      "roam",    "renumber", "close",   "reach",     "message", "state",  "order-views", "roll",
+    "replace",   "grow",    "shrink",   "stop",    "start",     "lose",    "invite", "reinstall",   "close-invitations",
+    "renew-all", "enable",  "backup",   "restore", "name-root", "succeed", "leak"};
+constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
 constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
@@ -192,6 +193,28 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "removal_evidence", "true or false",
      "Whether voters demand evidence for a removal from the view. With false, [expect_undefended] applies.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.removal_evidence); }},
+    {"cluster", "own_refusals", "true or false",
+     "Whether a member that gets a crash hint needs a refusal of its own. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.own_refusals); }},
+    {"cluster", "refusal_quotes", "true or false",
+     "Whether an ICMP error must quote the member's ping. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.refusal_quotes); }},
+    {"cluster", "crash_probes", "true or false",
+     "Whether a member probes after a refusal, before it marks a failure. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.crash_probes); }},
+    {"cluster", "succession", "true or false",
+     "Whether the root replaces the authority after a `leak`. With false, [expect_undefended] applies.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.defenses.succession); }},
+    {"cluster", "crashes", "a word",
+     "What ends in a crash: a \"container\" (the default: connections close, and the address is gone), a \"process\" "
+     "(its machine refuses dials and datagrams), a \"machine\" (all packets are lost), or \"any\" of them.",
+     [](Scenario& s, unsigned, V v) {
+       std::size_t place = 0;
+       Complaint wrong = read_word(v, kEndings, place);
+       if (wrong.empty())
+         s.cluster.endings = kEndings[place] == "any" ? std::nullopt : std::optional(static_cast<Ending>(place));
+       return wrong;
+     }},
     {"cluster", "start", "a word",
      "\"formed\" (all members know each other already), \"together\" (n0 bootstraps, all others join it at once) or "
      "\"staggered\" (members start one after another).",
@@ -218,6 +241,8 @@ constexpr ScenarioKey kCluster[] = {
     {"cluster", "shared_secret", "true or false",
      "Whether members admit themselves by a passphrase, so that anybody who knows it can add any number of them.",
      [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.shared_secret); }},
+    {"cluster", "hybrid_tls", "true or false", "Whether all machines have hybrid TLS, which \"post-quantum\" needs.",
+     [](Scenario& s, unsigned, V v) { return read_flag(v, s.cluster.hybrid_tls); }},
     {"cluster", "wire_protocol", "1, 2 or 3",
      "The protocol version that the cluster starts with, as `quorumor agent --bootstrap --protocol` sets it (1).",
      [](Scenario& s, unsigned, V v) {
@@ -323,7 +348,9 @@ constexpr ScenarioKey kActionKeys[] = {
      "\"order-views\" (the authority begins an era of views with the running members). Operations follow one another, "
      "and wait as the manual says: \"roll\" (a rolling restart), \"replace\", \"grow\", \"shrink\", \"stop\", "
      "\"start\", \"lose\" (a machine is destroyed), \"invite\", \"reinstall\" (a machine loses its disk and returns "
-     "under its name), \"close-invitations\", \"renew-all\", \"enable\", \"backup\" and \"restore\".",
+     "under its name), \"close-invitations\", \"renew-all\", \"enable\", \"backup\", \"restore\", \"name-root\", "
+     "\"succeed\" (a planned order of the root) and \"leak\" (a thief of the authority's key harms `who`, and then "
+     "the root gives its order).",
      [](Scenario& s, unsigned i, V v) { return word(v, kActions, action(s, i).what); }},
     {"action", "at", "a duration", "When the action happens, from the beginning of the measured time.",
      [](Scenario& s, unsigned i, V v) { return read_duration(v, kNoTime, kLong, action(s, i).at); }},
@@ -346,7 +373,7 @@ constexpr ScenarioKey kActionKeys[] = {
      "For an event: its TTL (default: 60 s; at most 1 h). For a message: its timeout (default: 10 s; at most 1 h). "
      "For `roll` and `reinstall`: the downtime. For `stop` and `start`: the time between two machines. For `grow`: "
      "when the rollout is cancelled (default: never). For `lose`: the time until the operator goes on. For `restore`: "
-     "how long the machine is cut off after its start.",
+     "how long the machine is cut off after its start. For `leak`: the time between the harm and the order.",
      [](Scenario& s, unsigned i, V v) { return optional_duration(v, 1us, kLong, action(s, i).lasts); }},
     {"action", "one_way", "true or false", "Affect only traffic from `who` to `peers`.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).one_way); }},
@@ -356,13 +383,15 @@ constexpr ScenarioKey kActionKeys[] = {
     {"action", "overlap", "true or false",
      "Whether `replace` starts the successors before it stops their predecessors (true).",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).overlaps); }},
-    {"action", "power_cut", "true or false", "`stop` and `reinstall` end the processes without a leave.",
+    {"action", "power_cut", "true or false",
+     "`stop` and `reinstall` end the processes without a leave. In `succeed` and `leak`, one member crashes at a write "
+     "of the change.",
      [](Scenario& s, unsigned i, V v) { return read_flag(v, action(s, i).cuts_power); }},
-    {"action", "feature", "a word", "What `enable` switches on: \"protocol-3\" or \"views\".",
+    {"action", "feature", "a word", "What `enable` switches on: \"protocol-3\", \"views\" or \"post-quantum\".",
      [](Scenario& s, unsigned i, V v) { return word(v, kFeatures, action(s, i).feature.emplace()); }},
     {"action", "count", "a number",
      "How many new members join. For `state`: the number of keys, of which each change draws one (1). For `roll` (1), "
-     "`replace` and `shrink` (all): how many machines at a time.",
+     "`replace` and `shrink` (all): how many machines at a time. For `leak`: the thief's machines (2).",
      [](Scenario& s, unsigned i, V v) { return number(v, 1, 10'000, action(s, i).count); }},
     {"action", "size", "a number",
      "Bytes of an event's or a message's payload, or of a value of `state` (16). At most 16 MiB; an event of more than "

@@ -6,6 +6,7 @@
 #include "crypto/keys/announcement.h"
 #include "membership/parts/config.h"
 #include "sim/disk/disk.h"
+#include "sim/net/ending.h"
 #include "sim/net/network_model.h"
 #include "sim/net/router.h"
 
@@ -46,6 +47,10 @@ struct Defenses {
   bool forwarded_proofs = true;
   bool proposer_rotation = true;
   bool removal_evidence = true;
+  bool own_refusals = true;
+  bool refusal_quotes = true;
+  bool crash_probes = true;
+  bool succession = true;  // not in the core: the root's order after a leak
   friend bool operator==(const Defenses&, const Defenses&) = default;
 };
 
@@ -85,16 +90,18 @@ struct ClusterPart {
   ClusterParameters parameters;    // beta, epsilon, suite; `defense` follows from the protocol
   Start start = Start::formed;
   Duration stagger = std::chrono::milliseconds(100);
-  std::size_t joins_by = 1;                   // how many seeds each is given: n0, n1, ...
-  std::size_t keymasters = 1;                 // how many have that role, from n0 on; n0 bootstraps
-  std::size_t zones = 1;                      // members are assigned to them in turn; each has a /16 of its own
-  bool signed_zones = false;                  // credentials name the zones: "z0", "z1", ...
-  bool views = false;                         // the cluster has agreed views, from its start or from an `enable`
-  std::size_t voters = 0;                     // named voters, from n0 on; 0: everybody votes
-  bool shared_secret = false;                 // members admit themselves by a passphrase: identities are free
-  bool reserved_kinds = false;                // members add reserved kinds to some messages, which the others must skip
-  std::size_t links_active = 0;               // how many peers' keys each holds at once; 0: as many as there are
-  Duration t_fail = std::chrono::seconds(5);  // heartbeat
+  std::size_t joins_by = 1;      // how many seeds each is given: n0, n1, ...
+  std::size_t keymasters = 1;    // how many have that role, from n0 on; n0 bootstraps
+  std::size_t zones = 1;         // members are assigned to them in turn; each has a /16 of its own
+  bool signed_zones = false;     // credentials name the zones: "z0", "z1", ...
+  bool views = false;            // the cluster has agreed views, from its start or from an `enable`
+  std::size_t voters = 0;        // named voters, from n0 on; 0: everybody votes
+  bool shared_secret = false;    // members admit themselves by a passphrase: identities are free
+  bool hybrid_tls = false;       // all machines have a hybrid key exchange
+  bool reserved_kinds = false;   // members add reserved kinds to some messages, which the others must skip
+  std::size_t links_active = 0;  // how many peers' keys each holds at once; 0: as many as there are
+  std::optional<Ending> endings = Ending::container;  // of crashes and leaves; empty: each draws one
+  Duration t_fail = std::chrono::seconds(5);          // heartbeat
   Duration t_cleanup = std::chrono::seconds(10);
 
   bool is_defended() const noexcept { return protocol == Protocol::quorumor && defenses == Defenses{}; }
@@ -183,9 +190,12 @@ struct Action {
     renew_all,          // one file with the renewals of all members, given to one member
     enable,             // `feature`
     backup,             // of the disks of `who`
-    restore             // `who` start from their backups; with `lasts`, cut off for that long
+    restore,            // `who` start from their backups; with `lasts`, cut off for that long
+    name_root,          // 2 of 3 keys
+    succeed,            // a planned order of the root begins the next term
+    leak                // a thief admits `count` machines and harms `who`; the root's order follows `lasts` later
   };
-  enum class Feature : std::uint8_t { protocol_3, views };
+  enum class Feature : std::uint8_t { protocol_3, views, post_quantum };
   What what = What::crash;
   Duration at{};                  // from the beginning of the measured time
   std::optional<Duration> every;  // again and again, until `until`
@@ -196,7 +206,7 @@ struct Action {
   Duration open = std::chrono::seconds(20), shut = std::chrono::seconds(20);  // flip_flop
   bool one_way = false, wipe = false, behind = false, deletes = false;
   bool overlaps = true;            // replace: the successors start first
-  bool cuts_power = false;         // stop, reinstall: a crash instead of a leave
+  bool cuts_power = false;         // stop, reinstall: a crash instead of a leave; succeed, leak: one crash at a write
   std::optional<Feature> feature;  // enable
   std::size_t count = 0;           // join: members; state: keys
   std::size_t size = 16;           // event, message, state: bytes of the payload or value
@@ -210,6 +220,7 @@ struct Action {
 };
 const char* to_string(Action::What what) noexcept;
 constexpr bool is_operation(Action::What what) noexcept { return what >= Action::What::roll; }
+constexpr bool begins_term(Action::What what) noexcept { return what >= Action::What::succeed; }
 
 // One behaviour of one group of liars or of outsiders; sim/adversary has the list.
 struct AdversaryPart {
@@ -273,6 +284,8 @@ struct Scenario {
   std::vector<Expectation> expect_undefended;  // otherwise
 
   bool has_operations() const { return std::ranges::any_of(actions, is_operation, &Action::what); }
+  bool has_successions() const { return std::ranges::any_of(actions, begins_term, &Action::what); }
+  bool has_thief() const { return std::ranges::count(actions, Action::What::leak, &Action::what) > 0; }
   bool enables(Action::Feature feature) const {
     return std::ranges::any_of(actions, [feature](const Action& action) { return action.feature == feature; });
   }

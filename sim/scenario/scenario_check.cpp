@@ -22,7 +22,7 @@ bool adds_members(What what) { return what == What::join || what == What::grow |
 std::size_t members_of(const Scenario& s) {
   std::size_t out = s.cluster.nodes;
   for (const Action& a : s.actions) {
-    if (adds_members(a.what)) out += a.count;
+    if (adds_members(a.what) || a.what == What::leak) out += a.count;
     if (a.what == What::replace || a.what == What::reinstall || a.what == What::lose) {
       out = std::min(2 * out, kMachinesMax);
     }
@@ -56,18 +56,27 @@ void check_picks(const Scenario& s, const Picks& picks, const std::string& where
 bool takes_links(What what) { return what == What::cut || what == What::flip_flop || what == What::degrade; }
 bool takes_members(What what) {
   return !adds_members(what) && what != What::mend && what != What::rotate && what != What::retire &&
-         what != What::close_invitations && what != What::renew_all && what != What::enable;
+         what != What::close_invitations && what != What::renew_all && what != What::enable &&
+         what != What::name_root && what != What::succeed;
 }
 
 void check_operation(const Scenario& s, const Action& a, const std::string& where, Problems& out) {
   if (!a.overlaps && a.what != What::replace) out.push_back(where + ": `overlap` belongs to replace");
-  if (a.cuts_power && a.what != What::stop && a.what != What::reinstall) {
-    out.push_back(where + ": `power_cut` belongs to stop and reinstall");
+  if (a.cuts_power && a.what != What::stop && a.what != What::reinstall && !begins_term(a.what)) {
+    out.push_back(where + ": `power_cut` belongs to stop, reinstall, succeed and leak");
   }
   if (a.feature.has_value() != (a.what == What::enable)) {
     out.push_back(where + (a.feature ? ": `feature` belongs to enable" : ": `feature` is missing"));
   }
   if (a.feature == Action::Feature::views && !s.cluster.views) out.push_back(where + ": set views = true in [cluster]");
+  const bool gets_protocol_3 =
+      has_all(s.cluster.parameters.features, kProtocol3) || s.enables(Action::Feature::protocol_3);
+  if (a.feature == Action::Feature::post_quantum && (!s.cluster.hybrid_tls || !gets_protocol_3)) {
+    out.push_back(where + ": set hybrid_tls = true and wire_protocol = 3 in [cluster]");
+  }
+  if ((a.what == What::name_root || begins_term(a.what)) && (!gets_protocol_3 || s.cluster.shared_secret)) {
+    out.push_back(where + ": a root needs wire_protocol = 3 in [cluster], and no shared secret");
+  }
   if (!is_operation(a.what)) return;
   if (a.every) out.push_back(where + ": an operation does not repeat, so remove `every`");
   if (!takes_members(a.what) && a.who.kind != Picks::Kind::none) out.push_back(where + ": it takes no `who`");

@@ -52,7 +52,8 @@ std::optional<VerdictError> force_leave(World& world, World::Index subject, Worl
 }
 
 SignedCredential next_credential(const World& world, World::Index subject, Serial issued) {
-  Credential next = world.credential(subject).credential;
+  const bool is_in_term = world.term_of(subject) == world.term();
+  Credential next = is_in_term ? world.credential(subject).credential : world.ledger_entry(subject);
   next.serial = Serial{std::max(next.serial, issued).value + 1};
   return issue_credential(world.authority(), world.cluster(), next);
 }
@@ -68,6 +69,7 @@ void hand_out(World& world, World::Index to, const SignedCredential& credential)
 }
 
 void install(World& world, World::Index subject, const SignedCredential& credential) {
+  if (world.term_of(subject) != world.term()) return;
   if (world.credential(subject).credential.serial >= credential.credential.serial) return;
   world.set_credential(subject, credential);
   if (world.is_running(subject)) {

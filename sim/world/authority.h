@@ -36,7 +36,8 @@ std::optional<RenewError> renew(World& world, World::Index subject);
 SignedCredential next_credential(const World& world, World::Index subject, Serial issued = {});
 // Passes a credential on to `to`, which may be its owner or not. Requires: `to` runs.
 void hand_out(World& world, World::Index to, const SignedCredential& credential);
-// Puts the credential on the subject's disk, unless that has one as new; a running node takes it at once.
+// Puts the credential on the subject's disk, unless that has one as new, or is in an earlier term. A running node
+// takes it at once.
 void install(World& world, World::Index subject, const SignedCredential& credential);
 // As renew, but on disk only: for a node that does not run, or that is to take it only when it starts again.
 void reissue(World& world, World::Index subject);

@@ -73,8 +73,10 @@ bool World::persist(Index index, const Persist& p) {
     const auto renewal = decode_renewal(p.bytes);
     QUORUMOR_ASSERT(renewal.has_value());
     const Bytes content = content_of(renewal->credential);
-    node.credential = {to_vector(content), signature_of(renewal->credential), decode_credential(content).value()};
-    node.endorsements = renewal->endorsements;
+    const std::uint32_t term_before = node.term;
+    set_bundle(index, {to_vector(content), signature_of(renewal->credential), decode_credential(content).value()},
+               renewal->endorsements);
+    if (node.term != term_before) node.term_since = now_;
   }
   if (done || p.before_sending) return done;  // the core tries that again by itself, if at all
   const bool waits = std::any_of(node.owed.begin(), node.owed.end(), [](const auto& kind) { return !kind.empty(); });

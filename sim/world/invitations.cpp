@@ -17,7 +17,8 @@ SigningKey machine_key(const std::string& machine) { return SigningKey::from_see
 
 InvitationToken invite(const World& world, const std::string& label, const std::vector<World::Index>& keymasters,
                        std::uint16_t share, const std::string& pattern, Duration valid) {
-  InvitationToken out{world.authority().public_key(), "sim", {}, machine_key("invitation " + label), {}, {}};
+  const PublicKey& founder = world.authority_of(1).public_key();
+  InvitationToken out{founder, "sim", world.chain(), machine_key("invitation " + label), {}, {}};
   Grant grant;
   grant.invitation = out.key.public_key();
   grant.expires = wall_from_seconds(unix_seconds(world.wall_of(keymasters.front())) + valid / 1s);

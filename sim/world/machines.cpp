@@ -44,18 +44,23 @@ World::Index World::make(NodeSpec spec, const Node* twin_of) {
   c.roles = spec.roles;
   if (shared_secret_) c.roles.emplace_back(kSharedSecretRole);
   c.draws = draws_of(c, identity, chain_links_);
-  const SigningKey& authority = spec.foreign_authority ? foreign_ : authority_;
-  node->authority = authority.public_key();
-  node->cluster = make_cluster_id(authority.public_key(), "sim");
+  node->authority = (spec.foreign_authority ? foreign_ : founder_).public_key();
+  node->cluster = make_cluster_id(node->authority, "sim");
+  if (!spec.foreign_authority) {
+    node->endorsements = twin_of != nullptr ? twin_of->endorsements : chain_;
+    node->term = twin_of != nullptr ? twin_of->term : term();
+  }
   if (spec.invited) {
     node->identity_seed = Secret<32>::copy_of(spec.invited->identity_seed);
     node->credential = spec.invited->credential;
   } else if (twin_of == nullptr) {
-    node->credential = issue_credential(authority, node->cluster, c);
+    node->credential = issue_credential(spec.foreign_authority ? foreign_ : authority(), node->cluster, c);
   } else {
     node->identity_seed = twin_of->identity_seed.clone();
     node->credential = twin_of->credential;
   }
+  node->ledger_entry = node->credential.credential;
+  spec.has_hybrid_tls = spec.has_hybrid_tls || all_hybrid_tls_;
   node->spec = std::move(spec);
   views_.add(node->credential.credential.id);
   const NodeSpec& given = nodes_.emplace_back(std::move(node))->spec;
@@ -82,16 +87,22 @@ void World::set_roles(Index index, std::vector<std::string> roles) {
   c.serial = Serial{c.serial.value + 1};
   c.roles = node.spec.roles = std::move(roles);
   c.draws = draws_of(c, SigningKey::from_seed(node.identity_seed.bytes()), chain_links_);
-  node.credential = issue_credential(node.spec.foreign_authority ? foreign_ : authority_, node.cluster, c);
+  const SigningKey& authority = node.spec.foreign_authority ? foreign_ : authority_of(node.term);
+  set_credential(index, issue_credential(authority, node.cluster, c));
 }
 
 const SignedCredential& World::credential(Index node) const { return nodes_[node]->credential; }
-void World::set_credential(Index node, SignedCredential c) { nodes_[node]->credential = std::move(c); }
-void World::set_endorsements(Index node, std::vector<ByteVector> records) {
-  nodes_[node]->endorsements = std::move(records);
+void World::set_credential(Index node, SignedCredential c) {
+  nodes_[node]->ledger_entry = c.credential;
+  nodes_[node]->credential = std::move(c);
 }
-void World::set_ring(Index node, Bytes ring) { nodes_[node]->disk.put(Persist::What::ring, ring); }
+void World::set_endorsements(Index node, std::vector<ByteVector> records) {
+  set_bundle(node, nodes_[node]->credential, std::move(records));
+}
+void World::set_ring(Index node, Bytes ring) { put_file(node, Persist::What::ring, ring); }
+void World::put_file(Index node, Disk::What what, Bytes content) { nodes_[node]->disk.put(what, content); }
 void World::set_seeds(Index node, std::vector<Index> seeds) { nodes_[node]->spec.seeds = std::move(seeds); }
+void World::set_hybrid_tls(Index node, bool on) { nodes_[node]->spec.has_hybrid_tls = on; }
 void World::set_wall_offset(Index node, Duration offset) { nodes_[node]->wall_offset = offset; }
 
 void World::set_wall_offset_now(Index index, Duration offset) {

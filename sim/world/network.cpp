@@ -3,6 +3,8 @@
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
+#include <algorithm>
+
 namespace quorumor::sim {
 
 static_assert(kFullDatagram == limits::kDatagram);
@@ -71,6 +73,27 @@ void World::inject(Index to, const Endpoint& from, Bytes datagram) {
   slots_[slot]->from = from;
   slots_[slot]->data.assign(datagram.begin(), datagram.end());
   schedule(slot, now_);
+}
+
+void World::inject_refusal(Index to, const Endpoint& at, Bytes quote) {
+  const Slot slot = new_slot(to);
+  slots_[slot]->is_refusal = true;
+  slots_[slot]->from = at;
+  slots_[slot]->data.assign(quote.begin(), quote.end());
+  schedule(slot, now_);
+}
+
+// The error takes the way back, with its loss and delay. The kernel's limit on the rate of errors is not simulated.
+void World::refuse(const Happening& datagram) {
+  constexpr std::size_t kQuoteMax = 520;  // Linux, over IPv4
+  const Bytes quote = Bytes(datagram.data).first(std::min(datagram.data.size(), kQuoteMax));
+  for (const Duration after : network_.datagram(now_, datagram.node, datagram.sender, quote.size(), rng_)) {
+    const Slot slot = new_slot(datagram.sender);
+    slots_[slot]->is_refusal = true;
+    slots_[slot]->from = datagram.to;
+    slots_[slot]->data.assign(quote.begin(), quote.end());
+    schedule(slot, now_ + after);
+  }
 }
 
 void World::transmit(Index node, const Transmit& t) {

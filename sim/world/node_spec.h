@@ -38,6 +38,7 @@ struct NodeSpec {
   EventRules event_rules;
   std::string signed_zone{};             // in its credential; see also World::set_signed_zones
   std::optional<InvitedNode> invited{};  // instead of an identity that the authority admits
+  bool has_hybrid_tls = false;           // a stream is hybrid if both ends have this; outsiders do
 };
 
 // What an attacker on the path does to one datagram.

@@ -14,10 +14,11 @@ Duration backoff(unsigned tries) { return kRetransmission * (1 << tries); }
 
 }  // namespace
 
-void World::Streams::tell(const Key& key, Kind kind, Bytes data, Duration after) {
+void World::Streams::tell(const Key& key, Kind kind, Bytes data, Duration after, bool is_refusal) {
   const Slot slot = w.new_slot(key.first);
   Happening& h = *w.slots_[slot];
   h.is_stream = true;
+  h.is_refusal = is_refusal;
   h.stream = key.second;
   h.kind = kind;
   h.data.assign(data.begin(), data.end());
@@ -34,7 +35,7 @@ void World::Streams::carry_out(Index node, const StreamRequest& r) {
     case StreamRequest::Action::send:
       if (const auto held = places.find(node); r.authenticated && held != places.end()) held->second.proven(r.id);
       if (const auto found = ends.find(key); found != ends.end() && r.lasting) {
-        if (!std::exchange(found->second.is_lasting, true)) keep_alive(key, found->second, false);
+        if (!std::exchange(found->second.is_lasting, true) && !r.idle) keep_alive(key, found->second, false);
       }
       return send(key, r.bytes);
     case StreamRequest::Action::close: return close(key);
@@ -59,7 +60,7 @@ void World::Streams::try_dial(const Key& key) {
   if (dial.waits) return;
   const int legs = target.core ? 4 : 2;  // TCP and TLS: two round trips; one until a reset
   std::optional<Duration> total = Duration{};
-  if (target.paused || !w.network_.is_listening(dial.to)) total.reset();
+  if (target.paused || target.is_lost() || !w.network_.is_listening(dial.to)) total.reset();
   for (int leg = 0; total && leg < legs; ++leg) {
     const Index from = leg % 2 == 0 ? key.first : dial.to, to = leg % 2 == 0 ? dial.to : key.first;
     const auto took = w.network_.stream_piece(w.now_ + *total, from, to, w.rng_);
@@ -68,7 +69,7 @@ void World::Streams::try_dial(const Key& key) {
   if (total) {
     const Dial done = dial;
     dials.erase(key);
-    return target.core ? connect(key, done, *total) : tell(key, Kind::closed, {}, *total);
+    return target.core ? connect(key, done, *total) : tell(key, Kind::closed, {}, *total, target.refuses());
   }
   retry_dial(key, dial);
 }
@@ -134,6 +135,7 @@ void World::Streams::connect(const Key& key, const Dial& dial, Duration after) {
   ends[inbound] = {key, dial.order, w.now_ + after, {}, 0, 0, false};
   ByteArray<32> exporter{};
   w.rng_.fill(exporter);
+  const bool is_hybrid = w.spec(dial.to).has_hybrid_tls && (key.first == kNobody || w.spec(key.first).has_hybrid_tls);
   for (const bool client : {true, false}) {
     const Slot slot = w.new_slot(client ? key.first : dial.to);
     Happening& h = *w.slots_[slot];
@@ -142,6 +144,7 @@ void World::Streams::connect(const Key& key, const Dial& dial, Duration after) {
     h.kind = Kind::connected;
     h.from = client ? w.endpoint_for(key.first, dial.to) : dial.from;
     h.exporter = exporter;
+    h.is_hybrid = is_hybrid;
     h.data.clear();
     w.schedule(slot, w.now_ + after);
   }
@@ -208,7 +211,7 @@ void World::Streams::push(const Key& key, End& end, Piece piece) {
 
 // False: the link is shut. True: it is on its way; if it was the last one, `end` is gone.
 bool World::Streams::deliver(const Key& key, End& end, const Piece& piece) {
-  if (end.is_severed) return false;
+  if (end.is_severed || (end.other.first != kNobody && w.nodes_[end.other.first]->is_lost())) return false;
   const auto after = w.network_.stream_piece(w.now_, key.first, end.other.first, w.rng_);
   if (!after) return false;
   if (end.other.second == kGivenUp && piece.kind == Kind::data) {
@@ -301,10 +304,27 @@ void World::Streams::reset(Index node) {
   dials.erase(dials.lower_bound({node, 0}), dials.lower_bound({node + 1, 0}));
   std::sort(others.begin(), others.end());
   for (const auto& [order, other] : others) {
+    if (w.nodes_[node]->is_lost()) {
+      if (const auto left = ends.find(other); left != ends.end()) left->second.other.second = kGivenUp;
+      continue;
+    }
     forget(other);
     if (unaware.contains(other)) continue;
     const Duration after = w.network_.latency(node, other.first, w.rng_);
     if (w.network_.is_open(w.now_, node, other.first)) tell(other, Kind::closed, {}, after);
+  }
+}
+
+void World::reset_streams(Index node) {
+  auto& ends = streams_->ends;
+  for (auto at = ends.lower_bound({node, 0}); at != ends.end() && at->first.first == node;
+       at = ends.lower_bound({node, 0})) {
+    const Streams::Key own = at->first, other = at->second.other;
+    const auto far = ends.find(other);
+    const Instant last = std::max({now_, at->second.in_order, far != ends.end() ? far->second.in_order : now_});
+    streams_->tell(own, StreamEvent::Kind::closed, {}, last - now_);
+    if (far != ends.end()) streams_->tell(other, StreamEvent::Kind::closed, {}, last - now_);
+    streams_->erase_both(own);
   }
 }
 

@@ -7,8 +7,9 @@
 //   is reset when a piece of its own gets through. Until then the core learns of the cut only by its own deadlines.
 // * An idle lasting stream is closed when two keepalives in a row find its link shut.
 // * A dial over a cut link, to a stopped process, or to a node behind a firewall (NetworkModel::set_listening) is
-//   silent in the same way. A machine whose process is gone refuses the dial within a round trip, and so does an
-//   address without a machine. A blocked machine (World::set_block) connects when the block ends.
+//   silent in the same way. So is a dial to a lost machine. A dial to any other node that has ended (sim/net/ending.h)
+//   fails within a round trip, and so does one to an address without a machine. A blocked machine (World::set_block)
+//   connects when the block ends.
 // * With World::set_uplink, the pieces of all streams of a machine leave one after another at that rate. The core gets
 //   `drained` when its piece has left. Receiving has no limit, and headers of TCP and TLS are not counted.
 // * Each direction has its own faults: over a one-way cut one end still hears the other.
@@ -61,7 +62,7 @@ struct World::Streams {
 
   explicit Streams(World& world) : w(world) {}
   void carry_out(Index node, const StreamRequest& r);
-  void reset(Index node);   // its process is gone: connected peers are told at once
+  void reset(Index node);   // its process is gone: connected peers are told at once, unless the machine is lost
   void accept(Index node);  // its block has ended: pending dials to it connect
   // The machine has lost its address: its streams and dials fall silent, except those within its own network if
   // `keeps_local`.
@@ -85,7 +86,7 @@ struct World::Streams {
   void give_up(const Key& key);
   void flush(const Key& key);
   void erase_both(const Key& key);
-  void tell(const Key& key, Kind kind, Bytes data, Duration after);
+  void tell(const Key& key, Kind kind, Bytes data, Duration after, bool is_refusal = false);
 
   World& w;
   std::map<Key, End> ends;    // of connections, both of each

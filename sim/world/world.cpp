@@ -2,6 +2,7 @@
 
 #include "node/core/impl.h"
 #include "node/core/reported_files.h"
+#include "services/crashes/crashes.h"
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
@@ -23,9 +24,9 @@ ByteArray<32> seed_bytes(std::uint64_t seed) {
 World::World(std::uint64_t seed, std::uint32_t chain_links)
     : rng_(seed_bytes(seed), "world"),
       chain_links_(chain_links),
-      authority_(SigningKey::generate(rng_)),
+      founder_(SigningKey::generate(rng_)),
       foreign_(SigningKey::generate(rng_)),
-      cluster_(make_cluster_id(authority_.public_key(), "sim")),
+      cluster_(make_cluster_id(founder_.public_key(), "sim")),
       now_(Instant{1000s}),
       streams_(std::make_unique<Streams>(*this)) {}
 
@@ -44,9 +45,10 @@ void World::join(Index node, const std::vector<Endpoint>& endpoints) {
 
 void World::read_disk(const Node& node, CoreOptions& options) const {
   if (const ByteVector& bytes = node.disk.file(Persist::What::ring); !bytes.empty()) {
-    auto ring = Keyring::deserialize(node.cluster, bytes);
-    QUORUMOR_ASSERT(ring.has_value());
-    options.ring = std::move(ring.value());
+    // As the daemon's state directory does, a later term ignores the ring of another.
+    auto ring = Keyring::deserialize(authorities_of(options).term_id(), bytes);
+    QUORUMOR_ASSERT(ring.has_value() || (node.term > 1 && ring.error() == RingError::wrong_cluster));
+    if (ring) options.ring = std::move(ring.value());
   }
   if (const ByteVector& bytes = node.disk.file(Persist::What::members); !bytes.empty()) {
     auto members = decode_members(node.cluster, bytes);
@@ -88,11 +90,13 @@ void World::start(Index index, bool bootstrap) {
   options.advertise = node.spec.advertise.empty() ? std::vector{node.endpoint} : node.spec.advertise;
   for (const Index seed : node.spec.seeds) options.seeds.push_back(endpoint_for(index, seed));
   options.event_rules = node.spec.event_rules;
-  options.software = {"simulated", reserved_kinds_};
+  options.software = {"simulated", reserved_kinds_, node.spec.has_hybrid_tls};
   rng_.fill(options.entropy);
   if (edit_options_) edit_options_(index, options);
   ++node.boot;
-  const auto config = ValidatedConfig::validate(node.spec.config);
+  Config settings = node.spec.config;
+  if (!early_failure_) kCrashSettings[0].write(settings, 0);
+  const auto config = ValidatedConfig::validate(settings);
   QUORUMOR_ASSERT(config.has_value());
   const bool fresh = !options.ring.has_value();
   node.core = std::make_unique<NodeCore>(std::move(options), config.value(), now_, wall(node));
@@ -108,10 +112,13 @@ void World::start(Index index, bool bootstrap) {
   if (bootstrap && fresh) carry_out(index, node.core->bootstrap(now_, parameters_));
 }
 
-void World::crash(Index index) {
+Ending World::ending_of(Index index) const { return nodes_[index]->ending; }
+
+void World::crash(Index index, Ending ending) {
   Node& node = *nodes_[index];
   QUORUMOR_ASSERT(node.core);
   node.core.reset();
+  node.ending = ending;
   views_.on_stop(index);
   free_.insert(free_.end(), node.held.begin(), node.held.end());
   node.held.clear();
@@ -227,7 +234,7 @@ World::Slot World::new_slot(Index node) {
   Happening& h = *slots_[slot];
   h.node = node;
   h.boot = node == kNobody ? 0 : nodes_[node]->boot;
-  h.is_stream = false;
+  h.is_stream = h.is_refusal = false;
   h.sender = kNobody;
   h.to = {};
   h.call = nullptr;
@@ -251,6 +258,7 @@ void World::happen(Slot slot) {
   }
   if (h.node == kNobody) return streams_->tell_outsider(slot);
   Node& node = *nodes_[h.node];
+  if (node.refuses() && h.sender != kNobody && (!is_routed_ || enters_network(h))) refuse(h);
   if (!node.core || node.boot != h.boot) return free_.push_back(slot);
   if (is_routed_ && h.to != Endpoint{} && !enters_network(h)) return free_.push_back(slot);
   h.to = {};
@@ -268,8 +276,12 @@ void World::happen(Slot slot) {
     event.peer = h.from;
     event.exporter = h.exporter;
     event.data = h.data;
+    event.refused = h.is_refusal;
+    event.is_hybrid = h.is_hybrid;
     if (stream_tap_) stream_tap_(h.node, event);
     carry_out(h.node, node.core->on_stream(now_, h.stream, event));
+  } else if (h.is_refusal) {
+    carry_out(h.node, node.core->on_refused(now_, h.from, h.data));
   } else {
     handed_from_ = h.from;
     if (delivery_) delivery_(h.sender, h.node, h.data);
@@ -323,6 +335,11 @@ void World::step_timers() {
   for (const Index index : due_) {
     Node& node = *nodes_[index];
     if (node.core && !node.paused) carry_out(index, node.core->on_timer(now_));
+    if (node.core && !node.paused && !node.fallen && node.core->needs_entropy()) {
+      ByteArray<32> entropy;
+      rng_.fill(entropy);
+      carry_out(index, node.core->renew_session_key(now_, entropy));
+    }
     settle_falls();
   }
 }

@@ -12,11 +12,13 @@
 #include "crypto/primitives/drbg.h"
 #include "node/core/core.h"
 #include "sim/disk/disk.h"
+#include "sim/net/ending.h"
 #include "sim/net/network_model.h"
 #include "sim/net/router.h"
 #include "sim/world/node_spec.h"
 #include "sim/world/views.h"
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -24,6 +26,10 @@
 #include <set>
 #include <string>
 #include <vector>
+
+namespace quorumor {
+class Succession;
+}
 
 namespace quorumor::sim {
 class World {
@@ -52,9 +58,13 @@ class World {
   void set_wall_offset(Index node, Duration offset);      // its wall clock, from its next start
   void set_wall_offset_now(Index node, Duration offset);  // a running node reacts as the daemon does (resume_watch.h)
   void set_parameters(const ClusterParameters& parameters) { parameters_ = parameters; }  // of later bootstraps
+  const ClusterParameters& parameters() const noexcept { return parameters_; }
+  void set_all_hybrid_tls(bool on) { all_hybrid_tls_ = on; }  // machines added later have it
   void set_shared_secret(bool on) { shared_secret_ = on; }    // machines added later admit themselves by a passphrase
   void set_reserved_kinds(bool on) { reserved_kinds_ = on; }  // nodes started later send some (software.h)
   void set_signed_zones(bool on) { signed_zones_ = on; }      // machines added later have "z" + NodeSpec::zone signed
+  // Whether the setting `early_failure` applies to nodes started later. Tests of other parts do without its streams.
+  void set_early_failure(bool on) { early_failure_ = on; }
   // Called at each start of a machine, before its core is made.
   void set_edit_options(std::function<void(Index, CoreOptions&)> edit) { edit_options_ = std::move(edit); }
   void set_roles(Index node, std::vector<std::string> roles);  // a new credential; requires: it does not run
@@ -62,12 +72,15 @@ class World {
   void set_credential(Index node, SignedCredential credential);  // on its disk: its core learns by NodeCore::renew
   void set_endorsements(Index node, std::vector<ByteVector> records);  // the same of standby authorities (CoreOptions)
   void set_seeds(Index node, std::vector<Index> seeds);                // from its next start
+  void set_hybrid_tls(Index node, bool on);                            // requires: it does not run
   void start(Index node, bool bootstrap = false);
-  void crash(Index node);                     // without a leave; the disk stays
-  void restart(Index node);                   // crashes first if it runs; with its disk
-  void move(Index node, std::uint32_t zone);  // to another address there; requires: it does not run
-  void wipe_disk(Index node);                 // ring, snapshot and generation; not identity and credential
-  void set_ring(Index node, Bytes ring);      // as if it had been on its disk
+  void crash(Index node, Ending ending = Ending::container);  // without a leave; the disk stays
+  Ending ending_of(Index node) const;                         // requires: it does not run
+  void restart(Index node);                                   // crashes first if it runs; with its disk
+  void move(Index node, std::uint32_t zone);                  // to another address there; requires: it does not run
+  void wipe_disk(Index node);             // ring, snapshot and generation; not identity and credential
+  void set_ring(Index node, Bytes ring);  // as if it had been on its disk
+  void put_file(Index node, Disk::What what, Bytes content);  // the same for any file
   void set_keep_snapshots(bool on) { keep_snapshots_ = on; }  // off: none is kept (n of them are n * n * 600 bytes)
   // Disks, and crashes in the middle of a call (disk.h). To start a node its disk must not fail.
   void set_disk_fault(Index node, Disk::Fault fault);
@@ -95,7 +108,28 @@ class World {
   std::optional<Index> find(const NodeId& id) const { return views_.find(id); }
   std::optional<Index> find(const Endpoint& endpoint) const;
   const ClusterId& cluster() const noexcept { return cluster_; }
-  const SigningKey& authority() const noexcept { return authority_; }
+
+  // --- authorities and terms (terms.cpp; succession.h has the operator's commands) ---
+  std::uint32_t term() const noexcept { return static_cast<std::uint32_t>(1 + later_terms_.size()); }  // the newest
+  const SigningKey& authority() const noexcept { return authority_of(term()); }
+  const SigningKey& authority_of(std::uint32_t term) const noexcept;
+  ClusterId term_id(std::uint32_t term) const noexcept;
+  // The authority's Authorities::chain, which new bundles and invitations carry.
+  const std::vector<ByteVector>& chain() const noexcept { return chain_; }
+  void set_chain(std::vector<ByteVector> chain) { chain_ = std::move(chain); }
+  // From now on this authority signs. No node has the order yet.
+  void begin_term(SigningKey authority, std::shared_ptr<const Succession> order);
+  const Succession& order() const noexcept { return *later_terms_.back().order; }  // requires: term() > 1
+  bool is_listed(Index node, std::uint32_t term) const;                            // requires: term > 1
+  // True if the machine is in an earlier term, and the newest order does not list it.
+  bool is_left_out(Index node) const { return term_of(node) < term() && !is_listed(node, term()); }
+  std::uint32_t term_of(Index node) const;              // of the credential on its disk
+  std::optional<Instant> term_since(Index node) const;  // when an order brought the machine into that term
+  // The last credential that the operator has given to the machine or listed in an order. A thief cannot change it.
+  const Credential& ledger_entry(Index node) const;
+  const std::vector<ByteVector>& chain_of(Index node) const;  // of its bundle
+  // Replaces the credential and the chain on the machine's disk, and leaves the ledger as it is.
+  void set_bundle(Index node, SignedCredential credential, std::vector<ByteVector> chain);
 
   // --- the network ---
   NetworkModel& network() noexcept { return network_; }
@@ -160,6 +194,9 @@ class World {
   bool has_paths() const noexcept { return !paths_.empty(); }
   // Delivers a made-up datagram, or a captured one again. No router or closed port stops it.
   void inject(Index to, const Endpoint& from, Bytes datagram);
+  // The same for an ICMP error which says that `at` has refused a datagram.
+  void inject_refusal(Index to, const Endpoint& at, Bytes quote);
+  void reset_streams(Index node);  // closes its connections at both ends
   // Opens a stream as an outsider, from an address of its own: TLS accepts anybody, as the daemon's does. `heard` gets
   // what a core would (connected, data, closed); it may feed and close the stream. Feed the stream once it is
   // connected.
@@ -238,6 +275,10 @@ class World {
     Index node;
     friend bool operator<(const Deadline& a, const Deadline& b) { return a.at > b.at; }
   };
+  struct LaterTerm {
+    SigningKey authority;
+    std::shared_ptr<const Succession> order;
+  };
   Index make(NodeSpec spec, const Node* twin_of);
   Endpoint next_address(std::optional<std::uint32_t> zone);
   void number_router(RouterId router);
@@ -253,6 +294,7 @@ class World {
   Endpoint stream_source(Index from, Index to);
   void carry_out(Index node, std::span<const Output> outputs);
   void transmit(Index node, const Transmit& t);
+  void refuse(const Happening& datagram);
   void send(Index node, const Output& output);
   void let_go(Index node);
   void look_at_clock(Index node);
@@ -276,7 +318,9 @@ class World {
 
   Drbg rng_;
   std::uint32_t chain_links_;
-  SigningKey authority_, foreign_;
+  SigningKey founder_, foreign_;
+  std::deque<LaterTerm> later_terms_;
+  std::vector<ByteVector> chain_;
   ClusterId cluster_{};
   ClusterParameters parameters_;
   Instant now_;
@@ -302,7 +346,7 @@ class World {
   std::function<void(Index)> request_tap_;
   std::function<void(Index, CoreOptions&)> edit_options_;
   Handed delivery_, delivered_, stream_sent_tap_;
-  bool signed_zones_ = false;
+  bool signed_zones_ = false, early_failure_ = false, all_hybrid_tls_ = false;
   Endpoint handed_from_, sent_from_;
   bool capturing_ = false, recording_ = true, keep_snapshots_ = true, shared_secret_ = false, reserved_kinds_ = false;
   std::vector<Captured> captured_;

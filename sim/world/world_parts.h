@@ -32,7 +32,10 @@ struct World::Node {
   bool owes_addresses = false;  // its core has not been told of its new address
   Secret<32> identity_seed;
   SignedCredential credential;
-  std::vector<ByteVector> endorsements;  // of its bundle
+  std::vector<ByteVector> endorsements;  // of its bundle: Authorities::chain
+  std::uint32_t term = 1;                // of that chain
+  std::optional<Instant> term_since;
+  Credential ledger_entry;
   PublicKey authority{};
   ClusterId cluster{};
   Disk disk;
@@ -42,6 +45,9 @@ struct World::Node {
   std::unique_ptr<NodeCore> core;
   std::uint64_t boot = 0;  // what is still due for an earlier boot is dropped
   bool paused = false, blocked = false;
+  Ending ending = Ending::container;  // of its last process, while it does not run
+  bool is_lost() const noexcept { return !core && ending == Ending::machine; }
+  bool refuses() const noexcept { return !core && ending == Ending::process; }
   bool fallen = false;         // it has ended in the middle of a call, and is about to be crashed
   bool touched = false;        // by a test: its deadline and views are to be read again
   std::optional<Instant> due;  // its core's next deadline, as it stands in the heap
@@ -59,12 +65,14 @@ struct World::Happening {
   Index node = 0;
   std::uint64_t boot = 0;
   bool is_stream = false;
+  bool is_refusal = false;  // of a dial, or an ICMP error about a datagram to `from`
   Endpoint from;
   Endpoint to;             // of a datagram that has yet to pass the receiver's router and ports
   Index sender = kNobody;  // of a datagram
   StreamId stream = 0;
   StreamEvent::Kind kind = StreamEvent::Kind::closed;
   ByteArray<32> exporter{};
+  bool is_hybrid = false;  // of a stream that has connected
   ByteVector data;
   std::function<void()> call;  // an action that belongs to no node
 };

@@ -2,6 +2,7 @@
 #include "agent/pool_settings.h"
 
 #include "agent/config_text.h"
+#include "agent/federation_settings.h"
 #include "agent/pool_list.h"
 #include "agent/reload.h"
 
@@ -63,6 +64,36 @@ TEST_CASE("pools: what is shown reads back to the same settings") {
   CHECK(second.value().settings.accepted.at(0).liars == 2);
 }
 
+TEST_CASE("pools: a root is read as people paste it, belongs to one pool, and reads back") {
+  const std::string plain = "ab" + std::string(60, '0') + "cd";
+  const auto first = with_pools("root = ' 0xAB:" + std::string(60, '0') + " CD'\n" + kTwoPools + kAcceptDc2 +
+                                "liars = 2\nroot = 'AB-" + plain.substr(2) + "'\n");
+  REQUIRE(first.has_value());
+  const auto second = with_pools(effective_text(first.value()));
+  REQUIRE(second.has_value());
+  const AgentSettings& settings = second.value().settings;
+  CHECK(settings.pools.at(0).root == plain);
+  CHECK(settings.pools.at(1).root.empty());
+  CHECK(settings.accepted.at(0).root == array_from_hex<32>(plain));
+}
+
+TEST_CASE("pools: a gateway is warned of an accepted pool without a root, if another has one") {
+  const std::string forward = "[[forward]]\nfrom = 'wan'\nto = 'lan'\n";
+  const std::string root = "root = '" + std::string(64, 'c') + "'\n";
+  const std::string dc2 = kAcceptDc2 + "liars = 1\n";
+  const std::string dc3 =
+      "[[accept]]\nname = 'dc3'\nlabel = 'dc3'\nliars = 1\nauthority = '" + std::string(64, 'b') + "'\n";
+  const auto warnings = [](const std::string& tables) {
+    return missing_root_warnings(with_pools(kTwoPools + tables).value().settings);
+  };
+  const auto lines = warnings(forward + dc2 + dc3 + root);
+  REQUIRE(lines.size() == 1);
+  CHECK(lines.front().find("'dc2' has no root") != std::string::npos);
+  CHECK(warnings(dc2 + dc3 + root).empty());
+  CHECK(warnings(forward + dc2 + dc3).empty());
+  CHECK(warnings(forward + dc2 + root + dc3 + root).empty());
+}
+
 TEST_CASE("pools: each mistake gives one line") {
   std::string nine;
   for (int i = 1; i <= 9; ++i) nine += "[[pool]]\nname = 'p" + std::to_string(i) + "'\n";
@@ -87,6 +118,8 @@ TEST_CASE("pools: each mistake gives one line") {
       {kTwoPools + "[[forward]]\nfrom = 'lan'\nto = 'wan'\nevents = 'a b'", "f:10:10: forward.events: "},
       {"[[handler]]\non = '*'\ncommand = 'x'\npool = 'wan'", "the agent's file has no [[pool]]"},
       {kAcceptDc2, "f:2:1: this [[accept]] lacks liars"},
+      {kAcceptDc2 + "liars = 1\nroot = 'abcd'", "accept.root: takes a root's fingerprint of 64"},
+      {kTwoPools + "root = 'abcd'", "'abcd' is not a root's fingerprint of 64"},
       {kAcceptDc2 + "liars = '1'", "accept.liars: takes a whole number from 0 to 10000, without quotes"},
       {kAcceptDc2 + "liars = 1\n" + kAcceptDc2 + "liars = 1", "repeats the name 'dc2'"},
       {"[[accept]]\nname = 'a'\nlabel = 'b'\nliars = 0\nauthority = 'abcd'", "64 hexadecimal digits"},

@@ -28,7 +28,8 @@ class Module(support.Case):
         environment.update(GOPROXY="off", GOFLAGS="-buildvcs=false", CGO_ENABLED="1")
         # Go caches the output of pkg-config for each source directory, and the prefix is new in each run.
         module, example = (shutil.copytree(SOURCE / name, place.path(name)) for name in ("bindings/go", "examples/go"))
-        place.admit("go", "--role", "keymaster")
+        place.admit("go", "--role", "keymaster", "--zone", "east")
+        self.invite(place)
         run("go", "vet", ".", cwd=module, env=environment)
         run("go", "test", "-count=1", "-timeout=300s", ".", cwd=module,
             env=dict(environment, QUORUMOR_TEST_DIRECTORY=place.path("go"), QUORUMOR_TEST_SEED=place.address("n1")))

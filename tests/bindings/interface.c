@@ -14,7 +14,7 @@ enum { kPatienceMs = 60000 };
 
 static pthread_t main_thread;
 static int joined_lines;
-static sem_t second_has_joined, second_has_ended;
+static sem_t second_has_joined, second_has_ended, query_is_cancelled;
 
 static quorumor_options* options_for(const char* directory) {
   quorumor_options* options = NULL;
@@ -38,8 +38,11 @@ static void handle(void* context, quorumor_node* node, const quorumor_item* item
   if (item->kind == QUORUMOR_NOTICE && strcmp(item->notice->kind, "joined") == 0) sem_post(&second_has_joined);
   if (item->kind == QUORUMOR_QUERY && strcmp(event->name, "echo") == 0) {
     FAILS(quorumor_query(node, "q", NULL, 0, 1000, NULL, false, &answers), QUORUMOR_FAILED, "cannot wait");
+    const quorumor_lease* lease = NULL;
+    FAILS(quorumor_ask_lease(node, NULL, NULL, &lease), QUORUMOR_FAILED, "cannot wait");
     OK(quorumor_reply(item, event->payload, event->size, false));
   }
+  if (item->kind == QUORUMOR_QUERY && strcmp(event->name, "kept") == 0) sem_wait(&query_is_cancelled);
   if (item->kind == QUORUMOR_MESSAGE && strcmp(event->name, "end") == 0) {
     quorumor_destroy(node);
     sem_post(&second_has_ended);
@@ -64,7 +67,9 @@ static void check_bad_options(const char* directory) {
                                   {"probe_interval", "1ms", "allowed: 20ms to 1m"},
                                   {"probe_interval", "soon", "cannot be 'soon'"},
                                   {"suspicion_mult", "-1", "allowed: 1 to 100"},
-                                  {"probe_timeout", "20s", "probe_interval"}};
+                                  {"probe_timeout", "20s", "probe_interval"},
+                                  {"invitation_timeout", "2h", "1ms to 1h"},
+                                  {"root", "abcd", "64 hexadecimal digits"}};
   quorumor_node* node = NULL;
   for (size_t i = 0; i < sizeof cases / sizeof cases[0]; ++i) {
     quorumor_options* options = options_for(directory);
@@ -75,10 +80,13 @@ static void check_bad_options(const char* directory) {
   quorumor_options* options = options_for(directory);
   FAILS(quorumor_options_set(options, "preset", "fast"), QUORUMOR_INVALID, "lan, wan, local");
   FAILS(quorumor_options_set(options, "bootstrap", "maybe"), QUORUMOR_INVALID, "true, false");
+  FAILS(quorumor_options_set(options, "invitation_timeout", "soon"), QUORUMOR_INVALID, "1ms to 1h");
   FAILS(quorumor_options_set(options, "bind", NULL), QUORUMOR_INVALID, "'value' is NULL");
   FAILS(quorumor_options_receive(options, 256), QUORUMOR_INVALID, "kinds");
   CHECK(quorumor_start(options, &node) != QUORUMOR_OK && strstr(quorumor_last_error(), "the option bootstrap") != NULL);
   OK(quorumor_options_accept_pool(options, "east", "00", "label", 1));
+  OK(quorumor_options_set_pool_root(options, "east", ""));
+  FAILS(quorumor_options_set_pool_root(options, "west", ""), QUORUMOR_INVALID, "no accepted pool");
   FAILS(quorumor_start(options, &node), QUORUMOR_INVALID, "64 hex digits");
   FAILS(quorumor_start(NULL, &node), QUORUMOR_INVALID, "'options' is NULL");
   quorumor_options_destroy(options);
@@ -95,6 +103,15 @@ static void check_bad_calls(quorumor_node* node) {
   FAILS(quorumor_set_tags(node, NULL, 1), QUORUMOR_INVALID, "'tags' is NULL");
   CHECK(quorumor_send(node, "nobody", "m", NULL, 0, 1000) != QUORUMOR_OK && strstr(quorumor_last_error(), "nobody"));
   FAILS(quorumor_rotate_key(node, 1000, NULL), QUORUMOR_FAILED, "minimum interval");
+  const quorumor_lease* lease = NULL;
+  FAILS(quorumor_ask_lease(node, NULL, NULL, &lease), QUORUMOR_FAILED, "views");
+  CHECK(!quorumor_holds_lease(node, NULL, NULL, 0) && !quorumor_holds_lease(NULL, NULL, NULL, 0));
+  OK(quorumor_release_lease(node, NULL, NULL));
+  const quorumor_term* term = NULL;
+  OK(quorumor_get_term(node, &term));
+  CHECK(term->number == 1 && strlen(term->authority) == 64 && term->root[0] == 0);
+  quorumor_free(term);
+  FAILS(quorumor_succeed(node, "junk", 4), QUORUMOR_INVALID, "no order of the root");
   SAME(quorumor_status_text(QUORUMOR_CLOSED), "node is closed");
 }
 
@@ -116,6 +133,19 @@ static void check_data(quorumor_node* node) {
   OK(quorumor_query(node, "freed", NULL, 0, kPatienceMs, &filter, false, &answers));
   CHECK(answers->count == 1 && answers->items[0]->failed);
   quorumor_free(answers);
+}
+
+// A cancelled scope ends a wait. The caller checks that later calls wait again.
+static void check_scope(quorumor_node* node) {
+  quorumor_scope *scope = NULL, *inner = NULL;
+  const quorumor_answers* answers = NULL;
+  OK(quorumor_scope_begin(&scope));
+  FAILS(quorumor_scope_begin(&inner), QUORUMOR_INVALID, "already has a scope");
+  quorumor_scope_cancel(scope);
+  FAILS(quorumor_query(node, "kept", NULL, 0, kPatienceMs, NULL, false, &answers), QUORUMOR_CANCELLED, "cancelled");
+  quorumor_scope_end(inner);
+  quorumor_scope_end(scope);
+  sem_post(&query_is_cancelled);
 }
 
 // The child must neither hang nor take an item from the parent's descriptor.
@@ -161,6 +191,7 @@ static void* close_node(void* node) {
 
 int main(int argc, char** argv) {
   CHECK(argc == 3 && sem_init(&second_has_joined, 0, 0) == 0 && sem_init(&second_has_ended, 0, 0) == 0);
+  CHECK(sem_init(&query_is_cancelled, 0, 0) == 0);
   main_thread = pthread_self();
   const int threads = threads_running();
   check_bad_options(argv[1]);
@@ -193,6 +224,7 @@ int main(int argc, char** argv) {
   int descriptor = -1;
   FAILS(quorumor_descriptor(second, &descriptor), QUORUMOR_INVALID, "handler");
   check_bad_calls(first);
+  check_scope(first);
   check_data(first);
   check_fork(first);
   OK(quorumor_send_async(first, "second", "end", NULL, 0, kPatienceMs));

@@ -4,12 +4,16 @@ import dataclasses
 import json
 import logging
 import os
+import re
 import select
+import signal
+import socket
 import subprocess
 import sys
 import threading
 import time
 import unittest
+from pathlib import Path
 
 import quorumor
 
@@ -20,6 +24,14 @@ OPTIONS = quorumor.Options(f"{PLACE}/py", bind=["127.0.0.1:0"], join=[SEED], pre
 def at(name, *words):
     return subprocess.run([QUORUMOR, *words, "--dir", f"{PLACE}/{name}"], capture_output=True, text=True, check=True,
                           timeout=60).stdout
+
+
+def get(name, target):
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(f"{PLACE}/{name}/agent.sock")
+        connection.sendall(f"GET {target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
+        with connection.makefile() as answer:
+            return json.loads(answer.read().split("\n\n", 1)[1])
 
 
 def eventually(condition):
@@ -46,9 +58,11 @@ class Blocking(unittest.TestCase):
     def setUpClass(cls):
         cls.logger = logging.getLogger("node")
         cls.logger.setLevel(logging.INFO)
-        cls.node = quorumor.Node(dataclasses.replace(OPTIONS, logger=cls.logger, settings={"suspicion_mult": 6}))
+        cls.node = quorumor.Node(dataclasses.replace(OPTIONS, logger=cls.logger, settings={"suspicion_mult": 6},
+                                                     admin_socket=True))
         cls.addClassCleanup(cls.node.__exit__)
-        next_of(cls.node, quorumor.Notice, kind="joined")
+        joined = next_of(cls.node, quorumor.Notice, kind="joined")
+        assert joined.kind is quorumor.NoticeKind.JOINED
         eventually(lambda: living(cls.node.members()) == {"n1", "n2", "py"})
 
     def test_members_and_tags(self):
@@ -108,6 +122,31 @@ class Blocking(unittest.TestCase):
         self.assertEqual({m.name for m in self.node.owners("key", 3, role="keymaster").members}, {"n1", "py"})
         eventually(lambda: self.node.quorum().in_touch)
 
+    def test_lease(self):
+        def boot_time():
+            return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+        eventually(lambda: self.node.leader(zone="east"))
+        self.assertFalse(self.node.holds_lease(zone="east"))
+        eventually(lambda: (lease := self.node.ask_lease(zone="east")) and lease.until > boot_time()
+                   and lease.token == self.node.view().token and lease.leader == "py"
+                   and self.node.holds_lease(zone="east"))
+        self.assertFalse(self.node.holds_lease(zone="east", margin=3600) or self.node.holds_lease())
+        self.node.release_lease(zone="east")
+        self.assertFalse(self.node.holds_lease(zone="east"))
+        self.assertFalse(get("py", "/v1/lease?zone=east")["held"])  # so the next leader need not wait
+
+        eventually(lambda: self.node.ask_lease(zone="east"))
+        eventually(lambda: not self.node.holds_lease(zone="east"))  # it runs out without a renewal
+        refused = self.node.ask_lease()
+        self.assertEqual((bool(refused), refused.until, refused.leader), (False, 0, "n1"))
+        self.assertRaises(quorumor.Error, self.node.ask_lease, role="nobody")
+
+    def test_term(self):
+        term = self.node.term()
+        self.assertEqual((term.number, len(term.authority), term.root), (1, 64, ""))
+        self.assertRaisesRegex(quorumor.UsageError, "no order of the root", self.node.succeed, "junk")
+
     def test_rotation(self):
         eventually(lambda: self.node.keys().rotation_allowed_in == 0)
         before = self.node.keys()
@@ -150,6 +189,67 @@ class Ending(unittest.TestCase):
         self.assertRaises(quorumor.ClosedError, node.members)
 
 
+class Invited(unittest.TestCase):
+    OPTIONS = quorumor.Options(f"{PLACE}/invited", bind=["127.0.0.1:0"], preset="local",
+                               invitation=f"{PLACE}/invitation", name="invited-1")
+
+    def start(self, **changes):
+        return quorumor.Node(dataclasses.replace(self.OPTIONS, **changes))
+
+    def test_only_a_start_that_can_succeed_spends_the_one_use(self):
+        for text, changes in (("another with the option name", {"name": "stranger"}),
+                              ("the option invitation joins .* the option bootstrap", {"bootstrap": True}),
+                              ("the option invitation_timeout", {"invitation_timeout": 0}),
+                              ("the option invitation takes a file",
+                               {"invitation": Path(self.OPTIONS.invitation).read_text()})):
+            self.assertRaisesRegex(quorumor.UsageError, text, self.start, **changes)
+        self.assertRaisesRegex(quorumor.Error, "port is in use", self.start, bind=[SEED], directory=f"{PLACE}/busy")
+        self.assertRaisesRegex(quorumor.Error, "not admitted within 200ms: 127.0.0.1:", self.start,
+                               invitation=f"{PLACE}/unanswered", invitation_timeout=0.2)
+        for file in ("invitation", "removed"):
+            with self.start(invitation=f"{PLACE}/{file}") as node:
+                next_of(node, quorumor.Notice, kind="joined")
+                self.assertEqual(node.members()[0].name, "invited-1")
+        self.assertRaisesRegex(quorumor.Error, "used up", self.start, directory=f"{PLACE}/late", name="invited-2")
+
+    def unanswered(self, directory):
+        return dataclasses.replace(self.OPTIONS, directory=f"{PLACE}/{directory}", invitation=f"{PLACE}/unanswered",
+                                   invitation_timeout=120)
+
+    def check_start_has_ended(self, options, begun):
+        """A start that still waits would lock the directory."""
+        self.assertLess(time.monotonic() - begun, options.invitation_timeout)
+        self.assertRaisesRegex(quorumor.Error, "not admitted within", quorumor.Node,
+                               dataclasses.replace(options, invitation_timeout=0.2))
+
+    def test_ctrl_c_ends_the_wait_for_admission(self):
+        options, begun = self.unanswered("interrupted"), time.monotonic()
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
+        with self.assertRaises(KeyboardInterrupt):
+            signal.alarm(1)
+            quorumor.Node(options)
+        self.check_start_has_ended(options, begun)
+
+    def test_cancelling_ends_the_wait_for_admission(self):
+        options, begun = self.unanswered("cancelled"), time.monotonic()
+        with self.assertRaises(asyncio.TimeoutError):
+            asyncio.run(asyncio.wait_for(quorumor.AsyncNode(options).__aenter__(), 1))
+        self.check_start_has_ended(options, begun)
+
+
+class NoticeKinds(unittest.TestCase):
+    def test_they_are_those_of_the_header(self):
+        header = (Path(__file__).parents[2] / "include/quorumor/node.h").read_text()
+        table = header[header.index("// A change or a problem that"):header.index("struct Notice {")]
+        self.assertEqual(set(quorumor.NoticeKind), set(" ".join(re.findall(r"(?m)^//   (\w.*?)  ", table)).split()))
+
+    def test_listed_and_unlisted_kinds_work_as_strings(self):
+        for text in ("join_failed", "of_a_later_release"):
+            kind = quorumor.NoticeKind(text)
+            self.assertEqual([kind, str(kind), f"{kind}", "%s" % kind, json.loads(json.dumps(kind))], [text] * 5)
+            self.assertIn(kind, {text})
+
+
 class Asynchronous(unittest.IsolatedAsyncioTestCase):
     async def test_a_node_answers_its_own_queries_and_leaves(self):
         async def serve():
@@ -172,6 +272,7 @@ class Asynchronous(unittest.IsolatedAsyncioTestCase):
                                              for name in ("double", "broken", "dropped")))
             self.assertEqual([(r.answers[0].payload, r.answers[0].failed) for r in results],
                              [(b"abab", False), (b"no", True), (b"", True)])
+            self.assertIs(node.holds_lease(), False)
             with self.assertRaisesRegex(quorumor.Error, "keymaster"):
                 await node.rotate_key()
         await asyncio.wait_for(server, 60)

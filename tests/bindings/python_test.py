@@ -2,6 +2,7 @@
 import os
 import shutil
 import subprocess
+import zipfile
 from pathlib import Path
 
 import support
@@ -32,13 +33,14 @@ def copy_package(root):
 
 
 def check_installed(python, folder):
-    """The package has its own copy of the library and its type marker, and both versions agree."""
+    """The package has its own copy of the library and its type marker, and all versions agree."""
     run(python, "-c", """if True:
         import importlib.metadata, pathlib, sys, quorumor
         home = pathlib.Path(quorumor.__file__).parent
         assert home.is_relative_to(sys.prefix) and (home / "py.typed").exists()
         assert str(home / "libquorumor-c.so.0") in pathlib.Path("/proc/self/maps").read_text()
-        assert quorumor.library_version() == importlib.metadata.version("quorumor")""", env=PLAIN, cwd=folder)
+        assert quorumor.library_version() == quorumor.__version__ == importlib.metadata.version("quorumor")""",
+        env=PLAIN, cwd=folder)
 
 
 class Package(support.Case):
@@ -59,13 +61,29 @@ class Package(support.Case):
         pip(python, "wheel", "--no-build-isolation", "-w", place.path("wheels"), copy_package(place.path("source")),
             env=WITH_LIBRARY)
         (wheel,) = Path(place.path("wheels")).glob("quorumor-*-py3-none-linux_*.whl")
+        with zipfile.ZipFile(wheel) as archive:
+            files = {Path(name).name: archive.read(name) for name in archive.namelist() if ".dist-info/" in name}
+        self.assertIn(b"Root-Is-Purelib: false", files["WHEEL"])
+        self.assertEqual(files["LICENSE"], (SOURCE / "LICENSE").read_bytes())
         pip(python, "install", wheel)
         check_installed(python, place.root)
         self.check_example(place, python)
         place.admit("py", "--role", "keymaster", "--zone", "east")
         place.admit("other")
+        self.invite(place)
         run(python, "-X", "dev", SOURCE / "tests/bindings/python_cases.py", support.QUORUMOR, place.root,
             place.address("n1"), env=PLAIN)
+
+    def test_addresses(self):
+        """The default port is free only in a network namespace."""
+        namespace = ["unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+        if subprocess.run([*namespace, "true"]).returncode != 0:
+            self.skipTest("it needs a network namespace")
+        place = self.place()
+        place.admit("first", "--role", "keymaster")
+        place.admit("second")
+        run(*namespace, PYTHON, "-B", SOURCE / "tests/bindings/python_addresses.py", place.root,
+            env=dict(WITH_LIBRARY, PYTHONPATH=str(SOURCE / "bindings/python")))
 
     def check_example(self, place, python):
         def start(name):

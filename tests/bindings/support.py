@@ -40,6 +40,13 @@ class Case(unittest.TestCase):
         place.at("n2", "state", "set", "service/db", "5432")
         return place
 
+    def invite(self, place):
+        """Writes `invitation`, for one node named invited-*, and `unanswered`, whose introducer does not run."""
+        place.bind_words("nobody")
+        for file, introducer in (("invitation", "n1"), ("unanswered", "nobody")):
+            place.run("authority", "invite", "--authority", place.path("authority"), "--name", "invited-*",
+                      "--keymaster", "n1", "--introduce", place.address(introducer), "--out", place.path(file))
+
     def example(self, *command):
         started = Embedded(*command)
         self.addCleanup(started.process.stdin.close)

@@ -133,9 +133,10 @@ TEST_CASE("following what cannot be followed") {
 
 TEST_CASE("no agent: each case is one line that says what is so") {
   Empty empty;
-  CHECK(refusal_of(empty.directory / "nothing") == (empty.directory / "nothing").string() +
-                                                       " does not exist; give the directory of a node, which "
-                                                       "`quorumor node init` made");
+  CHECK(refusal_of(empty.directory / "nothing") ==
+        (empty.directory / "nothing").string() +
+            " does not exist; give the directory of a node, which "
+            "`quorumor node init` made, or start the agent that has it as read_only_dir");
   CHECK(refusal_of(empty.directory).find("no agent runs in") == 0);
   std::filesystem::create_directory(empty.directory / "authority");
   CHECK(refusal_of(empty.directory).find("is an authority's directory") != std::string::npos);

@@ -30,11 +30,11 @@ TEST_CASE("the table of members") {
         "db-2  dead   -            -     -          18446744073709551615  7            0s\n");
   CHECK(members_text(members.value(), true) ==
         "NAME  STATE  ADDRESS      ZONE  ROLE       GENERATION            INCARNATION  SINCE  ID  "
-        "PROTOCOL  RELEASE  PATH        TAGS\n"
+        "PROTOCOL  RELEASE  TLS  PATH        TAGS\n"
         "n1*   alive  127.0.0.1:1  z1    keymaster  5                     0            1m01s  01  "
-        "-         -        -           role=web,rack=7\n"
+        "-         -        -    -           role=web,rack=7\n"
         "db-2  dead   -            -     -          18446744073709551615  7            0s     02  "
-        "-         -        relayed:n3  -\n");
+        "-         -        -    relayed:n3  -\n");
 }
 
 TEST_CASE("whoever watches the members sees what has changed for a while, and those that are gone last") {
@@ -129,7 +129,7 @@ TEST_CASE("the status of a real agent") {
   REQUIRE(object);
   const std::string text = status_text(object.value());
   for (const char* part :
-       {"joined, epoch 3, health 0", "4 alive, 1 dead", "tolerates 1 lying member: 2 of 3 observers must agree\n",
+       {"joined, epoch 3, health 0", "4 alive, 1 dead", "the death quorum is 2 of 3, which tolerates 1 lying member\n",
         "(1 day left)", "12 datagrams (3.4 kB) in", "dropped: 3 replayed", "up 1m01s"}) {
     CAPTURE(part);
     CHECK(text.find(part) != std::string::npos);
@@ -139,7 +139,7 @@ TEST_CASE("the status of a real agent") {
   s.stats.joined = false;
   const std::string worse = status_text(read_answer<api::Received<api::Status>>(status_json(s)).value());
   for (const char* part :
-       {"not joined", "no liar is tolerated: one accuser is enough; no quorum", "EXPIRED at 1970-01-02"}) {
+       {"not joined", "is not safe against a lying member; no death quorum", "EXPIRED at 1970-01-02"}) {
     CAPTURE(part);
     CHECK(worse.find(part) != std::string::npos);
   }
@@ -154,6 +154,24 @@ TEST_CASE("the status has a network line only for a node that is hidden or relay
   s.stats.network = {true, false, Endpoint::v4(192, 0, 2, 1, 9), {"a", "b"}, 0};
   CHECK(shown().find("network     hidden, relayed by a, b; seen at 192.0.2.1:9; UDP is blocked, uses TCP\n") !=
         std::string::npos);
+}
+
+TEST_CASE("the status shows the key exchange, and warns of classical keys only with post-quantum") {
+  StatusView s;
+  s.openssl = "3.5.1";
+  s.classical_keys = 1;
+  const auto shows = [&s](const char* part) {
+    return status_text(read_answer<api::Received<api::Status>>(status_json(s)).value()).find(part) != std::string::npos;
+  };
+  CHECK(shows("tls         classical"));
+  s.has_hybrid_tls = true;
+  CHECK(shows("tls         hybrid: X25519MLKEM768 with each peer that has it (OpenSSL 3.5.1)\n"));
+  CHECK_FALSE(shows("not post-quantum yet"));
+  s.stats.features = kPostQuantum;
+  CHECK(shows("X25519MLKEM768 is required"));
+  CHECK(shows("not post-quantum yet"));
+  s.classical_keys = 0;
+  CHECK_FALSE(shows("not post-quantum yet"));
 }
 
 TEST_CASE("the status tells of a disk that fails, or has failed, and of no other") {
@@ -186,11 +204,12 @@ TEST_CASE("the status says plainly how many liars are tolerated") {
     const char* line;
   };
   static constexpr Case kCases[] = {
-      {{18, 10, 12, true, 128}, "tolerates 12 lying members: 10 of 18 observers must agree\n"},
-      {{3, 2, 1, true, 4}, "tolerates 1 lying member: 2 of 3 observers must agree\n"},
-      {{2, 1, 0, true, 3}, "no liar is tolerated: one accuser is enough\n"},
-      {{3, 2, 0, true, 4}, "no liar is tolerated: 2 of 3 observers must agree\n"},
-      {{18, 10, 12, false, 128}, "must agree; no quorum: nobody can be declared dead now\n"},
+      {{18, 10, 12, true, 128}, "the death quorum is 10 of 18, which tolerates 12 lying members\n"},
+      {{3, 2, 1, true, 4}, "the death quorum is 2 of 3, which tolerates 1 lying member\n"},
+      {{2, 1, 0, true, 3}, "the death quorum is 1 of 2, which is not safe against a lying member\n"},
+      {{3, 2, 0, true, 4}, "the death quorum is 2 of 3, which is not safe against a lying member\n"},
+      {{0, 1, 0, true, 1}, "observers   none: this node is alone\n"},
+      {{18, 10, 12, false, 128}, "lying members; no death quorum now: too few members are alive\n"},
   };
   for (const Case& c : kCases) {
     CAPTURE(c.line);

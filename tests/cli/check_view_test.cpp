@@ -44,8 +44,8 @@ TEST_CASE("check: a node that is well") {
   const auto findings = told.findings();
   CHECK(is_all_well(findings));
   CHECK(findings_text(findings) ==
-        "ok      quorum      2 of 3 observers must agree on a death\n"
-        "ok      suspects    no member is in doubt\n"
+        "ok      quorum      the death quorum is 2 of 3 observers\n"
+        "ok      suspects    no member is suspect or unreachable\n"
         "ok      members     this node knows enough members\n"
         "ok      health      0 (0 best, 7 worst)\n"
         "ok      address     this node answers other members' probes\n"
@@ -55,6 +55,13 @@ TEST_CASE("check: a node that is well") {
         "ok      disk        5.0 GB free\n"
         "ok      clock       no clock problem was seen\n"
         "ok      kernel      dropped 0 of 1000 datagrams\n");
+}
+
+TEST_CASE("check: a node that is alone") {
+  Told told;
+  told.status["observers"] = {{"k", 1}, {"m", 0}, {"quorum", true}};
+  CHECK(told.faults().empty());
+  CHECK(told.findings().front().text == "this node is alone, and needs no death quorum");
 }
 
 TEST_CASE("check: another member's expiry is a warning, and no fault") {
@@ -112,7 +119,7 @@ TEST_CASE("check: a firewall around this node is its fault, one between two memb
     const char* says;
   };
   const Case cases[] = {
-      {R"([])", true, "0 of 0 members"},
+      {R"([])", true, "there is no other live member"},
       {R"([{"answers": "none"}])", true, "0 of 1 member"},
       {R"([{"answers": "none", "failed": true}, {"answers": "none", "state": "dead"}])", false, "only 0 of 1 member"},
       {R"([{"answers": "relay", "path": "punched", "hidden": true}])", true,

@@ -7,6 +7,7 @@
 #include "membership/table/snapshot.h"
 #include "node/io/store/helpers.h"
 #include "services/state/state_wire.h"
+#include "support/term_cast.h"
 #include "wire/messages/message_samples.h"
 
 #include <boost/json/serialize.hpp>
@@ -36,6 +37,24 @@ TEST_CASE("decode: every kind of rumor is recognized, with its signature and wit
     CHECK(whole->at("format").as_string() == rumor_name(kind));
     CHECK(whole->at("signature").as_string() == "present, not verified");
   }
+}
+
+TEST_CASE("decode: an order shows the root that has signed it, and a bundle shows its term") {
+  const test::RootKeys keys("root"), next("next");
+  const SuccessionHead first = test::first_term(test::named_key("founder"), "prod", keys.root);
+  const SuccessionPtr order = test::order_of(keys, first, {.root = next.root});
+  const boost::json::object shown = decoded_bytes(order->file(), nullptr).value();
+  CHECK(std::string(shown.at("signed_by").as_string()) == to_hex(keys.root.fingerprint()));
+  CHECK(decoded_text(shown).find("keymaster") != std::string::npos);
+  CHECK(format_of(order->head().term_record()) == "term");
+
+  const Bundle bundle{.authority = first.first.authority,
+                      .label = first.label,
+                      .credential = issue_credential(test::named_key("heir"), first.cluster(), test::lone_keymaster()),
+                      .endorsements = order->head().authorities().chain()};
+  const boost::json::object fields = decoded_bytes(encode_bundle(bundle), nullptr).value();
+  CHECK(boost::json::serialize(fields.at("endorsements")) == "0");
+  CHECK(std::string(fields.at("term").at("root").as_string()) == to_hex(next.root.fingerprint()));
 }
 
 TEST_CASE("decode: bytes that fit two kinds of rumor are shown as both") {

@@ -86,3 +86,14 @@ TEST_CASE("NAT is found by the address or port that a seed sees") {
   CHECK(nat_line({report}).starts_with("FAILED"));
   CHECK(nat_line({report}, "192.0.2.9:8000").starts_with("ok "));
 }
+
+TEST_CASE("classical TLS fails the check only if a seed refuses it") {
+  std::vector<SeedReport> reports{healthy_report()};
+  CHECK(judge_tls(reports, false, "3.0.1").is_well);
+  CHECK(judge_tls(reports, true, "3.5.1").text.ends_with("classical with seed.example:7947"));
+  reports[0].is_hybrid = true;
+  CHECK(judge_tls(reports, true, "3.5.1").text == "hybrid: OpenSSL 3.5.1 has X25519MLKEM768");
+  reports[0].stage = SeedReport::Stage::no_tls;
+  reports[0].needs_hybrid = true;
+  CHECK_FALSE(judge_tls(reports, false, "3.0.1").is_well);
+}

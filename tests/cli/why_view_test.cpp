@@ -24,12 +24,12 @@ void has(const std::string& text, const std::string& part) {
 
 TEST_CASE("a suspect as an operator reads it") {
   CHECK(shown(suspect_sample()) ==
-        "n5 is suspect for 2.4s: accused by n4\n"
-        "Still missing before it is dead:\n"
-        "  - 1 more accuser of 3 needed\n"
-        "  - the window ends in 1.6 s\n"
+        "n5 has been suspect for 2.4s: accused by n4\n"
+        "Still needed to declare it dead:\n"
+        "  - 1 more accuser (the death quorum is 3)\n"
+        "  - the suspicion timeout, which ends in 1.6 s\n"
         "\n"
-        "Accusers: 2 of 3 count, 3 needed\n"
+        "Accusations that count: 2 of 3. The death quorum is 3.\n"
         "NAME                              HEARD     RANK                         COUNTS                               "
         "    "
         "GENERATION\n"
@@ -42,37 +42,48 @@ TEST_CASE("a suspect as an operator reads it") {
         "    "
         "1152921504606846976\n"
         "\n"
-        "not accusing  observers: n2, n3 (suspect)\n"
+        "observers     no accusation from n2, n3 (suspect)\n"
         "muted         n4 (refuted 2 times)\n"
-        "window        began 2.4s ago, ends in 1.6s, put off 1 of 2 times because it answered\n"
+        "suspicion     began 2.4s ago, times out in 1.6s, extended 1 time (at most 2) because it answered\n"
         "last probe    none yet\n"
         "link          last heard 5.9s ago, round trip 1.2 ms, phi 12.35\n"
         "address       192.0.2.7:7947 is claimed by n3 too; correct --advertise of one of them\n"
-        "this node     may declare members dead: synced with 3, 3 needed\n"
+        "this node     may declare members dead\n"
         "id            05050505050505050505050505050505, generation 18446744073709551615, incarnation 3\n"
         "\n"
         "History:\n"
-        "  2024-02-29T11:59:55.042Z  alive  new claim\n"
+        "  2024-02-29T11:59:55.042Z  alive  first seen\n"
         "  2024-02-29T12:00:57.642Z  suspect  accused by n4\n");
 }
 
 TEST_CASE("a dead member: who accused it, what the last probe found, and that nothing is missing") {
   const std::string text = shown(dead_sample());
-  has(text, "n5 is dead for 3.0s: no refutation in time, accused by 3, last probe unanswered\nIt becomes alive");
-  has(text, "Accusers: 3 of 1 count, 3 needed\n");
-  has(text, "not accusing  observers: none\n");
-  has(text, "window        began 7.0s ago, ended 3.0s ago\n");
+  has(text,
+      "n5 has been dead for 3.0s: no refutation in time, accused by 3 observers, last probe unanswered\nIt becomes "
+      "alive");
+  has(text, "Accusations that count: 3 of 1. The death quorum is 3.\n");
+  has(text, "observers     all accuse it\n");
+  has(text, "suspicion     began 7.0s ago, timed out 3.0s ago\n");
   has(text, "last probe    not answered, 3.1s ago\n");
   CHECK(text.find("muted ") == std::string::npos);
 }
 
+TEST_CASE("a member that has left") {
+  Explanation e = own_sample();
+  e.self = false;
+  e.state = MemberState::left;
+  e.history = {{90s, MemberState::left, "left"}};
+  has(shown(e), "n1 left 1m30s ago\n");
+  has(shown(e), "link          never heard, ");
+}
+
 TEST_CASE("this node itself") {
   const std::string text = shown(own_sample());
-  has(text, "n1 is alive for 1m30s (this node itself)\nNot in doubt: nobody accuses it.\n");
+  has(text, "n1 has been alive for 1m30s (this node itself)\nNobody accuses it.\n");
   has(text, "refutations   4 since it started\n");
-  has(text, "this node     may declare nobody dead yet: synced with 1, 3 needed\n");
-  CHECK(text.find("Accusers") == std::string::npos);
-  CHECK(text.find("window") == std::string::npos);
+  has(text, "this node     may declare nobody dead yet: it has synced with 1 member, and needs 3\n");
+  CHECK(text.find("Accusations") == std::string::npos);
+  CHECK(text.find("suspicion") == std::string::npos);
   CHECK(text.find("link") == std::string::npos);
   CHECK(text.find("address") == std::string::npos);
 }
@@ -97,12 +108,12 @@ TEST_CASE("what varies: probes, weights, the defense, the quorum") {
   e.accusers[0].weight = Weight::not_a_member;
   has(shown(e), "no: not a member");
   e.tally.quorum = false;
-  has(shown(e), "3 needed; no quorum\n");
+  has(shown(e), "The death quorum is 3, but too few observers are in reach.\n");
   e.window->began = 600ms;
-  has(shown(e), "window        began again 0.6s ago (this node was paused), ends in 1.6s");
+  has(shown(e), "suspicion     began again 0.6s ago (this node was paused), times out in 1.6s");
   e.window->began = 2'400ms;
   e.window->ends_in = -200ms;
-  has(shown(e), "window        began 2.4s ago, is up, put off");
+  has(shown(e), "suspicion     began 2.4s ago, times out now, extended");
   e.missing.clear();
   has(shown(e), "All conditions are met: it is about to be declared dead.\n");
   e.round_trip.reset();

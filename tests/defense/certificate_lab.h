@@ -25,12 +25,24 @@ struct CertificateLab {
 
   SigningKey authority = test_key("authority");
   ClusterId cluster = make_cluster_id(authority.public_key(), "prod");
+  std::string admitter = "authority";  // names the authority's key
+  ClusterId term_id = cluster;
+  std::vector<ByteVector> chain{};
   std::uint32_t members;
   std::uint32_t census = members;
   std::map<NodeId, Person> people;
   NodeId subject = member(0), maker = member(1), keymaster = member(2);
 
   explicit CertificateLab(std::uint32_t n) : members(n) {}
+
+  // Call it first.
+  void enter_second_term(const std::string& heir) {
+    admitter = heir;
+    authority = test_key(heir);
+    const Term term{.number = 2, .authority = authority.public_key(), .root = {1, {test_key("root").public_key()}}};
+    term_id = term.id(cluster);
+    chain = {sign_term(authority, cluster, term)};
+  }
 
   Person& person(const NodeId& id) {
     auto& p = people[id];
@@ -42,7 +54,7 @@ struct CertificateLab {
       p.credential.roles = {std::string(kKeymasterRole)};
       p.credential.draws = DrawOrigin{draw_number(kAnnounced), DrawChain(p.identity, kLinks).tip()};
     }
-    p.record = admit(p.credential);
+    p.record = admit(p.credential, admitter);
     p.core = claim(id);
     return p;
   }
@@ -84,7 +96,7 @@ struct CertificateLab {
     a.census = census;
     a.signed_at = at;
     a.link = link();
-    const auto made = sign_announcement(person(by).identity, cluster, a);
+    const auto made = sign_announcement(person(by).identity, term_id, a);
     return made.record();
   }
 
@@ -92,6 +104,7 @@ struct CertificateLab {
   Certificate blank(Certificate::Verdict verdict) {
     Certificate out;
     out.cluster = cluster;
+    out.endorsements = chain;
     out.verdict = verdict;
     out.at = wall_from_seconds(500);
     out.credential = person(subject).record;
@@ -110,7 +123,7 @@ struct CertificateLab {
     d.probed = wall_from_seconds(499);
     Population population;
     for (std::uint32_t i = 0; i < members; ++i) population.set_state(member(i), MemberState::alive);
-    Observers observers(population, observer_seed(cluster, keymaster, link()));
+    Observers observers(population, observer_seed(term_id, keymaster, link()));
     const Committee committee = committee_for(members, 100'000, 4);
     for (const auto& ranked : observers.best(subject, committee.observers + kObserverSlack)) {
       const NodeId& id = population.id(ranked.slot);

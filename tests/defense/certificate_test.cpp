@@ -239,3 +239,29 @@ TEST_CASE("certificate: what the authority or the member itself has signed is en
   CHECK(report.follows);
   CHECK(rests(report, Finding::Rests::on_proof, "an epoch whose observers it has chosen"));
 }
+
+TEST_CASE("certificate: in a later term, only that term's authority convinces") {
+  Lab lab(20), former(20), thief(20);
+  lab.enter_second_term("heir");
+  const ByteVector genuine = lab.file(lab.death());
+  CHECK(lab.check(genuine).follows);
+  CHECK(rests(former.check(genuine), Finding::Rests::nowhere, "of term 2"));
+
+  // A thief of the former key convinces only a reader that still trusts that key.
+  Certificate stolen = former.death();
+  CHECK(former.check(former.file(stolen)).follows);
+  CHECK(rests(lab.check(former.file(stolen)), Finding::Rests::nowhere, "is this its public key?"));
+  stolen.endorsements = lab.chain;
+  CHECK_FALSE(lab.check(former.file(stolen)).follows);
+
+  // The file is consistent with its own term record, which proves nothing.
+  thief.enter_second_term("thief");
+  const ByteVector invented = thief.file(thief.death());
+  CHECK(thief.check(invented).follows);
+  CHECK_FALSE(lab.check(invented).follows);
+  CHECK_FALSE(former.check(invented).follows);
+
+  // The keymaster stays, but its epochs of term 1 do not.
+  lab.term_id = lab.cluster;
+  CHECK(rests(lab.check(lab.file(lab.death())), Finding::Rests::nowhere, "no keymaster announced"));
+}

@@ -109,6 +109,33 @@ TEST_CASE("two session keys in one generation are a copy, at whatever claim, and
   }
 }
 
+TEST_CASE("another session key is a copy unless its number rises with the coordinate") {
+  struct Case {
+    std::uint64_t incarnation;
+    KeyNumber number;
+    bool is_copy;
+  };
+  const Signer s;
+  Core one = s.core();
+  one.at.incarnation = Incarnation{9};
+  one.key_number = 2;
+  for (const Case c : {Case{10, 3, false}, Case{20, 7, false}, Case{8, 1, false}, Case{8, 0, false}, Case{10, 2, true},
+                       Case{9, 2, true}, Case{9, 3, true}, Case{10, 1, true}, Case{8, 3, true}}) {
+    CAPTURE(c.incarnation);
+    CAPTURE(c.number);
+    Core other = one;
+    other.at.incarnation = Incarnation{c.incarnation};
+    other.key_number = c.number;
+    other.session_key[0] ^= std::byte{1};
+    const auto proof = prove(RumorKind::core, s.sign(one), s.sign(other), s.credential_record);
+    REQUIRE(proof.has_value() == c.is_copy);
+    if (!proof) continue;
+    CHECK(copy_of(*proof));
+    CHECK_FALSE(conviction_of(*proof));
+    CHECK(quotes_renewed_core(*proof));
+  }
+}
+
 TEST_CASE("two events under one number convict; events under two, or of two processes, do not") {
   const Signer s;
   EventHeader other = s.event();

@@ -176,6 +176,18 @@ TEST_CASE("observers: rankings are bounded, and the one used longest ago goes") 
   CHECK(observers.rankings_held() <= Observers::kEntries / 4096);
 }
 
+TEST_CASE("observers: in a large population, the rankings of half of the members are kept") {
+  constexpr std::uint32_t kN = 1200;
+  constexpr std::size_t kCount = Observers::kEntriesEach - Observers::kSpare;
+  Population population;
+  for (std::uint32_t i = 0; i < kN; ++i) population.set_state(member(i), MemberState::alive);
+  Observers observers(population, test::test_digest("seed"));
+  for (std::uint32_t i = 0; i < kN; ++i) observers.best(member(i % (kN / 2)), kCount);
+  CHECK(observers.full_scans() == kN / 2);
+  observers.best(member(kN / 2), kCount);
+  CHECK(observers.rankings_held() == kN / 2);
+}
+
 TEST_CASE("observers: each member watches about m, its share under one seed says nothing about another") {
   constexpr std::uint32_t kN = 400;
   constexpr std::size_t kM = 18;

@@ -170,3 +170,12 @@ TEST_CASE("quotas: the last quarter of signature checks is for urgent records") 
   lab.now += 1s;
   CHECK(lab.quotas.may_verify(lab.now, last, false));
 }
+
+TEST_CASE("quotas: a budget that refills faster after deaths keeps what is left of its burst") {
+  QuotasLab lab;
+  lab.live = 24;
+  const Member& asker = lab.add();
+  REQUIRE(lab.quotas.take(lab.now, asker, Channel::relays, 20));
+  lab.live = 4;
+  CHECK(lab.flood(asker, Channel::relays) == budgets::relays({}).burst() - 20);
+}

@@ -90,6 +90,17 @@ class Accounts(unittest.TestCase):
         self.assertEqual(len(self.renew_all("k1")["superseded"]), 1)
         wait(lambda: p.ask("heir", "status")["credential"]["days_left"] > 600, 15)
 
+    def test_close_names_a_superseded_member_by_its_id(self):
+        p = self.p
+        self.invited("former", "web")
+        former = p.ask("former", "status")["id"]
+        self.stop("former")
+        self.invited("heir", "web")
+        wait(lambda: any(m["id"] == former and m.get("superseded") for m in p.ask("k1", "members")), 15)
+        self.assertEqual(self.close("k1", "--except", former).returncode, 0)
+        self.assertIn(f"evicts {former},", p.call("close", self.order, "--dir", p.path("k1")).stderr)
+        self.assertIn(f"Evicted: {former}.", p.run("close", self.order, "--force", "--dir", p.path("k1")))
+
     def test_a_member_that_returns_keeps_its_name_at_an_offline_authority(self):
         p = self.p
         p.start("n2", join=["k1"])

@@ -18,6 +18,7 @@ import time
 LIBC = ctypes.CDLL(None, use_errno=True)  # here, not after a fork: the loader's locks may be held then
 PR_SET_PDEATHSIG = 1
 STARVED = "THE MACHINE WAS STARVED"  # a Watchdog's verdict begins with it
+os.environ.setdefault("QUORUMOR_DIR", "")  # so that a command without --dir never reaches a packaged agent
 
 
 RESERVED = []  # sockets that keep other tests of this machine off our ports, until this process ends

@@ -213,6 +213,7 @@ class Commands(Case):
         self.refused(1, "NOT PROVED", "verify", chain, "--authority", key, "--liars", str(len(report["vouchers"])))
         c.authority("other")
         self.refused(1, "0 admitted members", "verify", chain, "--authority", c.path("other"))
+        self.assertNotIn("term", c.call("verify", chain, "--authority", c.path("other")).stdout)
         whole = Path(chain).read_bytes()
         for tampered in (whole.replace(b"\x02n1", b"\x02n9", 1), whole.replace(b"\x02n4", b"\x02n9", 1), whole[:-1]):
             Path(bad).write_bytes(tampered)
@@ -259,6 +260,9 @@ class Commands(Case):
         self.refused(2, "--from", *signing, c.path("none"))
         self.refused(1, "no node named", *signing, c.path("none"), "n9")
         self.refused(1, "give another name", *signing, c.path("authority/key"), "n1")
+        self.refused(0, "again with --voters", *signing, c.path("unused"), "n1")
+        meant = c.call(*signing, c.path("unused"), "n1", "--no-voters")
+        self.assertEqual(("All members vote." in meant.stdout, meant.stderr), (True, ""))
 
         def block_file():  # the agent may write it again in between
             stored = Path(c.path("n1")) / "views"

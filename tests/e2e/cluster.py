@@ -57,8 +57,8 @@ class Cluster(WithPlace):
             self.assertEqual(why["last_probe"]["result"], "failed")
             self.assertGreaterEqual(why["last_probe"]["ended_ms"], why["since_ms"])
             text = p.run("why", victim, "--dir", p.path(n))
-            lapsed = "(; it is not an observer, .* count)?"  # at a survivor that never met it
-            self.assertRegex(text, rf"^{victim} is dead for .*, last probe unanswered{lapsed}\n")
+            lapsed = "(; it has lapsed, .* count)?"  # at a survivor that never met it
+            self.assertRegex(text, rf"^{victim} has been dead for .*, last probe unanswered{lapsed}\n")
             self.assertRegex(text, r"(?m)^last probe +not answered, ")
             for name in accusers:
                 self.assertRegex(text, rf"(?m)^{name}\*? +\d.* ago +\d")

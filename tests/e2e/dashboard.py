@@ -5,6 +5,7 @@
 """
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -75,14 +76,15 @@ class Served(unittest.TestCase):
         dashboard = Dashboard.of(self.place, "listed")
         for target in ("/api/log", "/api/history", "/api/state", "/api/leave", "/api/keys/rotate", "/v1/status",
                        "/api/status/../log", "/api/why?name=n1&x=1", "/api/why?name=%0d%0a", "/api/why?name=", "/api/",
-                       "/../identity", "/assets.h"):
+                       "/../identity", "/assets.h", "/api/state?member=", "/api/state?member=n1&watch=true",
+                       "/api/state/get?member=n1&key=a", "/api/lease/release", "/api/lease?role=voter"):
             self.assertEqual(dashboard.request(target).status, 404, target)
         for method in ("POST", "PUT", "DELETE", "OPTIONS"):
             self.assertEqual(dashboard.request("/api/keys", method).status, 405, method)
         self.assertEqual(dashboard.request("/api/keys", body=b"{}").status, 413)
         wait(lambda: "GET /v1/events?since=0" in agent.requests, 10)
         self.assertEqual(set(agent.requests), {"GET /v1/status", "GET /v1/events?since=0"})
-        routes = ["members", "keys", "peers", "why?name=n1"]
+        routes = ["members", "keys", "peers", "sites", "lease", "why?name=n1", "state?member=n1"]
         for route in routes:
             self.assertEqual(dashboard.request(f"/api/{route}", Cookie="private").status, 200)
         self.assertEqual(agent.requests[2:], [f"GET /v1/{route}" for route in routes])
@@ -95,6 +97,21 @@ class Served(unittest.TestCase):
         self.place.run("event", "deploy", "secret-payload", "--dir", self.place.path("n1"))
         wait(lambda: b'"deploy"' in self.dashboard.request("/api/events").body, 10)
         self.assertNotIn(b"secret-payload", self.dashboard.request("/api/events").body)
+
+    def test_state_values_need_a_token(self):
+        values = {"a/short": b"secret-value", "b/long": b"x" * 257, "c/binary": b"\xff\0\1\2", "d/empty": b""}
+        for key, value in values.items():
+            file = pathlib.Path(self.place.path("value"))
+            file.write_bytes(value)
+            self.place.run("state", "set", key, "--file", str(file), "--dir", self.place.path("n1"))
+        keys = [{"key": key, "size": len(value)} for key, value in values.items()]
+        self.assertEqual(self.dashboard.json("state?member=n1"), {"shows_values": False, "keys": keys})
+        self.assertNotIn(b"secret-value", self.dashboard.request("/api/events").body)
+        self.assertEqual(self.dashboard.request("/api/state?member=nobody").status, 404)
+        guarded = Dashboard.of(self.place, "n1", "--token-file", self.token_file(TOKEN.encode()))
+        keys[0]["value"], keys[3]["value"] = "secret-value", ""
+        answer = guarded.request("/api/state?member=n1", Authorization=f"Bearer {TOKEN}")
+        self.assertEqual(json.loads(answer.body), {"shows_values": True, "keys": keys})
 
     def test_oversized_and_malformed_requests_are_refused(self):
         self.assertEqual(self.dashboard.request("/", Cookie="x" * 15_000).status, 200)
@@ -126,7 +143,7 @@ class Served(unittest.TestCase):
     def test_a_token_guards_all_data(self):
         file = self.token_file(f"\ufeff {TOKEN}\r\n".encode("utf-16-le"))
         dashboard = Dashboard.of(self.place, "n1", "--token-file", file, "--allow-host", "Ops.Example")
-        for route in ("status", "events", "why?name=n1"):
+        for route in ("status", "events", "sites", "why?name=n1", "state?member=n1"):
             for wrong in ("", "Bearer", "Bearer ", f"Bearer {TOKEN[:-1]}", f"Bearer {TOKEN}x", f"Digest {TOKEN}"):
                 self.assertEqual(dashboard.request(f"/api/{route}", Authorization=wrong).status, 401, wrong)
             for host, status in (("ops.example:443", 200), ("other.example", 403)):

@@ -15,6 +15,7 @@ from view_cluster import ViewCluster
 
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
 MARKUP = "<script>document.title='x'</script><img src=x onerror=alert(1)>"
+TOKEN = "0123456789abcdef"
 ZONES = {"n1": "east", "n2": "east", "n3": "west", "n4": "west"}
 
 
@@ -39,7 +40,8 @@ class Page(unittest.TestCase):
         self.browser.wait_for("#connection", "Live")
 
     def tearDown(self):
-        self.assertEqual(self.browser.console(), [])
+        optional = re.compile(r"/api/(lease|sites) - Failed to load resource.* 40[49] ")  # an agent may lack these
+        self.assertEqual([line for line in self.browser.console() if not optional.search(line)], [])
 
     def ask(self, route):
         return self.cluster.ask("n1", route)
@@ -57,12 +59,33 @@ class Page(unittest.TestCase):
     def ignore_failed_requests(self):
         self.assertEqual([line for line in self.browser.console() if "Failed to load resource" not in line], [])
 
+    def simulate(self, name):
+        """Opens the page of a simulated n1 whose members are all alive, and returns its answers."""
+        answers = SimulatedAgent(self.cluster, name, "n1").answers
+        for member in answers["members"]:
+            member.update(state="alive", failed=False)
+        self.browser.open(Dashboard.of(self.cluster, name).url)
+        self.browser.wait_for("#connection", "Live")
+        return answers
+
+    def guarded_url(self):
+        token = pathlib.Path(self.cluster.path("token"))
+        token.touch(0o600)
+        token.write_text(f"{TOKEN}\n")
+        return Dashboard.of(self.cluster, "n1", "--token-file", str(token)).url
+
+    def assert_fits_a_phone(self, theme="light"):
+        self.addCleanup(self.browser.emulate, 1280, 900)
+        self.browser.emulate(340, 700, theme)
+        self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 340)
+
     def test_1_figures_equal_the_apis(self):
         browser = self.browser
         browser.wait_for("#headline", "All 4 members are alive")
         self.assertEqual(browser.texts(".zone th"), ["east · 2 of 2 alive", "west · 2 of 2 alive"])
         for member in self.ask("members"):
-            browser.wait_for(f"tr[data-key='{member['id']}']", f"{member['state']} {member['path'] or '–'}")
+            browser.wait_for(f"tr[data-key='{member['id']}']",
+                             f"{member['endpoints'][0]} {member['state']} {member['path'] or '–'}")
         browser.wait_for("#summary", "{k} observers must agree".format(**self.ask("status")["observers"]))
         browser.wait_for("#view", lambda: "Leader {leader} View {view}, with {size} members Voters {voters_reachable} "
                          "of {voters} reachable, {quorum} needed".format(**self.ask("status")["views"]))
@@ -94,6 +117,66 @@ class Page(unittest.TestCase):
         self.browser.wait_for("#member-details", f"note={MARKUP}")
         self.assertEqual(self.browser.run("return document.querySelectorAll('body script, img[onerror]').length"), 0)
 
+    def test_2_published_state_stays_text(self):
+        self.cluster.at("n2", "state", "set", "<b>key</b>", MARKUP)
+        self.select("n2")
+        self.browser.wait_for("#published", f"<b>key</b> {len(MARKUP)} B")
+        self.assertNotIn(MARKUP, self.browser.text("#published"))
+        self.browser.open(self.guarded_url())
+        self.browser.wait_for("#login", "Enter the token")
+        self.browser.press(TOKEN, ENTER)
+        self.browser.wait_for("#members", "n2")
+        self.select("n2")
+        self.browser.wait_for("#published", f"<b>key</b> {MARKUP}")
+        self.assertEqual(self.browser.run("return document.querySelectorAll('body script, b, img[onerror]').length"), 0)
+        self.ignore_failed_requests()
+
+    def test_2_shows_checks(self):
+        browser = self.browser
+        members = self.simulate("checks")["members"]
+        by_name = {member["name"]: member for member in members}
+        by_name["n2"]["checks"] = {"web": "passing", "disk": "passing"}
+        by_name["n3"]["checks"] = {"web": "passing", MARKUP: "failing"}
+        browser.wait_for("#members", "alive 2 checks passing")
+        browser.wait_for("#members", f"alive {MARKUP} failing")
+        self.assertEqual(browser.text("#headline"), "1 member failing a check")
+        self.click("#filters [data-key='failing a check']")
+        self.assertEqual(self.names(), ["n3"])
+        self.assert_fits_a_phone()
+        by_name["n3"].update(state="left")  # its last results no longer count
+        browser.wait_for("#headline", "All 3 members are alive")
+
+    def test_2_shows_other_sites(self):
+        browser = self.browser
+        self.assertEqual(browser.texts("#sites-card"), [])
+        answers = self.simulate("sites")
+        reports = [{"name": "gw1", "live": 3, "failed": 0}, {"name": "gw2", "live": 2, "failed": 1}]
+        site = {"name": "dc2", "cluster": "2", "own": False, "live": 3, "failed": 0, "disagree": False,
+                "gateways": reports}
+        answers["sites"]["sites"].append(site)
+        for change, headline, row in (
+                ({}, "All 4 members of this site are alive", "dc2 3 live Reported by gw1, gw2."),
+                ({"disagree": True}, "The gateways of dc2 disagree", "gw1 (3 live, 0 failed), gw2 (2 live, 1 failed)"),
+                ({"live": 2, "failed": 1}, "1 member failed in dc2", "dc2 2 live, 1 failed"),
+                ({"live": None, "failed": None}, "No report from dc2", "dc2 no report"),
+                ({"unfollowed_term": 2}, "The pool dc2 has a new authority", "does not follow its new authority")):
+            site.update(change)
+            browser.wait_for("#sites", row)
+            self.assertEqual(browser.text("#headline"), headline)
+        answers["sites"] = 404  # an agent of an older release
+        browser.wait_for("#headline", "All 4 members are alive")
+
+    def test_2_shows_the_lease(self):
+        answers = self.simulate("lease")
+        lease = {"leads": True, "held": False, "token": 4294967300, "wait_ms": 0}
+        for change, text in (({"held": True}, "held on this node Fencing token 4294967300"), ({}, "not held"),
+                             ({"wait_ms": 2500}, "available in 3 s"), ({"leads": False}, "known only to the leader")):
+            answers["lease"] = {**lease, **change}
+            self.browser.wait_for("#view", f"Lease {text}")
+        answers["lease"] = 409  # a cluster without protocol-3
+        wait(lambda: "Lease" not in self.browser.text("#view"), 20)
+        self.assertEqual(self.browser.text("#connection"), "Live")
+
     def test_3_works_by_keyboard(self):
         browser = self.browser
         browser.press("/", "WEST n3")
@@ -113,11 +196,9 @@ class Page(unittest.TestCase):
         browser.wait_for("#members", "No member matches.")
 
     def test_3_fits_a_phone_in_both_themes(self):
-        self.addCleanup(self.browser.emulate, 1280, 900)
         backgrounds = set()
         for theme in ("light", "dark"):
-            self.browser.emulate(340, 700, theme)
-            self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 340)
+            self.assert_fits_a_phone(theme)
             backgrounds.add(self.browser.run("return getComputedStyle(document.body).backgroundColor"))
         self.assertEqual(len(backgrounds), 2)
 
@@ -143,14 +224,11 @@ class Page(unittest.TestCase):
         self.browser.wait_for("#events", "n1 started a new key epoch")
 
     def test_6_asks_for_the_token(self):
-        token = pathlib.Path(self.cluster.path("token"))
-        token.touch(0o600)
-        token.write_text("0123456789abcdef\n")
-        self.browser.open(Dashboard.of(self.cluster, "n1", "--token-file", str(token)).url)
+        self.browser.open(self.guarded_url())
         self.browser.wait_for("#login", "Enter the token")
         self.browser.press("wrong", ENTER)
         self.browser.wait_for("#login", "That token is wrong.")
-        self.browser.press("0123456789abcdef", ENTER)
+        self.browser.press(TOKEN, ENTER)
         self.browser.wait_for("#members", "n1")
         self.browser.driver.refresh()
         self.browser.wait_for("#members", "n1")

@@ -56,18 +56,20 @@ class Dashboard:
 
 class SimulatedAgent:
     """Serves `answers` on the admin socket of the directory `name`, and records the requests. The answers start as
-    those of the real agent `model`."""
+    those of the real agent `model`. An answer that is a number is an HTTP status."""
 
     def __init__(self, place, name, model):
         self.answers = answers = {route: place.ask(model, route) for route in ("status", "members", "keys", "peers")}
+        answers["sites"] = place.ask(model, "sites")
         self.requests = requests = []
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def do_GET(self):
-                body = json.dumps(answers.get(self.path.removeprefix("/v1/"), {})).encode()
-                self.send_response(200)
+                answer = answers.get(self.path.removeprefix("/v1/"), {})
+                body = json.dumps(answer).encode()
+                self.send_response(answer if isinstance(answer, int) else 200)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)

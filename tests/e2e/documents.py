@@ -11,9 +11,11 @@ Each user page is run as one shell script in an empty directory. The rules:
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
 * docs/RECOVERY.md is run by runbook.py, section by section.
+* A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `at_five`).
 
-After a block that starts agents (`&`) the test waits until these see one another. Addresses are exchanged for free
-ports on loopback. Links, paths named in the sources, and the sizes of the pages are checked too.
+After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
+waited for, and end with the page. Addresses are exchanged for free ports on loopback. Links, paths named in the
+sources, and the sizes of the pages are checked too.
 """
 import glob
 import itertools
@@ -32,13 +34,15 @@ PROGRAM = ""
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", ".."))
 RUNBOOK = "docs/RECOVERY.md"
-ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md",
-         "docs/SITES.md", "docs/VIEWS.md"]
-AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md",
+ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md", "sim/README.md",
+         "docs/SITES.md", "docs/VIEWS.md", "docs/recipes/one-job.md"]
+AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md", "docs/ROOT.md",
            "docs/DEPLOYMENT.md", "docs/KEYS.md", "docs/EVENTS.md", "docs/MONITORING.md",
-           "docs/TROUBLESHOOTING.md", "docs/reference/http-api.md"]
+           "docs/TROUBLESHOOTING.md", "docs/HEALTH.md", "docs/RENDER.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
-NOT_RUN = ["docs/FUZZING.md", "docs/ATTACKS.md"]
+NOT_RUN = ["docs/FUZZING.md", "fuzz/README.md", "docs/ATTACKS.md"]
+# For developers of one folder. They are checked like the manual, but are not part of it.
+FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
 PAGE_MAX, MANUAL_MAX = 12_500, 220_000  # bytes of hand-written pages
 SECONDS = 300  # for one page; all together take about 25 s on an idle machine
 
@@ -147,8 +151,8 @@ def run_page(test, page, directory):
             script.append(f"cat > {shlex.quote(b.about)} <<'END OF FILE'\n{b.text}END OF FILE\n")
             continue
         script.append(f"exec > {out}/{b.line} 2>&1\n{ports.fill(b.text)}")
-        if re.search(r"&\s*(#.*)?$", b.text, re.M):
-            script.append("settle $(jobs -rp | wc -l)\n")
+        if re.search(r"quorumor agent .*&\s*(#.*)?$", b.text.replace("\\\n", ""), re.M):
+            script.append("settle $(jobs -r | grep -c 'quorumor agent ')\n")
     environment = dict(os.environ, PATH=os.path.dirname(PROGRAM) + ":" + os.environ["PATH"], LC_ALL="C.UTF-8",
                        TMPDIR=directory)
     with subprocess.Popen(["bash", "-c", "".join(script)], cwd=directory, env=environment, stdin=subprocess.DEVNULL,
@@ -197,7 +201,7 @@ class Help:
             if rest[0] not in listed:
                 return f"'{' '.join(command)}' has no '{rest[0]}'"
             command.append(rest.pop(0))
-        for word in rest:
+        for word in itertools.takewhile(lambda w: w != "--", rest):  # after `--` comes another program
             option = word.split("=")[0]
             if option.startswith("--") and not re.search(rf"[ ,]{option}\b(?!-)", self.text(*command)):
                 return f"'{' '.join(command)}' has no {option}"
@@ -219,7 +223,13 @@ def commands(page):
 
 def pages():
     found = glob.glob("*.md", root_dir=ROOT) + glob.glob("docs/**/*.md", root_dir=ROOT, recursive=True)
-    return sorted(found + ["model/README.md"])
+    return sorted(found + ["model/README.md"] + FOLDER_PAGES)
+
+
+def recipes():
+    """Those that have commands to run, and start no cluster of their own."""
+    return [p for p in pages() if p.startswith("docs/recipes/") and p not in ALONE
+            and any(b.kind == "run" for b in blocks(p))]
 
 
 def is_decision(page):
@@ -263,15 +273,21 @@ class Documents(unittest.TestCase):
                 self.at_five(page)
                 self.doCleanups()
 
+    def test_recipes(self):
+        for page in recipes():
+            with self.subTest(page):
+                self.at_five(page)
+                self.doCleanups()
+
     def test_every_page_with_commands_is_run(self):
-        covered = ALONE + AT_FIVE + NOT_RUN + [RUNBOOK, "docs/MIGRATING_FROM_SERF.md", "model/README.md"]
+        covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/MIGRATING_FROM_SERF.md", "model/README.md"]
         self.assertEqual([p for p in pages() if p not in covered and not is_decision(p)
                           and any(b.kind == "run" for b in blocks(p))], [])
 
     def test_configuration_examples_are_valid(self):
         root = self.directory().root
-        examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml" and b.about != "wrong.toml"
-                    and p != "docs/SIMULATOR.md" and not is_decision(p)]
+        examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml"
+                    and p not in ("docs/SIMULATOR.md", "sim/README.md") and not is_decision(p)]
         self.assertGreater(len(examples), 5)
         for page, block in examples:
             with open(os.path.join(root, "example.toml"), "w", encoding="utf-8") as file:
@@ -374,10 +390,11 @@ class Documents(unittest.TestCase):
         self.assertEqual(broken, [])
 
     def test_sizes(self):
-        """Generated pages and ADRs have no limit. The protocol's pages do not count towards the total."""
+        """Generated pages and ADRs have no limit. The protocol's and the folders' pages are not in the total."""
         sizes = {p: len(read(p).encode()) for p in pages() if not is_decision(p) and not read(p).startswith("<!-- Generated")}
         self.assertEqual({p: size for p, size in sizes.items() if size > PAGE_MAX}, {})
-        self.assertLessEqual(sum(size for p, size in sizes.items() if not p.lower().startswith("docs/protocol")), MANUAL_MAX)
+        manual = [p for p in sizes if not p.lower().startswith("docs/protocol") and p not in FOLDER_PAGES]
+        self.assertLessEqual(sum(sizes[p] for p in manual), MANUAL_MAX)
 
 
 if __name__ == "__main__":

@@ -310,6 +310,7 @@ def check_rough_edges(place):
     told = "".join(place.run(*words, "--help") for words in (["agent"], ["node", "init"], ["authority", "init"]))
     secrets = set(re.findall("--[a-z-]*(?:pass|secret|key|pem)[a-z-]*", told))
     secrets -= set(re.findall(r"^ +(--[a-z-]+)  ", told, re.M))  # switches take no value
+    secrets.remove("--key")  # a PKCS#11 URI, in which a PIN is refused (hardware_keys.py)
     assert len(secrets) > 4 and all(re.search("-(file|credential|pem)$", s) for s in secrets), secrets  # names of files
 
     socket = os.path.join(place.path("n1"), "agent.sock")

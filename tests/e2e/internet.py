@@ -135,6 +135,11 @@ class Internet(networks.Namespaces):
         """Silently drops the packets to this host that fit the nftables expression."""
         self._nft(name, f"add rule inet loss in {match} drop")
 
+    def reject(self, name, match):
+        """Answers the packets that fit with a reset or an ICMP error, as a closed port would."""
+        self._nft(name, f"add rule inet loss in {match} meta l4proto tcp reject with tcp reset\n"
+                        f"add rule inet loss in {match} reject")
+
     def drop_both_ways(self, name, match):
         self.drop(name, match)
         self._nft(name, "add chain inet loss out { type filter hook postrouting priority 0 ; }\n"

@@ -79,7 +79,7 @@ def check_shared_secret(program):
         unclear = place.call(command, "s3", "--dir", place.path("s1"))
         assert unclear.returncode == 1 and "live members are called s3" in unclear.stderr, unclear
     namesake = place.ask("namesake", "status")["id"]
-    assert "s3 is alive" in place.run("why", namesake, "--dir", place.path("s1"))
+    assert "s3 has been alive" in place.run("why", namesake, "--dir", place.path("s1"))
     former = place.ask("s3", "status")["id"]
     place.run("leave", "--dir", place.path("s3"))
     wait(lambda: "has gone (left)" in place.call("rtt", former, "--dir", place.path("s1")).stderr, PATIENCE)

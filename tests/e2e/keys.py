@@ -190,7 +190,7 @@ class Keys(unittest.TestCase):
         self.kill("n3")
         p.run("force-leave", p.path("left"), "--dir", p.path("n1"))
         wait(lambda: all(p.states(n)["n3"]["state"] == "left" for n in names[:2]), 5)
-        self.assertIn("the authority declared it gone (force-leave)", p.run("why", "n3", "--dir", p.path("n1")))
+        self.assertIn("The authority declared it gone (force-leave)", p.run("why", "n3", "--dir", p.path("n1")))
         p.run("revoke", p.path("order"), "--dir", p.path("n1"))
         self.assertEqual(p.agents["n2"].wait(timeout=5), 3)
         p.authority("other", label="other")

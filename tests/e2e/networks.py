@@ -180,6 +180,15 @@ class Namespaces:
         for other in others:
             self._nft(other, f"add rule inet loss in ip saddr {self.host(name)} meta l4proto udp drop")
 
+    def drop_host(self, name, host, group):
+        """Drops all packets of one address of `add_hosts`, and all that processes with this group id send.
+
+        The group covers their outgoing connections, which have the peer's address at both ends. Packets to the host
+        are dropped on input, because a drop on output would give the sender an error."""
+        self._nft(name, "add chain inet loss out { type filter hook output priority 0 ; }\n"
+                        f"add rule inet loss out meta skgid {group} drop\n"
+                        f"add rule inet loss in ip saddr {host} drop\nadd rule inet loss in ip daddr {host} drop")
+
     def limit_uplink(self, name, bits_per_second):
         self._run(name, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", f"{bits_per_second}bit",
                   "burst", "16k", "latency", "50ms")

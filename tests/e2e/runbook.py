@@ -28,7 +28,7 @@ def shown_blocks(section):
     text = "".join(map(read, PAGES))
     found = re.search(rf"^## {re.escape(section)}\n(.*?)(?=^#+ |\Z)", text, re.M | re.S)
     assert found, f"no section '{section}' in {PAGES}"
-    return [([words for line in block.splitlines()
+    return [([words for line in block.replace("\\\n", "").splitlines()
               if (words := shlex.split(line, comments=True)) and words[0] == "quorumor"], shown)
             for block, shown in re.findall(r"^```sh\n(.*?)^```\n(?:```text\n(.*?)^```)?", found.group(1), re.M | re.S)]
 
@@ -194,13 +194,7 @@ class Runbook(unittest.TestCase):
 
     def run_block(self, block, places):
         for words in block:
-            filled = self.fill(words, places)
-            if filled[0] != "agent":  # its address is an example
-                self.place.run(*filled)
-
-    def start_second(self, name):
-        self.place.start(name, bootstrap=True, more=self.more)
-        wait(lambda: (self.place.ask(name, "status") or {}).get("joined"), 10)
+            self.place.run(*self.fill(words, places))
 
     def test_a_lost_authority_key_with_a_backup(self):
         names = self.form(3)[:2]
@@ -261,22 +255,58 @@ class Runbook(unittest.TestCase):
         wait(lambda: all(p.states(n)["n4"]["state"] == "evicted" for n in ("n1", "n2")), 5)
         self.assertEqual(len(p.ask("n2", "status")["standby_authorities"]), 2)
 
+    def root_places(self, **more):
+        """Also makes the root's keys."""
+        p = self.place
+        for key in ("alice", "bob", "carol"):
+            p.run("root", "keygen", "--key", p.path(key))
+        names = ["alice", "bob", "alice.pub", "bob.pub", "carol.pub", "order.txt"]
+        return self.sealed_places(**{name: p.path(name) for name in names}, **more)
+
+    def root_words(self):
+        return ["--threshold", "2", *(self.place.path(key + ".pub") for key in ("alice", "bob", "carol"))]
+
+    def form_with_root(self):
+        p, names, places = self.place, self.form(2), self.root_places()
+        p.run("authority", "root", *self.root_words(), "--authority", p.path("authority"), "--dir", p.path("n1"))
+        wait(lambda: p.ask("n2", "term")["root"] and p.has_stored_members("n1", 1), 30)
+        return names, places
+
+    def expect_term_2(self, names):
+        p = self.place
+        wait(lambda: all((p.ask(name, "term") or {}).get("number") == 2 for name in names) and p.all_alive(names), 40)
+
     def test_a_lost_authority_key_with_neither(self):
-        self.form(2)
-        places = self.sealed_places(**{"NODEDIR-new": self.place.path("second")})
-        self.run_block(commands("A leaked authority key"), places)
-        self.start_second("second")
-        wait(lambda: self.place.all_alive(["n1", "n2"]), 20)
+        names, places = self.form_with_root()
+        shutil.rmtree(self.place.path("authority"))
+        self.run_block(blocks(self.LOST)[3] + blocks("A leaked authority key")[0][1:], places)
+        self.expect_term_2(names)
 
     def test_a_leaked_authority_key(self):
-        self.form(2)
-        p = self.place
-        self.run_block(commands("A leaked authority key"), self.sealed_places(**{"NODEDIR-new": p.path("clean")}))
-        self.start_second("clean")
-        p.node("thief")  # of the old authority: whatever that signs counts for nothing here
-        p.start("thief", join=["clean"], more=self.more)
-        wait(lambda: "another cluster" in p.log("thief"), 10)
-        self.assertEqual(set(p.states("clean")), {"n1"})
+        p, (names, places) = self.place, self.form_with_root()
+        shutil.copytree(p.path("authority"), p.path("stolen"))
+        p.node("thief", authority="stolen")
+        p.start("thief", join=["n1"], more=self.more)
+        wait(lambda: p.all_alive(names + ["thief"]), 20)
+        self.assertEqual(self.run_all("A leaked authority key", places), 5)
+        self.expect_term_2(names)
+        self.assertEqual(set(p.states("n2")), set(names))
+
+    def test_a_leaked_shared_secret(self):
+        p, places, names = self.place, self.root_places(), ["n1", "n2"]
+        fingerprint, propose = blocks("A leaked shared secret")[0]
+        with open(self.more[1], "w", encoding="utf-8") as out:
+            out.write(f"preset = 'local'\nroot = '{p.run(*self.fill(fingerprint, places)).strip()}'\n")
+        with open(p.path("pass.txt"), "w", encoding="ascii") as secret:
+            secret.write(os.urandom(32).hex())
+        for name in names:
+            p.run("node", "init", "--dir", p.path(name), "--name", name, "--shared-secret-file", p.path("pass.txt"))
+            p.start(name, bootstrap=name == "n1", join=[] if name == "n1" else ["n1"], more=self.more)
+            places[f"{name}=KEY{name[1]}"] = name + "=" + p.run("node", "public-key", "--dir", p.path(name)).strip()
+            wait(lambda: p.ask(name, "status"), 10)
+        wait(lambda: p.all_alive(names) and p.has_stored_members("n1", 1), 40)
+        self.run_block([propose] + blocks("A leaked authority key")[0][1:], places)
+        self.expect_term_2(names)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ import socket
 import subprocess
 import sys
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
 
@@ -80,7 +81,7 @@ class SerfCommand(unittest.TestCase):
         return {m["name"]: m for m in json.loads(self.serf("n1", "members", "-format=json", *filters))["members"] or []}
 
     def query(self, *words):
-        said = json.loads(self.serf("n1", "query", "-format=json", "-timeout=20s", *words))
+        said = json.loads(self.serf("n1", "query", "-format=json", "-timeout=15s", *words))
         return sorted(said["Acks"] or []), said["Responses"]
 
     def test_01_join(self):
@@ -109,10 +110,13 @@ class SerfCommand(unittest.TestCase):
         self.assertIn("a name must have", self.serf("n1", "event", "a&quorum=true", code=1))
 
     def test_05_query(self):
-        self.assertEqual(self.query("load", "x"), (["n1", "n2", "n3"], {n: f"{n} got x\n" for n in self.rpc}))
-        self.assertEqual(self.query("-no-ack", "-node=n2", "load", "y"), ([], {"n2": "n2 got y\n"}))
-        self.assertEqual(self.query("-tag", "role=web", "load")[0], ["n1", "n3"])
-        self.assertEqual(self.query("-tag", "role=mail", "load"), ([], {}))
+        with ThreadPoolExecutor(4) as pool:  # each lasts until its timeout
+            everybody, one, web, mail = pool.map(lambda words: self.query(*words.split()), (
+                "load x", "-no-ack -node=n2 load y", "-tag role=web load", "-tag role=mail load"))
+        self.assertEqual(everybody, (["n1", "n2", "n3"], {n: f"{n} got x\n" for n in self.rpc}))
+        self.assertEqual(one, ([], {"n2": "n2 got y\n"}))
+        self.assertEqual(web[0], ["n1", "n3"])
+        self.assertEqual(mail, ([], {}))
 
     def test_06_tags(self):
         self.serf("n2", "tags", "-set", "rack=7", "-delete", "role")

@@ -59,6 +59,12 @@ class FromSerf(unittest.TestCase):
         self.assertEqual(self.convert(self.place.path("d"), last)[0], {
             "preset": "wan", "log_level": "info", "join": ["192.0.2.2", "192.0.2.3"], "tags": {"a": "2", "b": "1"}})
 
+    def test_a_seed_without_a_port_has_the_port_of_bind(self):
+        seeds = ["a.example.org", "n2/192.0.2.2", "[2001:db8::1]", "192.0.2.3:6000", "192.0.2.4:7946"]
+        for bind in ("192.0.2.7:5000", ":5000", "[::]:5000"):
+            self.assertEqual(self.convert(self.write("serf.json", {"bind": bind, "retry_join": seeds}))[0]["join"], [
+                "a.example.org:5000", "192.0.2.2:5000", "[2001:db8::1]:5000", "192.0.2.3:6000", "192.0.2.4:7947"])
+
     def test_values_that_the_agent_refuses_are_listed(self):
         given = {"tags": {"a b": "1", "ok": "1"}, "rpc_addr": "0.0.0.0:7373", "reconnect_timeout": "1s",
                  "event_handlers": ["never=x.sh"], "discover": "web", "x\ny": 1}

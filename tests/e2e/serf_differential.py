@@ -103,6 +103,7 @@ class Quorumor(Cluster):
             self.prepare_disk(name)
             self.swap_disk(name)
         with open(directory + ".toml", "w", encoding="ascii") as out:
+            out.write("early_failure = false\n")  # Serf does not notice a quick restart
             out.write("tags.role = 'web'\n")
             out.writelines(f"[[handler]]\non = {on.split(',')}\nshell = '{run}'\n" for on, run in handlers.items())
         words = [self.place.program, "agent", "--dir", directory, "--bind", address, "--config", directory + ".toml"]
@@ -186,7 +187,7 @@ def run_script(clusters):
 
 
 def without_known_differences(events):
-    """Removes from Serf's events for one name those that docs/MIGRATING_FROM_SERF.md lists as different."""
+    """Removes from Serf's events for one name those that docs/protocol/serf-rpc.md lists as different."""
     def is_extra(before, now):
         repeats_update = now[0] == "member-update" and now[1:] == before[1:]
         return repeats_update or (before[0], now[0]) == ("member-failed", "member-leave")

@@ -5,8 +5,10 @@
 """
 import os
 import socket
+import struct
 import subprocess
 import sys
+import time
 import unittest
 
 from agents import Place, end_well_on_signals, free_port, wait
@@ -127,7 +129,7 @@ class SerfPort(unittest.TestCase):
                  ("n1", auth + pack({"AuthKey": "barley"}) + auth + pack({"AuthKey": KEY}), "Invalid authentication"),
                  ("n1", auth + pack({"AuthKey": "x" * 3000}), "more than 2048 bytes"),
                  ("n2", event + b"\xdb\x00\x10\x00\x01", "more than 1048576 bytes"),
-                 ("n2", event + b"\xdd\xff\xff\xff\xff", "more than 1024 items"),
+                 ("n2", event + b"\xdd\xff\xff\xff\xff", "more than 16384 items"),
                  ("n2", event + b"\x91" * 5, "nested too deeply"),
                  ("n2", b"GET / HTTP/1.1\r\n\r\n", "not a MessagePack map"),
                  ("n2", pack({"Command": "fly", "Seq": 2}), "Unsupported command"))
@@ -151,13 +153,33 @@ class SerfPort(unittest.TestCase):
         wait(lambda: "because 64 are connected" in self.place.log("n1"), 10)
         self.assertEqual(first.call("stats", answers=True)["agent"]["name"], "n1")
 
-    def test_a_client_that_does_not_read_is_disconnected(self):
+    def test_a_header_and_its_body_come_in_one_segment(self):
         client = self.client("n2")
-        for _ in range(32):
-            client.call("stream", {"Type": "user:large"})
-        subprocess.run([PROGRAM, "event", "large", "--file", self.write("large", "x" * 2_000_000), "--dir",
+
+        def segments():  # tcpi_data_segs_in
+            return struct.unpack_from("I", client.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 256), 152)[0]
+        before = segments()
+        for _ in range(20):
+            client.call("members", answers=True)
+        self.assertLess(segments() - before, 30)  # a busy machine may repeat a segment
+
+    def test_a_backlog_needs_progress_and_has_a_limit(self):
+        idle, slow, reader = self.client("n2"), self.client("n2"), self.client("n2")
+        for client, streams in ((idle, 12), (slow, 32), (reader, 16)):
+            for _ in range(streams):
+                client.call("stream", {"Type": "user:large"})
+        subprocess.run([PROGRAM, "event", "large", "--file", self.write("large", "x" * 4_000_000), "--dir",
                         self.place.path("n2")], check=True, capture_output=True, timeout=60)
-        wait(lambda: "does not read its streams" in self.place.log("n2"), 20)
+
+        def is_dropped(client, why):
+            return "%s:%d is disconnected, because it %s" % (*client.socket.getsockname(), why) in self.place.log("n2")
+        records = []
+        while not is_dropped(idle, "does not read") and len(records) < 15:
+            records.append(record(reader))
+            time.sleep(1)
+        records += [record(reader) for _ in range(16 - len(records))]
+        self.assertEqual({len(event["Payload"]) for _, event in records}, {4_000_000})
+        wait(lambda: is_dropped(idle, "does not read") and is_dropped(slow, "reads its streams too slowly"), 30)
 
     def test_wrong_settings_stop_the_start(self):
         empty, taken = self.write("empty.toml", ""), "%s:%d" % self.rpc["n1"]

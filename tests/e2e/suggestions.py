@@ -26,7 +26,7 @@ DESCRIPTIONS = ("agent/settings.cpp", "agent/config_text.cpp", "agent/handler_se
 # These write to the agent's log or to Serf's clients, where cli/common/suggestions.h adds no option.
 NOT_COMPLETED = ("agent/", "node/io/", "node/api/event_log.cpp")
 # These would start servers or contact addresses, so only their options are looked up.
-NOT_RUN = {"dev", "doctor", "dashboard", "init"}
+NOT_RUN = {"dev", "doctor", "dashboard", "init", "render"}
 
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 TOKEN = re.compile(rf"//[^\n]*|R\"\(.*?\)\"|{LITERAL}|'(?:[^'\\]|\\.)'|[\w.]+|::|\S", re.S)

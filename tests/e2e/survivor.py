@@ -46,6 +46,7 @@ class Survivor(unittest.TestCase):
         agents.wait(lambda: "quorum" in faults(), 20)
         self.assertIn("cannot declare deaths: too few members are alive", faults()["quorum"])
         self.assertIn("no keymaster is alive", faults()["keymasters"])
+        agents.wait(lambda: "cannot declare deaths" in call("status").stdout, 20)  # a failure precedes the suspicion
         status = call("status").stdout
         for words in ("3 of them failed", "cannot declare deaths", "no keymaster is alive"):
             self.assertIn(words, status)

@@ -61,6 +61,13 @@ void report_view(World& world, World::Index reader, ViewPtr view) {
   world.act(reader, [&](NodeCore&) { return std::span(&output, 1); });
 }
 
+// Acts once, a second after n1 has entered term 2.
+void after_term_change(World& world, const std::function<void()>& act) {
+  world.call_at(world.now() + 100ms, [&world, act] {
+    world.term_of(1) == 2 ? world.call_at(world.now() + 1s, act) : after_term_change(world, act);
+  });
+}
+
 }  // namespace
 
 TEST_CASE("a replacement starts the successor first, unless it does not overlap") {
@@ -128,16 +135,73 @@ TEST_CASE("current-views reports a view that was out of date before the process 
   CHECK_FALSE(breaks(tell_first_view(0), "current-views", ""));
 }
 
+TEST_CASE("the operator restores a named voter only while other voters run") {
+  const std::string restore = operation("backup", "who = \"n0\"") + operation("restore", "who = \"n0\"");
+  CHECK(story_of(run_fleet("views = true\nvoters = 1\n" + restore), {"restore"}) == "");
+  CHECK(story_of(run_fleet("views = true\nvoters = 3\n" + restore), {"restore"}) == "restore n0");
+}
+
+TEST_CASE("all operations of the authority work in a later term, and a backup of the earlier one returns") {
+  const RunResult result = run_fleet(
+      "views = true\nhybrid_tls = true\n" + operation("invite", "count = 1") + operation("backup", "who = \"n1\"") +
+      operation("enable", "feature = \"post-quantum\"") + operation("succeed") + operation("invite", "count = 1") +
+      operation("renew-all") + operation("close-invitations") + operation("replace", "who = \"n0\"") +
+      operation("restore", "who = \"n1\"") + operation("leak", "who = \"all\"") + operation("roll", "who = \"all\""));
+  CHECK(story_of(result, {"restore", "gave"}) == "restore n1");
+  CHECK(result.figures.at("succession_s.count") == 2);
+  CHECK(result.figures.at("adversary_successes") == 0);
+  CHECK(result.passed());
+}
+
+TEST_CASE("liveness reports a listed member that stays in its term") {
+  const RunResult result = run_fleet(operation("name-root") + operation("succeed"), [](World& world) {
+    world.add_meddler(2, [](NodeCore&, std::span<const Output> outputs) {
+      const auto* const write = outputs.empty() ? nullptr : std::get_if<Persist>(&outputs.front());
+      return write != nullptr && write->what == Persist::What::credential ? outputs.subspan(1) : outputs;
+    });
+  });
+  CHECK(breaks(result, "liveness", "n2 has not entered term 2"));
+}
+
+TEST_CASE("planned-unnoticed reports a failure, and tokens-rise a view of the former term") {
+  const std::string tables = "views = true\n" + operation("succeed") + operation("grow", "count = 1\nfor = \"3s\"");
+  const RunResult failed = run_fleet(tables, [](World& world) {
+    after_term_change(world, [&world] {
+      Event event;
+      event.kind = Event::Kind::member_failed;
+      event.id = world.id(2);
+      event.generation = world.peek(2).stats().generation;
+      const Output output = event;
+      world.act(1, [&](NodeCore&) { return std::span(&output, 1); });
+    });
+  });
+  CHECK(breaks(failed, "planned-unnoticed", "n1 reports n2 as failed"));
+  const RunResult fallen = run_fleet(tables, [](World& world) {
+    after_term_change(world, [&world, former = view_of(world, 0)] { report_view(world, 1, former); });
+  });
+  CHECK(breaks(fallen, "tokens-rise", "n1 holds view 2.1 in term 2"));
+}
+
+TEST_CASE("thief-shut-out reports a thief's machine in a table") {
+  const std::string tables = operation("leak", "who = \"n2\"") + operation("roll", "who = \"n0\"\nfor = \"3s\"");
+  const RunResult result = run_fleet(tables, [](World& world) {
+    after_term_change(world, [&world] { hand_out(world, 1, next_credential(world, 3)); });
+  });
+  CHECK(breaks(result, "thief-shut-out", "n1 lists thief-3"));
+}
+
 TEST_CASE("mistakes in operations are refused with one line") {
-  const std::pair<std::string, std::string> kMistakes[] = {{operation("enable"), "`feature` is missing"},
-                                                           {operation("grow"), "`count` is missing"},
-                                                           {operation("roll", "who = \"all\"\nevery = \"1s\""),
-                                                            "does not repeat"},
-                                                           {operation("roll", "who = \"all\"\noverlap = false"),
-                                                            "`overlap` belongs to replace"},
-                                                           {operation("renew-all", "who = \"n1\""), "takes no `who`"},
-                                                           {"voters = 3", "voters need views"},
-                                                           {"views = true\nvoters = 4", "more voters than nodes"}};
+  const std::pair<std::string, std::string> kMistakes[] = {
+      {operation("enable"), "`feature` is missing"},
+      {operation("grow"), "`count` is missing"},
+      {operation("roll", "who = \"all\"\nevery = \"1s\""), "does not repeat"},
+      {operation("roll", "who = \"all\"\noverlap = false"), "`overlap` belongs to replace"},
+      {operation("renew-all", "who = \"n1\""), "takes no `who`"},
+      {operation("leak"), "`who` is missing"},
+      {"shared_secret = true\n" + operation("succeed"), "a root needs"},
+      {operation("enable", "feature = \"post-quantum\""), "set hybrid_tls"},
+      {"voters = 3", "voters need views"},
+      {"views = true\nvoters = 4", "more voters than nodes"}};
   for (const auto& mistake : kMistakes) {
     const auto parsed = parse_fleet(mistake.first);
     REQUIRE_FALSE(parsed);
@@ -148,18 +212,22 @@ TEST_CASE("mistakes in operations are refused with one line") {
 
 TEST_CASE("the swarm of operations draws valid scenarios with every operation") {
   std::set<Action::What> drawn;
-  std::size_t nodes_most = 0;
+  std::size_t nodes_most = 0, successions = 0, post_quantum = 0;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     CAPTURE(seed);
     const Scenario scenario = swarm_scenario(seed, {.operations = true});
     CHECK(find_problems(scenario) == std::vector<std::string>());
     CHECK(find_run_problems(scenario).empty());
     nodes_most = std::max(nodes_most, scenario.cluster.nodes);
+    successions += scenario.has_successions() ? 1 : 0;
+    post_quantum += scenario.enables(Action::Feature::post_quantum) ? 1 : 0;
     for (const Action& action : scenario.actions) {
       if (is_operation(action.what)) drawn.insert(action.what);
     }
   }
   CHECK(drawn.size() ==
-        static_cast<std::size_t>(Action::What::restore) - static_cast<std::size_t>(Action::What::roll) + 1);
+        static_cast<std::size_t>(Action::What::leak) - static_cast<std::size_t>(Action::What::roll) + 1);
   CHECK(nodes_most > kVotersLeast);
+  CHECK((successions > 200 && successions < 300));
+  CHECK(post_quantum > 50);
 }

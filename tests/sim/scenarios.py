@@ -6,7 +6,8 @@
 Those of more than 40 members run once, the others as often as they say. Folder paper/ is left out: those are sized as
 published, and scripts/figures runs them. So is long/: hours of virtual time, minutes each.
 
---defended-attacks runs only the folder attacks/, with all defenses and one seed.
+--defended-attacks runs only the folder attacks/, with all defenses and one seed. Those in CONTROLS also run
+without one defense, where the attack must succeed.
 """
 import concurrent.futures
 import os
@@ -16,6 +17,7 @@ import sys
 import tomllib
 
 MEMBERS_FEW = 40
+CONTROLS = {"authority-thief": "cluster.succession=false"}
 
 
 def arms(scenario):
@@ -39,7 +41,10 @@ def jobs(folder):
 
 def defended_attacks(folder):
     for file in sorted(folder.glob("attacks/*.toml")):
-        yield ["run", f"attacks/{file.stem}", "--quiet", "--fast-crypto", "--jobs", "1", "--runs", "1"]
+        words = ["run", f"attacks/{file.stem}", "--quiet", "--fast-crypto", "--jobs", "1", "--runs", "1"]
+        yield words
+        if file.stem in CONTROLS:
+            yield [*words, "--set", CONTROLS[file.stem]]
 
 
 def main():

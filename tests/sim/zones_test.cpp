@@ -73,9 +73,12 @@ TEST_CASE("some seeds of the swarm have signed zones, and all remain valid scena
 }
 
 TEST_CASE("a matrix means the same however it is saved") {
-  for (const char* text : {"0\t1.5\t80\n2\t0\t-1\n0\t-1\t0\n", "0 1,5 80\r\n2 0 nan\r\n\r\n- NA 0",
-                           "\xef\xbb\xbfRTT of 2024\n,a,b,c\nhost a,0,\"1,5\",80,\nb,2,0,0\nc,0,0,0\n",
-                           "# ms\r 0; 1.5; 8e1\r2;0;0 # lost\r0;0;0\r", "0, 1.5, 80\n2, 0, 0\n0, 0, 0\n"}) {
+  for (const char* text :
+       {"0\t1.5\t80\n2\t0\t-1\n0\t-1\t0\n", "0 1,5 80\r\n2 0 nan\r\n\r\n- NA 0",
+        "\xef\xbb\xbfRTT of 2024\n,a,b,c\nhost a,0,\"1,5\",80,\nb,2,0,0\nc,0,0,0\n",
+        "# ms\r 0; 1.5; 8e1\r2;0;0 # lost\r0;0;0\r", "0, 1.5, 80\n2, 0, 0\n0, 0, 0\n", ",1.5,80\n2,,0\n0,0,\n",
+        ";a;b;c\na;;1,5;80\nb;2;;0\nc;0;0;\n", "\t1.5\t80\n2\t\t0\n0\t0\t\n", "a\t\t1.5\t80\nb\t2\t\t0\nc\t0\t0\n",
+        ",,0,1.5,80\n,,2,0,0\n,,0,0,0\n"}) {
     CAPTURE(text);
     const auto matrix = LatencyMatrix::parse(text, "m");
     REQUIRE(matrix);
@@ -95,6 +98,9 @@ TEST_CASE("a wrong matrix gets one line with the place and the cause") {
   CHECK(matrix_problem("O 1 2\n").starts_with("m:1: value 1, \"O\", is not a number"));
   CHECK(matrix_problem("0 1\n1\x1b 0\n").starts_with("m:2: value 1, \"1?\", is not a number"));
   CHECK(matrix_problem("0 1\n1 5\n").ends_with("must be 0"));
+  CHECK(matrix_problem(",5,6\n5,0,7\n6,7,0\n").ends_with("must be empty as in the first row"));
+  CHECK(matrix_problem(",1,2\n1,,7\n2,7,\n").starts_with("m:1: 1, 2, ... after an empty cell"));
+  CHECK(matrix_problem(",5,6\n,,7\n6,7,\n").starts_with("m:2: expected 3 values"));
   CHECK(matrix_problem("0 1e9\n1 0\n").ends_with("the unit is milliseconds"));
   CHECK(matrix_problem("0 1.5\n1,200 0\n").ends_with("remove thousands separators"));
   std::string wide = "0";

@@ -9,10 +9,12 @@ AsyncNode offers the same for asyncio. Times are in seconds. Everything that oth
 from ._async_node import AsyncNode
 from ._library import ClosedError, Error, ForkedError, UsageError, library_version
 from ._node import Node
+from ._notice_kind import NoticeKind
 from ._options import AcceptedPool, Options
-from ._values import (Answer, Answers, Event, Item, Keys, Member, Message, Notice, Overflow, Query, Quorum, State,
-                      StateUpdate, View, ViewMember)
+from ._values import (Answer, Answers, Event, Item, Keys, Lease, Member, Message, Notice, Overflow, Query, Quorum,
+                      State, StateUpdate, Term, View, ViewMember)
 
+__version__ = "0.1.0"
 __all__ = ["AcceptedPool", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError", "Item",
-           "Keys", "Member", "Message", "Node", "Notice", "Options", "Overflow", "Query", "Quorum", "State",
-           "StateUpdate", "UsageError", "View", "ViewMember", "library_version"]
+           "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query",
+           "Quorum", "State", "StateUpdate", "Term", "UsageError", "View", "ViewMember", "library_version"]

@@ -3,9 +3,10 @@ import asyncio
 import contextlib
 import functools
 from collections.abc import Callable, Coroutine
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from ._cancel_scope import CancelScope
 from ._library import ClosedError, UsageError
 from ._node import Node
 from ._options import Options
@@ -29,10 +30,16 @@ def _awaitable(method: Callable[Concatenate[Node, P], T]
     return call
 
 
+def _close_if_started(start: Future[Node]) -> None:
+    with contextlib.suppress(Exception):
+        start.result().close()
+
+
 class AsyncNode:
     """A Node whose methods are coroutines. Use it in `async with`, on one event loop.
 
-    Cancelling `receive` loses no item. Cancelling another call ends the wait, but not the operation.
+    Cancelling the start ends it. Cancelling `receive` loses no item. Cancelling another call ends the wait, but not the
+    operation.
     """
 
     def __init__(self, options: Options) -> None:
@@ -45,7 +52,15 @@ class AsyncNode:
     async def __aenter__(self) -> "AsyncNode":
         if self._node is not None or self._is_closed:
             raise UsageError("an AsyncNode starts only once; create another one")
-        self._node = await asyncio.to_thread(Node, self._options)
+        scope = CancelScope()
+        start = self._threads.submit(lambda: scope.run(lambda: Node(self._options)))
+        try:
+            await asyncio.wrap_future(start)
+        except asyncio.CancelledError:
+            scope.cancel()
+            await asyncio.shield(asyncio.to_thread(_close_if_started, start))
+            raise
+        self._node = start.result()
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -85,6 +100,10 @@ class AsyncNode:
         if self._node is not None:
             await asyncio.shield(asyncio.to_thread(self._node.close))
 
+    def holds_lease(self, *, role: str = "", zone: str = "", margin: float = 0) -> bool:
+        """As in Node. It is no coroutine, because other tasks could delay its result beyond the lease."""
+        return self._started().holds_lease(role=role, zone=zone, margin=margin)
+
     def _started(self) -> Node:
         if self._node is None:
             raise UsageError("this node has not started; use it in `async with`")
@@ -107,5 +126,9 @@ class AsyncNode:
     leader = _awaitable(Node.leader)
     owners = _awaitable(Node.owners)
     quorum = _awaitable(Node.quorum)
+    ask_lease = _awaitable(Node.ask_lease)
+    release_lease = _awaitable(Node.release_lease)
     keys = _awaitable(Node.keys)
     rotate_key = _awaitable(Node.rotate_key)
+    term = _awaitable(Node.term)
+    succeed = _awaitable(Node.succeed)

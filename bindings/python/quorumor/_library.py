@@ -50,8 +50,10 @@ STATES = struct(*pointers(ONE_STATE))
 ONE_VIEW = struct(("token", c_uint64),
                   *pointers(struct(("id name zone", c_char_p), ("roles", TEXTS), ("self voter", c_bool))))
 QUORUM = struct(("reason", c_char_p), ("voters voters_reachable voters_needed", c_size_t), ("enabled in_touch", c_bool))
+LEASE = struct(("leader reason", c_char_p), ("token until_ms wait_ms", c_uint64), ("held", c_bool))
 KEYS = struct(("epoch retired_through rotation_allowed_in_ms", c_uint64), ("alive holders", c_size_t),
               ("laggards", TEXTS), ("keymaster", c_bool))
+TERM = struct(("authority root", c_char_p), ("number", c_uint32))
 STATS = struct(("names", TEXTS), ("values", POINTER(c_uint64)))
 ITEM = struct(
     ("kind", c_uint32),
@@ -73,8 +75,11 @@ _WITH_STATUS = {
     "next": "pip", "reply": "pszb", "get_members": "pp", "get_endpoints": "pp", "get_stats": "pp", "set_tags": "ppz",
     "broadcast": "psszus", "propose": "psszus", "send": "pssszu", "query": "psszupbp", "change_state": "ppz",
     "get_states": "psp", "get_view": "pp", "get_leader": "pssp", "get_owners": "pszzssp", "get_quorum": "pp",
-    "get_keys": "pp", "rotate_key": "pup"}
-_WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p"}
+    "get_keys": "pp", "rotate_key": "pup", "ask_lease": "pssp", "release_lease": "pss", "scope_begin": "p",
+    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz"}
+_WITH_BOOL = {"holds_lease": "pssu"}
+_WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p", "scope_cancel": "p",
+                   "scope_end": "p"}
 _WITH_TEXT = {"version": "", "last_error": ""}
 
 
@@ -85,9 +90,13 @@ def _load() -> ctypes.CDLL:
         library = ctypes.CDLL(os.environ.get("QUORUMOR_LIBRARY") or (str(bundled) if bundled.exists() else name))
     except OSError as error:
         raise ImportError(f"{error}; install the package libquorumor-c0, or set QUORUMOR_LIBRARY to {name}") from None
-    for functions, returned in ((_WITH_STATUS, c_int), (_WITHOUT_RESULT, None), (_WITH_TEXT, c_char_p)):
+    for functions, returned in ((_WITH_STATUS, c_int), (_WITH_BOOL, c_bool), (_WITHOUT_RESULT, None),
+                                (_WITH_TEXT, c_char_p)):
         for function, letters in functions.items():
-            declared = getattr(library, "quorumor_" + function)
+            try:
+                declared = getattr(library, "quorumor_" + function)
+            except AttributeError as error:
+                raise ImportError(f"{error}; the C library is older than this package, so upgrade it") from None
             declared.argtypes = [_TYPES[letter] for letter in letters]
             declared.restype = returned
     return library

@@ -3,22 +3,25 @@ import atexit
 import contextlib
 import ctypes
 import math
+import threading
 import time
 import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent import futures
 from typing import Any, TypeVar
 
 from . import _library as lib
 from . import _values as values
+from ._cancel_scope import CancelScope
 from ._library import ClosedError, ForkedError, c, check, decode, encode, encode_optional, milliseconds, to_bytes
 from ._options import LOG_LEVELS, Options, c_options
-from ._values import Answers, Item, Keys, Member, Quorum, State, View
+from ._values import Answers, Item, Keys, Lease, Member, Quorum, State, Term, View
 
 T = TypeVar("T")
 
 
 class Node:
-    """A member of a cluster. It starts at once, and joins in the background.
+    """A member of a cluster. It starts at once, or when its invitation has admitted it, and joins in the background.
 
     The end of a `with` block leaves the cluster and closes the node. Any thread may call any method, and waiting
     methods release the GIL. In a child of fork(), methods raise ForkedError.
@@ -29,9 +32,10 @@ class Node:
         self._handle = ctypes.c_void_p()
         # Other threads may still use the handle after `close`, so only the garbage collector destroys it.
         weakref.finalize(self, c.quorumor_destroy, self._handle).atexit = False
-        with c_options(options) as converted:
-            check(c.quorumor_start(converted, ctypes.byref(self._handle)))
-        _nodes.add(self)
+        if options.invitation and threading.current_thread() is threading.main_thread():
+            self._start_interruptibly(options)
+        else:
+            self._start(options)
 
     def __enter__(self) -> "Node":
         return self
@@ -77,7 +81,7 @@ class Node:
         return descriptor.value
 
     def join(self, endpoint: str) -> None:
-        """Also joins through this HOST:PORT, in the background."""
+        """Also joins through this HOST[:PORT], in the background."""
         check(c.quorumor_join(self._handle, encode(endpoint)))
 
     def renew(self) -> None:
@@ -167,6 +171,22 @@ class Node:
     def quorum(self) -> Quorum:
         return self._get(c.quorumor_get_quorum, lib.QUORUM, values.to_quorum)
 
+    def ask_lease(self, *, role: str = "", zone: str = "") -> Lease:
+        """Asks the voters for the leader's lease or its renewal, and waits for one probe interval at most.
+
+        Call it every 0.2 seconds or so: only a leader sends anything. A refusal does not shorten an earlier lease.
+        Raises Error while this node has no view, and if no member matches.
+        """
+        return self._get(c.quorumor_ask_lease, lib.LEASE, values.to_lease, encode(role), encode(zone))
+
+    def holds_lease(self, *, role: str = "", zone: str = "", margin: float = 0) -> bool:
+        """Whether this node is open, and its lease is not released and lasts longer than `margin`. It never waits."""
+        return bool(c.quorumor_holds_lease(self._handle, encode(role), encode(zone), milliseconds(margin)))
+
+    def release_lease(self, *, role: str = "", zone: str = "") -> None:
+        """Says that this program has stopped acting, so the next leader need not wait. Call it before leaving."""
+        check(c.quorumor_release_lease(self._handle, encode(role), encode(zone)))
+
     def keys(self) -> Keys:
         return self._get(c.quorumor_get_keys, lib.KEYS, values.to_keys)
 
@@ -175,6 +195,34 @@ class Node:
         epoch = ctypes.c_uint64()
         check(c.quorumor_rotate_key(self._handle, milliseconds(timeout), ctypes.byref(epoch)))
         return epoch.value
+
+    def term(self) -> Term:
+        return self._get(c.quorumor_get_term, lib.TERM, values.to_term)
+
+    def succeed(self, order: bytes | str) -> None:
+        """Begins a new term for the whole cluster. `order` is the content of the file from `quorumor root sign`."""
+        data = to_bytes(order)
+        check(c.quorumor_succeed(self._handle, data, len(data)))
+
+    def _start(self, options: Options) -> None:
+        with c_options(options) as converted:
+            check(c.quorumor_start(converted, ctypes.byref(self._handle)))
+        _nodes.add(self)
+
+    def _start_interruptibly(self, options: Options) -> None:
+        """Python runs signal handlers only on the main thread and between calls, so another thread waits."""
+        scope = CancelScope()
+        with futures.ThreadPoolExecutor(1, "quorumor") as worker:
+            try:
+                started = worker.submit(lambda: scope.run(lambda: self._start(options)))
+                while not futures.wait([started], 1).done:  # a signal to another thread does not end this wait
+                    pass
+                started.result()
+            except BaseException:
+                scope.cancel()
+                worker.shutdown()
+                self.close()  # the start may have succeeded meanwhile
+                raise
 
     def _get(self, function: Any, struct: Any, convert: Callable[[Any], T], *arguments: object) -> T:
         result = values.Result(struct)

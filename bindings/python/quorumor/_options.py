@@ -20,14 +20,15 @@ class AcceptedPool:
     authority: str
     label: str
     liars: int = 1
+    root: str = ""  # the fingerprint of its root: the node then follows it to a new authority
 
 
 @dataclass(frozen=True)
 class Options:
-    """How a node starts. Addresses are HOST:PORT, and port 0 in `bind` picks a free port."""
+    """How a node starts. Addresses are HOST[:PORT] as for an agent, and port 0 in `bind` picks a free port."""
     directory: str | os.PathLike[str]
     _: KW_ONLY
-    bind: Sequence[str] = ()
+    bind: Sequence[str] = ()  # empty: all addresses
     advertise: str | None = None
     join: Sequence[str] = ()
     bootstrap: bool = False  # start a new cluster; needs the role keymaster
@@ -43,11 +44,19 @@ class Options:
     queries: bool = False  # receive Query items; otherwise the node declines queries
     logger: logging.Logger | None = None  # gets the node's log while the program receives items
     voters: bool = False  # with `bootstrap` and `views`: only members with the role "voter" vote
+    invitation: str | os.PathLike[str] = ""  # from `quorumor authority invite`; used while there is no credential
+    name: str = ""  # under which the invitation admits this node; empty: the host name
+    invitation_timeout: float = 60  # how long the start waits for admission
+    root: str = ""  # the fingerprint of the root that may replace the authority; empty: the one that it names
 
 
 def _named_values(options: Options) -> Iterator[tuple[str, str]]:
     yield "directory", os.fspath(options.directory)
     yield "passphrase_file", os.fspath(options.passphrase_file)
+    yield "invitation", os.fspath(options.invitation)
+    yield "name", options.name
+    yield "root", options.root
+    yield "invitation_timeout", f"{lib.milliseconds(options.invitation_timeout)}ms"
     for name in ("bind", "join", "quorum_events", "refused_events"):
         yield from ((name, value) for value in lib.several(getattr(options, name)))
     for name in ("bootstrap", "views", "voters", "preset", "admin_socket"):
@@ -72,6 +81,7 @@ def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
         for pool in options.accepted_pools:
             check(c.quorumor_options_accept_pool(handle, encode(pool.name), encode(pool.authority), encode(pool.label),
                                                  lib.count(pool.liars)))
+            check(c.quorumor_options_set_pool_root(handle, encode(pool.name), encode(pool.root)))
         kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW
         kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
         check(c.quorumor_options_receive(handle, kinds))

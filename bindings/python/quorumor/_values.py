@@ -6,6 +6,7 @@ from typing import Any
 
 from . import _library as lib
 from ._library import c, check, decode
+from ._notice_kind import NoticeKind
 
 
 @dataclass(frozen=True)
@@ -27,7 +28,7 @@ class Member:
 @dataclass(frozen=True)
 class Notice:
     """A change or a problem."""
-    kind: str  # alive, failed, recovered, left, joined, error, stopped, ...
+    kind: NoticeKind
     member: str
     id: str
     reason: str
@@ -138,6 +139,20 @@ class Quorum:
 
 
 @dataclass(frozen=True)
+class Lease:
+    """The result of `ask_lease`, true if it is held. No two honest members hold the lease of one scope at once."""
+    held: bool
+    until: float  # if held: when it ends, as from time.clock_gettime(time.CLOCK_BOOTTIME)
+    token: int  # send it with each write: a process can be paused between its check and its write
+    leader: str  # the name of the member that leads
+    wait: float  # seconds; above 0 if this node leads, but its predecessor's lease may last this long
+    reason: str  # why the lease is not held
+
+    def __bool__(self) -> bool:
+        return self.held
+
+
+@dataclass(frozen=True)
 class Keys:
     epoch: int
     retired_through: int
@@ -146,6 +161,14 @@ class Keys:
     laggards: list[str]
     keymaster: bool
     rotation_allowed_in: float  # seconds
+
+
+@dataclass(frozen=True)
+class Term:
+    """The time in which one authority rules the cluster."""
+    number: int
+    authority: str  # its public key
+    root: str  # the fingerprint of the root that this node obeys; empty: it has none
 
 
 @dataclass(frozen=True)
@@ -206,9 +229,17 @@ def to_quorum(raw: Any) -> Quorum:
     return Quorum(raw.enabled, raw.in_touch, raw.voters, raw.voters_reachable, raw.voters_needed, decode(raw.reason))
 
 
+def to_lease(raw: Any) -> Lease:
+    return Lease(raw.held, raw.until_ms / 1000, raw.token, decode(raw.leader), raw.wait_ms / 1000, decode(raw.reason))
+
+
 def to_keys(raw: Any) -> Keys:
     return Keys(raw.epoch, raw.retired_through, raw.alive, raw.holders, to_texts(raw.laggards), raw.keymaster,
                 raw.rotation_allowed_in_ms / 1000)
+
+
+def to_term(raw: Any) -> Term:
+    return Term(raw.number, decode(raw.authority), decode(raw.root))
 
 
 def to_item(result: Result) -> Item:
@@ -216,7 +247,7 @@ def to_item(result: Result) -> Item:
     raw = result.pointer.contents
     if raw.kind == lib.NOTICE:
         n = raw.notice.contents
-        return Notice(decode(n.kind), decode(n.member), decode(n.id), decode(n.reason), decode(n.endpoint),
+        return Notice(NoticeKind(decode(n.kind)), decode(n.member), decode(n.id), decode(n.reason), decode(n.endpoint),
                       decode(n.cause), to_texts(n.accusers), n.time_ms / 1000)
     if raw.kind == lib.STATE:
         state = raw.state.contents

@@ -5,7 +5,7 @@
  * @typedef {{id: string, name: string, state: string, zone: string, endpoints: string[], roles: string[],
  *   tags: Record<string, string>, self: boolean, failed: boolean, lapsed: boolean, since_ms: number,
  *   round_trip_us: ?number, path: ?string, relay: ?string, release: string, generation: string,
- *   incarnation: string, superseded: boolean}} Member
+ *   incarnation: string, superseded: boolean, checks?: Record<string, string>}} Member
  * @typedef {{view: ?string, leader: ?string, size: number, member: boolean, in_touch: boolean, voters: number,
  *   voters_reachable: number, quorum: number, reason: ?string}} Views
  * @typedef {{id: string, name: string, label: string, generation: string, joined: boolean, uptime_ms: number,
@@ -30,7 +30,12 @@
  *   silent_observers: {id: string, name: string, state: string, self: boolean}[],
  *   history: {time: string, state: string, reason: string}[], last_heard_ms: ?number,
  *   last_probe: {result: string}}} Why
- * @typedef {{status: Status, members: Member[], keys: Keys, peers: Peer[], events: ClusterEvent[]}} Snapshot
+ * @typedef {{shows_values: boolean, keys: {key: string, size: number, value?: string}[]}} MemberState
+ * @typedef {{name: string, cluster: string, own: boolean, live: ?number, failed: ?number, disagree: boolean,
+ *   gateways: {name: string, live: number, failed: number}[], unfollowed_term?: ?number}} Site
+ * @typedef {{leads: boolean, held: boolean, token: number | string, wait_ms: number, reason?: string}} Lease
+ * @typedef {{status: Status, members: Member[], keys: Keys, peers: Peer[], events: ClusterEvent[], sites: Site[],
+ *   lease: ?Lease}} Snapshot
  */
 
 const TIMEOUT_MS = 10_000;
@@ -79,11 +84,25 @@ async function get(route) {
   throw new ApiError(status);
 }
 
+/**
+ * Null if the agent's release lacks the route, or the cluster lacks the feature.
+ * @param {string} route
+ */
+function getIfOffered(route) {
+  return get(route).catch((error) => {
+    if (error instanceof ApiError && (error.status === 404 || error.status === 409)) return null;
+    throw error;
+  });
+}
+
 /** @returns {Promise<Snapshot>} */
 export async function fetchSnapshot() {
   const status = await get("status");  // first and alone, so that an outage costs one request
-  const [members, keys, {peers}, events] = await Promise.all(["members", "keys", "peers", "events"].map(get));
-  return {status, members, keys, peers, events};
+  const [members, keys, {peers}, events, federation, lease] = await Promise.all([
+    get("members"), get("keys"), get("peers"), get("events"),
+    getIfOffered("sites"), status.views?.view ? getIfOffered("lease") : null,
+  ]);
+  return {status, members, keys, peers, events, sites: federation?.sites ?? [], lease};
 }
 
 /**
@@ -92,4 +111,12 @@ export async function fetchSnapshot() {
  */
 export function fetchWhy(id) {
   return get(`why?name=${encodeURIComponent(id)}`);
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<?MemberState>}
+ */
+export function fetchState(id) {
+  return getIfOffered(`state?member=${encodeURIComponent(id)}`);
 }

@@ -1,14 +1,15 @@
-// The dialog about one member: why it has its state, its observers and its history. The URL's fragment selects the
-// member, so links and the Back button work.
-import {ApiError, fetchWhy} from "./api.js";
+// The dialog about one member: why it has its state, its checks, its published keys, its observers and its history.
+// The URL's fragment selects the member, so links and the Back button work.
+import {ApiError, fetchState, fetchWhy} from "./api.js";
 import {el, find, show} from "./dom.js";
-import {duration} from "./format.js";
+import {bytes, capitalize, count, duration} from "./format.js";
 import {
-  badge, chip, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf, withCode,
+  badge, checksOf, chip, facts, memberLink, moment, pathText, roundTripText, stateBadges, tagTexts, toneOf, withCode,
 } from "./parts.js";
 
-/** @import {Accuser, Member, Why} from "./api.js" */
+/** @import {Accuser, Member, MemberState, Why} from "./api.js" */
 
+const KEYS_SHOWN = 50;
 const WHY_NOT = new Map([
   ["not_an_observer", "not an observer"], ["out_of_reach", "unreachable itself"], ["not_a_member", "not a member"],
 ]);
@@ -22,11 +23,6 @@ function selectedId() {
   return new URLSearchParams(location.hash.slice(1)).get("member");
 }
 
-/** @param {string} text */
-function sentence(text) {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
-}
-
 /** @param {Why} why */
 function explanation(why) {
   const last = why.history.at(-1);
@@ -38,8 +34,31 @@ function explanation(why) {
     ...(isDoubted && why.missing.length > 0
       ? [el("p", {}, "Still needed to declare it dead:"),
         el("ul", {class: "bullets"}, why.missing.map((text) => el("li", {}, withCode(text))))]
-      : why.missing.map((text) => el("p", {}, withCode(sentence(text))))),
+      : why.missing.map((text) => el("p", {}, withCode(`${capitalize(text)}.`)))),
     why.state === "dead" && el("p", {}, "It becomes alive again when its agent returns."),
+  ];
+}
+
+/** @param {Member} member */
+function healthChecks(member) {
+  const rows = checksOf(member).map(([name, result]) => el("li", {class: "spread", "data-key": name},
+    el("bdi", {}, name), badge(result, result === "passing" ? "good" : "bad")));
+  return rows.length > 0 ? [el("h3", {}, "Health checks"), el("ul", {id: "checks", class: "rows"}, rows)] : [];
+}
+
+/** @param {?MemberState} state */
+function publishedState(state) {
+  if (!state?.keys.length) return [];
+  const rows = state.keys.slice(0, KEYS_SHOWN).map(({key, size, value}) => el("li", {class: "spread", "data-key": key},
+    el("bdi", {}, key), value ? el("code", {}, el("bdi", {}, value)) : el("span", {class: "muted"}, bytes(size))));
+  const remarks = [
+    state.keys.length > KEYS_SHOWN && `\`quorumor state list\` shows ${count(state.keys.length - KEYS_SHOWN)} more.`,
+    !state.shows_values && "Values may be secret, so only a dashboard with `--token-file` shows them.",
+  ];
+  return [
+    el("h3", {}, "Published state"),
+    el("ul", {id: "published", class: "rows"}, rows),
+    ...remarks.map((text) => text && el("p", {class: "muted"}, withCode(text))),
   ];
 }
 
@@ -66,7 +85,7 @@ function observers({accusers, silent_observers: silent, tally, defense}) {
   return [
     el("h3", {}, "Observers"),
     el("p", {class: "muted"}, summary),
-    el("ul", {id: "observers"},
+    el("ul", {id: "observers", class: "rows"},
       accusers.map((accuser) => observerRow(accuser, accusation(accuser))),
       silent.map((observer) => observerRow(observer,
         el("span", {class: "muted"}, "no accusation", observer.state !== "alive" && ` (${observer.state})`)))),
@@ -115,15 +134,19 @@ export async function showDetails(members) {
   const id = selectedId();
   if (!id) return dialog.close();
   const member = members.find((candidate) => candidate.id === id);
-  const why = member && await fetchWhy(id).catch((error) => {
+  const answers = member && await Promise.all([fetchWhy(id), fetchState(id)]).catch((error) => {
     if (error instanceof ApiError) return null;
     throw error;
   });
   if (id !== selectedId()) return;
   show("member-name", member?.name ?? "Unknown member");
-  if (member && why) {
+  if (member && answers) {
+    const [why, state] = answers;
     const since = el("p", {id: "member-state"}, stateBadges(why), ` for ${duration(why.since_ms)}`);
-    const sections = [explanation(why), observers(why), pastStates(why), properties(member, why)];
+    const sections = [
+      explanation(why), healthChecks(member), publishedState(state), observers(why), pastStates(why),
+      properties(member, why),
+    ];
     show("member-details", since, sections.map((section) => el("section", {}, section)));
   } else {
     show("member-details", el("p", {class: "empty"},

@@ -20,6 +20,8 @@ const PHRASES = new Map([
   ["renewed", ["info", "has a new credential"]],
   ["epoch_began", ["info", "started a new key epoch"]],
   ["epoch_retired", ["info", "retired an old key"]],
+  ["term", ["info", "has a new root or term"]],
+  ["pool_term", ["info", "follows a pool's new authority"]],
   ["user_event", ["info", "sent the event"]],
   ["query", ["info", "sent the query"]],
   ["message", ["info", "sent the message"]],

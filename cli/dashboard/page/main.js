@@ -7,13 +7,14 @@ import {clock} from "./format.js";
 import {showMembers} from "./members.js";
 import {showKeys, showPeers, showView} from "./panels.js";
 import {badge, note, withCode} from "./parts.js";
+import {showSites} from "./sites.js";
 import {showSummary} from "./summary.js";
 import {showTraffic} from "./traffic.js";
 
 /** @import {Member} from "./api.js" */
 
 const POLL_MS = 1000;
-const PANELS = [showSummary, showMembers, showEvents, showTraffic, showView, showKeys, showPeers];
+const PANELS = [showSummary, showMembers, showEvents, showSites, showTraffic, showView, showKeys, showPeers];
 
 const cluster = find("cluster", HTMLElement);
 const login = find("login", HTMLFormElement);

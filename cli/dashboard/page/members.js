@@ -2,13 +2,15 @@
 import {el, find, show} from "./dom.js";
 import {compareNames, count, plural} from "./format.js";
 import {
-  STATE_TONES, chip, conditionOf, icon, memberLink, pathText, roundTripText, stateBadges, statesOf, tagTexts, toneOf,
+  STATE_TONES, checksNote, checksOf, chip, conditionOf, failsCheck, icon, memberLink, pathText, roundTripText,
+  stateBadges, statesOf, tagTexts, toneOf,
 } from "./parts.js";
 
 /** @import {Member, Snapshot} from "./api.js" */
 
 const PAGE_ROWS = 50;
 const ROW_TAGS = 3;
+const FAILING = "failing a check";  // a filter in addition to the states
 
 const search = find("search", HTMLInputElement);
 const more = find("more", HTMLButtonElement);
@@ -24,7 +26,7 @@ let limit = PAGE_ROWS;
  * @param {string} state
  */
 function hasState(member, state) {
-  return state === "all" || conditionOf(member) === state;
+  return state === FAILING ? failsCheck(member) : state === "all" || conditionOf(member) === state;
 }
 
 /**
@@ -35,7 +37,7 @@ function hasState(member, state) {
 function matches(member, words) {
   const {name, zone, roles, endpoints} = member;
   const parts = [name, zone, ...statesOf(member), pathText(member), ...roles, ...endpoints, ...tagTexts(member)];
-  const text = parts.join(" ").toLowerCase();
+  const text = [...parts, ...checksOf(member).flat()].join(" ").toLowerCase();
   return words.every((word) => text.includes(word) || (word.length >= 8 && member.id.startsWith(word)));
 }
 
@@ -52,7 +54,8 @@ function byZone(list) {
  * @param {Member[][]} zones
  */
 function chooseRows(zones) {
-  const hasProblem = (/** @type {Member} */ member) => Number(member.failed || toneOf(member.state) === "warn");
+  const hasProblem = (/** @type {Member} */ member) =>
+    Number(member.failed || toneOf(member.state) === "warn" || failsCheck(member));
   const ranked = zones.flatMap((zone) => zone.map((member, place) => ({member, place, problem: hasProblem(member)})));
   ranked.sort((a, b) => b.problem - a.problem || a.place - b.place);
   return new Set(ranked.slice(0, limit).map(({member}) => member));
@@ -65,9 +68,10 @@ function row(member) {
   return el("tr", {class: "member", "data-key": member.id},
     el("th", {scope: "row"}, el("span", {class: "chips"},
       memberLink(member), member.self && chip("this node"),
-      member.superseded ? chip("superseded") : member.name === leader && chip("leader"))),
-    el("td", {}, stateBadges(member)),
-    el("td", {}, pathText(member)),
+      member.superseded ? chip("superseded") : member.name === leader && chip("leader")),
+    el("div", {class: "address muted"}, member.endpoints.at(0))),
+    el("td", {}, stateBadges(member), checksNote(member)),
+    el("td", {class: "wide"}, pathText(member)),
     el("td", {class: "wide"}, roundTripText(member)),
     el("td", {class: "wide"}, el("span", {class: "chips"},
       short.map(chip), labels.length > ROW_TAGS && chip(`+${labels.length - ROW_TAGS}`))));
@@ -80,10 +84,10 @@ function row(member) {
 function zoneRow(zone, list) {
   const alive = list.filter((member) => hasState(member, "alive")).length;
   const total = el("span", {class: "muted"}, ` · ${count(alive)} of ${count(list.length)} alive`);
-  // Narrow screens hide the last two columns, and a cell that spanned them would bring them back.
+  // Narrow screens hide the last three columns, and a cell that spanned them would bring them back.
   return el("tr", {class: "zone"},
-    el("th", {scope: "rowgroup", colspan: 3}, el("strong", {}, zone || "No zone"), total),
-    el("td", {class: "wide", colspan: 2}));
+    el("th", {scope: "rowgroup", colspan: 2}, el("strong", {}, zone || "No zone"), total),
+    el("td", {class: "wide", colspan: 3}));
 }
 
 /**
@@ -92,8 +96,8 @@ function zoneRow(zone, list) {
  */
 function table(zones, rows) {
   const hasZones = members.some((member) => member.zone);
-  const titles = ["Name", "State", "Path", "RTT", "Roles and tags"];
-  const head = titles.map((title, index) => el("th", {scope: "col", class: index < 3 ? "" : "wide"}, title));
+  const titles = ["Name and address", "State", "Path", "RTT", "Roles and tags"];
+  const head = titles.map((title, index) => el("th", {scope: "col", class: index < 2 ? "" : "wide"}, title));
   return el("table", {},
     el("thead", {}, el("tr", {}, head)),
     zones.map(([zone, list]) => {
@@ -105,12 +109,13 @@ function table(zones, rows) {
 
 /** @param {Member[]} found */
 function filterButtons(found) {
-  return ["all", ...STATE_TONES.keys()].map((state) => {
+  return ["all", ...STATE_TONES.keys(), FAILING].map((state) => {
     const n = found.filter((member) => hasState(member, state)).length;
     const isPressed = state === filter;
     if (n === 0 && state !== "all" && !isPressed) return null;
     return el("button", {type: "button", "data-key": state, "aria-pressed": String(isPressed)},
-      state !== "all" && icon(toneOf(state)), `${count(n)} ${state === "all" ? "in all" : state}`);
+      state !== "all" && icon(state === FAILING ? "bad" : toneOf(state)),
+      `${count(n)} ${state === "all" ? "in all" : state}`);
   });
 }
 

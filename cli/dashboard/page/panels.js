@@ -1,9 +1,9 @@
-// The small panels: the agreed view, the cluster keys, and the members that exceed a rate limit.
+// The small panels: the agreed view with its lease, the cluster keys, and the members that exceed a rate limit.
 import {el, show} from "./dom.js";
 import {compareNames, count, duration, names, plural} from "./format.js";
 import {badge, chip, facts, memberLink, note, withCode} from "./parts.js";
 
-/** @import {Epoch, Peer, Snapshot} from "./api.js" */
+/** @import {Epoch, Lease, Peer, Snapshot} from "./api.js" */
 
 const PEERS_SHOWN = 10;
 
@@ -12,8 +12,18 @@ function hint(text) {
   return el("p", {class: "muted"}, withCode(text));
 }
 
+/**
+ * The lease of all members. Only the leader knows whether an application holds it.
+ * @param {Lease} lease
+ */
+function leaseText({leads, held, wait_ms: wait}) {
+  if (held) return badge("held on this node", "good");
+  if (!leads) return "known only to the leader";
+  return wait > 0 ? `available in ${duration(wait + 999)}` : "not held";
+}
+
 /** @param {Snapshot} snapshot */
-export function showView({status: {views}}) {
+export function showView({status: {views}, lease}) {
   if (!views) {
     return show("view", hint("Agreed views are off, so there is no leader."),
       hint("Turn them on with `quorumor start-views`, or add `--views` to `quorumor dev`."));
@@ -25,6 +35,8 @@ export function showView({status: {views}}) {
       "View": `${views.view}, with ${plural(views.size, "member")}`,
       "Voters": `${count(views.voters_reachable)} of ${count(views.voters)} reachable, ${count(views.quorum)} needed`,
       "Quorum": views.in_touch ? badge("in touch", "good") : badge("lost", "bad"),
+      "Lease": lease && leaseText(lease),
+      "Fencing token": lease?.held && lease.token,
     }),
     !views.member && note("warn", "This node is not in the view."),
     views.reason && note("warn", withCode(views.reason)));

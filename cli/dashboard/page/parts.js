@@ -1,6 +1,6 @@
 // Small elements that several panels use.
 import {el} from "./dom.js";
-import {clock, roundTrip} from "./format.js";
+import {clock, plural, roundTrip} from "./format.js";
 
 /**
  * @import {Child} from "./dom.js"
@@ -64,6 +64,34 @@ export function statesOf({state, failed}) {
 /** @param {{state: string, failed: boolean}} member */
 export function stateBadges(member) {
   return el("span", {class: "states"}, statesOf(member).map((state) => badge(state)));
+}
+
+/**
+ * A member that is down publishes nothing, so its last results are out of date and are left out.
+ * @param {Member} member
+ * @returns {[string, string][]} each check's name and result
+ */
+export function checksOf({checks, state, failed}) {
+  return !checks || failed || GONE.includes(state) ? [] : Object.entries(checks);
+}
+
+/** @param {Member} member */
+export function failsCheck(member) {
+  return checksOf(member).some(([, result]) => result !== "passing");
+}
+
+/**
+ * All checks of a member in a few words.
+ * @param {Member} member
+ */
+export function checksNote(member) {
+  const checks = checksOf(member);
+  const failing = checks.filter(([, result]) => result !== "passing");
+  const shown = failing.length > 0 ? failing : checks;
+  if (shown.length === 0) return null;
+  const subject = shown.length === 1 ? el("bdi", {}, shown[0]?.[0]) : plural(shown.length, "check");
+  const tone = failing.length > 0 ? "bad" : "good";
+  return el("div", {class: `checks ${tone}`}, note(tone, subject, failing.length > 0 ? " failing" : " passing"));
 }
 
 /**

@@ -1,28 +1,67 @@
 // The top of the page: the cluster's state in one sentence, and this node's warnings.
 import {el, show} from "./dom.js";
-import {count, plural} from "./format.js";
-import {STATE_TONES, conditionOf, icon, note, toneOf, withCode} from "./parts.js";
+import {capitalize, count, plural} from "./format.js";
+import {STATE_TONES, conditionOf, failsCheck, icon, note, toneOf, withCode} from "./parts.js";
+import {siteProblem} from "./sites.js";
 
 /**
- * @import {Snapshot, Status} from "./api.js"
+ * @import {Site, Snapshot, Status} from "./api.js"
  * @import {Tone} from "./parts.js"
  */
 
+const SITES_NAMED = 2;
+
 /**
- * Members that left or were evicted are not expected to be alive, so they are not counted.
+ * @param {string[]} states
+ * @returns {[Tone, string][]}
+ */
+function memberProblems(states) {
+  const problems = [...STATE_TONES.keys()].filter((state) => state !== "alive" && states.includes(state)).reverse();
+  const worst = problems.at(0);
+  if (!worst) return [];
+  const having = (/** @type {string} */ wanted) => count(states.filter((state) => state === wanted).length);
+  const rest = problems.map((state) => `${having(state)}\u00a0${state}`).join(", ");
+  return [[toneOf(worst), `${having("alive")} of ${plural(states.length, "member")} alive, ${rest}`]];
+}
+
+/**
+ * @param {[Tone, string][]} problems
+ * @returns {Tone}
+ */
+function worstTone(problems) {
+  const has = (/** @type {Tone} */ wanted) => problems.some(([tone]) => tone === wanted);
+  if (has("bad")) return "bad";
+  return has("warn") ? "warn" : "quiet";
+}
+
+/**
+ * @param {Site[]} others
+ * @returns {[Tone, string][]}
+ */
+function siteProblems(others) {
+  const problems = others.map(siteProblem).filter((problem) => problem !== null);
+  if (problems.length <= SITES_NAMED) return problems;
+  return [[worstTone(problems), `problems in ${problems.length} other sites`]];
+}
+
+/**
+ * Says that all are alive only if nothing is wrong anywhere. Members that left or were evicted are not expected to be
+ * alive, so they are not counted.
  * @param {Snapshot} snapshot
  * @returns {[Tone, string]}
  */
-function headline({status, members}) {
+function headline({status, members, sites}) {
   if (!status.joined) return ["warn", `${status.name} has not joined a cluster`];
   const states = members.map(conditionOf).filter((state) => state !== "left" && state !== "evicted");
-  const problems = [...STATE_TONES.keys()].filter((state) => state !== "alive" && states.includes(state)).reverse();
-  const worst = problems.at(0);
-  if (states.length === 1 && !worst) return ["good", `${status.name} is the only member`];
-  if (!worst) return ["good", `All ${count(states.length)} members are alive`];
-  const having = (/** @type {string} */ wanted) => count(states.filter((state) => state === wanted).length);
-  const rest = problems.map((state) => `${having(state)}\u00a0${state}`).join(", ");
-  return [toneOf(worst), `${having("alive")} of ${plural(states.length, "member")} alive, ${rest}`];
+  const others = sites.filter(({own}) => !own);
+  const failing = members.filter(failsCheck).length;
+  const problems = memberProblems(states);
+  if (failing > 0) problems.push(["bad", `${plural(failing, "member")} failing a check`]);
+  problems.push(...siteProblems(others));
+  if (problems.length > 0) return [worstTone(problems), capitalize(problems.map(([, text]) => text).join("; "))];
+  const here = others.length > 0 ? " of this site" : "";
+  if (states.length === 1) return ["good", `${status.name} is the only member${here}`];
+  return ["good", `All ${count(states.length)} members${here} are alive`];
 }
 
 /** @param {Status} status */

@@ -30,11 +30,18 @@ const char* status_word(AnswerStatus status) noexcept {
   return "?";
 }
 
+api::Omittable<api::Keyed<api::Text>> check_words(const CheckResults& checks) {
+  if (checks.empty()) return std::nullopt;
+  api::Keyed<api::Text> out;
+  for (const auto& [name, is_passing] : checks) out.emplace_back(name, check_word(is_passing));
+  return out;
+}
+
 }  // namespace
 
 std::string error_json(std::string_view message) { return api::json_text(api::Error{std::string(message)}); }
 
-void MembersJson::add(const MemberView& member) {
+void MembersJson::add(const MemberView& member, bool is_usable, const CheckResults& checks) {
   if (member.state == MemberState::unknown) return;
   const auto credential = decode_credential(member.credential);
   const Tags tags = decode_tags(member.metadata);
@@ -64,7 +71,9 @@ void MembersJson::add(const MemberView& member) {
                                      .path = only_if(!member.self, to_string(member.path)),
                                      .relay = only_if(!member.relay.empty(), std::string(member.relay)),
                                      .hidden = member.is_hidden,
-                                     .superseded = member.superseded});
+                                     .superseded = member.superseded,
+                                     .usable = is_usable,
+                                     .checks = check_words(checks)});
 }
 
 std::string MembersJson::finish() && { return std::move(out_) + ']'; }

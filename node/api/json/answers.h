@@ -14,6 +14,7 @@
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
 #include "services/operations/line_queue.h"
+#include "services/state/check_results.h"
 #include "services/sync/session_log.h"
 #include "wire/tags.h"
 
@@ -69,8 +70,12 @@ struct StatusView {
   bool retirement_pending = false;
   std::vector<PublicKey> standbys;  // endorsed authority keys
   SecretMemory secret_memory;
+  bool has_hybrid_tls = false;
+  std::string_view openssl;        // its version
+  std::size_t classical_keys = 0;  // of live epochs
   std::vector<SeedStatus> seeds;
   HandlerCounters handlers;
+  std::vector<api::OwnCheck> health_checks;
   std::optional<ClockWarning> clock;
   boost::json::object sections;  // of services (StatusSection)
 };
@@ -85,7 +90,7 @@ class MembersJson {
  public:
   explicit MembersJson(Instant now) : now_(now) {}
   // Skips members in state `unknown`, of which only a signed name is known.
-  void add(const MemberView& member);
+  void add(const MemberView& member, bool is_usable = false, const CheckResults& checks = {});
   std::string finish() &&;
 
  private:

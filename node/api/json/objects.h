@@ -43,6 +43,9 @@ QUORUMOR_JSON_OBJECT(Traffic, (U64, datagrams_in), (U64, datagrams_out), (U64, b
                      (Keyed<U64>, dropped));
 QUORUMOR_JSON_OBJECT(Driver, (U64, datagrams_lost), (U64, datagrams_unsent), (Count, streams_open));
 QUORUMOR_JSON_OBJECT(Protocol, (Count, min), (Count, max), (Texts, features), (Count, members_protocol_1));
+// `key_exchange` is "classical", "hybrid" if this node prefers that, or "post-quantum" if the cluster requires it.
+// `classical_keys` counts the live epochs that are not post-quantum ones.
+QUORUMOR_JSON_OBJECT(Tls, (Text, key_exchange), (Text, openssl), (Count, classical_keys));
 QUORUMOR_JSON_OBJECT(DiskFailure, (Text, time), (Text, message));
 QUORUMOR_JSON_OBJECT(Disk, (bool, failing), (Omittable<DiskFailure>, last_failure));
 QUORUMOR_JSON_OBJECT(ClockWarning, (Text, time), (Integer, age_ms), (Text, message));
@@ -55,6 +58,8 @@ QUORUMOR_JSON_OBJECT(KeyMemory, (Count, bytes), (Count, unlocked_bytes));
 // `observed` is this node's address as members see it, unless the node advertises that address.
 QUORUMOR_JSON_OBJECT(Network, (bool, hidden), (bool, udp), (optional<Text>, observed), (Texts, relays),
                      (Count, relays_for));
+// One of this node's own checks. `status` is "passing" or "failing", and `reason` is the outcome of its last run.
+QUORUMOR_JSON_OBJECT(OwnCheck, (Text, name), (Text, status), (Text, reason));
 // The sections of services follow (StatusSection).
 QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, name), (Text, zone), (TextMap, tags),
                      (bool, shared_secret), (U64, epoch), (U64, generation), (U64, incarnation), (bool, joined),
@@ -68,7 +73,8 @@ QUORUMOR_JSON_OBJECT(Status, (Text, cluster), (Text, label), (Text, id), (Text, 
                      (Texts, advertised), (Text, version), (Integer, pid), (Integer, uptime_ms), (Expiry, credential),
                      (U64, serial), (Count, revocations), (Count, force_leaves), (Count, proofs),
                      (Texts, standby_authorities), (KeyMemory, key_memory), (optional<Network>, network),
-                     (Omittable<MemberExpiry>, earliest_expiry));
+                     (optional<Tls>, tls), (Omittable<MemberExpiry>, earliest_expiry),
+                     (Omittable<vector<OwnCheck>>, health_checks));
 
 // --- POST /v1/renew ---
 
@@ -77,13 +83,15 @@ QUORUMOR_JSON_OBJECT(Renewed, (U64, serial), (Text, zone), (Texts, roles), (Expi
 // --- GET /v1/members ---
 
 // `path` is "direct", "punched", "relayed" (by the member `relay`), "tcp" or "none". A `hidden` member uses relays.
-// Another member holds the name of a `superseded` one.
+// Another member holds the name of a `superseded` one. A member is `usable` between the handlers' member-join and their
+// member-failed or member-leave. `checks` maps the name of each health check to "passing" or "failing".
 QUORUMOR_JSON_OBJECT(Member, (Text, id), (Text, name), (Text, state), (U64, generation), (U64, incarnation),
                      (Texts, endpoints), (Text, zone), (Texts, roles), (Keyed<Text>, tags), (bool, self),
                      (bool, lapsed), (bool, failed), (Integer, since_ms), (optional<Text>, answers),
                      (optional<Integer>, heard_ms), (Hundredths, phi), (optional<Integer>, round_trip_us),
                      (optional<Count>, protocol), (Text, release), (Texts, features), (optional<Text>, path),
-                     (optional<Text>, relay), (bool, hidden), (bool, superseded));
+                     (optional<Text>, relay), (bool, hidden), (bool, superseded), (bool, usable),
+                     (Omittable<Keyed<Text>>, checks));
 using Members = vector<Received<Member>>;
 
 // --- GET /v1/peers ---

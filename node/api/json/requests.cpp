@@ -131,8 +131,8 @@ Fallible<AuthorityOrder> parse_order(std::string_view body) {
   if (out.record.empty()) return misuse("\"record\" is not hexadecimal");
   if (!given.endorsements) return out;
   const boost::json::array* const list = given.endorsements->if_array();
-  if (list == nullptr || list->empty() || list->size() > kEndorsedMax) {
-    return misuse("\"endorsements\" must be an array of 1 to " + std::to_string(kEndorsedMax) +
+  if (list == nullptr || list->empty() || list->size() > kChainRecordsMax) {
+    return misuse("\"endorsements\" must be an array of 1 to " + std::to_string(kChainRecordsMax) +
                   " strings of hexadecimal");
   }
   for (const boost::json::value& each : *list) {

@@ -45,7 +45,7 @@ std::string tag_changes_json(const TagChanges& changes);
 // its signature may need: the cluster may not know the standby authority that signed it yet.
 struct AuthorityOrder {
   ByteVector record;
-  std::vector<ByteVector> endorsements{};  // at most kEndorsedMax
+  std::vector<ByteVector> endorsements{};  // at most kChainRecordsMax
 };
 Fallible<AuthorityOrder> parse_order(std::string_view body);
 std::string order_json(const AuthorityOrder& order);

@@ -92,6 +92,13 @@ api::Network network_json(const NetworkView& network) {
           .relays_for = network.relays_for};
 }
 
+api::Tls tls_json(const StatusView& view) {
+  const char* const offered = view.has_hybrid_tls ? "hybrid" : "classical";
+  return {.key_exchange = has_all(view.stats.features, kPostQuantum) ? "post-quantum" : offered,
+          .openssl = std::string(view.openssl),
+          .classical_keys = view.classical_keys};
+}
+
 api::AddressConflict conflict_of(const AddressConflict& c) { return {c.silent, c.other, c.endpoint.to_string()}; }
 
 }  // namespace
@@ -143,11 +150,13 @@ std::string status_json(const StatusView& view) {
       .proofs = stats.proofs,
       .standby_authorities = api::list_of(view.standbys, [](const PublicKey& key) { return to_hex(key); }),
       .key_memory = {view.secret_memory.bytes, view.secret_memory.unlocked},
-      .network = network_json(stats.network)};
+      .network = network_json(stats.network),
+      .tls = tls_json(view)};
   if (const auto& last = view.disk.last) out.disk.last_failure = api::DiskFailure{to_text_ms(last->at), last->message};
   if (const auto& first = view.earliest_expiry) {
     out.earliest_expiry = api::MemberExpiry{first->name, expiry_of(first->not_after, view.now)};
   }
+  if (!view.health_checks.empty()) out.health_checks = view.health_checks;
   if (const auto& clock = view.clock) {
     out.clock_warning = api::ClockWarning{to_text_ms(clock->at), api::to_ms(view.now - clock->at), clock->message};
   }

@@ -9,6 +9,7 @@
 #include <ares.h>
 #include <arpa/nameser.h>
 #include <netinet/in.h>
+#include <resolv.h>
 #include <sys/time.h>
 
 #include <algorithm>
@@ -26,15 +27,21 @@ constexpr int kTries = 3;
 constexpr Duration kTickMost = 1s;
 constexpr Duration kOtherVersionWait = 200ms;  // for A once AAAA is answered, and the reverse (RFC 8305, section 3)
 
-// The absolute names that the search list makes of `name`, the first to try at the back.
-std::vector<std::string> searched_names(ares_channel channel, const std::string& name) {
-  ares_options options{};
-  int mask = 0;
-  if (name.ends_with('.') || ares_save_options(channel, &options, &mask) != ARES_SUCCESS) return {};
+// The absolute names that the search list makes of `name`, the first to try at the back. The list comes from the C
+// library, which gives its first six domains: from 1.22 on, c-ares does not reveal it.
+std::vector<std::string> searched_names(const std::string& name) {
+  struct __res_state resolver {};
+  if (name.ends_with('.') || res_ninit(&resolver) != 0) return {};
   std::vector<std::string> out;
-  for (int i = options.ndomains; i-- > 0;) out.push_back(name + "." + options.domains[i] + ".");
-  out.insert(std::ranges::count(name, '.') >= options.ndots ? out.end() : out.begin(), name + ".");
-  ares_destroy_options(&options);
+  for (const char* const domain : resolver.dnsrch) {
+    if (domain == nullptr) break;
+    std::string full = (name + ".").append(domain);
+    if (!full.ends_with('.')) full += '.';
+    if (!full.ends_with("..")) out.insert(out.begin(), std::move(full));  // the domain "." adds no name
+  }
+  const auto dots = static_cast<unsigned>(std::ranges::count(name, '.'));
+  out.insert(dots >= resolver.ndots ? out.end() : out.begin(), name + ".");
+  res_nclose(&resolver);
   return out.size() > 1 ? out : std::vector<std::string>{};
 }
 
@@ -153,7 +160,7 @@ bool NameLookup::Query::asks_again(Target& target, int status) {
   if (status == ARES_SUCCESS) return false;
   const bool has_server_failed = status != ARES_ENOTFOUND && status != ARES_ENODATA;
   if (has_server_failed && !std::exchange(target.is_searching, true)) {
-    target.left = searched_names(channel_, target.host.host);
+    target.left = searched_names(target.host.host);
   }
   if (target.left.empty()) return false;
   const std::string next = std::move(target.left.back());

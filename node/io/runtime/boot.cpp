@@ -6,6 +6,7 @@
 #include "node/io/store/first_release.h"
 #include "pki/files/system_rng.h"
 #include "services/revocation/eviction.h"
+#include "services/succession/terms.h"
 
 #include <algorithm>
 
@@ -35,11 +36,18 @@ Failure revoked(std::string message) {
 }
 
 // An evicted node would only fall silent again, at every start. After a revocation a credential of a higher serial goes
-// on; after a proof, only one for another key.
-Fallible<void> check_not_evicted(const CoreOptions& core) {
-  Authorities authorities(core.authority, core.cluster);
-  authorities.endorse_all(endorsements_of(core.verdicts));
-  authorities.endorse_all(core.endorsements);
+// on; after a proof, only one for another key. A node that an order of the root may bring back starts, and asks for
+// one.
+Fallible<void> check_not_evicted(const RuntimeOptions& options, const CoreOptions& core) {
+  const Authorities authorities = authorities_of(core);
+  const auto pins_root = [](const std::any& option) {
+    const auto* const pinned = std::any_cast<PinnedRoot>(&option);
+    return pinned != nullptr && pinned->fingerprint;
+  };
+  if (authorities.trusted_root() || std::ranges::any_of(options.service_options, pins_root) ||
+      may_exist(options.directory / Terms::kFile.name)) {
+    return success();
+  }
   for (const VerdictRecord& held : core.verdicts) {
     if (const auto found = own_eviction(authorities, held, core.credential.credential)) return revoked(*found);
   }
@@ -57,6 +65,12 @@ Fallible<bool> check_bootstrap(const RuntimeOptions& options, const std::vector<
     }
     return false;
   }
+  // A later term has no bootstrap: a keymaster on its list begins the first epoch.
+  const bool has_succeeded = authorities_of(boot.core).term().number > 1;
+  if (has_succeeded && (!joins_by.empty() || may_exist(options.directory / Terms::kFile.name))) {
+    return false;
+  }
+  if (has_succeeded) return misuse("this node has not been in its cluster yet; give --join HOST:PORT of a member");
   if (!options.bootstrap) {
     // Members that remember this node may still find it.
     const auto is_own = [&](const std::string& text) {
@@ -145,7 +159,7 @@ Fallible<void> load(const StateDirectory& directory, const RuntimeOptions& optio
   out.label = std::move(bundle.label);
   out.core.credential = std::move(bundle.credential);
   BOOST_OUTCOME_TRY(out.core.verdicts, directory.verdicts(out.core.cluster));
-  BOOST_OUTCOME_TRYV(check_not_evicted(out.core));
+  BOOST_OUTCOME_TRYV(check_not_evicted(options, out.core));
   BOOST_OUTCOME_TRYV(load_keys_and_services(directory, out.core, out.notes));
   std::string note;
   BOOST_OUTCOME_TRY(out.core.snapshot, directory.snapshot(out.core.cluster, note));

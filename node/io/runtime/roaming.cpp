@@ -33,6 +33,11 @@ void Runtime::listen(Binding binding) {
   sockets_.add(binding.udp, is_advertised, [this](const Endpoint& from, Bytes datagram) {
     call([&](NodeCore& core, Instant now) { return core.on_datagram(now, from, datagram); });
   });
+  if (watches_refusals_) {
+    binding.udp->watch_refusals([this](const Endpoint& to, Bytes quote) {
+      call([&](NodeCore& core, Instant now) { return core.on_refused(now, to, quote); });
+    });
+  }
   streams_->accept_from(std::move(binding.acceptor));
 }
 

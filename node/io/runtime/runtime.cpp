@@ -5,11 +5,14 @@
 #include "node/core/reported_files.h"
 #include "node/io/runtime/boot.h"
 #include "node/io/store/given_renewals.h"
+#include "node/io/tls/hybrid.h"
+#include "node/io/tls/openssl_secrets.h"
 #include "node/io/tls/streams.h"
 #include "node/io/udp/address_watch.h"
 #include "node/io/udp/binding.h"
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
+#include "services/crashes/crashes.h"
 #include "wire/event_names.h"
 
 #include <boost/asio/post.hpp>
@@ -47,7 +50,9 @@ Fallible<void> check_supported(std::string_view needed_by, Features features) {
   for (const std::string& name : feature_names(features & ~kSupportedFeatures)) {
     names += (names.empty() ? "" : ", ") + name;
   }
-  if (names.empty()) return success();
+  if (names.empty() && has_all(process_features(has_hybrid_tls()), features)) return success();
+  if (names.empty())
+    return fail(std::string(needed_by) + " needs the feature post-quantum, but " + missing_hybrid_text());
   return fail(std::string(needed_by) + " needs a feature that this release lacks (" + names + "); upgrade this node");
 }
 
@@ -71,6 +76,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   BOOST_OUTCOME_TRY(std::vector<Binding> bindings, bind_all(loop_, options.bind));
   std::vector<Endpoint> bound(bindings.size());
   std::ranges::transform(bindings, bound.begin(), &Binding::at);
+  watches_refusals_ = fails_early(*booted.config);
   has_fixed_advertise_ = options.advertise.has_value();
   route_targets_ = booted.core.seeds;
   BOOST_OUTCOME_TRY(advertised_, choose_advertised(options.advertise, bound, route_targets_));
@@ -82,6 +88,8 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   with.times.handshake = booted.config->stream_deadline;
   // The core has deadlines of its own for both parts; this one is for a core that forgot.
   with.times.lifetime = booted.config->stream_deadline + booted.config->sync_deadline + 5s;
+  // A member that the order has cut off may have no seed, and other dials fail without an event.
+  with.on_hybrid_refusal = [this](const std::string& reason) { note("a peer refuses this node: " + reason); };
   const auto deliver = [this](auto id, auto& e) {
     call([&](NodeCore& core, Instant now) { return core.on_stream(now, id, e); });
   };
@@ -106,11 +114,16 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
       say, [this](const HostPort& name, auto then) { lookup_.ask(name, std::move(then)); }, SeedResolver::Times{});
 
   booted.core.software.release = options.release.empty() ? kVersionText : options.release;
+  booted.core.software.has_hybrid_tls = has_hybrid_tls();
   booted.core.advertise = advertised_;
   booted.core.networks = options.networks;
   booted.core.event_rules = options.events;
   booted.core.system_of = options.system_of;
+  // The seed determines the first session key. Each move of `booted` has left a copy of the earlier one in memory.
+  const MutableBytes seed = booted.core.entropy;
+  system_random(seed);
   core_ = std::make_unique<NodeCore>(std::move(booted.core), booted.config, clock_.now(), Clock::wall_now());
+  wipe(seed);
   for (Binding& binding : bindings) listen(std::move(binding));
   watch_addresses();
   return success();
@@ -118,7 +131,9 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
 
 Fallible<void> Runtime::start_core(const RuntimeOptions& options, Boot& booted) {
   call([&](NodeCore& core, Instant now) { return core.start(now); });
-  BOOST_OUTCOME_TRYV(check_supported("this cluster", core_->verdicts().features()));
+  if (!core_->asks_for_term()) {
+    BOOST_OUTCOME_TRYV(check_supported("this cluster", core_->verdicts().features()));
+  }
   if (booted.bootstrap && !closed_) {
     call([&](NodeCore& core, Instant now) { return core.bootstrap(now, options.parameters); });
   }
@@ -132,7 +147,11 @@ Fallible<void> Runtime::start_core(const RuntimeOptions& options, Boot& booted) 
     if (!tag_needs_protocol_2(tag.first) || has_all(core_->stats().features, kProtocol2)) continue;
     note("tag " + tag.first + " is announced only in a cluster with protocol-2, because its key has a ':'");
   }
-  features_told_ = core_->verdicts().features();
+  features_told_ = core_->verdicts().features() & process_features(has_hybrid_tls());
+  watch_for_features();
+  if (core_->asks_for_term()) {
+    note("this node cannot run under its authority; it asks its seeds and members for an order of the root, for 30 s");
+  }
   started_ = true;
   return success();
 }
@@ -210,8 +229,11 @@ void Runtime::on_queued_write(Persist::What what, const Fallible<void>& result) 
 }
 
 void Runtime::watch_for_features() {
+  if (core_->asks_for_term()) return;
   const Features held = core_->verdicts().features();
-  const Features added = held & ~std::exchange(features_told_, held);
+  streams_->require_hybrid(has_all(held, kPostQuantum));  // a new term may end the feature
+  const Features of_term = core_->authorities().term().features & process_features(has_hybrid_tls());
+  const Features added = held & ~std::exchange(features_told_, held) & ~of_term;
   if (added == 0) return;
   if (const auto supported = check_supported("this cluster", added); !supported) {
     // Not rate-limited: the agent stops on this error.
@@ -280,9 +302,11 @@ void Runtime::resume_if_copied() {
   if (!resumes_.look(clock_.now(), wall)) return;
   ByteArray<32> entropy;
   system_random(entropy);
+  reseed_openssl();
   note(
       "the clock has moved while this process stood still, or somebody has set it: this node goes on as a new process");
   carry_out(core_->resume(clock_.now(), wall, entropy));
+  wipe(entropy);
 }
 
 void Runtime::arm() {
@@ -321,6 +345,12 @@ void Runtime::on_timer() {
     }
   }
   call([&](NodeCore& core, Instant at) { return core.on_timer(at); });
+  if (closed_ || !core_->needs_entropy()) return;
+  ByteArray<32> entropy;
+  system_random(entropy);
+  reseed_openssl();
+  call([&](NodeCore& core, Instant at) { return core.renew_session_key(at, entropy); });
+  wipe(entropy);
 }
 
 // --- commands ---
@@ -339,9 +369,11 @@ void Runtime::join(std::vector<std::string> endpoints) {
 
 Fallible<void> Runtime::take_renewals() {
   BOOST_OUTCOME_TRY(const ByteVector file, read_given_renewals(directory_.path()));
-  if (file.empty()) return success();
+  if (file.empty() || core_->asks_for_term()) return success();
   const auto list = decode_renewals(file);
-  if (!list || list->cluster != cluster_) {
+  const Authorities& authorities = core_->authorities();
+  if (list && list->cluster != authorities.term_id() && authorities.term().number > 1) return success();  // void now
+  if (!list || list->cluster != authorities.term_id()) {
     return fail((directory_.path() / kGivenRenewalsFile).string() +
                 " is damaged or of another cluster; run `quorumor renew FILE --dir " + shell_word(directory_.path()) +
                 "` again, or remove it");

@@ -58,7 +58,7 @@ struct RuntimeOptions {
   std::shared_ptr<HeldDirectory> held{};
 };
 
-// Fails unless this release supports all these features. `needed_by` is the subject of the message.
+// Fails unless this release and its OpenSSL support all these features. `needed_by` is the subject of the message.
 Fallible<void> check_supported(std::string_view needed_by, Features features);
 
 // The `without_disk` (Runtime::command) of a record that the authority has signed.
@@ -188,6 +188,7 @@ class Runtime final : public Driver {
   std::vector<Endpoint> listening_;
   std::vector<Endpoint> advertised_;
   bool has_fixed_advertise_ = false;
+  bool watches_refusals_ = false;
   std::vector<Endpoint> route_targets_;                      // the numeric seeds; their routes choose the address
   std::map<std::string, std::vector<Endpoint>> interfaces_;  // by --bind: the addresses bound for it
   std::shared_ptr<AddressWatch> address_watch_;

@@ -164,17 +164,18 @@ Fallible<WipedBytes> SecretFiles::open_ring(const fs::path& path, Bytes stored) 
   return WipedBytes(std::move(opened).value());
 }
 
-Fallible<std::optional<Keyring>> SecretFiles::ring(const ClusterId& cluster) const {
+Fallible<std::optional<Keyring>> SecretFiles::ring(const ClusterId& cluster, bool ignores_others) const {
   BOOST_OUTCOME_TRY(const auto stored, ring_file(ring_path()));
   if (!stored) return std::optional<Keyring>{};
   const Failure foreign =
       fail(ring_path().string() + " belongs to another cluster than " + (folder_ / "credential").string() +
            "; restore the files that belong together, or use another directory");
   const auto sealed = parse_sealed_file(kSealedRing, stored->view());
-  if (sealed && sealed->bound != cluster) return foreign;
+  if (sealed && sealed->bound != cluster && !ignores_others) return foreign;
   BOOST_OUTCOME_TRY(const auto plain, open_ring(ring_path(), stored->view()));
   auto ring = Keyring::deserialize(cluster, plain.view());
   if (ring) return std::optional<Keyring>(std::move(ring).value());
+  if (ring.error() == RingError::wrong_cluster && ignores_others) return std::optional<Keyring>{};
   if (ring.error() == RingError::old_layout) return old_ring(ring_path());
   return ring.error() == RingError::wrong_cluster ? foreign : damaged_ring(ring_path());
 }

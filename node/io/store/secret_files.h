@@ -33,7 +33,7 @@ class SecretFiles {
   Fallible<bool> is_sealed() const;
   Fallible<PublicKey> public_key() const;  // needs no passphrase
   Fallible<SigningKey> identity() const;
-  Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const;
+  Fallible<std::optional<Keyring>> ring(const ClusterId& cluster, bool ignores_others = false) const;
   Fallible<void> store_ring(Bytes serialized) const;
 
   // Requires: the caller holds the directory's lock.

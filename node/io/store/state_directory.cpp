@@ -28,6 +28,12 @@ bool is_older(const Bundle& bundle, const Bundle& than) noexcept {
   return bundle.credential.credential.serial < than.credential.credential.serial;
 }
 
+// In term 1 the root that the node has learnt first counts. In a later term the bundle alone states the root.
+bool is_of_term(const Bundle& bundle, const Term& term) {
+  const Term stated = bundle.authorities().term();
+  return term.number == 1 ? stated.is_same_term(term) : stated == term;
+}
+
 // Two credentials of one serial: the authority's ledger was rolled back, or two authorities use one key.
 bool contradicts(const Bundle& a, const Bundle& b) noexcept {
   return a.credential.credential.serial == b.credential.credential.serial &&
@@ -113,6 +119,14 @@ Fallible<void> StateDirectory::install_bundle(const Bundle& bundle) const {
                   bundle.label +
                   "'; a node in another cluster needs another directory (`quorumor node init --dir NEWDIR`)");
     }
+  } else if (const auto term = old ? old.value().authorities().term() : Term{}; old && !is_of_term(bundle, term)) {
+    // A bundle states its term on its own authority's word, so it must not replace the root.
+    const std::string advice = bundle.authorities().term().number > term.number
+                                   ? "give this node the root's order with `quorumor succeed FILE --dir " +
+                                         shell_word(path_) + "`, or use a new directory"
+                                   : "ask the authority of that term for a bundle";
+    return fail(path_.string() + " is in term " + std::to_string(term.number) +
+                ", whose authority has not signed this bundle; " + advice);
   } else if (old && old.value().credential.credential.id == wanted.id) {
     if (is_older(bundle, old.value()) || contradicts(bundle, old.value())) {
       return fail("this bundle (serial " + std::to_string(wanted.serial.value) + ") is no newer than the one in " +
@@ -130,11 +144,26 @@ Fallible<void> StateDirectory::store_renewal(Bytes encoded) const {
   BOOST_OUTCOME_TRY(auto bundle, this->bundle());
   const auto parsed = renewal ? decode_credential(content_of(renewal->credential)) : CredentialError::malformed;
   if (!bundle || !parsed) return fail("cannot store a newer credential in " + (path_ / kCredential).string());
-  if (parsed.value().serial <= bundle->credential.credential.serial) return success();
+  const Term before = bundle->authorities().term();
+  const Serial serial_before = bundle->credential.credential.serial;
   const Signature signature = signature_of(renewal->credential);
   bundle->credential = {to_vector(content_of(renewal->credential)), signature, parsed.value()};
   bundle->endorsements = renewal->endorsements;
-  return install_bundle(*bundle);
+  const Term term = bundle->authorities().term();
+  if (term.is_same_term(before)) return parsed.value().serial <= serial_before ? success() : install_bundle(*bundle);
+  if (term.number == 1) return success();
+  bundle->introducers.clear();  // the former authority has signed them
+  return write_file_atomically(path_ / kCredential, encode_bundle(*bundle), Privacy::secret);
+}
+
+ClusterId StateDirectory::term_id(const ClusterId& cluster) const {
+  const auto held = bundle();
+  return held && held.value() && held.value()->cluster() == cluster ? held.value()->authorities().term_id() : cluster;
+}
+
+Fallible<std::optional<Keyring>> StateDirectory::ring(const ClusterId& cluster) const {
+  const ClusterId term = term_id(cluster);
+  return secrets_.ring(term, term != cluster);
 }
 
 Fallible<void> StateDirectory::migrate(const ClusterId& cluster, std::vector<std::string>& notes) const {
@@ -142,6 +171,7 @@ Fallible<void> StateDirectory::migrate(const ClusterId& cluster, std::vector<std
     notes.push_back("converted " + (path_ / name).string() + " from release ca616dc; the old file is kept as " +
                     copy_before_migration(name).string());
   };
+  if (term_id(cluster) != cluster) return success();
   BOOST_OUTCOME_TRY(const bool has_migrated_ring, secrets_.migrate_ring(cluster));
   if (has_migrated_ring) note(kRing);
   BOOST_OUTCOME_TRY(const bool has_migrated_members, migrate_members(cluster));

@@ -8,6 +8,7 @@
 //                speed; a torn end is passed over
 //   verdicts     the authority's revocations and force-leaves (services/revocation/verdict_file.h); damaged is a clear
 //                error, because without this file a revoked member would be let in again
+//   succession   the order of the root that began this term, or will begin the next (services/succession/terms.h)
 //   request      the node's request for admission (cli/node/own_request.h); no secret; damaged counts as missing
 //   tags         what commands have changed of this node's tags (node/io/runtime/own_tags.h)
 //   *.ca616dc    the ring and the member list as they were before their migration (first_release.h); never read
@@ -61,11 +62,12 @@ class StateDirectory {
   // another cluster if a ring or a snapshot shows that this node has been in one. Replaces a damaged credential.
   Fallible<void> install_bundle(const Bundle& bundle) const;
   // The same for a newer credential that a running node received from another member (membership/state/renewal_file.h).
-  // Changes nothing if the operator has installed a newer one in the meantime.
+  // Changes nothing if the operator has installed a newer one in the meantime. One of a new term replaces any other.
   Fallible<void> store_renewal(Bytes encoded) const;
   // Converts the files of release ca616dc (first_release.h), with a note for each. Requires: lock and unlock.
   Fallible<void> migrate(const ClusterId& cluster, std::vector<std::string>& notes) const;
-  Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const { return secrets_.ring(cluster); }
+  // The ring of the credential's term. One of a former term counts as none.
+  Fallible<std::optional<Keyring>> ring(const ClusterId& cluster) const;
   Fallible<void> store_ring(Bytes serialized) const { return secrets_.store_ring(serialized); }
   // A damaged snapshot is set aside: the result is then empty and `note` reports it.
   Fallible<Snapshot> snapshot(const ClusterId& cluster, std::string& note) const;
@@ -85,6 +87,7 @@ class StateDirectory {
  private:
   explicit StateDirectory(std::filesystem::path path) : path_(std::move(path)), secrets_(path_) {}
   Fallible<std::optional<Generation>> generation() const;
+  ClusterId term_id(const ClusterId& cluster) const;
   Fallible<bool> migrate_members(const ClusterId& cluster) const;
   std::filesystem::path path_;
   SecretFiles secrets_;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/io/asio_endpoint.h"
+#include "node/io/tls/hybrid.h"
 #include "node/io/tls/tls.h"
 #include "pki/files/system_rng.h"
 
@@ -53,6 +54,7 @@ Streams::Streams(Private&& made, asio::io_context& loop, const StreamsOptions& o
       counters_(counters),
       deliver_(std::move(deliver)),
       is_known_(std::move(is_known)),
+      on_hybrid_refusal_(options.on_hybrid_refusal),
       tls_(std::make_unique<Private>(std::move(made))) {}
 
 Streams::~Streams() { close(); }
@@ -68,6 +70,11 @@ void Streams::accept_from(tcp::acceptor listening) {
 
 void Streams::stop_accepting(const Endpoint& at) {
   std::erase_if(listeners_, [&at](const auto& listener) { return from_asio(listener->local_endpoint()) == at; });
+}
+
+void Streams::require_hybrid(bool is_required) {
+  if (std::exchange(requires_hybrid_, is_required) != is_required)
+    quorumor::require_hybrid(tls_->contexts, is_required);
 }
 
 void Streams::take(tcp::socket socket) {
@@ -138,7 +145,7 @@ void Streams::carry_out(const StreamRequest& request) {
     entry.stranger = false;
     admission_.proven(request.id);
   }
-  if (request.lasting) stream->make_lasting();
+  if (request.lasting) stream->make_lasting(request.idle);
   stream->send(request.bytes);
 }
 
@@ -157,8 +164,17 @@ const DialFailure* Streams::dial_failure(const Endpoint& to) const {
 }
 
 void Streams::on_dial_failure(const Endpoint& to, DialFailure failure) {
+  const bool lacks_here = failure.alert == SSL_AD_INSUFFICIENT_SECURITY && !has_hybrid_tls();
+  const bool lacks_there = failure.alert == SSL_AD_HANDSHAKE_FAILURE && requires_hybrid_;
+  failure.needs_hybrid = lacks_here || lacks_there;
+  if (lacks_here) failure.message = "its cluster has the feature post-quantum, but " + missing_hybrid_text();
+  if (lacks_there) {
+    failure.message = std::string("this cluster has the feature post-quantum, but the peer does not offer ") +
+                      kHybridGroup + "; run that node with OpenSSL 3.5 or later";
+  }
   if (dial_failures_.size() == kDialFailuresMost) dial_failures_.erase(dial_failures_.begin());
-  dial_failures_[to] = std::move(failure);
+  dial_failures_[to] = failure;
+  if (lacks_here && on_hybrid_refusal_) on_hybrid_refusal_(failure.message);
 }
 
 void Streams::on_event(StreamId id, const StreamEvent& event) {

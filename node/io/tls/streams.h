@@ -26,6 +26,8 @@ struct StreamsOptions {
   std::size_t frame_streams_max = 0;  // further connections, which the core uses only for frames
   bool loopback_cluster = false;
   StreamTimes times;
+  // Called when a peer refuses a dial because this node lacks hybrid TLS.
+  std::function<void(const std::string& reason)> on_hybrid_refusal{};
 };
 
 class Streams final : public std::enable_shared_from_this<Streams>, private StreamOwner {
@@ -38,6 +40,8 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   // Requires: `listening` is open and listens.
   void accept_from(boost::asio::ip::tcp::acceptor listening);
   void stop_accepting(const Endpoint& at);
+  // From now on, a handshake succeeds only with the hybrid key exchange. The core closes the streams that exist.
+  void require_hybrid(bool is_required = true);
   void carry_out(const StreamRequest& request);
   // Ends the streams whose local address `is_lost`. Delivers `closed` for each before it returns.
   void end_if(const std::function<bool(const Endpoint& local)>& is_lost);
@@ -74,12 +78,14 @@ class Streams final : public std::enable_shared_from_this<Streams>, private Stre
   DriverCounters& counters_;
   Deliver deliver_;
   IsKnown is_known_;
+  std::function<void(const std::string& reason)> on_hybrid_refusal_;
   std::unique_ptr<Private> tls_;
   std::vector<std::shared_ptr<Listener<boost::asio::ip::tcp>>> listeners_;
   std::unordered_map<StreamId, Entry> streams_;    // bounded by admission_
   std::vector<StreamId> undialled_;                // dials whose `closed` event is still to be delivered
   std::map<Endpoint, DialFailure> dial_failures_;  // at most kDialFailuresMost
   StreamId last_inbound_ = kInboundStream;
+  bool requires_hybrid_ = false;
   bool closed_ = false;
 };
 

@@ -1,9 +1,13 @@
 #include "node/io/tls/tls.h"
 
+#include "node/io/tls/hybrid.h"
+
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
+#include <boost/asio/ssl/error.hpp>
 
 #include <memory>
 #include <string_view>
@@ -19,6 +23,12 @@ constexpr std::string_view kAlpnText = kAlpn;
 constexpr long kValiditySeconds = 10L * 365 * 24 * 3600;
 
 constexpr int kSecurityLevel = 3;  // 128 bits, which Ed25519 and X25519 have
+
+constexpr const char* kClassicalGroups = "X25519:P-256";
+// A client sends a key share for each group with a '*'. A server takes a group before the '/' if the client has one,
+// even at the cost of a round trip. OpenSSL before 3.5 refuses this list.
+constexpr const char* kPreferredGroups = "*X25519MLKEM768/*X25519:P-256";
+constexpr int kHybridGroupId = 0x11ec;  // IANA's number
 
 template <auto Free>
 struct Freed {
@@ -79,6 +89,28 @@ int require_alpn(SSL* session, int* alert, void*) {
   return SSL_CLIENT_HELLO_ERROR;
 }
 
+// Without a common group OpenSSL would send handshake_failure, which does not tell the client what it lacks.
+int require_alpn_and_hybrid(SSL* session, int* alert, void* unused) {
+  if (require_alpn(session, alert, unused) != SSL_CLIENT_HELLO_SUCCESS) return SSL_CLIENT_HELLO_ERROR;
+  const unsigned char* groups = nullptr;  // length u16 | group u16 ..., big-endian
+  std::size_t size = 0;
+  if (SSL_client_hello_get0_ext(session, TLSEXT_TYPE_supported_groups, &groups, &size) == 1) {
+    for (std::size_t at = 2; at + 1 < size; at += 2) {
+      if ((groups[at] << 8 | groups[at + 1]) == kHybridGroupId) return SSL_CLIENT_HELLO_SUCCESS;
+    }
+  }
+  *alert = SSL_AD_INSUFFICIENT_SECURITY;
+  return SSL_CLIENT_HELLO_ERROR;
+}
+
+// Leaves no error in the thread's queue, which an embedding program shares.
+bool set_groups(SSL_CTX* context, const char* groups) noexcept {
+  ERR_set_mark();
+  const bool is_set = SSL_CTX_set1_groups_list(context, groups) == 1;
+  ERR_pop_to_mark();
+  return is_set;
+}
+
 bool configure(SSL_CTX* context) noexcept {
   // A ticket or a cached session would let a stream begin without a fresh key exchange, and early data could be
   // replayed. Renegotiation and compression do not exist in TLS 1.3.
@@ -97,7 +129,8 @@ bool configure(SSL_CTX* context) noexcept {
          SSL_CTX_set_ciphersuites(context, OSSL_default_ciphersuites()) == 1 &&
          SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
          SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) == 1 && SSL_CTX_set_num_tickets(context, 0) == 1 &&
-         SSL_CTX_set_max_early_data(context, 0) == 1 && SSL_CTX_set1_groups_list(context, "X25519:P-256") == 1;
+         SSL_CTX_set_max_early_data(context, 0) == 1 &&
+         set_groups(context, has_hybrid_tls() ? kPreferredGroups : kClassicalGroups);
 }
 
 bool configure_server(SSL_CTX* context) noexcept {
@@ -119,6 +152,21 @@ bool configure_client(SSL_CTX* context) noexcept {
 
 }  // namespace
 
+bool has_hybrid_tls() noexcept {
+  static const bool kHasGroup = [] {
+    const std::unique_ptr<SSL_CTX, Freed<SSL_CTX_free>> context{SSL_CTX_new(TLS_method())};
+    return context != nullptr && set_groups(context.get(), kPreferredGroups);
+  }();
+  return kHasGroup;
+}
+
+const char* openssl_release() noexcept { return OpenSSL_version(OPENSSL_VERSION_STRING); }
+
+std::string missing_hybrid_text() {
+  return std::string("this node's OpenSSL ") + openssl_release() + " lacks " + kHybridGroup +
+         "; run this node with OpenSSL 3.5 or later";
+}
+
 Fallible<TlsContexts> make_tls_contexts() {
   try {
     TlsContexts made{ssl::context{ssl::context::tlsv13_server}, ssl::context{ssl::context::tlsv13_client}};
@@ -131,6 +179,27 @@ Fallible<TlsContexts> make_tls_contexts() {
     // Asio's contexts report by exception that OpenSSL refused to make one.
   }
   return fail("cannot set up TLS 1.3; check the OpenSSL installation and its openssl.cnf");
+}
+
+// If OpenSSL refuses the group, the core still closes each classical stream.
+void require_hybrid(TlsContexts& contexts, bool is_required) noexcept {
+  const char* const preferred = has_hybrid_tls() ? kPreferredGroups : kClassicalGroups;
+  set_groups(contexts.server.native_handle(), is_required ? kHybridGroup : preferred);
+  set_groups(contexts.client.native_handle(), is_required ? kHybridGroup : preferred);
+  SSL_CTX_set_client_hello_cb(contexts.server.native_handle(), is_required ? require_alpn_and_hybrid : require_alpn,
+                              nullptr);
+}
+
+bool is_hybrid_session(SSL* ssl) noexcept {
+  const char* const name = SSL_group_to_name(ssl, static_cast<int>(SSL_get_negotiated_group(ssl)));
+  return name != nullptr && std::string_view{name} == kHybridGroup;
+}
+
+int alert_of(const boost::system::error_code& error) noexcept {
+  if (error.category() != boost::asio::error::get_ssl_category()) return 0;
+  const auto code = static_cast<unsigned long>(error.value());
+  const int alert = ERR_GET_REASON(code) - SSL_AD_REASON_OFFSET;
+  return ERR_GET_LIB(code) == ERR_LIB_SSL && alert > 0 && alert <= 255 ? alert : 0;
 }
 
 bool export_session(SSL* ssl, ByteArray<32>& out) noexcept {

@@ -1,6 +1,6 @@
 // TLS 1.3 as PROTOCOL section 7 requires: no tickets, no resumption, no early data, no compression, ALPN "quorumor/1",
 // and an ephemeral self-signed certificate without identity (generated at every start). The core authenticates the peer
-// inside the tunnel, over the exporter.
+// inside the tunnel, over the exporter. The key exchange is hybrid if both sides have that (hybrid.h).
 #pragma once
 
 #include "base/bytes.h"
@@ -18,6 +18,13 @@ struct TlsContexts {
   boost::asio::ssl::context client;
 };
 Fallible<TlsContexts> make_tls_contexts();
+// Later sessions offer only the hybrid key exchange, and a client without it gets the alert insufficient_security.
+// `is_required` false: back to the preference that the contexts began with.
+void require_hybrid(TlsContexts& contexts, bool is_required) noexcept;
+// Requires: the handshake is done.
+bool is_hybrid_session(SSL* ssl) noexcept;
+// The alert with which the peer ended a handshake; 0 if the error is none.
+int alert_of(const boost::system::error_code& error) noexcept;
 // RFC 8446 section 7.5 over kExporterLabel, no context. False if the session has none or ALPN did not agree.
 bool export_session(SSL* ssl, ByteArray<32>& out) noexcept;
 

@@ -29,6 +29,7 @@ void TlsStream::connect(const Endpoint& to) {
   if (!failed) close_on_exec(socket());
   socket().async_connect(there, [self = shared_from_this()](const Error& error) {
     if (self->state_ != State::opening) return;
+    self->refused_ = error == asio::error::connection_refused;
     if (error) return self->fail_opening(false, error.message());
     self->handshake(asio::ssl::stream_base::client);
   });
@@ -52,10 +53,11 @@ void TlsStream::on_handshake(const Error& error) {
   event.kind = StreamEvent::Kind::connected;
   event.peer = peer_;
   if (error == asio::ssl::error::stream_truncated) return fail_opening(true, "the peer closed the connection");
-  if (error) return fail_opening(true, error.message());
+  if (error) return fail_opening(true, error.message(), alert_of(error));
   if (!export_session(stream_.native_handle(), event.exporter)) {
     return fail_opening(true, std::string("the peer does not offer the protocol ") + kAlpn);
   }
+  event.is_hybrid = is_hybrid_session(stream_.native_handle());
   state_ = State::open;
   arm(times_.lifetime);
   read_buffer_.resize(kReadSize);
@@ -64,8 +66,8 @@ void TlsStream::on_handshake(const Error& error) {
   read();
 }
 
-void TlsStream::fail_opening(bool is_tls, std::string message) {
-  if ((id_ & kInboundStream) == 0) owner_->on_dial_failure(peer_, {is_tls, std::move(message)});
+void TlsStream::fail_opening(bool is_tls, std::string message, int alert) {
+  if ((id_ & kInboundStream) == 0) owner_->on_dial_failure(peer_, {is_tls, std::move(message), alert});
   finish();
 }
 
@@ -111,16 +113,17 @@ void TlsStream::send(Bytes bytes) {
   write();
 }
 
-void TlsStream::make_lasting() {
+void TlsStream::make_lasting(bool is_idle) {
   if (state_ != State::open || std::exchange(lasting_, true)) return;
   deadline_.expires_at(asio::steady_timer::time_point::max());
   const auto set = [this](int level, int option, int value) {  // a failure costs only latency
     ::setsockopt(socket().native_handle(), level, option, &value, sizeof value);
   };
   constexpr auto kSeconds = static_cast<int>(kUnacknowledgedMost / std::chrono::seconds{1});
+  constexpr int kIdleSeconds = 200;  // cloud gateways forget a connection after four minutes
   set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, kReadSize);
   set(IPPROTO_TCP, TCP_USER_TIMEOUT, kSeconds * 1000);
-  set(IPPROTO_TCP, TCP_KEEPIDLE, kSeconds / 2);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, is_idle ? kIdleSeconds : kSeconds / 2);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 1);
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
 }
@@ -211,6 +214,7 @@ void TlsStream::finish() {
   if (!tell || owner == nullptr) return;
   StreamEvent event;
   event.kind = StreamEvent::Kind::closed;
+  event.refused = refused_;
   owner->on_event(id_, event);
 }
 

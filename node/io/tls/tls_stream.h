@@ -35,6 +35,8 @@ struct StreamTimes {
 struct DialFailure {
   bool is_tls = false;  // TCP had connected
   std::string message;
+  int alert = 0;              // of TLS, from the peer
+  bool needs_hybrid = false;  // one side requires hybrid TLS, and the other lacks it; `message` says what to do
 };
 
 class StreamOwner {
@@ -62,8 +64,8 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   void accept(const Endpoint& from);
   void send(Bytes bytes);
   // Lifts the maximum lifetime of an open stream. Also keeps the kernel's queue of unsent bytes short, so that the core
-  // decides which channel goes next.
-  void make_lasting();
+  // decides which channel goes next. An idle stream gets only the keepalives that firewalls need.
+  void make_lasting(bool is_idle = false);
   enum class Farewell : std::uint8_t { none, full };
   void close(Farewell farewell = Farewell::full);  // by the core
   void finish();                                   // ends at once, for any cause: the owner gets `closed`
@@ -76,7 +78,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
 
   void handshake(boost::asio::ssl::stream_base::handshake_type side);
   void on_handshake(const Error& error);
-  void fail_opening(bool is_tls, std::string message);
+  void fail_opening(bool is_tls, std::string message, int alert = 0);
   void read();
   void on_read(const Error& error, std::size_t size);
   void write();
@@ -96,6 +98,7 @@ class TlsStream : public std::enable_shared_from_this<TlsStream> {
   State state_ = State::opening;
   bool reading_ = false;
   bool lasting_ = false;
+  bool refused_ = false;
   Farewell farewell_ = Farewell::full;
   Endpoint peer_;
   ByteVector read_buffer_;

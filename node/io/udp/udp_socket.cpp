@@ -8,11 +8,14 @@
 #include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/post.hpp>
 
+#include <linux/errqueue.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <span>
 #include <utility>
 
 namespace quorumor {
@@ -38,6 +41,24 @@ void write_control(msghdr& message, int level, int type, const Value& value) {
   header.cmsg_type = type;
   std::memcpy(CMSG_DATA(&header), &value, sizeof(value));
   message.msg_controllen = CMSG_SPACE(sizeof(value));
+}
+
+msghdr receiving_header(udp::endpoint& address, iovec& into, std::span<char> control) {
+  msghdr message{};
+  message.msg_name = address.data();
+  message.msg_namelen = static_cast<socklen_t>(address.capacity());
+  message.msg_iov = &into;
+  message.msg_iovlen = 1;
+  message.msg_control = control.data();
+  message.msg_controllen = control.size();
+  return message;
+}
+
+// The errors into which Linux translates ICMP messages.
+bool is_from_icmp(int error) {
+  constexpr std::array kErrors{ECONNREFUSED, EHOSTUNREACH, ENETUNREACH, EHOSTDOWN,  ENONET,
+                               EMSGSIZE,     EPROTO,       ENOPROTOOPT, EOPNOTSUPP, EACCES};
+  return std::ranges::count(kErrors, error) != 0;
 }
 
 }  // namespace
@@ -75,6 +96,15 @@ void UdpSocket::start(Receive receive) {
   wait();
 }
 
+void UdpSocket::watch_refusals(Receive refused) {
+  const int on = 1;
+  const bool is_v4 = local_.family == Endpoint::Family::v4;
+  const int level = is_v4 ? IPPROTO_IP : IPPROTO_IPV6;
+  if (::setsockopt(socket_.native_handle(), level, is_v4 ? IP_RECVERR : IPV6_RECVERR, &on, sizeof(on)) == 0) {
+    refused_ = std::move(refused);
+  }
+}
+
 void UdpSocket::wait() {
   if (!socket_.is_open()) return;
   socket_.async_wait(udp::socket::wait_read, [self = shared_from_this()](error_code error) {
@@ -98,13 +128,7 @@ void UdpSocket::wait_after_error() {
 std::size_t UdpSocket::receive(udp::endpoint& from, error_code& error) {
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(std::uint32_t)) + CMSG_SPACE(sizeof(in6_pktinfo))> beside;
   iovec into{buffer_.data(), buffer_.size()};
-  msghdr message{};
-  message.msg_name = from.data();
-  message.msg_namelen = static_cast<socklen_t>(from.capacity());
-  message.msg_iov = &into;
-  message.msg_iovlen = 1;
-  message.msg_control = beside.data();
-  message.msg_controllen = beside.size();
+  msghdr message = receiving_header(from, into, beside);
   const ssize_t size = ::recvmsg(socket_.native_handle(), &message, 0);
   if (size < 0) {
     error = error_code{errno, boost::system::system_category()};
@@ -124,13 +148,44 @@ std::size_t UdpSocket::receive(udp::endpoint& from, error_code& error) {
   return static_cast<std::size_t>(size);
 }
 
+// Reads at most kBatch errors. False if there was none.
+bool UdpSocket::drain_errors() {
+  may_have_errors_ = false;
+  std::size_t count = 0;
+  for (; refused_ && socket_.is_open() && count < kBatch; ++count) {
+    constexpr std::size_t kErrorSize = sizeof(sock_extended_err) + sizeof(sockaddr_in6);
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(kErrorSize) + CMSG_SPACE(sizeof(in6_pktinfo))> control{};
+    udp::endpoint to;
+    iovec into{buffer_.data(), buffer_.size()};
+    msghdr message = receiving_header(to, into, control);
+    const ssize_t size = ::recvmsg(socket_.native_handle(), &message, MSG_ERRQUEUE);
+    if (size < 0) break;
+    sock_extended_err error{};
+    for (cmsghdr* told = CMSG_FIRSTHDR(&message); told != nullptr; told = CMSG_NXTHDR(&message, told)) {
+      if (!read_control(*told, IPPROTO_IP, IP_RECVERR, error)) read_control(*told, IPPROTO_IPV6, IPV6_RECVERR, error);
+    }
+    if (error.ee_errno != ECONNREFUSED) continue;
+    to.resize(message.msg_namelen);
+    refused_(from_asio(to), Bytes(buffer_).first(static_cast<std::size_t>(size)));
+  }
+  return count > 0;
+}
+
+// An error that waits wakes the socket as a datagram does.
 UdpSocket::Drained UdpSocket::drain() {
+  if (may_have_errors_) drain_errors();
   for (std::size_t i = 0; i < kBatch; ++i) {
     if (!socket_.is_open()) return Drained::empty;
     udp::endpoint from;
     error_code error;
     const std::size_t size = receive(from, error);
-    if (error) return error == asio::error::would_block ? Drained::empty : Drained::failed;
+    if (error == asio::error::would_block)
+      return (i == 0 || may_have_errors_) && drain_errors() ? Drained::more : Drained::empty;
+    if (error && refused_ && is_from_icmp(error.value())) {
+      may_have_errors_ = true;
+      continue;
+    }
+    if (error) return Drained::failed;
     asker_ = from_asio(from);
     receive_(from_asio(from), Bytes(buffer_).first(size));
     asker_ = {};
@@ -161,12 +216,23 @@ bool UdpSocket::send_from(const Endpoint& source, const Endpoint& to, Bytes data
 }
 
 bool UdpSocket::send(const Endpoint& to, Bytes datagram) {
+  constexpr unsigned kTriesMax = 4;
   if (!socket_.is_open()) return false;
   // The kernel refuses a source address that the machine has lost since. Then the routes choose one.
-  if (to == asker_ && asked_at_ != local_ && send_from(asked_at_, to, datagram)) return true;
-  error_code error;
-  socket_.send_to(asio::buffer(datagram.data(), datagram.size()), to_asio<udp>(to), 0, error);
-  return !error;
+  const bool has_source = to == asker_ && asked_at_ != local_;
+  const auto attempt = [&](const auto& send_once) {
+    for (unsigned tries = 1; !send_once(); ++tries) {
+      if (!refused_ || !is_from_icmp(errno) || tries == kTriesMax) return false;
+      may_have_errors_ = true;
+    }
+    return true;
+  };
+  if (has_source && attempt([&] { return send_from(asked_at_, to, datagram); })) return true;
+  const udp::endpoint receiver = to_asio<udp>(to);
+  return attempt([&] {
+    return ::sendto(socket_.native_handle(), datagram.data(), datagram.size(), 0, receiver.data(),
+                    static_cast<socklen_t>(receiver.size())) >= 0;
+  });
 }
 
 void UdpSocket::close() {

@@ -8,6 +8,8 @@
 //    but a node that waited for a full queue would stop answering probes and be declared dead.
 //  * An answer leaves from the address that was asked (IP_PKTINFO). On a wildcard socket the kernel would pick the
 //    source by its routes, and the asker accepts an address only if the answer comes from it.
+//  * A socket that watches for refusals gets all ICMP errors (IP_RECVERR). Each of them also fails the next call,
+//    whatever that call's address, so such a call is repeated.
 //  * After a receive error other than "no data" the socket pauses for 100 ms, because the error may persist and would
 //    cause a busy loop.
 #pragma once
@@ -37,6 +39,9 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
   boost::system::error_code open(const Endpoint& at);
   // Requires: open. Until close, datagrams are passed to `receive`, which may close this socket.
   void start(Receive receive);
+  // Requires: open. `refused` gets the destination and the quoted start of each datagram for which an ICMP error says
+  // "port unreachable". It may close this socket.
+  void watch_refusals(Receive refused);
   enum class Drained { empty, more, failed };
   // Passes on the waiting datagrams, at most kBatch.
   Drained drain();
@@ -50,13 +55,15 @@ class UdpSocket : public std::enable_shared_from_this<UdpSocket> {
  private:
   void wait();
   void wait_after_error();
+  bool drain_errors();
   bool send_from(const Endpoint& source, const Endpoint& to, Bytes datagram);
   std::size_t receive(boost::asio::ip::udp::endpoint& from, boost::system::error_code& error);
 
   boost::asio::ip::udp::socket socket_;
   boost::asio::steady_timer pause_;
   Endpoint local_;
-  Receive receive_;
+  Receive receive_, refused_;
+  bool may_have_errors_ = false;
   Endpoint asker_, asked_at_;      // of the datagram that is being received
   std::uint32_t lost_before_ = 0;  // as the kernel counts: it wraps
   std::uint64_t lost_ = 0;

@@ -4,10 +4,11 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # Settings of all agents, as variables: {preset: wan} becomes QUORUMOR_PRESET=wan.
+# A table is a map, such as {tags: {role: web}}. The HTTP port is always 9947.
 settings:
   log: json
   reap_after: 1h
-# A configuration file for all agents, for handlers.
+# A configuration file for all agents, for handlers: TOML in one string, as from --set-file config=agent.toml.
 config: ""
 
 # Keymasters are the seeds, and countersign invitations. The authority admits each one.

@@ -13,7 +13,7 @@ constexpr std::uint8_t kTokenVersion = 1;
 
 Authorities InvitationToken::authorities() const {
   Authorities out(authority, cluster());
-  out.endorse_all(endorsements);
+  out.carry_all(endorsements);
   return out;
 }
 
@@ -45,9 +45,9 @@ std::optional<InvitationToken> decode_invitation(Bytes bytes) {
   Authorities authorities(out.authority, out.cluster());
   const std::size_t endorsements = r.u8();
   for (std::size_t i = 0; i < endorsements; ++i) {
-    if (authorities.endorse(r.bytes16()) != Authorities::Fit::news) return std::nullopt;
+    if (authorities.carry(r.bytes16()) != Authorities::Fit::news) return std::nullopt;
   }
-  out.endorsements = authorities.endorsements();
+  out.endorsements = authorities.chain();
   const Bytes seed = r.raw(32);
   const std::size_t grants = r.u8();
   if (r.failed() || grants == 0 || grants > kGrantsMax) return std::nullopt;

@@ -115,8 +115,9 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   a.generation = s_.generation;
   a.epoch = *epoch;
   a.predecessor = predecessor.announcement.digest();
-  a.commitment = key.commitment(s_.cluster);
+  a.commitment = key.commitment(s_.ring.cluster());
   a.parameters = before.parameters;
+  if (has_all(s_.verdicts.features(), kPostQuantum)) a.parameters.features |= kPostQuantumEpoch;
   if (options.suite) a.parameters.suite = *options.suite;
   if (options.defense) a.parameters.defense = *options.defense;
   if (options.path_attacker) a.parameters.path_attacker = *options.path_attacker;
@@ -130,7 +131,7 @@ std::optional<KeysError> Keymaster::rotate(const RotateOptions& options) {
   const auto link = s_.draws.link(s_.self->credential->whole().draws, a.signed_at);
   if (!link) return KeysError::no_link;
   a.link = *link;
-  return own_.prepare(sign_announcement(s_.identity, s_.cluster, std::move(a)), std::move(key));
+  return own_.prepare(sign_announcement(s_.identity, s_.ring.cluster(), std::move(a)), std::move(key));
 }
 
 // The last hour's peak: one that is restarting the cluster member by member must not state a part of it.
@@ -176,7 +177,7 @@ std::optional<KeysError> Keymaster::retire(Epoch through) {
   a.predecessor = entry->announcement.digest();
   a.revocations.clear();
   a.signed_at = s_.wall_now();
-  return own_.prepare_retirement(sign_announcement(s_.identity, s_.cluster, std::move(a)));
+  return own_.prepare_retirement(sign_announcement(s_.identity, s_.ring.cluster(), std::move(a)));
 }
 
 // --- by itself -----------------------------------------------------------------------------------------------------
@@ -241,7 +242,7 @@ void Keymaster::on_timer() {
     strands_at_ = s_.now + kStrandedAfter / 3;
     if (const auto from = stranded()) own_.withdraw(*from);
   }
-  if (look_at_) rotate_if_many_left();
+  if (look_at_) rotate_early();
   if (!look_at_ || s_.now < *look_at_) return;
   look_at_ = s_.now + std::min(step() / 4, s_.config.rotate_interval / 20);
   if (s_.now < own_.retry_at()) return;  // the disk has just refused
@@ -253,12 +254,15 @@ void Keymaster::on_timer() {
 }
 
 // The detector's timer calls this at least once a period.
-void Keymaster::rotate_if_many_left() {
+void Keymaster::rotate_early() {
   const std::size_t stated = s_.census.stated();
-  if (stated < Census::kLeast || 4 * census_after_leaves() > 3 * stated) return lower_at_.reset();
-  if (!lower_at_) lower_at_ = s_.now + kLeftStep * (1 + rank());
-  if (s_.now < *lower_at_) return;
-  lower_at_.reset();
+  const bool have_many_left = stated >= Census::kLeast && 4 * census_after_leaves() <= 3 * stated;
+  const bool is_key_classical =
+      has_all(s_.verdicts.features(), kPostQuantum) && !s_.ring.newest_with_key()->is_post_quantum();
+  if (!have_many_left && !is_key_classical) return early_at_.reset();
+  if (!early_at_) early_at_ = s_.now + kLeftStep * (1 + rank());
+  if (s_.now < *early_at_) return;
+  early_at_.reset();
   if (s_.now >= own_.retry_at() && is_shared(*s_.ring.newest_with_key())) static_cast<void>(rotate({}));
 }
 

@@ -16,6 +16,7 @@
 // states a lower census only when it has held a key for kShrunkAfter: a new keymaster cannot tell a small cluster from
 // an eclipse. Leaves that it has heard first-hand lower the census at once (membership/state/absences.h); when they
 // lower it by a quarter, the keymaster rotates early, so that newcomers can declare deaths in the smaller cluster.
+// It also rotates early after the order for post-quantum, until the newest epoch is a post-quantum one.
 #pragma once
 
 #include "membership/state/self_claim.h"
@@ -33,7 +34,7 @@ class Keymaster {
   static constexpr Duration kRetireAfterMost = 1h;  // and at most half an interval
   static constexpr Duration kOutgrownAfter = 1h;
   static constexpr Duration kShrunkAfter = 1h;
-  static constexpr Duration kLeftStep = 10s;  // after leaves: between two tries, and for each rank
+  static constexpr Duration kLeftStep = 10s;  // of an early rotation: between two tries, and for each rank
   static constexpr Duration kStrandedAfter = 30s;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsIdentity, ReadsDraws, ReadsGeneration,
@@ -63,7 +64,7 @@ class Keymaster {
   std::uint32_t census() const noexcept;
   std::size_t known_members() const noexcept;
   std::size_t census_after_leaves() const noexcept;
-  void rotate_if_many_left();
+  void rotate_early();
   Duration step() const noexcept;
   void plan();
   void outlive_signed();
@@ -77,7 +78,7 @@ class Keymaster {
   OwnAnnouncements& own_;
   HolderPoll& poll_;
   const Absences& absences_;
-  std::optional<Instant> lower_at_;   // when to announce the census that leaves have lowered
+  std::optional<Instant> early_at_;   // when to rotate after leaves, or after that order
   std::optional<Instant> rotate_at_;  // without the steps for the rank
   std::optional<Instant> look_at_;
   Instant strands_at_;  // when to look for epochs that nobody else takes

@@ -34,7 +34,8 @@ bool has_distinct_candidates(const AgreedView& view) {
 bool is_sound_view(const AgreedView& view) {
   return view.number.era >= 1 && view.number.era <= kEraMax && view.number.count >= 1 && view.beta_ppm <= kBetaMax &&
          !view.members.empty() && view.members.size() + view.retained.size() <= kViewMembersMax &&
-         3 * view.liars < view.candidates() && has_distinct_candidates(view);
+         view.lease >= kLeaseLeast && view.lease <= kLeaseMax && 3 * view.liars < view.candidates() &&
+         has_distinct_candidates(view);
 }
 
 }  // namespace
@@ -88,10 +89,14 @@ ViewPtr seal_view(AgreedView view) {
 }
 
 ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members,
-                   Voting voting) {
+                   Voting voting, std::chrono::milliseconds lease) {
   if (members.empty()) return nullptr;
-  AgreedView view{
-      .number = {era, 1}, .seed = seed, .beta_ppm = beta_ppm, .members = std::move(members), .voting = voting};
+  AgreedView view{.number = {era, 1},
+                  .seed = seed,
+                  .beta_ppm = beta_ppm,
+                  .members = std::move(members),
+                  .voting = voting,
+                  .lease = lease};
   for (ViewMember& member : view.members) member.rank = view.next_rank++;
   std::ranges::sort(view.members, {}, &ViewMember::id);
   view.liars = tolerated_liars(view.candidates(), beta_ppm);
@@ -130,7 +135,7 @@ std::optional<ViewMember> read_view_member(Reader& in) {
 }
 
 ByteVector encode_view(const AgreedView& view) {
-  std::size_t size = kViewHeadBytes + view.retained.size() * kRetainedBytes;
+  std::size_t size = kViewHeadBytes + view.retained.size() * kRetainedBytes + (view.lease != kLeaseDefault ? 4 : 0);
   for (const ViewMember& member : view.members) size += view_member_size(member) + 8;
   ByteVector encoded(size);
   Writer out(encoded);
@@ -152,6 +157,7 @@ ByteVector encode_view(const AgreedView& view) {
     out.raw(voter.id);
     out.raw(voter.identity);
   }
+  if (view.lease != kLeaseDefault) out.u32(static_cast<std::uint32_t>(view.lease.count()));
   QUORUMOR_ASSERT(out.finish().size() == size);
   return encoded;
 }
@@ -182,6 +188,10 @@ ViewPtr decode_view(Bytes encoded) {
   if (retained > in.left() / kRetainedBytes) return nullptr;
   view.retained.resize(retained);
   for (ViewVoter& voter : view.retained) voter = {in.array<16>(), in.array<32>()};
+  if (in.left() != 0) {
+    view.lease = std::chrono::milliseconds{in.u32()};
+    if (view.lease == kLeaseDefault) return nullptr;
+  }
   return in.finish() && is_sound_view(view) ? seal_view(std::move(view)) : nullptr;
 }
 

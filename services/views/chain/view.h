@@ -5,12 +5,14 @@
 //
 //   version u8 | era u32 | count u32 | previous 32 | seed 32 | beta ppm u32 | liars u16 | next rank u64
 //   | member count u16 | {member | rank u64} ... (ascending by id) | retained count u16 | {id 16 | identity 32} ...
+//   | lease ms u32, or nothing for kLeaseDefault
 //   member: id 16 | identity 32 | name str8 | zone str8 | role count u8 | role str8 ...
 //
 // The version is 1 if everybody votes, and 2 with named voters.
 #pragma once
 
 #include "base/codec.h"
+#include "base/time.h"
 #include "crypto/identity/credential.h"
 
 #include <compare>
@@ -21,6 +23,8 @@ namespace quorumor {
 inline constexpr std::size_t kViewMembersMax = 16'384;
 inline constexpr std::size_t kVotersLeast = 100;    // up to this many, all candidates vote
 inline constexpr std::uint32_t kEraMax = 1U << 20;  // keeps a token exact in a JSON number
+// The length of the leader's lease (services/lease). Any but the default needs protocol 3.
+inline constexpr std::chrono::milliseconds kLeaseDefault = 5s, kLeaseLeast = 1s, kLeaseMax = 10min;
 
 // Who votes. It is the same in all views of an era.
 enum class Voting : std::uint8_t {  // wire values
@@ -70,6 +74,7 @@ struct AgreedView {
   // Former members that keep their vote, newest first (view_change.h).
   std::vector<ViewVoter> retained{};
   Voting voting = Voting::everybody;
+  std::chrono::milliseconds lease = kLeaseDefault;  // the same in all views of an era
 
   // Derived by `seal_view`:
   Digest digest{};
@@ -78,6 +83,7 @@ struct AgreedView {
 
   std::size_t quorum() const noexcept { return (voters.size() + tolerated) / 2 + 1; }
   std::size_t candidates() const noexcept;
+  bool needs_protocol_3() const noexcept { return voting == Voting::named || lease != kLeaseDefault; }
   const ViewMember* find(const NodeId& id) const noexcept;
   const ViewVoter* find_retained(const NodeId& id) const noexcept;
   bool lists(const NodeId& id) const noexcept { return find(id) != nullptr || find_retained(id) != nullptr; }
@@ -91,9 +97,9 @@ std::size_t named_quorum(std::size_t voters, std::uint32_t beta_ppm) noexcept;
 // Derives the digest and the voters. Requires: the other fields satisfy what decode_view checks.
 ViewPtr seal_view(AgreedView view);
 // The first view of an era. Members rank in the order given, so the first one leads. Null if there is no voter or
-// there are too many members, if an id repeats, or if the era or beta is out of range.
+// there are too many members, if an id repeats, or if the era, beta or the lease is out of range.
 ViewPtr first_view(std::uint32_t era, std::uint32_t beta_ppm, const Digest& seed, std::vector<ViewMember> members,
-                   Voting voting = Voting::everybody);
+                   Voting voting = Voting::everybody, std::chrono::milliseconds lease = kLeaseDefault);
 
 ByteVector encode_view(const AgreedView& view);
 // The digest of an encoding, to compare with a trusted one before decoding.

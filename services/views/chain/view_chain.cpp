@@ -1,6 +1,7 @@
 #include "services/views/chain/view_chain.h"
 
 #include "base/assert.h"
+#include "crypto/identity/evidence_chain.h"
 #include "services/views/chain/ownership.h"
 
 #include <algorithm>
@@ -100,18 +101,24 @@ std::optional<ViewChain> decode_view_chain(Bytes encoded) {
   chain.confirmations.resize(confirmations);
   for (ViewConfirmation& confirmation : chain.confirmations) confirmation = {in.array<16>(), in.array<64>()};
   if (!read_records(in, in.u16(), kViewMembersMax, chain.credentials)) return std::nullopt;
-  if (!read_records(in, in.u8(), kEndorsedMax, chain.endorsements) || !in.finish()) return std::nullopt;
+  if (!read_records(in, in.u8(), kChainRecordsMax, chain.endorsements) || !in.finish()) return std::nullopt;
   return chain;
 }
 
 Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey& authority) {
-  Authorities authorities(authority, chain.cluster);
-  if (!authorities.endorse_all(chain.endorsements)) return fail("this authority has not endorsed the chain's standbys");
+  BOOST_OUTCOME_TRY(const Authorities authorities, trust_evidence_chain(authority, chain.cluster, chain.endorsements));
+  const std::uint32_t term = authorities.term().number;
+  // Members that stay have also signed the views of earlier terms, which a thief may have ordered.
+  if (!is_era_of_term(chain.first->number.era, authorities)) {
+    return fail("view " + to_string(chain.first->number) + " is not of term " + std::to_string(term));
+  }
   if (chain.order && !is_ordered_view(*chain.first, *chain.order, authorities)) {
-    return fail("this authority has not signed view " + to_string(chain.first->number) + "; check --authority");
+    return fail("this authority has not signed view " + to_string(chain.first->number) + "; " +
+                wrong_authority_advice(term));
   }
   CheckedChain checked{.views = {entry_of(*chain.first, 0, 0)},
                        .last = chain.first,
+                       .term = term,
                        .is_ordered = chain.order.has_value()};
   std::map<PublicKey, NodeId> signers;
   for (const ViewStep& step : chain.steps) {

@@ -32,10 +32,11 @@ struct ViewChain {
   // The rest serves only readers outside the cluster.
   std::vector<ViewConfirmation> confirmations{};  // of the last view
   std::vector<ByteVector> credentials{};          // of the signers, each content || signature
-  std::vector<ByteVector> endorsements{};         // of standby authorities
+  std::vector<ByteVector> endorsements{};         // evidence_chain: the term record and the standbys
 };
 
-// Requires: at most kViewChainStepsMax steps and kEndorsedMax endorsements; other lists of at most kViewMembersMax.
+// Requires: at most kViewChainStepsMax steps and kChainRecordsMax endorsements; other lists of at most
+// kViewMembersMax.
 ByteVector encode_view_chain(const ViewChain& chain);
 // Checks the layout and the limits, and no signature.
 std::optional<ViewChain> decode_view_chain(Bytes encoded);
@@ -48,10 +49,11 @@ struct CheckedChain {
   };
   std::vector<Entry> views{};
   ViewPtr last{};
+  std::uint32_t term = 1;
   bool is_ordered = false;              // the authority has signed the first view
   std::vector<std::string> vouchers{};  // sorted names of the signers whose credential an authority has signed
 };
-// Fails with one line at the first wrong signature or step.
+// `authority`: of the chain's term. Fails with one line at the first wrong signature or step.
 Fallible<CheckedChain> check_view_chain(const ViewChain& chain, const PublicKey& authority);
 
 }  // namespace quorumor

@@ -100,7 +100,8 @@ ViewPtr apply_change(const AgreedView& before, const ViewChange& change) {
                   .seed = change.seed,
                   .beta_ppm = before.beta_ppm,
                   .next_rank = before.next_rank,
-                  .voting = before.voting};
+                  .voting = before.voting,
+                  .lease = before.lease};
   next.members.reserve(before.members.size() + change.added.size());
   for (const ViewMember& member : before.members) {
     if (const ViewRemoval* const removal = find_item(change.removed, member.id)) {

@@ -22,10 +22,17 @@ std::optional<ViewOrder> read_view_order(Bytes encoded, const Authorities* autho
   }
   ViewPtr view = decode_view(content);
   if (!view || !begins_ordered_era(*view)) return std::nullopt;
+  if (authorities != nullptr && !is_era_of_term(view->number.era, *authorities)) return std::nullopt;
   return ViewOrder{std::move(view), signature};
 }
 
 }  // namespace
+
+bool is_era_of_term(std::uint32_t era, const Authorities& authorities) noexcept {
+  const Term& term = authorities.term();
+  if (term.root.empty() && !authorities.pinned_root()) return true;
+  return era >= first_era_of(term.number) && era < first_era_of(term.number + 1);
+}
 
 ViewOrder sign_view_order(const SigningKey& authority, const ClusterId& cluster, ViewPtr view) {
   QUORUMOR_ASSERT(view && begins_ordered_era(*view));
@@ -50,7 +57,8 @@ std::optional<ViewOrder> open_view_order(Bytes encoded, const Authorities& autho
 std::optional<ViewOrder> decode_view_order(Bytes encoded) { return read_view_order(encoded, nullptr); }
 
 bool is_ordered_view(const AgreedView& view, const Signature& signature, const Authorities& authorities) noexcept {
-  return begins_ordered_era(view) && authorities.verify(SignDomain::view_order, view.digest, signature);
+  return begins_ordered_era(view) && is_era_of_term(view.number.era, authorities) &&
+         authorities.verify(SignDomain::view_order, view.digest, signature);
 }
 
 }  // namespace quorumor

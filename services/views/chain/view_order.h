@@ -14,6 +14,12 @@ inline constexpr std::string_view kViewOrderMagic = "QVORD1";
 // Era 1 belongs to the bootstrap, of which the authority may not know.
 inline constexpr std::uint32_t kOrderedEraLeast = 2;
 
+// With a root, each term has its own eras, so a thief of the authority's key cannot use up the fencing tokens.
+inline constexpr std::uint32_t kErasOfTerm = 1024;
+static_assert(kTermsMax * kErasOfTerm <= kEraMax);
+constexpr std::uint32_t first_era_of(std::uint32_t term) noexcept { return (term - 1) * kErasOfTerm + 1; }
+bool is_era_of_term(std::uint32_t era, const Authorities& authorities) noexcept;
+
 struct ViewOrder {
   ViewPtr view{};
   Signature signature{};

@@ -184,6 +184,7 @@ TEST_CASE("a standby's bundle: the largest fits its limit exactly") {
   for (int i = 1; i <= 4; ++i) links.push_back(c.endorse(c.root, standby(i)));
   Bundle b = bundle_of(c, standby(4), links);
   CHECK(decode_bundle(encode_bundle(b)));
+  b.endorsements.emplace_back(kTermRecordMax);
   b.label = std::string(kNameMax, 'l');
   b.credential.content.assign(kCredentialContentMax, std::byte{0});
   b.introducers.assign(kIntroducersRecordMax, std::byte{0});

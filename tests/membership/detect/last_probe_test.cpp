@@ -103,7 +103,7 @@ TEST_CASE("last probe: a subject that answers is never dead, however many accuse
   CHECK(lab.f.now() - began < 13s);
   CHECK(lab.doubt(5)->deferrals == 2);
   CHECK(lab.counters().last_probes == 3);
-  CHECK(lab.reason(Event::Kind::member_unreachable) == "accused by enough, but it answered our last probe");
+  CHECK(lab.reason(Event::Kind::member_unreachable) == "accused by a death quorum, but it answered our last probe");
   lab.pass(120s);                                    // it is probed again and again, and answers
   CHECK(lab.counters().wants_for_accusations == 0);  // there are enough
   CHECK(lab.count(Event::Kind::member_dead) == 0);
@@ -197,7 +197,8 @@ TEST_CASE("last probe: one accuser is not enough; a failed probe alone leaves it
   CHECK(lab.f.now() - began >= most - 1ms);
   CHECK(lab.f.now() - began <= most + 1s);
   CHECK(lab.counters().last_probes == 0);  // it would change nothing
-  CHECK(lab.reason(Event::Kind::member_unreachable) == "no refutation in time, but only 1 of 4 accusers needed");
+  CHECK(lab.reason(Event::Kind::member_unreachable) ==
+        "no refutation in time, but only 1 of the 4 accusations that are needed");
   lab.pass(120s);
   CHECK(lab.state(subject) == MemberState::unreachable);
   // The rest arrives late: probed at once, then dead.
@@ -262,7 +263,7 @@ TEST_CASE("last probe: before it has synced with three, a node declares nobody d
     CHECK(lab.state(5) == MemberState::unreachable);
     CHECK(lab.counters().last_probes == 0);
     CHECK(lab.reason(Event::Kind::member_unreachable) ==
-          "accused by enough, but this node has not synced with enough members yet");
+          "accused by a death quorum, but this node has not synced with enough members yet");
     while (lab.impl.state.synced_with.size() < kSyncsToDeclare) {
       UsesSyncs(lab.impl.state).note_synced(lab.id(lab.impl.state.synced_with.size() + 1));
     }
@@ -285,7 +286,7 @@ TEST_CASE("last probe: past 2m lost observers there is no quorum, and that is wh
   });
   REQUIRE(!lab.impl.transitions.judge(lab.member(subject)).quorum);
   CHECK(lab.pass_until([&] { return lab.state(subject) == MemberState::unreachable; }, 60s));
-  CHECK(lab.reason(Event::Kind::member_unreachable).find("no quorum") == 0);
+  CHECK(lab.reason(Event::Kind::member_unreachable).find("no death quorum") == 0);
 }
 
 TEST_CASE("last probe: with no way to reach it, it counts as failed") {

@@ -96,3 +96,24 @@ TEST_CASE("relayed traffic of the past is not accepted again") {
   for (std::size_t i = 0; i < 4; ++i) after += messages_in(world.core(i).stats());
   CHECK(after == before);
 }
+
+TEST_CASE("many probes at once do not exceed the limits of the few relays that are left") {
+  sim::World world(72);
+  form_cluster(world, 24);
+  for (std::size_t i = 3; i < 24; ++i) world.crash(i);
+  world.run_for(2min);  // until only the survivors are relays
+  for (int round = 0; round < 10; ++round) {
+    world.act(0, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      for (std::size_t i = 3; i < 24; ++i) impl.probes.begin(*impl.state.table.find(world.id(i)), ProbeKind::check);
+      return impl.end();
+    });
+    world.run_for(1100ms);
+  }
+  world.peek(1).for_each_peer(world.now(), [&](const PeerView& peer) {
+    if (peer.id != world.id(0)) return;
+    CHECK(peer.channels[static_cast<std::size_t>(Channel::relays)].used > 30);
+    CHECK(peer.channels[static_cast<std::size_t>(Channel::relays)].refused == 0);
+  });
+}

@@ -77,7 +77,7 @@ TEST_CASE("late claims: forged claims use up nothing of the member in whose name
     lab.tell(3 + i % 4, RumorKind::core, forged);
   }
   REQUIRE(lab.held(2) == 1);
-  for (std::uint64_t i = 100; i < 100 + budgets::kRefutations.burst(); ++i) {
+  for (std::uint64_t i = 100; i < 100 + budgets::kRefutationsInFlood; ++i) {
     lab.tell(1, RumorKind::core, lab.claim(2, i));
     CHECK(lab.held(2) == i);
   }

@@ -88,3 +88,25 @@ TEST_CASE("a newcomer without UDP accuses no hidden member before it has found i
     CHECK(site.state(blocked).counters.accusations_signed == 0);
   }
 }
+
+TEST_CASE("members without UDP use streams as soon as all their relays have crashed") {
+  for (const std::size_t relays : {1U, 2U}) {
+    CAPTURE(relays);
+    Site site(relays);
+    for (int i = 0; i < 3; ++i) site.add(std::nullopt, {.is_udp_blocked = true});
+    const Site::Index a = relays, b = relays + 1, c = relays + 2;
+    const auto is_relayed_only = [&] {
+      return site.path(a, b) == PathKind::relayed && site.path(b, c) == PathKind::relayed &&
+             site.path(c, a) == PathKind::relayed;
+    };
+    REQUIRE(site.world.run_until([&] { return site.world.all_alive() && is_relayed_only(); }, 30s));
+    if (relays > 1) site.settle();  // a sole relay would soon find that UDP is of no use
+    for (Site::Index relay = 0; relay < relays; ++relay) site.world.crash(relay);
+    site.world.run_for(60s);
+    for (const auto& r : site.world.events()) {
+      if (r.event.kind == Event::Kind::member_failed) CHECK(*site.world.find(r.event.id) < relays);
+    }
+    CHECK(site.chat(a, b, 2) == 2);
+    CHECK(site.chat(c, a, 2) == 2);
+  }
+}

@@ -147,7 +147,7 @@ TEST_CASE(
         i.state.leaving = true;
         i.self.leave();
       } else {
-        i.self.set_metadata(as_bytes("changed"));
+        i.self.advance();
       }
     });
     const auto incarnation = lab.incarnation();

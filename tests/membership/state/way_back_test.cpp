@@ -70,7 +70,7 @@ TEST_CASE("way back: who believes nothing bad, or something of old, moves nothin
   WayBackLab lab;
   for (const MemberState state : {MemberState::unknown, MemberState::alive, MemberState::left}) lab.repeat(4, state);
   CHECK(lab.incarnation() == 1);
-  lab.act([](Impl& i) { i.self.set_metadata(as_bytes("changed")); });
+  lab.act([](Impl& i) { i.self.advance(); });
   Message old = lab.doubt(MessageKind::ping);
   old.belief.incarnation = Incarnation{1};
   for (int i = 0; i < 3; ++i) {

@@ -102,6 +102,44 @@ TEST_CASE("one connection carries bulk data in both directions, and lasts while 
   CHECK(c.receives(c.chat, 1, 0, 6));
 }
 
+TEST_CASE("a reopened connection loses no message, and no service hears of it") {
+  ChannelCluster c(2);
+  c.world.set_latency(10ms, 30ms);
+  c.connect(0, 1);
+  c.chat[1].is_paused = true;
+  c.send(c.chat, 0, 1, 20, kChunkSize);  // more than a window
+  c.send(c.bulk, 0, 1, 1000, kChunkSize);
+  c.send(c.bulk, 1, 0, 1000, kChunkSize);
+  const auto reopen = [&](std::size_t node) {
+    sim::with_core(c.world, node, [](auto& impl) { impl.channels.reopen_all(); });
+  };
+  SUBCASE("by the client") { reopen(0); }
+  SUBCASE("by the server") { reopen(1); }
+  SUBCASE("by both") { reopen(0), reopen(1); }
+  REQUIRE(c.world.run_until([&] { return c.counters(0).streams_out == 2; }, 3s));
+  CHECK(c.at(c.bulk, 1, 0).received < 1000);
+  CHECK(c.receives(c.bulk, 1, 0, 1000, 60s));
+  CHECK(c.receives(c.bulk, 0, 1, 1000, 20s));
+  sim::with_core(c.world, 1, [&](auto&) { c.chat[1].resume(c.world.id(0)); });
+  CHECK(c.receives(c.chat, 1, 0, 21, 5s));
+  for (const std::size_t node : {0U, 1U}) {
+    CHECK(c.at(c.bulk, node, 1 - node).closed == 0);
+    CHECK(CoreAccess::impl(c.world.peek(node)).connections.size() == 1);
+  }
+}
+
+TEST_CASE("a connection closes if its peer does not reopen it") {
+  ChannelCluster c(2);
+  c.connect(0, 1);
+  c.world.add_meddler(0, [kept = std::vector<Output>()](NodeCore&, std::span<const Output> outputs) mutable {
+    kept.assign(outputs.begin(), outputs.end());
+    std::erase_if(kept, [](const Output& output) { return std::holds_alternative<StreamRequest>(output); });
+    return std::span<const Output>(kept);
+  });
+  sim::with_core(c.world, 1, [](auto& impl) { impl.channels.reopen_all(); });
+  CHECK(c.world.run_until([&] { return c.at(c.chat, 1, 0).closed == 1; }, 2 * Config{}.stream_deadline + 3s));
+}
+
 TEST_CASE("a bulk channel does not starve a small one") {
   ChannelCluster c(2);
   c.world.set_latency(10ms, 10ms);

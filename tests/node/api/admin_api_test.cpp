@@ -73,6 +73,8 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "http://x/v1/members", "", 404, ""},
       {"GET", "/v1/../v1/members", "", 404, ""},
       {"GET", "/v1/members?state=alive", "", 400, ""},
+      {"GET", "/v1/members?usable=false", "", 400, ""},
+      {"GET", "/v1/members?healthy=web,", "", 400, ""},
       {"GET", "/v1/log", "", 409, ""},  // this node keeps none
       {"GET", "/v1/peers", "", 200, ""},
       {"GET", "/v1/audit?name=nobody", "", 404, ""},

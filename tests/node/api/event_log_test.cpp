@@ -44,7 +44,7 @@ TEST_CASE("an event about a member") {
     "seq": "7", "time": "2024-02-29T12:00:00.042Z", "event": "dead", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
     "endpoint": null, "reason": "no answer, accused by n1", "cause": null, "user_event": null,
-    "message": null, "state": null, "view": null})"));
+    "message": null, "state": null, "checks": null, "view": null})"));
 }
 
 TEST_CASE("a death names those that accused, in JSON, in the log and in a line") {
@@ -66,7 +66,7 @@ TEST_CASE("an event about an address") {
     "seq": "1", "time": "2024-02-29T12:00:00.042Z", "event": "join_refused", "member": null, "id": null,
     "generation": null, "incarnation": null, "endpoint": "127.0.0.1:7001", "reason": "expired",
     "cause": null, "user_event": null,
-    "message": null, "state": null, "view": null})"));
+    "message": null, "state": null, "checks": null, "view": null})"));
 }
 
 TEST_CASE("an application's event has its payload in JSON, and not in the log") {
@@ -80,7 +80,7 @@ TEST_CASE("an application's event has its payload in JSON, and not in the log") 
     "seq": "3", "time": "2024-02-29T12:00:00.042Z", "event": "user_event", "member": "n3",
     "id": "abababababababababababababababab", "generation": "18446744073709551615", "incarnation": "2",
     "endpoint": null, "reason": null, "cause": null,
-    "message": null, "state": null, "view": null,
+    "message": null, "state": null, "checks": null, "view": null,
     "user_event": {"name": "deploy", "payload": "secret", "payload_encoding": "text", "sequence": "9",
     "sent": "2024-02-29T12:00:00.042Z", "ttl_ms": 5000, "mode": "signed"}})"));
   CHECK(describe(event, kSelf).text == "event deploy of member n3 (6 bytes)");

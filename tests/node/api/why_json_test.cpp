@@ -16,12 +16,12 @@ constexpr WallTime kAskedAt = wall_from_millis(1'709'208'060'042);  // 2024-02-2
 }  // namespace
 
 TEST_CASE("an explanation has every key; u64 values are strings, moments are told twice") {
-  CHECK(json::parse(why_json(suspect_sample(), kAskedAt)) == json::parse(R"({
+  CHECK(json::parse(why_json(suspect_sample(), kAskedAt)) == json::parse(R"json({
     "id": "05050505050505050505050505050505", "name": "n5", "self": false, "state": "suspect",
     "failed": false, "lapsed": false, "since": "2024-02-29T12:00:57.642Z", "since_ms": 2400,
     "serial": "7", "generation": "18446744073709551615", "incarnation": "3",
     "history": [
-      {"time": "2024-02-29T11:59:55.042Z", "time_ms": 65000, "state": "alive", "reason": "new claim"},
+      {"time": "2024-02-29T11:59:55.042Z", "time_ms": 65000, "state": "alive", "reason": "first seen"},
       {"time": "2024-02-29T12:00:57.642Z", "time_ms": 2400, "state": "suspect", "reason": "accused by n4"}],
     "defense": true,
     "accusers": [
@@ -50,7 +50,7 @@ TEST_CASE("an explanation has every key; u64 values are strings, moments are tol
     "shared_addresses": [{"address": "192.0.2.7:7947", "id": "03030303030303030303030303030303", "name": "n3"}],
     "may_declare": {"allowed": true, "may_judge": true, "synced_with": 3, "needed": 3},
     "refutations": null,
-    "missing": ["1 more accuser of 3 needed", "the window ends in 1.6 s"]})"));
+    "missing": ["1 more accuser (the death quorum is 3)", "the suspicion timeout, which ends in 1.6 s"]})json"));
 }
 
 TEST_CASE("an explanation of a dead member: the window is over, the probe has ended") {

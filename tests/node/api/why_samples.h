@@ -21,7 +21,7 @@ inline Explanation suspect_sample() {
   e.state = MemberState::suspect;
   e.since = 2'400ms;
   e.coordinate = {Serial{7}, Generation{~std::uint64_t{0}}, Incarnation{3}};
-  e.history = {{65s, MemberState::alive, "new claim"}, {2'400ms, MemberState::suspect, "accused by n4"}};
+  e.history = {{65s, MemberState::alive, "first seen"}, {2'400ms, MemberState::suspect, "accused by n4"}};
   e.defended = true;
   e.tally = {.counting = 2, .needed = 3, .suspected = true, .condemned = false, .quorum = true};
   Explanation::Accuser own;
@@ -59,7 +59,7 @@ inline Explanation suspect_sample() {
   e.may_declare = true;
   e.synced_with = 3;
   e.syncs_needed = 3;
-  e.missing = {"1 more accuser of 3 needed", "the window ends in 1.6 s"};
+  e.missing = {"1 more accuser (the death quorum is 3)", "the suspicion timeout, which ends in 1.6 s"};
   return e;
 }
 
@@ -67,7 +67,7 @@ inline Explanation dead_sample() {
   Explanation e = suspect_sample();
   e.state = MemberState::dead;
   e.since = 3s;
-  e.history.push_back({3s, MemberState::dead, "no refutation in time, accused by 3, last probe unanswered"});
+  e.history.push_back({3s, MemberState::dead, "no refutation in time, accused by 3 observers, last probe unanswered"});
   e.tally = {.counting = 3, .needed = 3, .suspected = true, .condemned = true, .quorum = true};
   e.silent.clear();
   e.muted.clear();

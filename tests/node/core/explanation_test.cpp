@@ -125,14 +125,14 @@ TEST_CASE("a crash, from the first accuser to the death") {
   CHECK(e.window->ends_in <= 24s);
   CHECK(e.window->ends_in > 23s);
   CHECK(e.probe == LastProbe::none);
-  CHECK(e.missing == Strings{"1 more accuser of 2 needed", "the window ends in 24.0 s",
-                             "this node's own last probe, once enough accuse it"});
+  CHECK(e.missing == Strings{"1 more accuser (the death quorum is 2)", "the suspicion timeout, which ends in 24.0 s",
+                             "this node's own last probe, once a death quorum accuses it"});
 
   REQUIRE(world.run_until([&] { return why(world, 0, "n4").tally.condemned; }, 10s));
   e = why(world, 0, "n4");
   CHECK(e.tally.counting >= 2);
   REQUIRE(e.missing.size() == 2);
-  CHECK(e.missing[0].rfind("the window ends in ", 0) == 0);
+  CHECK(e.missing[0].rfind("the suspicion timeout, which ends in ", 0) == 0);
   CHECK(e.missing[1].rfind("this node's own last probe, in ", 0) == 0);
 
   REQUIRE(world.run_until([&] { return why(world, 0, "n4").probe == LastProbe::running; }, 10s));
@@ -175,7 +175,7 @@ TEST_CASE("one accuser of two: one more is missing") {
   CHECK(accusers(e) == std::set<std::string>{"n1"});
   CHECK(e.tally.needed == 2);
   REQUIRE(!e.missing.empty());
-  CHECK(e.missing.front() == "1 more accuser of 2 needed");
+  CHECK(e.missing.front() == "1 more accuser (the death quorum is 2)");
   world.run_for(5s);
   CHECK(why(world, 5, "n3").missing == Strings{"nobody accuses it"});
 }
@@ -203,7 +203,8 @@ TEST_CASE("who was refuted twice is muted, and its word alone is not enough") {
   CHECK(e.accusers[0].muted);
   CHECK(e.accusers[0].refuted >= 2);
   CHECK(e.accusers[0].weight == Weight::counts);
-  CHECK(e.missing == Strings{"an accuser that is not muted, or 1 more accuser of 2 needed"});
+  CHECK(e.missing == Strings{"only muted observers accuse it; a suspicion needs one that is not muted, or 1 more "
+                             "accuser (the death quorum is 2)"});
 }
 
 TEST_CASE("this node itself: what it refuted, and what is held against it") {
@@ -224,7 +225,7 @@ TEST_CASE("this node itself: what it refuted, and what is held against it") {
   e = why(world, 3, "n3");
   CHECK(e.refutations == 1);
   CHECK(accusers(e) == std::set<std::string>{"n1"});
-  CHECK(e.missing == Strings{"held against this node: 1 accuser, which it refutes"});
+  CHECK(e.missing == Strings{"this node has 1 accuser, and refutes the accusation"});
 }
 
 TEST_CASE("cut off alone: no quorum, nobody dead, and the window's end is the first one") {
@@ -238,8 +239,8 @@ TEST_CASE("cut off alone: no quorum, nobody dead, and the window's end is the fi
     CHECK(e.state == MemberState::unreachable);
     CHECK(!e.tally.quorum);
     REQUIRE(e.missing.size() >= 2);
-    CHECK(e.missing[0] == "no quorum: too many of its observers are out of reach themselves");
-    CHECK(e.missing[1] == "1 more accuser of 2 needed");
+    CHECK(e.missing[0] == "no death quorum: too many of its observers are out of reach themselves");
+    CHECK(e.missing[1] == "1 more accuser (the death quorum is 2)");
     REQUIRE(e.window);
     CHECK(e.window->over);
     CHECK(-e.window->ends_in == e.since);
@@ -264,7 +265,7 @@ TEST_CASE("an accuser that is out of reach itself, or unknown, does not count, a
   set(MemberState::unreachable);
   CHECK(why(world, 5, "n3").accusers.at(0).weight == Weight::out_of_reach);
   CHECK(why(world, 5, "n3").tally.counting == 0);
-  CHECK(why(world, 5, "n3").missing.front() == "2 more accusers of 2 needed");
+  CHECK(why(world, 5, "n3").missing.front() == "2 more accusers (the death quorum is 2)");
   set(MemberState::left);
   CHECK(why(world, 5, "n3").accusers.at(0).weight == Weight::not_a_member);
   set(MemberState::alive);
@@ -288,7 +289,7 @@ TEST_CASE("in a larger cluster not everybody is an observer") {
   REQUIRE(e.accusers.size() == 1);
   CHECK(e.accusers[0].weight == Weight::not_an_observer);
   CHECK(!e.accusers[0].ranks.at(0).rank);
-  CHECK(e.missing == Strings{"an accuser that counts: none of 1 accuser is an observer of it within reach"});
+  CHECK(e.missing == Strings{"it has 1 accuser, but only its observers count, while they are in reach"});
 }
 
 TEST_CASE("what a last probe lacks") {
@@ -349,7 +350,7 @@ TEST_CASE("with the defense off one accuser is enough, whoever it is, and nobody
   CHECK(e.accusers[0].weight == Weight::counts);
   CHECK(e.silent.empty());
   REQUIRE(e.missing.size() == 1);
-  CHECK(e.missing[0].rfind("the window ends in ", 0) == 0);
+  CHECK(e.missing[0].rfind("the suspicion timeout, which ends in ", 0) == 0);
 }
 
 TEST_CASE("members are found by name or id; who left, or was never there") {

@@ -3,6 +3,9 @@
 #include "node/embed/library_words.h"
 #include "node/io/runtime/event_name.h"
 #include "services/admission/operations.h"
+#include "services/federation/operations.h"
+#include "services/state/state_change.h"
+#include "services/succession/terms.h"
 #include "services/views/view_notices.h"
 
 #include <unistd.h>
@@ -238,11 +241,11 @@ TEST_CASE("join takes all or none, and says which one is wrong") {
   const auto b = Node::start(options, Embedded::into(e.log_b));
   std::string what;
   try {
-    b->join({a->endpoints().at(0), "junk"});
+    b->join({a->endpoints().at(0), "junk:"});
   } catch (const Error& error) {
     what = error.what();
   }
-  test::check_message(what, {"NodeOptions::join", "'junk'", "nothing was joined"});
+  test::check_message(what, {"NodeOptions::join", "'junk:'", "nothing was joined"});
   b->join(a->endpoints());
   CHECK(e.log_b.wait_for("joined"));
 }
@@ -272,11 +275,11 @@ TEST_CASE("what a program reads names the fields that it sets, not the flags of 
     std::function<void(NodeOptions&)> spoil;
   };
   const Case cases[] = {
-      {"NodeOptions::bind", [](NodeOptions& o) { o.bind.clear(); }},
+      {"NodeOptions::bind", [](NodeOptions& o) { o.bind = {""}; }},
       {"NodeOptions::bind", [](NodeOptions& o) { o.bind = {"7947"}; }},
       {"NodeOptions::advertise", [](NodeOptions& o) { o.advertise = "0.0.0.0:1"; }},
-      {"NodeOptions::advertise", [](NodeOptions& o) { o.advertise = "nothing"; }},
-      {"NodeOptions::join", [](NodeOptions& o) { o.join = {"nothing"}; }},
+      {"NodeOptions::advertise", [](NodeOptions& o) { o.advertise = "no thing"; }},
+      {"NodeOptions::join", [](NodeOptions& o) { o.join = {"no thing"}; }},
       {"NodeOptions::join", [](NodeOptions& o) { o.join.clear(); }},
       {"NodeOptions::bootstrap", [](NodeOptions& o) { o.join.clear(), o.bootstrap = true; }},
   };
@@ -314,7 +317,9 @@ TEST_CASE("the header names every kind of notice, and none that does not exist")
     std::istringstream words{line.substr(5, line.find("  ", 5) - 5)};
     for (std::string word; words >> word;) documented.insert(word);
   }
-  std::set<std::string> real{"note", "error", "stopped", event_name(kViewAlarm), event_name(kAdmissionAlarm)};
+  std::set<std::string> real{
+      "note", "error", "stopped", event_name(kViewAlarm), event_name(kAdmissionAlarm), event_name(kChecksNotice)};
+  for (const auto kind : {kTermNotice, kTermAlarm, kPoolTermNotice, kPoolAlarm}) real.insert(event_name(kind));
   for (int i = 0; i <= static_cast<int>(Event::Kind::member_cloned); ++i) {
     const auto kind = static_cast<Event::Kind>(i);
     if (kind != Event::Kind::user_event) real.insert(event_name(kind));

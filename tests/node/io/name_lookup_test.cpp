@@ -191,7 +191,8 @@ TEST_CASE("an AAAA question without an answer does not hold back the A answer") 
   CHECK(lab.server.asked.at("v4.test.") == 2);  // no question had to be repeated
 }
 
-TEST_CASE("the search list goes on after a domain with SERVFAIL, and does not apply to a service's hosts") {
+// tests/e2e/search_list.py covers a domain with SERVFAIL. It needs a new process, because glibc caches the list.
+TEST_CASE("the search list does not apply to a service's hosts") {
   struct Search {
     explicit Search(const char* domain) {
       ::setenv("LOCALDOMAIN", domain, 1);
@@ -200,18 +201,9 @@ TEST_CASE("the search list goes on after a domain with SERVFAIL, and does not ap
     ~Search() { ::unsetenv("LOCALDOMAIN"), ::unsetenv("RES_OPTIONS"); }
   };
   Lab lab;
-  SUBCASE("SERVFAIL") {
-    const Search search("broken");
-    for (const char* name : {"good.test", "_many._udp.test"}) lab.ask(name);
-    REQUIRE(run_until(lab.loop, [&] { return lab.answers.size() == 2; }));
-    CHECK(lab.server.asked.contains("good.test.broken."));
-    for (const auto& entry : lab.answers) CHECK_MESSAGE(entry.second.has_value(), entry.first);
-  }
-  SUBCASE("wildcard") {
-    const Search search("wild");
-    lab.ask("_many._udp.test");
-    REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
-    CHECK(lab.server.asked.contains("good.test."));
-    CHECK_FALSE(lab.server.asked.contains("good.test.wild."));
-  }
+  const Search search("wild");
+  lab.ask("_many._udp.test");
+  REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
+  CHECK(lab.server.asked.contains("good.test."));
+  CHECK_FALSE(lab.server.asked.contains("good.test.wild."));
 }

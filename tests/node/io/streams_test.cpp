@@ -1,6 +1,7 @@
 // What streams carry, and how they end.
 #include "streams_lab.h"
 
+#include "node/io/tls/hybrid.h"
 #include "node/io/tls/tls.h"
 
 #include <boost/asio/ssl/stream.hpp>
@@ -169,4 +170,21 @@ TEST_CASE("after close nothing is delivered and nothing listens") {
   boost::system::error_code error;
   late.connect({asio::ip::address_v4::loopback(), t.at.port}, error);
   CHECK(error == asio::error::connection_refused);
+}
+
+TEST_CASE("streams are hybrid if OpenSSL allows, and a server that requires it tells other clients why") {
+  TwoSides t;
+  bool is_hybrid = false;
+  t.a.react = [&](StreamId, const StreamEvent& event) { is_hybrid = is_hybrid || event.is_hybrid; };
+  t.connect();
+  CHECK(is_hybrid == has_hybrid_tls());
+  t.b.streams->require_hybrid();
+  t.a.dial(2, t.at);
+  REQUIRE(run_until(t.loop, [&] { return t.a.seen[2].connected + t.a.seen[2].closed > 0; }));
+  REQUIRE((t.a.seen[2].connected == 1) == has_hybrid_tls());
+  if (has_hybrid_tls()) return;
+  const DialFailure* const failure = t.a.streams->dial_failure(t.at);
+  REQUIRE(failure != nullptr);
+  CHECK(failure->needs_hybrid);
+  CHECK(failure->message.find(missing_hybrid_text()) != std::string::npos);
 }

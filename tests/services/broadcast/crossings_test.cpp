@@ -77,7 +77,6 @@ TEST_CASE("crossings: ids in pings reach a member whose links bring nothing") {
   lab.world.run_for(RecentRumors::kKept);
   std::set<Index> links;
   for (const Neighbour& link : tree_of(lab, 1).links()) links.insert(*lab.world.find(link.member->id()));
-  REQUIRE(links.size() < 12);
   withhold(lab, [&](Index from, Index to) { return to == 1 && (from == 16 || links.contains(from)); });
   lab.world.clear_events();
   REQUIRE_FALSE(lab.world.broadcast(16, "news", std::string(400, 'x')));

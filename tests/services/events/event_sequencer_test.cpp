@@ -1,4 +1,5 @@
 // In which order an application hears of events: a burst as it was sent, a gap waited for, but not for ever.
+#include "services/events/restarts.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
 
@@ -101,6 +102,46 @@ TEST_CASE("a gossiped event waits for the end of the first sync, which may bring
   CHECK(lab.sequences() == OrderLab::Numbers{1, 2});
 }
 
+TEST_CASE("a stranger's connection is no first sync") {
+  OrderLab lab;
+  NodeCore& node = lab.f.node();
+  CoreAccess::impl(node).state.joined = false;
+  StreamEvent connected;
+  connected.kind = StreamEvent::Kind::connected;
+  node.on_stream(lab.f.now(), kInboundStream | 1, connected);
+  REQUIRE(CoreAccess::impl(node).connections.size() == 1);
+  CHECK(lab.say(3, lab.header(3, 1)));
+  CHECK(lab.sequences() == OrderLab::Numbers{1});
+}
+
+TEST_CASE("a joiner keeps the order although its seed lacks earlier events") {
+  sim::World world(52);
+  form_cluster(world, 3);
+  world.set_reachable([](std::size_t a, std::size_t b) { return a != 2 && b != 2; });
+  for (int i = 0; i < 3; ++i) REQUIRE(!world.broadcast(1, "step", "", 600s));
+  world.run_for(1s);
+  const Rumor last = CoreAccess::impl(world.core(1)).events.find(world.id(1), Sequence{3});
+  REQUIRE(offer(world, 2, RumorKind::event, to_vector(last.record)) == IntakeResult::accepted);
+  const auto late = world.add(spec("late", {2}));
+  world.set_reachable([late](std::size_t a, std::size_t b) { return (a != 2 && b != 2) || a == late || b == late; });
+  world.start(late);
+  REQUIRE(world.run_until([&] { return told_of(world, late, 1).size() == 3; }, 10s));
+  CHECK(told_of(world, late, 1) == OrderLab::Numbers{1, 2, 3});
+}
+
+TEST_CASE("a joiner waits for expired events only until its syncs are done") {
+  sim::World world(53);
+  form_cluster(world, 3);
+  REQUIRE(!world.broadcast(1, "step", "", 1s));
+  REQUIRE(!world.broadcast(1, "step", "", 600s));
+  world.run_for(30s);
+  const auto late = world.add(spec("late", {2}));
+  world.start(late);
+  const NodeParts& state = CoreAccess::impl(world.core(late)).state;
+  REQUIRE(world.run_until([&] { return state.synced_with.size() == kSyncsToDeclare; }, 10s));
+  CHECK(told_of(world, late, 1) == OrderLab::Numbers{2});
+}
+
 TEST_CASE("an event waits for those before it, and not for another origin's") {
   OrderLab lab;
   CHECK(lab.say(3, lab.header(3, 3)));
@@ -110,6 +151,34 @@ TEST_CASE("an event waits for those before it, and not for another origin's") {
   CHECK(lab.sequences() == OrderLab::Numbers{1});
   CHECK(lab.say(3, lab.header(3, 1)));
   CHECK(lab.sequences() == OrderLab::Numbers{1, 1, 2, 3});
+}
+
+TEST_CASE("the first event of a new process waits for the last events of the former one") {
+  for (const bool leaves : {true, false}) {
+    CAPTURE(leaves);
+    OrderLab lab;
+    CHECK(lab.say(3, lab.header(3, 1)));
+    if (leaves) {
+      Core core = decode_core(Bytes(lab.f.person(3).core_record).first(limits::kCoreContent)).value();
+      ++core.at.incarnation.value;
+      core.leaving = true;
+      core.next_event = Sequence{4};
+      const auto content = encode_core(core);
+      const Signature signature = lab.f.person(3).identity.sign(SignDomain::core, lab.f.cluster(), content);
+      lab.tell(join_record(content, signature), {}, RumorKind::core);
+    }
+    lab.move_to_generation(3, 2, 1);
+    EventHeader first = lab.header(3, 1);
+    first.generation = Generation{2};
+    CHECK(lab.say(3, first));
+    CHECK(lab.say(3, lab.header(3, 3)));
+    CHECK(lab.say(3, lab.header(3, 2)));
+    if (!leaves) {  // only a leave names the last event
+      CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 3});
+      lab.run(std::chrono::duration_cast<std::chrono::milliseconds>(Restarts::kWait));
+    }
+    CHECK(lab.sequences() == OrderLab::Numbers{1, 2, 3, 1});
+  }
 }
 
 TEST_CASE("what cannot be had is waited for once; should it come after all, it is told") {

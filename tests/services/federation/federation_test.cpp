@@ -2,6 +2,7 @@
 #include "crypto/identity/invitation.h"
 #include "services/federation/pool_lab.h"
 #include "sim/world/foreign_site.h"
+#include "support/term_cast.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -13,7 +14,11 @@ struct ReceiverLab : LabPool {
   sim::ForeignSite far{rng, 4, world.wall_of(0)};
   SigningKey forger = SigningKey::generate(rng);
 
-  ReceiverLab() : LabPool("here", 3, 7) { accept({far.pool()}); }
+  explicit ReceiverLab(std::optional<Digest> root = std::nullopt) : LabPool("here", 3, 7) {
+    ForeignPool pool = far.pool();
+    pool.root = root;
+    accept({pool});
+  }
   WallTime now() const { return world.wall_of(0); }
   void send(std::string_view carrier, Bytes payload) {
     sim::with_core(world, 0, [&](auto& core) { core.events.broadcast(carrier, payload, 60s); });
@@ -31,6 +36,29 @@ struct ReceiverLab : LabPool {
   Envelope report(std::size_t member, std::uint32_t live, const SigningKey* key = nullptr) const {
     return far.envelope({far.sign(member, encode_site_report({now(), live, 0}), key)});
   }
+  SuccessionHead orders(const RootKeys& keys, const NextTerm& next = {}) const {
+    return order_of(keys, first_term(far.authority, "far", keys.root), next)->head();
+  }
+  void show(const SuccessionHead& head) {
+    Envelope envelope = far.envelope({});
+    attach_orders(envelope, head);
+    send(kRevokedName, encode_envelope(envelope));
+  }
+  // An event of f0, which `admitter` has admitted.
+  Envelope admitted_by(const SigningKey& admitter) {
+    Envelope event = far.event(0, ++sequence, "v", now());
+    const SignedCredential issued = issue_credential(admitter, far.cluster, far.members[0].credential.credential);
+    event.records[0].credential = join_record(issued.content, issued.signature);
+    return event;
+  }
+  SiteView site(Index node = 2) const { return world.peek(node).services().get<Federation>().sites().at(1); }
+  void restart_later(Index node) {
+    world.run_for(2s);
+    restart(node);
+    world.run_for(3s);
+  }
+
+  std::uint64_t sequence = 0;
 };
 
 }  // namespace
@@ -154,6 +182,90 @@ TEST_CASE("the events of a member that a standby authority has admitted are acce
   CHECK_FALSE(lab.takes(event));
   event.endorsements = {sign_endorsement(lab.far.authority, lab.far.cluster, {standby.public_key(), lab.now()})};
   CHECK(lab.takes(event));
+}
+
+TEST_CASE("a thief of another pool's authority key sends events until a pinned root replaces that authority") {
+  const RootKeys keys("root");
+  bool is_pinned = true;
+  SUBCASE("with the root") {}
+  SUBCASE("without it, the attack succeeds") { is_pinned = false; }
+  ReceiverLab lab(is_pinned ? std::optional(keys.root.fingerprint()) : std::nullopt);
+  const SigningKey heir = named_key("heir");
+  const auto by_standby = [&] {
+    Envelope event = lab.admitted_by(lab.forger);
+    event.endorsements = {sign_endorsement(lab.far.authority, lab.far.cluster, {lab.forger.public_key(), lab.now()})};
+    return event;
+  };
+  REQUIRE(lab.takes(by_standby()));
+  lab.show(lab.orders(keys));
+  CHECK(lab.takes(lab.admitted_by(lab.far.authority)) != is_pinned);
+  CHECK(lab.takes(by_standby()) != is_pinned);
+  CHECK(lab.takes(lab.admitted_by(heir)) == is_pinned);
+  CHECK(lab.site().unfollowed_term.has_value() != is_pinned);
+  CHECK(lab.heard(2, is_pinned ? kPoolTermNotice : kPoolAlarm).size() == 1);
+
+  // A new setting takes effect with the orders that are still live, and the stored term outlasts its removal.
+  lab.accepted[0].root = is_pinned ? std::nullopt : std::optional(keys.root.fingerprint());
+  lab.restart_later(2);
+  CHECK_FALSE(lab.takes(lab.admitted_by(lab.far.authority)));
+  CHECK(lab.takes(lab.admitted_by(heir)));
+}
+
+TEST_CASE("a new term of another pool voids its former revocations, and reaches members that were away") {
+  const RootKeys keys("root");
+  ReceiverLab lab(keys.root.fingerprint());
+  const SigningKey heir = named_key("heir");
+  const ByteVector stolen = encode_envelope(lab.far.revocation(0, lab.now()));
+  lab.send(kRevokedName, stolen);
+  lab.world.crash(1);
+  lab.show(lab.orders(keys));
+  lab.send(kRevokedName, stolen);
+  CHECK(lab.takes(lab.admitted_by(heir)));
+
+  lab.world.set_edit_options([&](auto, CoreOptions& options) { options.service_options.emplace_back(lab.accepted); });
+  lab.world.start(1);
+  const auto newcomer = lab.add(std::nullopt);
+  lab.world.run_for(5s);
+  CHECK(lab.site(1).term == 2);
+  CHECK(lab.site(newcomer).term == 2);
+
+  lab.send(kRevokedName, encode_envelope(lab.far.revocation(0, lab.now(), &heir)));
+  lab.world.run_for(70s);  // only the file is left
+  lab.restart_later(2);
+  CHECK(lab.site().term == 2);
+  CHECK_FALSE(lab.takes(lab.admitted_by(heir)));
+}
+
+TEST_CASE("only the pinned root, and then its successor, replaces another pool's authority") {
+  const RootKeys keys("root"), next("next"), thief("thief");
+  ReceiverLab lab(keys.root.fingerprint());
+  lab.show(lab.orders(thief, {.authority = "thief"}));
+  lab.show(lab.orders(keys, {.authority = "thief", .signatures = 1}));
+  CHECK(lab.site().term == 1);
+  const SuccessionHead second = lab.orders(keys, {.root = next.root});
+  lab.show(second);
+  lab.restart_later(2);
+  lab.show(order_of(keys, lab.orders(keys), {.authority = "thief"})->head());
+  CHECK(lab.site().term == 2);
+  lab.show(order_of(next, second, {.authority = "third"})->head());
+  lab.show(second);
+  CHECK(lab.site().term == 3);
+  CHECK_FALSE(lab.takes(lab.admitted_by(named_key("heir"))));
+  CHECK(lab.takes(lab.admitted_by(named_key("third"))));
+}
+
+TEST_CASE("after a thief's orders, only a node with the pinned root has the real ones to relay") {
+  const RootKeys keys("root");
+  bool is_pinned = true;
+  SUBCASE("with the root") {}
+  SUBCASE("without it, the attack succeeds") { is_pinned = false; }
+  ReceiverLab lab(is_pinned ? std::optional(keys.root.fingerprint()) : std::nullopt);
+  const SuccessionHead real = lab.orders(keys);
+  lab.show(lab.orders(RootKeys("thief"), {.authority = "thief"}));
+  lab.show(real);
+  const Federation& gateway = lab.world.peek(2).services().get<Federation>();
+  REQUIRE(gateway.revocation_versions().contains(pool_tag(lab.far.cluster)));
+  CHECK(equal(gateway.revocations_of(pool_tag(lab.far.cluster)).payload, encode_succession_head(real)) == is_pinned);
 }
 
 TEST_CASE("a site's reports are signed by its members, and expire") {

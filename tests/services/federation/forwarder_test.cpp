@@ -1,5 +1,6 @@
 // Honest gateways between simulated pools.
 #include "services/federation/pool_lab.h"
+#include "support/labs/term_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -196,6 +197,41 @@ TEST_CASE("a revocation crosses with the gateways") {
     REQUIRE(federation.revocation_versions().contains(pool_tag(lab.a.world.cluster())));
     CHECK(federation.revocations_of(pool_tag(lab.a.world.cluster())).records.at(0).record == record);
   });
+}
+
+TEST_CASE("each event crosses once while the origin, the gateways' pool and the receivers get new authorities") {
+  const RootKeys keys("root");
+  PoolLab lab(1, keys.root.fingerprint());
+  std::size_t sent = 0;
+  for (LabPool* const pool : {&lab.a, &lab.wan, &lab.b}) {
+    CAPTURE(pool->name);
+    // The gateways stand still, so this event waits under the former term's credential.
+    const auto pause = [&lab](Duration time) {
+      for (LabPool* const each : {&lab.a, &lab.wan, &lab.b}) each->world.run_for(time);
+    };
+    REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "before", 10min));
+    pause(1s);
+    begin_second_term(pool->world, keys, {.authority = "heir of " + pool->name, .is_planned = true});
+    pause(2s);
+    lab.run(8s);
+    REQUIRE_FALSE(lab.a.world.broadcast(3, "deploy", "after", 10min));
+    lab.run(4s);
+    sent += 2;
+    CHECK(lab.b.all_heard(sent));
+    const SiteView site = lab.b.world.peek(3).services().get<Federation>().sites().at(1);
+    CHECK(site.term == 2);
+    CHECK(site.reports.size() == 2);
+  }
+}
+
+TEST_CASE("members behind gateways without the root hear of a new authority") {
+  PoolLab lab;
+  begin_second_term(lab.a.world, RootKeys("root"));
+  lab.run(8s);
+  const SiteView site = lab.b.world.peek(3).services().get<Federation>().sites().at(1);
+  CHECK(site.term == 1);
+  CHECK(site.unfollowed_term == 2U);
+  CHECK(lab.b.heard(3, kPoolAlarm).size() == 1);
 }
 
 TEST_CASE("events of all sizes cross once and in order while the gateways restart in turn") {

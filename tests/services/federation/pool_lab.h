@@ -17,8 +17,8 @@ struct LabPool : Site {
     settle(2s);
   }
 
-  ForeignPool as_foreign(std::size_t liars = 1) const {
-    return {name, world.authority().public_key(), world.cluster(), liars};
+  ForeignPool as_foreign(std::size_t liars = 1, std::optional<Digest> root = std::nullopt) const {
+    return {name, world.authority().public_key(), world.cluster(), liars, root};
   }
   template <class Act>
   void with(Index node, const Act& act) {
@@ -58,9 +58,9 @@ struct PoolLab {
   std::list<Forwarder> gateways;
   std::vector<std::string> notes;
 
-  explicit PoolLab(std::size_t liars = 1) {
+  explicit PoolLab(std::size_t liars = 1, std::optional<Digest> root_of_a = std::nullopt) {
     a.accept({b.as_foreign()});
-    b.accept({a.as_foreign(liars)});
+    b.accept({a.as_foreign(liars, root_of_a)});
     for (Index i = 0; i < 4; ++i) connect_gateway(i);
     run(4s);
   }

@@ -1,6 +1,8 @@
 // A held retirement makes a node probe for the acks that it needs (services/keys/retirement_probes.h).
 #include "support/labs/rotation_lab.h"
 
+#include <algorithm>
+
 using namespace quorumor;
 using namespace quorumor::test;
 
@@ -24,11 +26,15 @@ TEST_CASE("all of 70 members obey a retirement within 2 s, for about 32 probes e
   REQUIRE_FALSE(lab.rotate(0));
   REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
   const std::uint64_t before = lab.sum(pings_of);
+  // The rotation may have counted a request for a key that its sender had got meanwhile.
+  const auto drops_of = [](const Stats& s) { return dropped(s, DropReason::over_limit); };
+  const std::uint64_t drops_before = lab.sum(drops_of);
   REQUIRE_FALSE(lab.retire(0, 1));
   CHECK(lab.world.run_until([&] { return lab.all_retired(1); }, 2s));
   lab.world.run_for(2s);
   CHECK(lab.sum(pings_of) - before <= lab.n * (Epochs::kAckersMost + 8));
-  CHECK(lab.sum([](const Stats& s) { return dropped(s, DropReason::over_limit); }) == 0);
+  CHECK(lab.sum(drops_of) == drops_before);
+  CHECK(lab.sum([](const Stats& s) { return std::ranges::max(s.over_budget); }) == 0);
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
 }
 

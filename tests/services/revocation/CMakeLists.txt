@@ -1,1 +1,2 @@
-quorumor_test(services_revocation MEMO LINKS quorumor_test_labs)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp ../succession/*.cpp)
+quorumor_test(services_revocation MEMO SOURCES ${sources} LINKS quorumor_test_labs)

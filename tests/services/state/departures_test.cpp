@@ -137,3 +137,18 @@ TEST_CASE("members that list different departed members stop comparing them") {
   lab.world.run_for(5min);
   CHECK(lab.total("state_reconciliations") == settled);
 }
+
+TEST_CASE("a member that was off gets the state of a member that has returned and left again meanwhile") {
+  StateLab lab(4);
+  lab.set(3, "k", "old");
+  stop_in_order(lab, 3);
+  lab.world.run_for(20s);
+  stop_in_order(lab, 2);
+  lab.world.start(3);
+  lab.world.run_for(5s);
+  lab.set(3, "k", "new");
+  stop_in_order(lab, 3);
+  lab.world.run_for(1min);
+  lab.world.start(2);
+  CHECK(lab.within(90s, [&] { return lab.all_see(3, {{"k", "new"}}); }));
+}

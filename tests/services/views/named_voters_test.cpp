@@ -68,6 +68,21 @@ TEST_CASE("named voters: a lone voter returns to the view by itself") {
   CHECK(lab.settle(10s));
 }
 
+TEST_CASE("named voters: a restarted lone voter goes on although its seeds and all other members are gone") {
+  for (const bool has_seeds : {false, true}) {
+    CAPTURE(has_seeds);
+    ViewsLab lab(3, Named{1});
+    lab.world.run_for(12s);  // until the snapshot lists the others
+    for (ViewsLab::Index i = 0; i < 3; ++i) lab.world.crash(i);
+    if (has_seeds) lab.world.set_seeds(0, {1, 2});
+    lab.world.start(0);
+    lab.world.run_for(5s);
+    CHECK_FALSE(lab.parts(0).joined);
+    CHECK(lab.within(10s, [&] { return lab.status(0).is_ready; }));
+    CHECK(lab.settle(45s));
+  }
+}
+
 TEST_CASE("named voters: voters in quarantine take over when no member is left") {
   ViewsLab lab(4, Named{3});
   for (ViewsLab::Index i = 0; i < 3; ++i) {

@@ -16,7 +16,8 @@ struct ViewsLab {
   using Index = sim::World::Index;
   enum class Start : std::uint8_t { bootstrap, order, off };
   struct Named {
-    std::size_t voters = 3;
+    std::size_t voters = 3;  // 0: everybody votes
+    bool fails_early = false;
   };
 
   sim::World world;
@@ -34,7 +35,8 @@ struct ViewsLab {
   }
   // The first members have the role.
   ViewsLab(std::size_t members, Named named, std::uint64_t seed = 1) : world(seed) {
-    world.set_parameters({.features = initial_features(3) | kViews | kVoters});
+    world.set_parameters({.features = initial_features(3) | kViews | (named.voters > 0 ? kVoters : 0)});
+    world.set_early_failure(named.fails_early);
     sim::NodeSpec founder = spec("n0");
     founder.roles.emplace_back(kVoterRole);
     world.start(world.add(founder), true);

@@ -17,10 +17,12 @@ struct RotationLab {
     return out;
   }
   // The first `keymasters` members may rotate; the first bootstraps.
-  RotationLab(std::uint64_t seed, std::size_t members, std::size_t keymasters = 1, Config config = by_command())
+  RotationLab(std::uint64_t seed, std::size_t members, std::size_t keymasters = 1, Config config = by_command(),
+              Features features = 0)
       : world(seed), n(members) {
     ClusterParameters parameters;
     parameters.min_interval_s = 1;
+    parameters.features = features;
     world.set_parameters(parameters);
     for (std::size_t i = 0; i < n; ++i) {
       sim::NodeSpec s =

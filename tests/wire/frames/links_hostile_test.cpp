@@ -29,13 +29,11 @@ TEST_CASE("links: a forged frame does not move the window") {
     Pair p;
     const ByteVector overtaken = p.a.seal_for(p.b, p.entry());
     if (heard_before) REQUIRE(opens(p.b.links, p.ring, p.a.seal_for(p.b, p.entry())));
-    for (const std::uint64_t counter : {kCounterEnd, kCounterEnd - 1, std::uint64_t{1} << 40, std::uint64_t{5}}) {
+    for (const std::uint64_t counter :
+         {~std::uint64_t{0}, kCounterEnd + 1, kCounterEnd, kCounterEnd - 1, std::uint64_t{1} << 40, std::uint64_t{5}}) {
       CHECK(drop_of(p.b.links, p.ring, forge(p.entry(), p.a.id, counter, p.b.id)) == kForged);
     }
-    for (const std::uint64_t counter : {std::uint64_t{0}, kCounterEnd + 1, ~std::uint64_t{0}}) {
-      CHECK(drop_of(p.b.links, p.ring, forge(p.entry(), p.a.id, counter, p.b.id)) ==
-            std::optional(DropReason::replayed));
-    }
+    CHECK(drop_of(p.b.links, p.ring, forge(p.entry(), p.a.id, 0, p.b.id)) == std::optional(DropReason::replayed));
     CHECK(opens(p.b.links, p.ring, overtaken));
   }
 }

@@ -63,10 +63,23 @@ TEST_CASE("golden vectors: body") {
   CHECK(peek_body_id(v.at("body")) == body.id);
 }
 
-TEST_CASE("a core has exactly one size, version 1 and one flag") {
+TEST_CASE("a core with a key number has version 2, and the number in the upper half of the incarnation") {
+  Core core = sample_core();
+  const auto plain = encode_core(core);
+  core.at.incarnation = Incarnation{0x25262728};
+  core.key_number = 0x21222324;
+  auto bytes = encode_core(core);
+  CHECK(bytes[0] == std::byte{2});
+  CHECK(equal(Bytes(bytes).subspan(1), Bytes(plain).subspan(1)));
+  CHECK(decode_core(bytes).value() == core);
+  store_le<std::uint32_t>(&bytes[1 + 16 + 20], 0);  // that would be a second encoding of version 1
+  CHECK(decode_core(bytes).error() == ClaimError::bad_value);
+}
+
+TEST_CASE("a core has exactly one size, two versions and one flag") {
   const auto good = encode_core(sample_core());
   REQUIRE(decode_core(good));
-  for (const int version : {0, 2, 255}) {
+  for (const int version : {0, 3, 255}) {
     auto bytes = good;
     bytes[0] = static_cast<std::byte>(version);
     CHECK(decode_core(bytes).error() == ClaimError::bad_value);

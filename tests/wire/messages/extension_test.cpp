@@ -133,6 +133,11 @@ TEST_CASE("an announcement states the cluster's first features, and later epochs
   CHECK(may_follow(announcement.parameters, announcement.parameters));
   CHECK_FALSE(may_follow(without, announcement.parameters));
   CHECK_FALSE(may_follow(announcement.parameters, without));
+  ClusterParameters marked = announcement.parameters;
+  marked.features |= kPostQuantumEpoch;
+  CHECK(may_follow(announcement.parameters, marked));
+  CHECK_FALSE(may_follow(marked, announcement.parameters));
+  CHECK_FALSE(may_follow(without, marked));
 }
 
 TEST_CASE("unknown rumors and wants are skipped, and the rest of the message stays") {

@@ -1,5 +1,8 @@
 {{/* A member is named after its pod. Kubernetes allows 52 characters for a StatefulSet, with "-keymaster". */}}
 {{- define "quorumor.name" -}}
+{{- if not (regexMatch "^[a-z][-a-z0-9]*$" .Release.Name) }}
+{{- fail "the release's name becomes a Service's name; begin it with a letter, and use no dots" }}
+{{- end }}
 {{- .Release.Name | trunc 42 | trimSuffix "-" -}}
 {{- end }}
 
@@ -10,6 +13,33 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 
 {{- define "quorumor.seeds" -}}
 {{ include "quorumor.name" . }}-keymaster.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* A value as a string. toString would write a large number with an exponent. */}}
+{{- define "quorumor.text" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{/* Puts each of .settings into the dict .variables, under .prefix and its key. A map is a table of settings. */}}
+{{- define "quorumor.addSettings" }}
+{{- range $key, $value := .settings }}
+  {{- $name := printf "%s_%s" $.prefix ($key | upper | replace "." "_") }}
+  {{- if and (eq $name "QUORUMOR_TAGS") (kindIs "map" $value) }}
+    {{- $pairs := list }}
+    {{- range $tag, $text := $value }}
+      {{- $pair := printf "%s=%s" $tag (include "quorumor.text" $text) }}
+      {{- if regexMatch "[,\n]" $pair }}
+        {{- fail (printf "settings.tags.%s has a comma or a line break; put it into config, under [tags]" $tag) }}
+      {{- end }}
+      {{- if not (kindIs "invalid" $text) }}{{ $pairs = append $pairs $pair }}{{ end }}
+    {{- end }}
+    {{- $_ := set $.variables $name (join "," $pairs) }}
+  {{- else if kindIs "map" $value }}
+    {{- include "quorumor.addSettings" (dict "variables" $.variables "prefix" $name "settings" $value) }}
+  {{- else if not (kindIs "invalid" $value) }}
+    {{- $_ := set $.variables $name (include "quorumor.text" $value) }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* The same for every container of the chart. */}}

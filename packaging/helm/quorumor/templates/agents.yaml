@@ -4,6 +4,18 @@
 {{- if and $isKeymaster (not $group.storage) }}
 {{- fail "keymasters.storage is empty; a keymaster needs a volume for its identity and the cluster's keys" }}
 {{- end }}
+{{- $variables := dict "QUORUMOR_HTTP" ":9947" }}
+{{- if not $isKeymaster }}
+{{- $_ := set $variables "QUORUMOR_INVITATION" "/run/secrets/quorumor/invitation" }}
+{{- end }}
+{{- /* The only keymaster is its own only seed: it would wait for itself. The members find it. */}}
+{{- if not (and $isKeymaster (eq (int $group.replicas) 1)) }}
+{{- $_ := set $variables "QUORUMOR_JOIN" (include "quorumor.seeds" $) }}
+{{- end }}
+{{- include "quorumor.addSettings" (dict "variables" $variables "prefix" "QUORUMOR" "settings" $.Values.settings) }}
+{{- if not (hasSuffix ":9947" $variables.QUORUMOR_HTTP) }}
+{{- fail "the probes and Services use port 9947; remove settings.http" }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -39,8 +51,12 @@ spec:
       labels: {{- include "quorumor.labels" $ | nindent 8 }}
         app.kubernetes.io/component: {{ $role }}
       annotations:
-        checksum/config: {{ $.Values.config | sha256sum | quote }}
-        {{- with $.Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        checksum/config: {{ $.Values.config | default "" | sha256sum | quote }}
+        {{- range $key, $value := $.Values.podAnnotations }}
+        {{- if not (kindIs "invalid" $value) }}
+        {{ $key | quote }}: {{ include "quorumor.text" $value | quote }}
+        {{- end }}
+        {{- end }}
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 20
@@ -63,7 +79,11 @@ spec:
           args:
             - |
               trap 'exit 143' TERM
-              [ -e "$QUORUMOR_DIR/identity" ] || quorumor node init --dir "$QUORUMOR_DIR"
+              if [ ! -e "$QUORUMOR_DIR/identity" ]; then
+                quorumor node init --dir "$QUORUMOR_DIR"
+              elif [ ! -e "$QUORUMOR_DIR/credential" ]; then
+                quorumor node show  # a replaced pod has lost the log with its request
+              fi
               until [ -e "$QUORUMOR_DIR/credential" ]; do sleep 1; done
           volumeMounts:
             - {name: state, mountPath: /var/lib/quorumor}
@@ -87,20 +107,13 @@ spec:
           args: [agent, --config, /etc/quorumor/agent.toml]
           {{- end }}
           env:
-            - {name: QUORUMOR_HTTP, value: ":9947"}
             {{- if $isKeymaster }}
             - name: POD_INDEX
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
-            {{- else }}
-            - {name: QUORUMOR_INVITATION, value: /run/secrets/quorumor/invitation}
             {{- end }}
-            {{- /* The only keymaster is its own only seed: it would wait for itself. The members find it. */}}
-            {{- if not (or (hasKey $.Values.settings "join") (and $isKeymaster (eq (int $group.replicas) 1))) }}
-            - {name: QUORUMOR_JOIN, value: {{ include "quorumor.seeds" $ | quote }}}
-            {{- end }}
-            {{- range $key, $value := $.Values.settings }}
-            - name: QUORUMOR_{{ $key | upper | replace "." "_" }}
-              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- range $variable, $value := $variables }}
+            - name: {{ $variable }}
+              value: {{ $value | quote }}
             {{- end }}
           ports:
             - {name: gossip, containerPort: 7947, protocol: UDP}

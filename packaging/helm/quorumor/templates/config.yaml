@@ -4,4 +4,4 @@ metadata:
   name: {{ include "quorumor.name" . }}
   labels: {{- include "quorumor.labels" . | nindent 4 }}
 data:
-  agent.toml: {{ .Values.config | quote }}
+  agent.toml: {{ .Values.config | default "" | quote }}

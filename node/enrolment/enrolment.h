@@ -1,13 +1,12 @@
-// An agent's first start with an invitation: applies until it is admitted or is refused for good. It runs on the
-// agent's loop and never blocks it.
+// The first start with an invitation, of an agent or an embedded node: applies until it is admitted or is refused for
+// good. It runs on the caller's loop and never blocks it.
 //
 // It applies to the invitation's introducers and to the `join` addresses in turn, one at a time. It reads the
 // invitation's file again before each attempt and before it gives up, so a new invitation needs no restart.
 #pragma once
 
-#include "agent/enrolment/waiting_objects.h"
-#include "agent/settings.h"
 #include "base/failure.h"
+#include "node/api/json/objects.h"
 #include "node/api/log_ring.h"
 #include "services/admission/applicant.h"
 #include "services/admission/token/invitation_token.h"
@@ -25,12 +24,19 @@ namespace quorumor {
 
 class ApplicationStream;
 
+struct EnrolmentOptions {
+  std::string directory{};
+  std::string invitation{};  // a file, or a stream such as "-"; empty: none
+  std::string name{};        // empty: the host name
+  bool bootstrap = false;    // refused, because an invitation is for a running cluster
+};
+
 // This machine's host name as a member's name. It may be invalid.
 std::string own_host_name();
 // True if there is an invitation, and the directory has no credential.
-bool needs_admission(const AgentSettings& settings);
+bool needs_admission(const EnrolmentOptions& options);
 // The invitation's introducers, if the file is still there and the credential has none. A renewal drops them.
-std::vector<std::string> seeds_from_invitation(const AgentSettings& settings);
+std::vector<std::string> seeds_from_invitation(const EnrolmentOptions& options);
 
 class Enrolment {
  public:
@@ -42,10 +48,9 @@ class Enrolment {
     std::function<void(const Fallible<std::optional<Bundle>>& result)> on_over;
   };
 
-  // Reads the invitation, and checks the name and the expiry. Requires: `settings` outlives the result; its `join` may
-  // change.
-  static Fallible<std::unique_ptr<Enrolment>> make(boost::asio::io_context& loop, const AgentSettings& settings,
-                                                   Hooks hooks);
+  // Reads the invitation, and checks the name and the expiry. Requires: `join` outlives the result; it may change.
+  static Fallible<std::unique_ptr<Enrolment>> make(boost::asio::io_context& loop, EnrolmentOptions options,
+                                                   const std::vector<std::string>& join, Hooks hooks);
   ~Enrolment();
   Enrolment(const Enrolment&) = delete;
   Enrolment& operator=(const Enrolment&) = delete;
@@ -55,12 +60,15 @@ class Enrolment {
 
   ClusterId cluster() const noexcept { return token_.cluster(); }
   const std::string& label() const noexcept { return token_.label; }
-  std::string reason() const;
-  api::WaitingStatus status() const;  // without the fields about the process
+  const std::string& name() const noexcept { return name_; }
+  std::string invitation() const;  // its id, as the authority lists it
+  WallTime expires() const;
+  const std::vector<api::Seed>& addresses() const noexcept { return addresses_; }
+  std::string reason() const;  // why the node is not admitted yet; requires: `begin` was called
 
  private:
-  Enrolment(boost::asio::io_context& loop, const AgentSettings& settings, Hooks hooks, InvitationToken token,
-            std::string name);
+  Enrolment(boost::asio::io_context& loop, EnrolmentOptions options, const std::vector<std::string>& join, Hooks hooks,
+            InvitationToken token, std::string name);
   void reread_invitation();
   void list_addresses();
   std::optional<Failure> final_refusal() const;
@@ -70,7 +78,8 @@ class Enrolment {
   void finish(const Fallible<std::optional<Bundle>>& result);
 
   boost::asio::io_context& loop_;
-  const AgentSettings& settings_;
+  EnrolmentOptions options_;
+  const std::vector<std::string>& join_;
   Hooks hooks_;
   InvitationToken token_;
   std::string name_;

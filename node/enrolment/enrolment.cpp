@@ -1,7 +1,7 @@
-#include "agent/enrolment/enrolment.h"
+#include "node/enrolment/enrolment.h"
 
-#include "agent/enrolment/application_stream.h"
 #include "base/duration_text.h"
+#include "node/enrolment/application_stream.h"
 #include "node/io/clock.h"
 #include "node/io/store/state_directory.h"
 #include "pki/files/carried.h"
@@ -70,10 +70,10 @@ std::string waiting_reason(const Applicant& applicant, const std::string& name) 
   return "it gave no valid answer";
 }
 
-Fallible<InvitationToken> read_invitation_for(const AgentSettings& settings, const std::string& name) {
-  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation(settings.invitation));
+Fallible<InvitationToken> read_invitation_for(const EnrolmentOptions& options, const std::string& name) {
+  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation(options.invitation));
   for (const ByteVector& grant : token.grants) {
-    BOOST_OUTCOME_TRYV(check_invited_name(decode_grant(grant).value_or(Grant{}), name, !settings.name.empty()));
+    BOOST_OUTCOME_TRYV(check_invited_name(decode_grant(grant).value_or(Grant{}), name, !options.name.empty()));
   }
   return token;
 }
@@ -99,25 +99,26 @@ std::string own_host_name() {
   return member_name_from(buffer.data());
 }
 
-std::vector<std::string> seeds_from_invitation(const AgentSettings& settings) {
-  if (settings.invitation.empty() || is_stream_place(settings.invitation)) return {};
-  const auto directory = StateDirectory::open(settings.dir);
+std::vector<std::string> seeds_from_invitation(const EnrolmentOptions& options) {
+  if (options.invitation.empty() || is_stream_place(options.invitation)) return {};
+  const auto directory = StateDirectory::open(options.directory);
   if (!directory) return {};
   const auto bundle = directory.value().bundle();
   if (!bundle || !bundle.value() || !bundle.value()->introducers.empty()) return {};
-  const auto token = read_invitation(settings.invitation);
+  const auto token = read_invitation(options.invitation);
   if (!token || token.value().cluster() != bundle.value()->cluster()) return {};
   return token.value().told().addresses;
 }
 
-bool needs_admission(const AgentSettings& settings) {
-  return !settings.invitation.empty() && !may_exist(std::filesystem::path(settings.dir) / "credential");
+bool needs_admission(const EnrolmentOptions& options) {
+  return !options.invitation.empty() && !may_exist(std::filesystem::path(options.directory) / "credential");
 }
 
-Enrolment::Enrolment(boost::asio::io_context& loop, const AgentSettings& settings, Hooks hooks, InvitationToken token,
-                     std::string name)
+Enrolment::Enrolment(boost::asio::io_context& loop, EnrolmentOptions options, const std::vector<std::string>& join,
+                     Hooks hooks, InvitationToken token, std::string name)
     : loop_(loop),
-      settings_(settings),
+      options_(std::move(options)),
+      join_(join),
       hooks_(std::move(hooks)),
       token_(std::move(token)),
       name_(std::move(name)),
@@ -126,12 +127,16 @@ Enrolment::Enrolment(boost::asio::io_context& loop, const AgentSettings& setting
 
 Enrolment::~Enrolment() = default;
 
-Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& loop, const AgentSettings& settings,
-                                                     Hooks hooks) {
-  std::string name = settings.name.empty() ? own_host_name() : member_name_from(settings.name);
-  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation_for(settings, name));
+Fallible<std::unique_ptr<Enrolment>> Enrolment::make(boost::asio::io_context& loop, EnrolmentOptions options,
+                                                     const std::vector<std::string>& join, Hooks hooks) {
+  if (options.bootstrap) {
+    return misuse("--invitation joins a running cluster, and --bootstrap starts a new one; leave one out");
+  }
+  std::string name = options.name.empty() ? own_host_name() : member_name_from(options.name);
+  BOOST_OUTCOME_TRY(InvitationToken token, read_invitation_for(options, name));
   if (const auto expired = find_expiry(token)) return *expired;
-  return std::unique_ptr<Enrolment>(new Enrolment(loop, settings, std::move(hooks), std::move(token), std::move(name)));
+  return std::unique_ptr<Enrolment>(
+      new Enrolment(loop, std::move(options), join, std::move(hooks), std::move(token), std::move(name)));
 }
 
 void Enrolment::begin(const PublicKey& identity) {
@@ -145,14 +150,14 @@ void Enrolment::begin(const PublicKey& identity) {
 
 // A file that cannot be used changes nothing: it may be half written, or be removed because it is a secret.
 void Enrolment::reread_invitation() {
-  if (is_stream_place(settings_.invitation)) return;
-  auto read = read_invitation_for(settings_, name_);
+  if (is_stream_place(options_.invitation)) return;
+  auto read = read_invitation_for(options_, name_);
   const bool is_new = read && read.value().key.public_key() != token_.key.public_key();
   std::string problem = read ? "" : read.error().message;
   if (const auto expired = is_new ? find_expiry(read.value()) : std::nullopt) problem = expired->message;
   if (is_new && hooks_.is_other_pool(read.value().cluster())) problem = "it is for the cluster of another pool";
   if (std::exchange(file_problem_, problem) != problem && !problem.empty()) {
-    hooks_.note(LogLevel::warning, "keeps the invitation " + shown_id(token_) + ", because " + settings_.invitation +
+    hooks_.note(LogLevel::warning, "keeps the invitation " + shown_id(token_) + ", because " + options_.invitation +
                                        " cannot be used: " + problem);
   }
   if (!is_new || !problem.empty()) return;
@@ -162,11 +167,11 @@ void Enrolment::reread_invitation() {
   answer_.clear();
   pause_ = kFirstPause;
   list_addresses();
-  hooks_.note(LogLevel::info, "applies with the new invitation " + shown_id(token_) + " from " + settings_.invitation);
+  hooks_.note(LogLevel::info, "applies with the new invitation " + shown_id(token_) + " from " + options_.invitation);
 }
 
 void Enrolment::list_addresses() {
-  for (const std::vector<std::string>& list : {token_.told().addresses, settings_.join}) {
+  for (const std::vector<std::string>& list : {token_.told().addresses, join_}) {
     for (const std::string& address : list) {
       if (std::ranges::find(addresses_, address, &api::Seed::address) != addresses_.end()) continue;
       addresses_.emplace_back().address = address;
@@ -187,7 +192,7 @@ void Enrolment::attempt_after(Duration pause) {
 }
 
 void Enrolment::attempt() {
-  if (!needs_admission(settings_)) return finish(std::optional<Bundle>());
+  if (!needs_admission(options_)) return finish(std::optional<Bundle>());
   reread_invitation();
   if (const auto refusal = final_refusal()) return finish(*refusal);
   list_addresses();
@@ -231,14 +236,8 @@ std::string Enrolment::reason() const {
   return failed->address + ": no answer yet";
 }
 
-api::WaitingStatus Enrolment::status() const {
-  api::WaitingStatus out;
-  out.cluster = to_hex(cluster());
-  out.label = label();
-  out.name = name_;
-  out.admission = api::Application{shown_id(token_), settings_.invitation, to_text(expiry_of(token_)), reason()};
-  out.seeds = addresses_;
-  return out;
-}
+std::string Enrolment::invitation() const { return shown_id(token_); }
+
+WallTime Enrolment::expires() const { return expiry_of(token_); }
 
 }  // namespace quorumor

@@ -1,4 +1,4 @@
-#include "agent/enrolment/application_stream.h"
+#include "node/enrolment/application_stream.h"
 
 #include "node/io/tls/streams.h"
 #include "pki/files/system_rng.h"

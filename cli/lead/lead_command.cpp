@@ -1,0 +1,175 @@
+#include "cli/lead/lead_command.h"
+
+#include "cli/client/asking.h"
+#include "cli/cluster/scope_options.h"
+#include "cli/common/table.h"
+#include "cli/lead/job.h"
+#include "cli/lead/lease_holder.h"
+#include "cli/lead/process_tree.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <thread>
+
+namespace quorumor {
+namespace {
+
+// A handover takes up to one pause on the old leader, and a few on the new one.
+constexpr std::chrono::milliseconds kLeadPause{150};
+
+struct LeadOptions : LeaseTarget {
+  std::vector<std::string> command;
+};
+
+int report_not_started(const std::string& program, int error) {
+  report(fail("cannot run '" + program + "': " + std::strerror(error) +
+              (exit_code_of_start(error) == 127 ? "; give a program and its arguments as separate words" : "")));
+  return exit_code_of_start(error);
+}
+
+class Lead {
+ public:
+  explicit Lead(const LeadOptions& options) : dir_(options.dir), command_(options.command), holder_(options) {}
+
+  Fallible<int> run() {
+    while (ending_signal() == 0) {
+      BOOST_OUTCOME_TRYV(refuse_read_only_socket());
+      const LeaseStep step = holder_.step(true);
+      const std::string id = step.grant ? holder_.leader_id() : "";
+      if (step.grant && !id.empty()) {
+        const auto code = run_command(*step.grant, id);
+        holder_.release();
+        if (!code) return code.error();
+        if (const std::optional<int> last = code.value()) return *last;
+      } else if (!step.grant) {
+        if (step.is_deposed) holder_.release();
+        say("waiting for the lease: " + step.reason);
+      }
+      std::this_thread::sleep_for(kLeadPause);
+    }
+    holder_.release();
+    return 128 + ending_signal();
+  }
+
+ private:
+  using Kind = GuardMessage::Kind;
+
+  // That socket shows the lease but never grants it. The agent may start later, so this asks until it has answered.
+  Fallible<void> refuse_read_only_socket() {
+    if (has_admin_socket_) return success();
+    auto client = AdminClient::connect(dir_);
+    if (!client) return success();
+    client.value().set_patience(std::chrono::seconds{1});
+    const auto answer = client.value().request("GET", "/v1/commands");
+    has_admin_socket_ = answer.has_value();
+    if (answer || answer.error().message.find("the read-only socket does not") == std::string::npos) return success();
+    return misuse(dir_ + " has the read-only socket, which grants no lease; give the node's directory");
+  }
+
+  void say(const std::string& state) {
+    if (state != std::exchange(said_, state)) report(fail(printable(state)));
+  }
+
+  Launch launch_for(const LeaseGrant& grant, const std::string& id) const {
+    return {command_,
+            {{"QUORUMOR_VIEW", grant.view},
+             {"QUORUMOR_VIEW_TOKEN", std::to_string(grant.token)},
+             {"QUORUMOR_LEADER", grant.leader},
+             {"QUORUMOR_LEADER_ID", id},
+             {"QUORUMOR_PREVIOUS_LEADER", holder_.previous_leader()},
+             {"QUORUMOR_IS_LEADER", "true"}}};
+  }
+
+  // Returns when no process of the command is left: with the exit code of `lead`, or empty to wait for the lease again.
+  Fallible<std::optional<int>> run_command(const LeaseGrant& grant, const std::string& id) {
+    say("holding the lease (view " + grant.view + ", token " + std::to_string(grant.token) + "); starting the command");
+    Job job;
+    BOOST_OUTCOME_TRYV(job.start(launch_for(grant, id), grant.deadlines));
+    renewal_ = grant.renewal;
+    miss_.clear();
+    is_stopping_ = false;
+    for (;;) {
+      BOOST_OUTCOME_TRY(const auto message, job.next_message(pause()));
+      if (!message) {
+        if (!is_stopping_) keep_lease(job);
+      } else if (message->kind == Kind::exited || (message->kind == Kind::stopped && ending_signal() != 0)) {
+        if (!has_failed_to_start_) say("the command ended with exit code " + std::to_string(message->number));
+        return std::optional<int>(message->number);
+      } else if (message->kind == Kind::stopped) {
+        return std::optional<int>();
+      } else {
+        take_notice(*message);
+      }
+    }
+  }
+
+  // Until the next look at the lease. A renewal that is due has just been missed.
+  std::chrono::milliseconds pause() const {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(renewal_ - boot_time());
+    return left.count() > 0 ? std::min(left, kLeadPause) : kLeadPause / 2;
+  }
+
+  void keep_lease(const Job& job) {
+    const LeaseStep step = holder_.step(boot_time() >= renewal_);
+    miss_ = step.reason;
+    if (step.grant) {
+      job.renew(step.grant->deadlines);
+      renewal_ = step.grant->renewal;
+    } else if (step.is_deposed) {
+      job.stop();
+      is_stopping_ = true;
+      say("stopping the command: " + step.reason);
+    }
+  }
+
+  void take_notice(const GuardMessage& message) {
+    if (message.kind == Kind::not_started) {
+      has_failed_to_start_ = true;
+      report_not_started(command_.front(), message.number);
+    } else if (message.kind == Kind::stuck) {
+      say("a process of the command survives SIGKILL and may outlast the lease; run `lead` as the command's user");
+    } else if (!std::exchange(is_stopping_, true)) {
+      say("stopping the command: the lease was not renewed in time" + (miss_.empty() ? "" : ": " + miss_));
+    }
+  }
+
+  std::string dir_;
+  std::vector<std::string> command_;
+  LeaseHolder holder_;
+  std::string said_;
+  BootTime renewal_{};
+  std::string miss_;  // why the last renewal failed
+  bool is_stopping_ = false, has_failed_to_start_ = false, has_admin_socket_ = false;
+};
+
+Fallible<int> lead(const LeadOptions& o) {
+  if (const int error = find_program(o.command.front())) return report_not_started(o.command.front(), error);
+  // A wrong path is a mistake, but an agent that does not run yet is not.
+  if (std::error_code ignored; !std::filesystem::is_directory(o.dir, ignored)) {
+    BOOST_OUTCOME_TRYV(AdminClient::connect(o.dir));
+  }
+  BOOST_OUTCOME_TRYV(adopt_orphans());
+  forward_signals();
+  return Lead(o).run();
+}
+
+}  // namespace
+
+void add_lead_command(CLI::App& app, Chosen& chosen) {
+  const auto o = add_question<LeadOptions>(app, chosen, "lead",
+                                           "Run a command only while this node holds the leader's lease", lead);
+  CLI::App* const command = app.get_subcommand("lead")->positionals_at_end();
+  add_scope_options(command, o->role, o->zone);
+  command->add_option("COMMAND", o->command, "The program and its arguments, after --")->required();
+  command->footer(
+      "Example: quorumor lead --dir NODEDIR --role db -- ./report --daily\n"
+      "Run it on every member that may lead. The command gets the fencing token in QUORUMOR_VIEW_TOKEN.\n"
+      "Before the lease ends, the command and its children get SIGTERM, then SIGKILL, and `lead` waits again.\n"
+      "Signals are forwarded; while `lead` waits, SIGHUP ends it.\n"
+      "The command keeps standard input, but has no controlling terminal and dumps no core.\n"
+      "If the command ends by itself, `lead` exits with its code: 128+N after signal N, 126 or 127 if it cannot run.");
+}
+
+}  // namespace quorumor

@@ -1,0 +1,114 @@
+#include "cli/render/follower.h"
+
+#include "base/text.h"
+#include "base/utf8.h"
+#include "cli/common/answer.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+namespace quorumor::render {
+namespace {
+
+constexpr Duration kLookPause = 250ms;
+constexpr int kPauseFactor = 10;  // times the length of a look, so that a long member list does not occupy the agent
+constexpr Duration kLookPauseMax = 5s;
+constexpr Duration kRetryPauseMax = 30s;
+constexpr std::size_t kWarningsMax = 65'536;
+
+void tell(const std::string& line) { std::fprintf(stderr, "quorumor: %s\n", valid_utf8(one_line(line)).c_str()); }
+
+}  // namespace
+
+Fallible<Listing> list_once(AgentReader& reader, const Lister& lister) {
+  for (;;) {
+    BOOST_OUTCOME_TRY(const std::optional<Snapshot> snapshot, reader.look());
+    if (snapshot) {
+      Listing out = lister.list(*snapshot);
+      for (const std::string& problem : out.problems) warn(problem);
+      return out;
+    }
+    std::this_thread::sleep_for(kLookPause);
+  }
+}
+
+Entries entries_of(const Listing& listing) {
+  Entries out;
+  out.reserve(listing.entries.size());
+  for (const Entry& entry : listing.entries) out.push_back(&entry);
+  return out;
+}
+
+void Follower::Retry::on_failure() {
+  at_ = Steady::now() + pause_;
+  pause_ = std::min(2 * pause_, kRetryPauseMax);
+}
+
+Fallible<void> Follower::run_once() {
+  BOOST_OUTCOME_TRY(const Listing listing, list_once(reader_, lister_));
+  BOOST_OUTCOME_TRY(const Published published, publisher_.publish(entries_of(listing)));
+  announce(published);
+  return publisher_.finish();
+}
+
+void Follower::run() {
+  for (;;) {
+    const Steady::time_point begun = Steady::now();
+    const Fallible<std::optional<Snapshot>> seen = reader_.look();
+    const Duration pause = std::clamp<Duration>(kPauseFactor * (Steady::now() - begun), kLookPause, kLookPauseMax);
+    if (!seen) {
+      if (!std::exchange(is_agent_away_, true)) warn("the file stays as it is: " + seen.error().message);
+    } else if (const std::optional<Snapshot>& snapshot = seen.value()) {
+      if (std::exchange(is_agent_away_, false)) tell("the agent is ready, and the file follows it");
+      on_listing(lister_.list(*snapshot));
+    }
+    run_command();
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+void Follower::on_listing(const Listing& listing) {
+  for (const std::string& problem : listing.problems) warn_once(problem);
+  const Entries members = entries_of(listing);
+  const Steady::time_point now = Steady::now();
+  if (std::string content = publisher_.content(members); content != content_) {
+    content_ = std::move(content);
+    changed_at_ = now;
+    waiting_since_ = waiting_since_.value_or(now);
+    write_retry_ = {};
+  }
+  if (waiting_since_ && now - changed_at_ < pacing_.quiet && now - *waiting_since_ < pacing_.delay_max) return;
+  waiting_since_.reset();
+  if (!write_retry_.is_due()) return;
+  const Fallible<Published> published = publisher_.publish(members);
+  if (!published || !published.value().rejected.empty()) write_retry_.on_failure();
+  if (published) announce(published.value());
+  if (!published && !is_write_failing_) warn("the file stays as it is: " + published.error().message);
+  is_write_failing_ = !published;
+}
+
+void Follower::announce(const Published& published) {
+  for (const auto& [member, reason] : published.rejected) warn_once("member " + member + " is left out: ", reason);
+  if (!published.has_changed) return;
+  tell("wrote " + publisher_.file().path().string() + " with " + std::to_string(published.members) +
+       (published.members == 1 ? " member" : " members"));
+  command_retry_ = {};
+}
+
+void Follower::run_command() {
+  if (!command_retry_.is_due()) return;
+  const Fallible<void> done = publisher_.finish();
+  if (!done) command_retry_.on_failure();
+  if (!done && !is_command_failing_) warn(done.error().message + "; it is tried again until it succeeds");
+  if (done && is_command_failing_) tell("--exec has succeeded");
+  is_command_failing_ = !done;
+}
+
+void Follower::warn_once(const std::string& key, const std::string& detail) {
+  if (warned_.size() == kWarningsMax) warned_.clear();
+  if (warned_.insert(key).second) warn(key + detail);
+}
+
+}  // namespace quorumor::render

@@ -1,0 +1,44 @@
+// Selects the members for a template, and turns what they say into its values.
+//
+//  * A value that is refused counts as missing. A member that lacks a value which the template would print is left out,
+//    so one member never keeps the others from being listed.
+//  * Under a shared secret a name can have two live holders. Then neither is listed, whatever the template prints:
+//    otherwise any member could take over another's traffic. A replaced machine is listed once the old one has failed.
+//  * An address must mean the member on this machine too, so loopback and link-local addresses are refused.
+#pragma once
+
+#include "cli/cluster/members_view.h"
+#include "cli/render/agent_reader.h"
+#include "cli/render/template.h"
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace quorumor::render {
+
+struct Selection {
+  MemberFilter filter;
+  bool all = false;  // also members that are not usable, unless they have left or are evicted
+  Values options;    // service, domain, and perhaps port
+};
+
+struct Listing {
+  std::vector<Entry> entries;      // sorted by name and id
+  std::set<std::string> problems;  // one line for each value or member that is left out
+};
+
+class Lister {
+ public:
+  // Requires: `form` outlives this object.
+  Lister(const Template& form, Selection selection) : form_(form), selection_(std::move(selection)) {}
+
+  Listing list(const Snapshot& snapshot) const;
+
+ private:
+  const Template& form_;
+  Selection selection_;
+};
+
+}  // namespace quorumor::render

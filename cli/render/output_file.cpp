@@ -1,0 +1,100 @@
+#include "cli/render/output_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <string>
+
+namespace quorumor::render {
+namespace {
+
+Failure cannot(const char* what, const std::filesystem::path& path) {
+  const std::string reason = std::strerror(errno);
+  return fail("cannot " + std::string(what) + " " + path.string() + ": " + reason);
+}
+
+bool write_whole(const Descriptor& file, std::string_view content) {
+  while (!content.empty()) {
+    const ssize_t written = ::write(file.get(), content.data(), content.size());
+    if (written < 0 && errno != EINTR) return false;
+    if (written > 0) content.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return ::fsync(file.get()) == 0;
+}
+
+bool copy_access(const Descriptor& file, const struct stat& from) {
+  struct stat own {};
+  if (::fstat(file.get(), &own) != 0) return false;
+  const bool has_owner = own.st_uid == from.st_uid && own.st_gid == from.st_gid;
+  return (has_owner || ::fchown(file.get(), from.st_uid, from.st_gid) == 0) &&
+         ::fchmod(file.get(), from.st_mode & 0777) == 0;
+}
+
+}  // namespace
+
+std::filesystem::path OutputFile::beside(const std::filesystem::path& path, const char* suffix) {
+  return folder_of(path) / ("." + path.filename().string() + "." + suffix);
+}
+
+Fallible<OutputFile> OutputFile::open(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::path whole = std::filesystem::absolute(path, error);  // a command may change its directory
+  if (error) return fail(path.string() + ": " + error.message());
+  const bool is_other = may_exist(whole) && !is_regular_file(std::filesystem::symlink_status(whole, error));
+  if (!is_directory(folder_of(whole), error)) {
+    return fail("--out: there is no directory " + folder_of(path).string() + " that this user can use; make it first");
+  }
+  if (is_other || !whole.has_filename()) {
+    return misuse("--out: " + path.string() + " is a link, a directory or a device; give the path of a plain file");
+  }
+  const std::string busy = "another process renders " + path.string() + "; stop that one first";
+  BOOST_OUTCOME_TRY(FileLock lock, FileLock::acquire(beside(whole, "lock"), busy));
+  return OutputFile(std::move(whole), std::move(lock));
+}
+
+bool OutputFile::holds(std::string_view content) const {
+  const auto read = read_file(path_, content.size(), Privacy::open);
+  if (!read) return false;
+  const std::optional<ByteVector>& present = read.value();
+  return present && as_text(*present) == content;
+}
+
+Fallible<void> OutputFile::stage(std::string_view content) const {
+  discard();
+  struct stat old {};
+  const bool replaces = ::lstat(path_.c_str(), &old) == 0 && S_ISREG(old.st_mode);
+  const std::filesystem::path staged = staged_path();
+  Descriptor file(::open(staged.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, replaces ? 0600 : 0644));
+  if (!file.is_open()) return cannot("write", staged);
+  if (replaces && !copy_access(file, old)) {
+    return fail(cannot("keep the owner of", path_).message + "; give it to this user and one of its groups");
+  }
+  if (!write_whole(file, content) || !file.close()) return cannot("write", staged);
+  return success();
+}
+
+void OutputFile::discard() const { ::unlink(staged_path().c_str()); }
+
+Fallible<void> OutputFile::commit() const {
+  const std::filesystem::path staged = staged_path();
+  if (std::rename(staged.c_str(), path_.c_str()) != 0) return cannot("replace", path_);
+  sync_folder(folder_of(path_));  // if this fails, a crash may bring back the old file, which is then replaced again
+  return success();
+}
+
+Fallible<void> OutputFile::set_pending() const {
+  if (is_pending()) return success();
+  return write_file_atomically(beside(path_, "pending"), {}, Privacy::open);
+}
+
+Fallible<void> OutputFile::clear_pending() const {
+  const std::filesystem::path mark = beside(path_, "pending");
+  if (::unlink(mark.c_str()) != 0 && errno != ENOENT) return cannot("remove", mark);
+  return success();
+}
+
+}  // namespace quorumor::render

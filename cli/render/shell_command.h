@@ -1,0 +1,15 @@
+// Runs the commands of --test and --exec.
+#pragma once
+
+#include "base/failure.h"
+
+#include <filesystem>
+#include <string>
+
+namespace quorumor::render {
+
+// Runs `command` in /bin/sh, with `file` in $QUORUMOR_FILE, and kills it after a minute. The error says how it ended,
+// and has the end of its output.
+Fallible<void> run_shell(const std::string& command, const std::filesystem::path& file);
+
+}  // namespace quorumor::render

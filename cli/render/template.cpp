@@ -1,0 +1,217 @@
+#include "cli/render/template.h"
+
+#include "base/suggest.h"
+#include "base/text.h"
+#include "base/typed_text.h"
+#include "base/utf8.h"
+
+#include <kainjow/mustache.hpp>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+namespace quorumor::render {
+namespace {
+
+namespace mustache = kainjow::mustache;
+using Component = mustache::component<std::string>;
+
+constexpr std::size_t kDepthMax = 16;
+
+enum class Kind { list, option, member_text, member_flag };
+
+struct Name {
+  std::string_view text;  // if it ends in a dot, a key follows
+  Kind kind;
+};
+
+constexpr Name kNames[] = {{"members", Kind::list},          {"leader", Kind::list},
+                           {"service", Kind::option},        {"port", Kind::option},
+                           {"domain", Kind::option},         {"name", Kind::member_text},
+                           {"id", Kind::member_text},        {"host", Kind::member_text},
+                           {"address", Kind::member_text},   {"target", Kind::member_text},
+                           {"zone", Kind::member_text},      {"tags.", Kind::member_text},
+                           {"state.", Kind::member_text},    {"checks.", Kind::member_flag},
+                           {"roles.", Kind::member_flag},    {"usable", Kind::member_flag},
+                           {"is_leader", Kind::member_flag}, {"last", Kind::member_flag}};
+
+std::optional<Kind> kind_of(std::string_view name) {
+  for (const Name& known : kNames) {
+    const bool has_key = name.starts_with(known.text) && name != known.text && name.find(' ') == std::string_view::npos;
+    if (known.text.ends_with('.') ? has_key : name == known.text) return known.kind;
+  }
+  return std::nullopt;
+}
+
+std::string unknown_name(const std::string& name) {
+  constexpr std::size_t kShownMax = 64;
+  std::vector<std::string> words;
+  for (const Name& known : kNames) words.push_back(std::string(known.text) + (known.text.ends_with('.') ? "KEY" : ""));
+  const std::string shown(utf8_start(name, kShownMax));
+  const auto near = suggest(shown, words);
+  return "there is no value '" + shown + "'; " + (near ? "did you mean '" + *near + "'?" : "use " + comma_list(words));
+}
+
+// As the library's context, but a dot is part of a name, and there are no partials.
+class FlatContext final : public mustache::basic_context<std::string> {
+ public:
+  void push(const mustache::data* data) override { stack_.push_back(data); }
+  void pop() override { stack_.pop_back(); }
+  const mustache::data* get(const std::string& name) const override {
+    for (const mustache::data* const level : stack_) {
+      if (const mustache::data* const value = level->get(name)) return value;
+    }
+    return nullptr;
+  }
+  const mustache::data* get_partial(const std::string& /*name*/) const override { return nullptr; }
+
+ private:
+  std::vector<const mustache::data*> stack_;
+};
+
+mustache::data object_of(const Values& values) {
+  mustache::data out;
+  for (const auto& [name, value] : values) out.set(name, mustache::data(value));
+  return out;
+}
+
+std::string with_unix_line_ends(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text.substr(i, 2) != "\r\n") out += text[i];
+  }
+  return out;
+}
+
+}  // namespace
+
+// Walks the library's parse tree, and fills in the template's fields.
+class Template::Checker {
+ public:
+  Checker(Template& out, std::string origin) : out_(out), origin_(std::move(origin)) {}
+
+  Fallible<void> run() {
+    FlatContext context;
+    mustache::context_internal<std::string> state(context);
+    Component root;
+    std::string error;
+    const mustache::parser<std::string> parser(out_.source_, state, root, error);
+    if (error.empty()) return check_children(root);
+    constexpr std::string_view kAt = " at ";  // each message ends with an offset
+    const std::size_t at = std::min(error.rfind(kAt), error.size());
+    const auto offset = parse_unsigned<std::size_t>(error.substr(std::min(at + kAt.size(), error.size())));
+    return problem(offset.value_or(0), error.substr(0, at) + "; write {{NAME}}, or {{#NAME}} and later {{/NAME}}");
+  }
+
+ private:
+  Failure problem(std::size_t offset, const std::string& what) const {
+    const auto line = std::ranges::count(std::string_view(out_.source_).substr(0, offset), '\n') + 1;
+    return misuse(origin_ + ":" + std::to_string(line) + ": " + what);
+  }
+
+  bool is_in_member() const {
+    return std::ranges::any_of(inside_,
+                               [](const Section& s) { return !s.is_inverted && kind_of(s.name) == Kind::list; });
+  }
+
+  Fallible<void> check_children(const Component& parent) {
+    using enum mustache::tag_type;
+    for (const Component& child : parent.children) {
+      const mustache::tag_type type = child.tag.type;
+      if (type == unescaped_variable || type == partial) {
+        return problem(child.position, "every value is escaped, and there are no partials; write {{NAME}}");
+      }
+      if (type == comment) {
+        BOOST_OUTCOME_TRYV(read_comment(child));
+      } else if (type == variable || child.tag.is_section_begin()) {
+        BOOST_OUTCOME_TRYV(check_tag(child));
+      }
+    }
+    return success();
+  }
+
+  Fallible<void> read_comment(const Component& comment) {
+    constexpr std::string_view kFormat = "format:";
+    const std::string text = word_from(comment.tag.name);
+    if (!text.starts_with(kFormat)) return success();
+    if (trim(std::string_view(text).substr(kFormat.size())) != "json") {
+      return problem(comment.position, "write {{! format: json }}, or no format for a file of plain words");
+    }
+    out_.format_ = Format::json;
+    return success();
+  }
+
+  Fallible<void> check_tag(const Component& part) {
+    const std::string& name = part.tag.name;
+    const auto kind = kind_of(name);
+    if (!kind) return problem(part.position, unknown_name(name));
+    const bool is_of_member = kind == Kind::member_text || kind == Kind::member_flag;
+    if (is_of_member && !is_in_member()) {
+      return problem(part.position, "'" + name + "' belongs to a member; put it inside {{#members}} or {{#leader}}");
+    }
+    if (kind == Kind::list && is_in_member()) {
+      return problem(part.position, "'" + name + "' is inside a member's section; move it out, or use is_leader");
+    }
+    out_.names_.insert(name);
+    if (!part.tag.is_section_begin()) {
+      if (kind == Kind::member_text) out_.printed_.push_back({name, inside_});
+      if (kind == Kind::member_text || kind == Kind::option) return success();
+      return problem(part.position, "'" + name + "' has no text; write {{#" + name + "}}...{{/" + name + "}}");
+    }
+    if (inside_.size() == kDepthMax)
+      return problem(part.position, "sections are nested too deeply; use 16 levels at most");
+    inside_.push_back({name, part.tag.type == mustache::tag_type::section_begin_inverted});
+    BOOST_OUTCOME_TRYV(check_children(part));
+    inside_.pop_back();
+    return success();
+  }
+
+  Template& out_;
+  std::string origin_;
+  std::vector<Section> inside_;
+};
+
+Fallible<Template> Template::parse(std::string_view source, const std::string& origin) {
+  Template out;
+  if (source.size() > kSizeMax) return misuse(origin + " is too large; a template has 32 KiB at most");
+  const std::optional<std::string> saved = saved_text(source);
+  out.source_ = with_unix_line_ends(saved.value_or(""));
+  if (!saved || !is_printable_utf8(out.source_)) return misuse(origin + " is not plain text; save it as UTF-8");
+  BOOST_OUTCOME_TRYV(Checker(out, origin).run());
+  if (!out.names_.contains("members") && !out.names_.contains("leader")) {
+    return misuse(origin + " is no template, because it lists no member; add {{#members}}...{{/members}}");
+  }
+  return out;
+}
+
+std::optional<std::string> Template::missing_in(const Values& member) const {
+  const auto is_entered = [&member](const Section& section) {
+    if (section.name == "leader") return section.is_inverted || member.contains("is_leader");
+    const bool is_own = kind_of(section.name) != Kind::list && kind_of(section.name) != Kind::option;
+    return !is_own || section.name == "last" || member.contains(section.name) != section.is_inverted;
+  };
+  for (const Printed& value : printed_) {
+    if (!member.contains(value.name) && std::ranges::all_of(value.inside, is_entered)) return value.name;
+  }
+  return std::nullopt;
+}
+
+std::string Template::expand(const Values& options, const Entries& members) const {
+  mustache::data root = object_of(options);
+  mustache::data list(mustache::data::type::list);
+  for (const Entry* const entry : members) {
+    mustache::data member = object_of(entry->values);
+    if (entry->values.contains("is_leader")) root.set("leader", member);
+    if (entry == members.back()) member.set("last", mustache::data(true));
+    list.push_back(member);
+  }
+  root["members"] = std::move(list);
+  FlatContext context;
+  context.push(&root);
+  mustache::mustache parsed(source_);
+  parsed.set_custom_escape([](const std::string& escaped) { return escaped; });
+  return parsed.render(context);
+}
+
+}  // namespace quorumor::render

@@ -1,0 +1,148 @@
+// The group `quorumor root`, with the signers' commands `show` and `sign`.
+#include "cli/root/root_commands.h"
+
+#include "cli/common/answer.h"
+#include "cli/common/path_option.h"
+#include "cli/common/value_options.h"
+#include "cli/root/succession_view.h"
+#include "pki/authority_key.h"
+#include "pki/handover.h"
+#include "pki/succession/term_plan.h"
+
+#include <unistd.h>
+#include <boost/json/value.hpp>
+
+#include <algorithm>
+#include <iostream>
+
+namespace quorumor {
+namespace {
+
+struct RootSignOptions {
+  std::string file, key, out, digest, passphrase_file;
+  bool json = false;
+};
+
+Fallible<int> show_succession(const RootSignOptions& o) {
+  BOOST_OUTCOME_TRY(const SuccessionPtr order, read_succession(o.file));
+  return print_answer(o.json, succession_text(*order) + "\n" + succession_next_step(*order, o.file),
+                      succession_json(*order));
+}
+
+// Without --digest and without a terminal there is nobody to ask.
+Fallible<void> confirm_succession(const RootSignOptions& o, const Succession& order) {
+  if (!o.digest.empty()) {
+    const auto digest = array_from_hex<sizeof(Digest)>(o.digest);
+    if (!digest) return misuse("--digest takes the 64 hexadecimal digits that `quorumor root propose` printed");
+    if (*digest == order.head().digest()) return success();
+    return fail(input_name(o.file) + " has another digest, so it is not the proposer's order; nothing was signed");
+  }
+  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return success();
+  std::cerr << succession_text(order) << "\nCompare the digest with the proposer's. Sign this order? [y/N] "
+            << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (answer == "y" || answer == "Y" || answer == "yes") return success();
+  return fail("nothing was signed");
+}
+
+Fallible<int> sign_succession(const RootSignOptions& o) {
+  if (o.file == kStandardStream && o.passphrase_file == kStandardStream) {
+    return misuse("only one of FILE and --passphrase-file can be '-', standard input");
+  }
+  if (o.key.ends_with(".pub")) return misuse("--key takes the private key; give its file, which has no .pub");
+  BOOST_OUTCOME_TRY(const SuccessionPtr before, read_succession(o.file));
+  const CarriedOut place{!o.out.empty()            ? o.out
+                         : is_stream_place(o.file) ? std::string(kStandardStream)
+                                                   : o.file,
+                         true};
+  BOOST_OUTCOME_TRYV(confirm_succession(o, *before));
+  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
+  BOOST_OUTCOME_TRY(const SigningKey key, open_key_at(o.key, KeyRole::root, passphrase));
+  const SuccessionPtr order = add_root_signature(*before, key);
+  if (!order) {
+    return fail("the key " + to_hex(key.public_key()) + " is not in the root that must sign " + input_name(o.file) +
+                "; `quorumor root show FILE` lists that root's keys");
+  }
+  BOOST_OUTCOME_TRYV(check_succession_place(place.place, order.get()));
+  BOOST_OUTCOME_TRY(const Finish finish, stage_carried(place, kSuccessionKind, order->file()));
+  BOOST_OUTCOME_TRYV(finish());
+  const bool is_new = order->order().signatures.size() > before->order().signatures.size();
+  boost::json::object out = succession_json(*order);
+  out["order"] = place.place;
+  return print_answer_beside(place, o.json,
+                             succession_text(*order) + (is_new ? "\nSigned" : "\nThis key had signed already") +
+                                 ". If anything above is wrong, do not pass " +
+                                 (place.is_standard() ? "the order" : place.place) + " on.\n" +
+                                 succession_next_step(*order, place.place),
+                             out);
+}
+
+void add_root_signing(CLI::App* group, Chosen& chosen) {
+  const char* const kOrder = "The order from `quorumor root propose` ('-': standard input)";
+  auto* c = group->add_subcommand("show", "Check an order for a new term, and show everything that it says");
+  auto o = std::make_shared<RootSignOptions>();
+  add_path(c, "FILE", o->file, kOrder)->required();
+  c->footer("Example:\n  quorumor root show order.txt");
+  run_with(c, o, chosen, show_succession);
+
+  c = group->add_subcommand("sign", "Show an order for a new term, and add one root key's signature");
+  o = std::make_shared<RootSignOptions>();
+  add_path(c, "FILE", o->file, kOrder)->required();
+  add_path(c, "--key", o->key, "The root key's file, or its PKCS#11 URI")->required();
+  add_path(c, "--passphrase-file", o->passphrase_file,
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  c->add_option("--digest", o->digest,
+                "Sign only the order with this digest, from the proposer (default: ask on a terminal)");
+  add_path(c, "--out", o->out, "Where to write the signed order ('-': standard output; default: FILE itself)");
+  c->footer("Example:\n  quorumor root sign order.txt --key alice --passphrase-file pass.txt");
+  run_with(c, o, chosen, sign_succession);
+}
+
+}  // namespace
+
+Fallible<SuccessionPtr> read_succession(const std::string& place) {
+  BOOST_OUTCOME_TRY(const auto content, read_carried(place, kSuccessionBytesMax));
+  return open_succession(content, input_name(place));
+}
+
+Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order) {
+  if (place == kStandardStream) return success();
+  BOOST_OUTCOME_TRYV(check_names_file(place));
+  if (may_exist(folder_of(place) / "identity")) {
+    return fail(place + " is in a node's directory; give --out a file elsewhere");
+  }
+  if (!may_exist(place)) return success();
+  const auto content = read_carried(place, kSuccessionBytesMax);
+  const SuccessionPtr held = content ? Succession::decode(content.value()) : nullptr;
+  if (!held) return fail(place + " exists and is not an order for a new term; give --out another name");
+  const auto survives = [&](const RootSignature& one) {
+    return signed_order != nullptr && signed_order->head().digest() == held->head().digest() &&
+           std::ranges::count(signed_order->order().signatures, one.key, &RootSignature::key) > 0;
+  };
+  if (std::ranges::all_of(held->order().signatures, survives)) return success();
+  return fail(place + " has signatures that would be lost; give --out another name");
+}
+
+void add_root_commands(CLI::App& app, Chosen& chosen) {
+  auto* group = app.add_subcommand("root", "Replace a cluster's authority, with a root of offline keys");
+  group->require_subcommand(0, 1);
+  group->footer(
+      "Example, to name a root while the authority is safe:\n"
+      "  quorumor root keygen --key alice\n"
+      "  quorumor authority root --threshold 2 alice.pub bob.pub carol.pub --authority ~/authority --dir "
+      "/var/lib/quorumor\n"
+      "And to begin a new term, with a new authority:\n"
+      "  quorumor root propose --planned --authority ~/authority --from /var/lib/quorumor --new-authority "
+      "~/authority-2 --out order.txt\n"
+      "  quorumor root sign order.txt --key alice\n"
+      "  quorumor root sign order.txt --key bob\n"
+      "  quorumor succeed order.txt --dir /var/lib/quorumor");
+  add_root_keys(group, chosen);
+  add_root_publish(group, chosen);
+  add_root_propose(group, chosen);
+  add_root_signing(group, chosen);
+  add_succeed_command(app, chosen);
+}
+
+}  // namespace quorumor

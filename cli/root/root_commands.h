@@ -1,0 +1,31 @@
+// Shared by the files that implement `quorumor root ...`, `quorumor authority root` and `quorumor succeed`.
+#pragma once
+
+#include "cli/common/run_with.h"
+#include "services/succession/order/succession.h"
+
+#include <string>
+#include <vector>
+
+namespace quorumor {
+
+void add_root_commands(CLI::App& app, Chosen& chosen);     // root, and succeed
+void add_root_keys(CLI::App* group, Chosen& chosen);       // keygen | fingerprint
+void add_root_publish(CLI::App* group, Chosen& chosen);    // publish
+void add_root_propose(CLI::App* group, Chosen& chosen);    // propose
+void add_succeed_command(CLI::App& app, Chosen& chosen);   // succeed
+void add_authority_root(CLI::App* group, Chosen& chosen);  // authority root
+
+inline constexpr std::string_view kSuccessionKind = "SUCCESSION";  // of its text block
+
+// `word`: 64 hexadecimal digits, or a file with them.
+Fallible<PublicKey> read_public_key(const std::string& word);
+// `option` names the threshold in messages.
+Fallible<Root> read_root(const std::vector<std::string>& words, std::size_t threshold, const std::string& option);
+// Reads a file or "-", and checks it with open_succession.
+Fallible<SuccessionPtr> read_succession(const std::string& place);
+// Refuses to replace any file but an order whose signatures `signed_order` has too, so that a mistyped path destroys
+// nothing. `signed_order`: nullptr for a new proposal.
+Fallible<void> check_succession_place(const std::string& place, const Succession* signed_order);
+
+}  // namespace quorumor

@@ -1,0 +1,185 @@
+#include "cli/root/succession_view.h"
+
+#include "base/duration_text.h"
+#include "cli/authority/authority_commands.h"
+#include "cli/client/admin_views.h"
+#include "cli/common/table.h"
+#include "node/api/cluster_options.h"
+
+#include <boost/json/value.hpp>
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr std::size_t kOrderTitleWidth = 15;
+
+std::string order_line(const std::string& title, const std::string& value) {
+  return padded(title, kOrderTitleWidth) + value + "\n";
+}
+
+Credential listed_credential(const Succession::Listed& member) {
+  return decode_credential(content_of(member.record)).value();
+}
+
+std::vector<Credential> credentials_by_name(const Succession& succession) {
+  std::vector<Credential> out;
+  out.reserve(succession.members().size());
+  for (const Succession::Listed& member : succession.members()) out.push_back(listed_credential(member));
+  std::ranges::sort(out, {}, &Credential::name);
+  return out;
+}
+
+ViewPtr ordered_view(const Succession& succession) {
+  const auto order = decode_view_order(succession.first_view());
+  return order ? order->view : nullptr;
+}
+
+std::vector<std::string> names_by_rank(const AgreedView& view) {
+  std::vector<ViewMember> members = view.members;
+  std::ranges::sort(members, {}, &ViewMember::rank);
+  return api::list_of(members, [](const ViewMember& member) { return member.name; });
+}
+
+bool has_signed(const Succession& succession, std::size_t key) {
+  return std::ranges::any_of(succession.order().signatures, [key](const RootSignature& one) { return one.key == key; });
+}
+
+std::string root_summary(const Root& root) { return to_hex(root.fingerprint()) + ", " + root.to_string() + " keys"; }
+
+std::string roots_text(const Succession& succession) {
+  const Root& signers = succession.head().signers();
+  std::string out = order_line("signing root", root_summary(signers));
+  for (std::size_t i = 0; i < signers.keys.size(); ++i) {
+    out += order_line("", to_hex(signers.keys[i]) + (has_signed(succession, i) ? "  has signed" : ""));
+  }
+  const Root& next = succession.term().root;
+  if (next == signers) return out + order_line("next root", "the same");
+  out += order_line("NEW ROOT", root_summary(next));
+  for (const PublicKey& key : next.keys) out += order_line("", to_hex(key));
+  return out;
+}
+
+std::string parameters_text(const ClusterParameters& p) {
+  return std::string(suite_text(p.suite)) + ", defense " + (p.defense ? "on" : "OFF") +
+         (p.path_attacker ? " against an on-path attacker" : "") + ", beta " + beta_text(p.beta_ppm) + ", epsilon 1e-" +
+         std::to_string(p.epsilon_exponent) + ", at least " + std::to_string(p.min_interval_s) + " s apart (floor " +
+         std::to_string(p.interval_floor_s) + " s)";
+}
+
+std::string first_view_text(const ViewPtr& view) {
+  if (!view) return order_line("first view", "none");
+  const char* const voting = view->voting == Voting::named ? "named voters" : "all members vote";
+  return order_line("first view", to_string(view->number) + ", " + voting + ", beta " + beta_text(view->beta_ppm) +
+                                      " (" + std::to_string(view->liars) + " liars), lease " +
+                                      to_text(Duration{view->lease})) +
+         order_line("", "by rank: " + comma_list(names_by_rank(*view)));
+}
+
+std::string draws_text(const Credential& c) {
+  if (!c.draws) return "-";
+  return to_hex(Bytes(c.draws->tip).first(4)) + " from hour " + std::to_string(c.draws->first.value);
+}
+
+boost::json::object root_json(const Root& root) {
+  return {{"fingerprint", to_hex(root.fingerprint())},
+          {"threshold", root.threshold},
+          {"keys", to_array(api::list_of(root.keys, [](const PublicKey& key) { return to_hex(key); }))}};
+}
+
+boost::json::object listed_json(const Credential& c) {
+  boost::json::object out{{"name", c.name},
+                          {"id", to_hex(c.id)},
+                          {"key", to_hex(c.identity)},
+                          {"zone", c.zone},
+                          {"roles", to_array(c.roles)},
+                          {"serial", std::to_string(c.serial.value)},
+                          {"not_before", to_text(c.not_before)},
+                          {"not_after", to_text(c.not_after)}};
+  if (c.draws) {
+    out["first_draw"] = std::to_string(c.draws->first.value);
+    out["draw_tip"] = to_hex(c.draws->tip);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string listed_members_text(const Succession& succession) {
+  std::vector<Row> rows;
+  for (const Credential& c : credentials_by_name(succession)) {
+    rows.push_back({c.name, text(c.zone), text(c.roles), to_hex(c.identity), to_hex(c.id), text(c.serial.value),
+                    to_text(c.not_before), to_text(c.not_after), draws_text(c)});
+  }
+  return "Members that stay: " + text(rows.size()) + "\n" +
+         render_table({"NAME", "ZONE", "ROLES", "KEY", "ID", "SERIAL", "VALID FROM", "VALID UNTIL", "DRAWS"}, rows);
+}
+
+std::string succession_text(const Succession& succession) {
+  const SuccessionHead& head = succession.head();
+  const SuccessionOrder& order = succession.order();
+  std::string out = order_line("cluster", head.label + " (" + to_hex(head.cluster()) + ")");
+  for (std::uint32_t number = 1; number < order.term.number; ++number) {
+    out += order_line("term " + text(number), "had the authority " + to_hex(head.term(number).authority));
+  }
+  out += order_line("term " + text(order.term.number),
+                    std::string(order.is_planned ? "planned" : "AFTER A LEAK") + ", proposed at " + to_text(order.at));
+  out += order_line("new authority", to_hex(order.term.authority)) + roots_text(succession);
+  out += order_line("features", comma_list(feature_names(order.term.features)));
+  out += order_line("epochs", parameters_text(order.parameters)) + first_view_text(ordered_view(succession));
+  return out + order_line("digest", to_hex(head.digest())) + "\n" + listed_members_text(succession);
+}
+
+boost::json::object succession_json(const Succession& succession) {
+  const SuccessionHead& head = succession.head();
+  const SuccessionOrder& order = succession.order();
+  const ClusterParameters& p = order.parameters;
+  boost::json::array members, signed_by, former;
+  for (const Credential& c : credentials_by_name(succession)) members.emplace_back(listed_json(c));
+  for (const RootSignature& one : order.signatures) signed_by.emplace_back(to_hex(head.signers().keys[one.key]));
+  for (std::uint32_t number = 1; number < order.term.number; ++number) {
+    former.emplace_back(to_hex(head.term(number).authority));
+  }
+  boost::json::object out;
+  out["label"] = head.label;
+  out["cluster"] = to_hex(head.cluster());
+  out["term"] = order.term.number;
+  out["planned"] = order.is_planned;
+  out["at"] = to_text(order.at);
+  out["digest"] = to_hex(head.digest());
+  out["authority"] = to_hex(order.term.authority);
+  out["former_authorities"] = std::move(former);
+  out["root"] = root_json(head.signers());
+  out["signed_by"] = std::move(signed_by);
+  out["next_root"] = root_json(order.term.root);
+  out["features"] = to_array(feature_names(order.term.features));
+  out["epochs"] = boost::json::object{{"suite", suite_text(p.suite)},
+                                      {"defense", p.defense},
+                                      {"path_attacker", p.path_attacker},
+                                      {"beta", beta_text(p.beta_ppm)},
+                                      {"epsilon", "1e-" + std::to_string(p.epsilon_exponent)},
+                                      {"interval_min_s", p.min_interval_s},
+                                      {"interval_floor_s", p.interval_floor_s}};
+  out["first_view"] = nullptr;
+  if (const ViewPtr view = ordered_view(succession)) {
+    out["first_view"] = boost::json::object{{"view", to_string(view->number)},
+                                            {"voting", view->voting == Voting::named ? "named" : "everybody"},
+                                            {"beta", beta_text(view->beta_ppm)},
+                                            {"lease_ms", view->lease.count()},
+                                            {"members", to_array(names_by_rank(*view))}};
+  }
+  out["members"] = std::move(members);
+  return out;
+}
+
+std::string succession_next_step(const Succession& succession, const std::string& place) {
+  const std::size_t held = succession.order().signatures.size(), needed = succession.head().signers().threshold;
+  const std::string file = place == kStandardStream ? "FILE" : shell_word(place);
+  const std::string count = "Signatures: " + text(held) + ", and the root needs " + text(needed) + ". ";
+  if (held >= needed) return count + "Carry it out at any member:\n  quorumor succeed " + file + " --dir NODEDIR\n";
+  return count + "Each signer compares the digest with the proposer's, and runs:\n  quorumor root sign " + file +
+         " --key KEY\n";
+}
+
+}  // namespace quorumor

@@ -1,0 +1,178 @@
+// How a node moves to the term of a new authority (docs/protocol/succession.md).
+//
+// The rule is that nothing which an earlier term signed counts. So this file keeps what the order lists, and drops the
+// rest: it has no list of things that a thief may have done.
+#include "node/core/impl.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/table/floor_record.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+// False if the former term has evicted the member, or has made it use a serial that is not below the new one. A listed
+// member then comes back with its next claim, like a newcomer.
+bool is_untouched(const Member& member, const Succession::Listed& listed) noexcept {
+  if (!member.core || member.state == MemberState::evicted) return false;
+  const bool is_out = is_revoked(member) || speaks_revoked(member) || is_force_left(member);
+  return !is_out && std::max(member.core->core.at.serial, member.evidence().evicted_through()) < listed.serial;
+}
+
+HeldCredential credential_of(const Succession::Listed& listed) {
+  return {decode_credential(content_of(listed.record)).value(), to_vector(listed.record)};
+}
+
+}  // namespace
+
+bool NodeCore::Impl::must_ask_for_term() const {
+  const Credential held = state.self->credential->whole();
+  const bool lacks_feature = !has_all(state.software.features(), state.verdicts.features());
+  const bool is_stopped =
+      lacks_feature || state.verdicts.is_evicted(held.id, held.identity, held.serial) || state.verdicts.is_void(held);
+  return terms.next() || (is_stopped && state.authorities.trusted_root());
+}
+
+void NodeCore::Impl::ask_for_term() {
+  state.silent = true;
+  terms.set_waiting(true);
+  connections.open_while_silent(true);
+  term_courier.begin_asking();
+  if (terms.next()) terms.write_credential();
+}
+
+void NodeCore::Impl::stop_asking_for_term() {
+  terms.set_waiting(false);
+  connections.open_while_silent(false);
+  connections.drop(state.id());
+  state.silent = !has_all(state.software.features(), state.verdicts.features());
+  term_courier.stop_asking();
+  start();
+}
+
+void NodeCore::Impl::keep_listed_members(const Succession& succession) {
+  const std::string reason = "its credential has ended with term " + std::to_string(succession.term().number - 1);
+  for (Member* const member : std::vector<Member*>(state.table.all())) {
+    if (member == state.self) continue;
+    const auto* const listed = succession.find(member->id(), member->credential->credential.identity);
+    if (listed != nullptr && is_untouched(*member, *listed)) {
+      if (member->renewal() != nullptr) member->dossier.own().renewal.reset();
+      member->credential = credential_of(*listed);
+      state.contacts.on_restart(*member);
+      transitions.judge_copies(*member);
+      state.services.tell(&Service::on_credential, *member, false);
+      transitions.names().on_credential(*member);
+      continue;
+    }
+    if (std::ranges::binary_search(succession.members(), member->id(), {}, &Succession::Listed::id)) {
+      term_courier.remember(*member);
+      // Another key has spoken under this id, and its events must not hide those of the owner.
+      if (listed == nullptr && member->core && !member->has_former_claim()) deliveries.forget(member->id());
+    }
+    if (listed == nullptr && (member->is_live() || member->state == MemberState::unreachable)) {
+      member->own_evidence().learn_eviction(Serial{std::numeric_limits<std::uint64_t>::max()});
+      transitions.on_verdict(*member, reason);
+    }
+    if (member->state != MemberState::unknown) {
+      state.event(Event::Kind::member_forgotten, *member,
+                  listed != nullptr ? "until it returns in the new term" : to_string(member->state));
+    }
+    erase(*member);
+  }
+}
+
+// The members that the former term has admitted must not keep the quorums large.
+void NodeCore::Impl::count_only_listed(const Succession& succession) {
+  state.persisted_basis = std::min(state.policy->basis(), succession.members().size());
+  state.census = Census();
+  state.policy.reset();
+  state.adapt_policy();
+  transitions.standing().forget_absences();
+}
+
+void NodeCore::Impl::enter_term(const Succession& succession) {
+  connections.drop(state.id());
+  settle();
+
+  state.authorities = succession.head().authorities();
+  state.verdicts = Verdicts(succession.term().features);
+  state.floors = {};
+  state.members_told = 0;
+  state.rejoins = state.rejoins || state.joined;
+  state.joined = false;  // until this node has the new term's key
+  state.synced_with.clear();
+  keep_listed_members(succession);
+  state.self->credential = credential_of(*succession.find(state.id(), state.identity.public_key()));
+  state.queue.keep_at_most(0);
+
+  state.ring.give_way_to(Keyring(state.authorities.term_id()));
+  state.grafts = {};
+  state.pace = {};
+  state.provisional = {};
+  state.foreign = {};
+  count_only_listed(succession);
+
+  forget_silence();
+  state.services.tell(&Service::on_term, succession);
+  each(*this, [](auto& m) {
+    if constexpr (requires { m.on_term(); }) m.on_term();
+  });
+  state.effects.post(RecordHeld{RumorKind::credential, state.id()});
+
+  writer.floors.clear();
+  writer.whole_bytes = 0;
+  state.snapshot_dirty = true;
+  snapshot_at = state.now;
+  if (terms.is_waiting()) stop_asking_for_term();
+}
+
+// The chain is provisional: this node may have been cut off from members that have a first epoch already.
+void NodeCore::Impl::begin_term_epoch() {
+  if (!state.draws.link(state.self->credential->whole().draws, state.wall_now())) {
+    return term_courier.postpone_first_epoch();
+  }
+  begin_first_epoch(terms.present()->order().parameters, static_cast<std::uint32_t>(state.live));
+  state.out.push(Persist{Persist::What::ring, std::exchange(is_first_epoch, false), state.ring.serialize()});
+  ring_written = state.ring.version();
+  writes_term_epoch = true;
+}
+
+// Nothing was sent if the write has failed, so this node may sign another first epoch later.
+void NodeCore::Impl::on_term_epoch_written(bool on_disk) {
+  if (!on_disk) {
+    state.ring.give_way_to(Keyring(state.authorities.term_id()));
+    return term_courier.postpone_first_epoch();
+  }
+  settle();
+  state.provisional.start_over(state.now);
+  joiner.set_joined("began the first epoch of term " + std::to_string(state.authorities.term().number));
+}
+
+// For a node that stopped after it had written its new credential, and before it had written its members.
+void NodeCore::Impl::carry_over(Snapshot& snapshot) {
+  if (state.authorities.term().number == 1) return;
+  const auto is_former_self = [this](const SnapshotRecord& record) {
+    if (is_floor_record(record) || !is_signed_record(record.credential)) return false;
+    const auto credential = decode_credential(content_of(record.credential));
+    return credential && credential.value().id == state.id() &&
+           !verify_credential(state.authorities, content_of(record.credential), signature_of(record.credential));
+  };
+  if (std::ranges::none_of(snapshot.members, is_former_self)) return;
+  snapshot.floors.clear();
+  snapshot.absences.clear();
+  if (terms.present()) count_only_listed(*terms.present());
+  snapshot.live_peak = static_cast<std::uint32_t>(state.persisted_basis);
+  std::vector<SnapshotRecord> kept;
+  for (SnapshotRecord& record : snapshot.members) {
+    if (!terms.present() || is_floor_record(record) || !is_signed_record(record.credential)) continue;
+    const auto former = decode_credential(content_of(record.credential));
+    const auto* const listed = former ? terms.present()->find(former.value().id, former.value().identity) : nullptr;
+    if (listed != nullptr) kept.push_back({to_vector(listed->record), std::move(record.core), std::move(record.body)});
+  }
+  snapshot.members = std::move(kept);
+}
+
+}  // namespace quorumor

@@ -1,0 +1,1 @@
+quorumor_room(node/enrolment COLD LINKS quorumor_node_api)

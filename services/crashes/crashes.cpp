@@ -1,0 +1,301 @@
+#include "services/crashes/crashes.h"
+
+#include "membership/detect/probes.h"
+#include "membership/parts/sampler.h"
+#include "membership/spread/zones.h"
+#include "membership/streams/channels.h"
+#include "services/crashes/crash_hint.h"
+#include "services/crashes/crash_hints.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+// A node's own limit is the lower one, so that hints which the network has delayed stay within the receiver's.
+constexpr Rate kCrashHintsRate{1, 1s, 48}, kOwnCrashHintsRate{1, 2s, 32};
+constexpr Budget kCrashBudgets[] = {{"crash_hints", budgets::always<kCrashHintsRate>}};
+constexpr MessageRule kCrashMessages[] = {{kCrashHintMessage, &kCrashBudgets[0]}};
+// Anybody can forge an ICMP error, and finding its member costs a pass over the table.
+constexpr Rate kLookupsRate{20, 1s, 64};
+
+// Liars must not make this node exceed a member's limits on pings or relays, or its probes would go unanswered.
+Rate inquiry_rate(const Config& config) { return {1, 60 * config.probe_interval, 3}; }
+
+}  // namespace
+
+constexpr ServiceDeclaration Crashes::kDeclaration{.name = "crashes",
+                                                   .make = make_service<Crashes>,
+                                                   .counters = kCrashCounters,
+                                                   .settings = kCrashSettings};
+constexpr ServiceDeclaration CrashHints::kDeclaration{.name = "crash-hints",
+                                                      .make = make_service<CrashHints>,
+                                                      .messages = kCrashMessages,
+                                                      .budgets = kCrashBudgets};
+
+Crashes::Crashes(const ServiceHost& host)
+    : s_(host),
+      transitions_(host.transitions),
+      sender_(host.sender),
+      counters_(host.own_counters),
+      is_enabled_(fails_early(host.config)) {}
+
+bool Crashes::is_on() const noexcept { return is_enabled_ && s_.joined && !s_.leaving; }
+
+// --- processes ---
+
+const Crashes::Process& Crashes::process_of(const Member& member) const noexcept {
+  static const Process kNone{};
+  const Process& process = processes_[member];
+  return member.core && process.generation == member.core->core.at.generation ? process : kNone;
+}
+
+Crashes::Process& Crashes::own_process(const Member& member) {
+  Process& process = processes_.own(member);
+  const Generation generation = member.core->core.at.generation;
+  if (process.generation != generation) process = {.generation = generation, .is_restarted = process.is_restarted};
+  return process;
+}
+
+bool Crashes::is_refusing(const Member& member) const noexcept {
+  const auto inquiry = std::ranges::find(inquiries_, member.id(), &Inquiry::member);
+  return inquiry != inquiries_.end() && inquiry->refused_at;
+}
+
+bool Crashes::is_watching(const Member& member) const noexcept {
+  const Process& process = process_of(member);
+  return is_on() && links_.is_linked(member.id()) && (process.by_udp.is_ip() || process.by_tcp.is_ip());
+}
+
+void Crashes::on_start() { links_.start(s_.services.channels().connections()); }
+
+// Thousands of hidden members would all dial the same few public ones.
+void Crashes::on_call_end() { links_.set_dialling(is_on() && s_.reach.relays.empty()); }
+
+void Crashes::on_member(const Member& member) {
+  links_.on_member(member);
+  if (!member.unanswering && has_crashed(member)) own_process(member).has_crashed = false;
+}
+
+void Crashes::on_restart(const Member& member) {
+  links_.on_member(member);
+  if (is_enabled_) processes_.own(member) = {.is_restarted = true};
+}
+
+// A new process pings all members. Its address is proven already, so nothing else would ping it before its turn in the
+// probe cycle.
+void Crashes::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
+  if (!is_enabled_) return;
+  const bool is_direct = from && from->is_ip();
+  if (message.kind == MessageKind::ping && is_direct && processes_[sender].is_restarted) {
+    own_process(sender).is_restarted = false;
+    if (s_.contacts[sender].proven == from) s_.services.probes().ping(sender, Sender::bare(from));
+  }
+  if (message.kind != MessageKind::ack) return;
+  on_answer(sender);
+  if (!is_direct || process_of(sender).by_udp == *from) return;
+  if (!s_.services.probes().proves(sender, *from, message.sequence)) return;
+  Process& process = own_process(sender);
+  process.by_udp = *from;
+  process.is_restarted = false;
+}
+
+void Crashes::on_effect(const Effect& effect) {
+  if (const auto* const result = std::get_if<ProbeResult>(&effect)) return on_probed(*result);
+  if (std::holds_alternative<SessionKeySwitched>(effect)) return links_.reopen();
+  if (const auto* const changed = std::get_if<BodyChanged>(&effect)) {
+    if (const Member* const member = s_.table.find(changed->member)) links_.on_member(*member);
+  } else if (const auto* const ended = std::get_if<StreamEnded>(&effect); ended != nullptr && ended->succeeded) {
+    // A sync proves an address without a ping.
+    Member* const peer = is_enabled_ && ended->purpose != StreamPurpose::probe ? s_.table.find(ended->peer) : nullptr;
+    const bool is_untried = peer != nullptr && is_peer(s_, *peer) && !process_of(*peer).by_udp.is_ip();
+    if (is_untried && is_plainly_reached(s_, *peer)) s_.services.probes().ping(*peer, Sender::bare());
+  } else if (const auto* const answered = std::get_if<DialAnswered>(&effect); answered != nullptr && is_enabled_) {
+    const Member* const member = s_.table.find(answered->member);
+    if (member != nullptr && member->core) own_process(*member).by_tcp = answered->at;
+  }
+}
+
+// --- what starts an inquiry ---
+
+Crashes::Inquiry* Crashes::inquiry_about(const NodeId& member) noexcept {
+  const auto found = std::ranges::find(inquiries_, member, &Inquiry::member);
+  return found != inquiries_.end() ? &*found : nullptr;
+}
+
+// Empty if the inquiry's question no longer stands. A router refuses on behalf of a hidden member that still runs.
+Member* Crashes::subject_of(const Inquiry& inquiry) const {
+  Member* const member = s_.table.find(inquiry.member);
+  const bool is_open = is_on() && member != nullptr && member->is_live() && !member->is_failed() &&
+                       member->core->core.at.generation == inquiry.generation && is_plainly_reached(s_, *member);
+  return is_open ? member : nullptr;
+}
+
+bool Crashes::may_inquire(const Member& member) {
+  const Process& process = process_of(member);
+  return (process.by_udp.is_ip() || process.by_tcp.is_ip()) && inquiries_.size() < kInquiriesMax &&
+         inquiry_about(member.id()) == nullptr && subject_of({member.id(), process.generation}) != nullptr;
+}
+
+void Crashes::inquire(const Member& member) {
+  ++counters_["crash_inquiries"];
+  inquiries_.push_back({member.id(), member.core->core.at.generation, s_.now});
+}
+
+void Crashes::inquire_on_hearsay(const Member& member) {
+  if (may_inquire(member) && own_process(member).hearsay.take(s_.now, inquiry_rate(s_.config))) inquire(member);
+}
+
+void Crashes::on_link_lost(const NodeId& peer) {
+  const Member* const member = s_.table.find(peer);
+  if (member == nullptr || !may_inquire(*member)) return;
+  if (own_process(*member).losses.take(s_.now, inquiry_rate(s_.config))) inquire(*member);
+}
+
+MessageResult Crashes::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
+  const auto hint = decode_crash_hint(message.payload);
+  if (!hint) return MessageResult::unexpected;
+  Member* const subject = s_.table.find(hint->member);
+  if (subject == nullptr || subject == s_.self || !subject->core) return MessageResult::taken;
+  const auto& core = subject->core->core;
+  if (core.at.generation > hint->generation || core.leaving) {  // the sender has missed a restart or a leave
+    Message& answer = sender_.blank(MessageKind::want);
+    answer.rumors.push_back({RumorKind::core, subject->core->record, {}});
+    sender_.send(sender, answer, Sender::bare());
+  } else if (core.at.generation == hint->generation) {
+    inquire_on_hearsay(*subject);
+    Inquiry* const inquiry = s_.without.own_refusals ? inquiry_about(hint->member) : nullptr;
+    if (inquiry != nullptr) on_own_refusal(*inquiry, *subject, &Process::by_udp);
+  }
+  return MessageResult::taken;
+}
+
+void Crashes::on_refused(const Endpoint& to, Bytes quote) {
+  if (!is_on()) return;
+  const auto is_quoted = [&](const ByteArray<kQuoteBytes>& ping) {
+    return s_.without.refusal_quotes ||
+           (quote.size() >= ping.size() && std::ranges::equal(ping, quote.first(ping.size())));
+  };
+  for (Inquiry& inquiry : inquiries_) {
+    Member* const member = subject_of(inquiry);
+    if (member == nullptr || process_of(*member).by_udp != to) continue;
+    if (std::ranges::any_of(inquiry.quotes, is_quoted)) on_own_refusal(inquiry, *member, &Process::by_udp);
+    return;
+  }
+  if (!lookups_.take(s_.now, kLookupsRate)) return;
+  for (const Member* const member : s_.table.all()) {
+    if (processes_[*member].by_udp == to) inquire_on_hearsay(*member);
+  }
+}
+
+// Outside an inquiry, nothing suggests a crash. So the refusal may be a new firewall's, and later ones must not count.
+void Crashes::on_dial_refused(const NodeId& peer, const Endpoint& at) {
+  Member* const member = s_.table.find(peer);
+  if (member == nullptr || process_of(*member).by_tcp != at) return;
+  Inquiry* const inquiry = inquiry_about(peer);
+  if (inquiry != nullptr) return on_own_refusal(*inquiry, *member, &Process::by_tcp);
+  own_process(*member).by_tcp = {};
+}
+
+void Crashes::on_test_connected(const NodeId& peer) {
+  if (const Member* const member = s_.table.find(peer)) on_answer(*member);
+}
+
+// A refusal that has proved false was a firewall's. That address counts again once it has answered again.
+void Crashes::on_answer(const Member& member) {
+  const Inquiry* const inquiry = inquiry_about(member.id());
+  if (inquiry == nullptr) return;
+  if (inquiry->refusing != nullptr) own_process(member).*inquiry->refusing = {};
+  end_inquiry(member.id());
+}
+
+// --- an inquiry ---
+
+// The pauses double. The first ping may come before the kernel has closed the dying process's UDP socket.
+void Crashes::ping(Inquiry& inquiry, Member& member) {
+  const Process process = process_of(member);
+  const auto address = endpoint_of(s_, member);
+  if (inquiry.pings == 1 && address == process.by_tcp) links_.test(member, process.by_tcp);
+  inquiry.due = s_.now + s_.services.get<Zones>().probe_timeout(member) * (1 << inquiry.pings) / 8;
+  ++inquiry.pings;
+  if (!address || !s_.services.probes().ping(member, Sender::bare(address)) || address != process.by_udp) return;
+  const auto* const sent = std::get_if<Transmit>(&s_.out.list().back());
+  if (sent == nullptr || sent->to != process.by_udp || sent->datagram.size() < kQuoteBytes) return;
+  std::ranges::copy(sent->datagram.first(kQuoteBytes), inquiry.quotes.emplace_back().begin());
+}
+
+void Crashes::on_timer() {
+  links_.on_timer();
+  std::erase_if(inquiries_, [this](const Inquiry& inquiry) {
+    return s_.now >= inquiry.due &&
+           (inquiry.pings == kPingsMax || inquiry.refused_at || subject_of(inquiry) == nullptr);
+  });
+  for (Inquiry& inquiry : inquiries_) {
+    if (s_.now >= inquiry.due) ping(inquiry, *subject_of(inquiry));
+  }
+}
+
+std::optional<Instant> Crashes::next_deadline() const {
+  std::optional<Instant> next = links_.next_deadline();
+  for (const Inquiry& inquiry : inquiries_) keep_earlier(next, inquiry.due);
+  return next;
+}
+
+void Crashes::on_own_refusal(Inquiry& inquiry, Member& member, Endpoint Process::*refusing) {
+  if (inquiry.refused_at || subject_of(inquiry) == nullptr) return;
+  if (s_.without.crash_probes) return conclude(member);
+  if (!s_.services.probes().begin(member, ProbeKind::crash)) return;
+  ++counters_["crash_refusals"];
+  inquiry.refused_at = s_.now;
+  inquiry.refusing = refusing;
+  inquiry.due = s_.now + 4 * s_.services.get<Zones>().probe_timeout(member);  // the probe ends well before
+  if (refusing == &Process::by_udp) links_.test(member, process_of(member).by_udp);
+  hint_others(member);
+}
+
+// The draws alone would miss a member in one of thirty clusters. The ring of ids reaches it.
+void Crashes::hint_others(const Member& subject) {
+  if (!own_hints_.take(s_.now, kOwnCrashHintsRate)) return;
+  const auto fits = [&](const Member& m) {
+    return &m != &subject && is_peer(s_, m) && !m.is_failed() && m.body && has_all(m.body->features, kProtocol3);
+  };
+  Member* next = nullptr;
+  for (Member* const m : s_.table.all()) {
+    if (fits(*m) && (next == nullptr || links_.comes_before(m->id(), next->id()))) next = m;
+  }
+  if (next == nullptr) return;
+  const auto count = static_cast<std::size_t>(std::bit_width(s_.live));
+  Sampler::Drawn receivers =
+      s_.sampler.draw(s_.table.all(), count, [&](const Member& m) { return &m != next && fits(m); });
+  receivers.push_back(next);
+  const auto bytes = encode_crash_hint({subject.id(), subject.core->core.at.generation});
+  for (Member* const receiver : receivers) {
+    Message& hint = sender_.blank(kCrashHintMessage);
+    hint.payload = bytes;
+    sender_.send(*receiver, hint, Sender::bare());
+  }
+}
+
+void Crashes::on_probed(const ProbeResult& result) {
+  const Inquiry* const inquiry = result.kind == ProbeKind::crash ? inquiry_about(result.target) : nullptr;
+  if (inquiry == nullptr || !inquiry->refused_at) return;
+  Member* const member = subject_of(*inquiry);
+  if (member == nullptr || !result.over) return end_inquiry(result.target);
+  const bool is_silent = !result.answered && s_.contacts[*member].last_heard <= *inquiry->refused_at;
+  is_silent ? conclude(*member) : on_answer(*member);
+}
+
+void Crashes::conclude(Member& member) {
+  end_inquiry(member.id());
+  ++counters_["early_failures"];
+  own_process(member).has_crashed = true;
+  transitions_.on_failed(member, kReason);
+}
+
+void Crashes::end_inquiry(const NodeId& member) {
+  std::erase_if(inquiries_, [&](const Inquiry& inquiry) { return inquiry.member == member; });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,121 @@
+// Early failure: marks a member as failed within about a probe timeout if its process has ended on a machine that still
+// runs (docs/protocol/crashes.md). The kernel of that machine closes the connections, and refuses datagrams and dials.
+//
+//  * A closed connection (idle_links.h), an ICMP error and another member's hint prove nothing. Each only starts an
+//    *inquiry*: a few pings, and a dial if the first has no result.
+//  * A refusal counts only at an address where the member's present process has answered this node by that protocol,
+//    so a firewall that always rejects causes none. An ICMP error must quote one of the inquiry's pings.
+//  * After a refusal of its own, a node hints others and probes the member directly, through relays and by a dial.
+//    The member has failed if none gets an answer. A paused or overloaded process refuses nothing, and keeps its time.
+//  * The member's state does not change, and nobody is accused.
+//
+// An attacker can still: fail a paused member early, if it is on the path; use up a node's inquiries about a member, so
+// that this node finds a crash only at the usual time. Bound: kInquiriesMax inquiries, and one entry for each member.
+#pragma once
+
+#include "base/gcra.h"
+#include "services/crashes/idle_links.h"
+
+#include <boost/container/static_vector.hpp>
+
+#include <vector>
+
+namespace quorumor {
+
+inline constexpr ConfigKey kCrashSettings[] = {
+    {"early_failure", 1, 0, 1,
+     "Whether this node marks a member as failed within a second when the member's machine refuses connections and "
+     "datagrams, because its process has ended. Set it to false on all nodes if a quick restart after a crash must "
+     "not run the member-failed and member-join handlers."}};
+
+inline bool fails_early(const Config& config) noexcept { return kCrashSettings[0].read(config) != 0; }
+
+inline constexpr ServiceCounter kCrashCounters[] = {
+    {"crash_inquiries", "Members that this node pinged after a closed connection, an ICMP error or a crash hint."},
+    {"crash_refusals", "Inquiries in which the member's address refused this node."},
+    {"early_failures", "Members that this node marked as failed after such a refusal."},
+};
+
+class Crashes final : public Service, public IdleLinks::Listener {
+ public:
+  static const ServiceDeclaration kDeclaration;
+  static constexpr const char* kReason = "its address refuses this node, and it answers no ping";
+  static constexpr std::size_t kInquiriesMax = 64;
+  static constexpr std::size_t kPingsMax = 6;     // of one inquiry, because kernels limit the rate of ICMP errors
+  static constexpr std::size_t kQuoteBytes = 48;  // the start of a ping, which includes ciphertext
+
+  explicit Crashes(const ServiceHost& host);
+
+  // The member has failed early, and has neither answered nor restarted since.
+  bool has_crashed(const Member& member) const noexcept { return process_of(member).has_crashed; }
+  // The member has refused this node, and the probe that follows is under way.
+  bool is_refusing(const Member& member) const noexcept;
+  // A refusal by the member would count, and a connection would tell this node of its end.
+  bool is_watching(const Member& member) const noexcept;
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  void on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) override;
+  void on_refused(const Endpoint& to, Bytes quote) override;
+  void on_member(const Member& member) override;
+  void on_restart(const Member& member) override;
+  void on_erase(const Member& member) override { links_.on_member(member); }
+  void on_effect(const Effect& effect) override;
+  void on_start() override;
+  void on_gap() override { inquiries_.clear(); }
+  void on_timer() override;
+  void on_call_end() override;
+  std::optional<Instant> next_deadline() const override;
+
+ private:
+  // What this node knows of one process of a member.
+  struct Process {
+    Generation generation{};
+    Gcra hearsay{}, losses{};
+    Endpoint by_udp{}, by_tcp{};  // where it has answered
+    bool is_restarted = false;    // and has not been pinged since
+    bool has_crashed = false;
+  };
+  struct Inquiry {  // NOLINT(bugprone-exception-escape): moving a static_vector of bytes cannot throw
+    NodeId member{};
+    Generation generation{};
+    Instant due{};  // of the next ping
+    std::size_t pings = 0;
+    boost::container::static_vector<ByteArray<kQuoteBytes>, kPingsMax> quotes{};  // of those to Process::by_udp
+    std::optional<Instant> refused_at{};
+    Endpoint Process::*refusing = nullptr;  // the address, once it has refused
+  };
+
+  void on_link_lost(const NodeId& peer) override;
+  void on_dial_refused(const NodeId& peer, const Endpoint& at) override;
+  void on_test_connected(const NodeId& peer) override;
+
+  bool is_on() const noexcept;
+  const Process& process_of(const Member& member) const noexcept;
+  Process& own_process(const Member& member);
+  Member* subject_of(const Inquiry& inquiry) const;
+  Inquiry* inquiry_about(const NodeId& member) noexcept;
+  bool may_inquire(const Member& member);
+  void inquire(const Member& member);
+  void inquire_on_hearsay(const Member& member);
+  void ping(Inquiry& inquiry, Member& member);
+  void on_own_refusal(Inquiry& inquiry, Member& member, Endpoint Process::*refusing);
+  void on_answer(const Member& member);
+  void hint_others(const Member& subject);
+  void on_probed(const ProbeResult& result);
+  void conclude(Member& member);
+  void end_inquiry(const NodeId& member);
+
+  Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesTable, ReadsContacts, UsesSampler, ReadsAblation,
+        ReadsLive, ReadsJoined, ReadsLeaving, UsesOutputs, UsesServices>
+      s_;
+  Transitions& transitions_;
+  Sender& sender_;
+  OwnCounters<kCrashCounters> counters_;
+  bool is_enabled_;
+  IdleLinks links_{s_, *this};
+  PerMember<Process> processes_{s_.table};
+  std::vector<Inquiry> inquiries_;
+  Gcra own_hints_, lookups_;
+};
+
+}  // namespace quorumor

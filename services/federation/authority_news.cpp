@@ -1,0 +1,98 @@
+// Revocations and changes of term, of this pool and of accepted ones.
+#include "services/federation/federation.h"
+#include "services/federation/operations.h"
+#include "services/succession/terms.h"
+
+namespace quorumor {
+namespace {
+
+constexpr Duration kPoolAlarmPause = 10min;
+
+}  // namespace
+
+// --- accepted pools ---
+
+void Federation::on_revocations(const Event& event) {
+  using Kind = TrustedPools::OrderNews::Kind;
+  const auto envelope = decode_envelope(event.data());
+  if (!envelope) return;
+  const TrustedPools::OrderNews news = pools_.take_orders(*envelope);
+  if (news.kind == Kind::refused) ++counters_["forwarded_refused"];
+  if (news.kind == Kind::unfollowed) on_unfollowed(envelope->pool, news.term, event.name);
+  if (news.kind == Kind::followed) {
+    const TrustedPools::Pool& pool = *pools_.find(envelope->pool);
+    unfollowed_.erase(envelope->pool);
+    sites_.forget_reports(envelope->pool);
+    s_.event(kPoolTermNotice, *s_.self,
+             "the pool " + pool.given.name + " is in term " + std::to_string(news.term) + ", with the authority " +
+                 to_hex(Bytes(pool.authorities.term().authority).first(8)) + "; its earlier ones no longer count");
+  }
+  if (pools_.take_revocations(*envelope) || news.kind == Kind::followed) {
+    s_.out.push(Persist{file_slot_, false, pools_.file()});
+  }
+}
+
+// The line has no fingerprint to copy, because a thief may have made the orders.
+void Federation::on_unfollowed(PoolTag pool, std::uint32_t term, const std::string& gateway) {
+  Unfollowed& stated = unfollowed_[pool];
+  stated.term = term;
+  stated.until = s_.now + kEventTtlMax;
+  if (s_.now < stated.alarm_at) return;
+  stated.alarm_at = s_.now + kPoolAlarmPause;
+  s_.event(kPoolAlarm, *s_.self,
+           gateway + " says that the pool " + pools_.find(pool)->given.name + " has a new authority (term " +
+               std::to_string(term) + "), but this node still believes the former one; " + kPinRootAdvice);
+}
+
+std::vector<SiteView> Federation::sites() const {
+  std::vector<SiteView> out = sites_.views();
+  for (SiteView& view : out) {
+    const auto stated = unfollowed_.find(pool_tag(view.cluster));
+    if (stated != unfollowed_.end() && s_.now < stated->second.until) view.unfollowed_term = stated->second.term;
+  }
+  return out;
+}
+
+// --- this pool ---
+
+// What this node knows of accepted pools stays, because this pool's authority has signed none of it.
+void Federation::on_term(const Succession& /*succession*/) {
+  pools_.on_own_term(s_.authorities);
+  sites_.clear();
+  agreed_.clear();
+  backlog_.clear();
+  begin_catch_up();
+}
+
+// --- for a gateway ---
+
+std::map<PoolTag, AuthorityVersion> Federation::revocation_versions() const {
+  std::map<PoolTag, AuthorityVersion> out;
+  const SuccessionPtr& own = s_.services.get<Terms>().present();
+  if (own || s_.verdicts.revocations() > 0) {
+    out[tag()] = {s_.authorities.term().number, own ? own->term().number : 1U, s_.verdicts.revocations()};
+  }
+  for (const auto& [foreign, pool] : pools_.all()) {
+    if (pool.version > 0) out[foreign] = {pool.term(), pool.orders ? pool.orders->newest().number : 1U, pool.version};
+  }
+  return out;
+}
+
+Envelope Federation::revocations_of(PoolTag pool) const {
+  if (pool != tag()) return TrustedPools::revocations_of(*pools_.find(pool));
+  Envelope out{.pool = pool, .endorsements = s_.authorities.endorsements()};
+  for (std::size_t i = s_.verdicts.revocations(); i > 0 && out.records.size() < Envelope::kRecordsMax; --i) {
+    out.records.push_back({{}, to_vector(s_.verdicts.at(i - 1).record)});
+  }
+  if (const SuccessionPtr& own = s_.services.get<Terms>().present()) attach_orders(out, own->head());
+  return out;
+}
+
+std::optional<BroadcastError> Federation::send_revocations(const Envelope& revocations) {
+  const ByteVector bytes = encode_envelope(revocations);
+  if (const auto error = check(bytes.size(), kEventTtlMax)) return error;
+  events_.broadcast(kRevokedName, bytes, kEventTtlMax);
+  return std::nullopt;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,37 @@
+#include "services/lease/lease_scope.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+std::optional<LeaseLeader> holder_of(const AgreedView& view, const Among& among) noexcept {
+  const ViewMember* const leader = leader_of(view, among);
+  return leader != nullptr ? std::optional(LeaseLeader{leader->id, leader->identity}) : std::nullopt;
+}
+
+bool LeaseScope::on_view(const AgreedView& view, bool is_step, Instant wait_until) {
+  const auto leader = holder_of(view, among_);
+  if (is_step && leader == leader_) return false;
+  predecessor_ = is_step ? leader_ : std::nullopt;
+  predecessor_free_at_ = free_at_;
+  leader_ = leader;
+  free_at_ = std::max(free_at_, wait_until);
+  return true;
+}
+
+void LeaseScope::on_release() noexcept {
+  free_at_ = std::min(free_at_, predecessor_free_at_);
+  predecessor_.reset();
+}
+
+void LeaseScope::hold(const std::string& holder, Instant until, Instant now) {
+  std::erase_if(holds_, [now](const auto& held) { return held.second <= now; });
+  Instant& end = holds_[holds_.size() < kHoldersMax || holds_.contains(holder) ? holder : std::string()];
+  end = std::max(end, until);
+}
+
+bool LeaseScope::is_held(Instant now) const noexcept {
+  return std::ranges::any_of(holds_, [now](const auto& held) { return held.second > now; });
+}
+
+}  // namespace quorumor

@@ -1,0 +1,344 @@
+#include "services/lease/leases.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/spread/sender.h"
+#include "services/views/views.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+// A node is in a scope for each of its roles and for none, with and without its zone.
+constexpr std::size_t kOwnScopesMax = 2 * (kRolesMax + 1);
+constexpr std::size_t kScopesMax = 4 * kOwnScopesMax;
+// Ten rounds a second in each scope, and their repetitions.
+constexpr Rate kLeaseRate{20 * kOwnScopesMax, 1s, 20 * kOwnScopesMax};
+constexpr Budget kLeaseBudgets[] = {{"lease", budgets::always<kLeaseRate>}};
+constexpr MessageRule kLeaseMessages[] = {{kLeaseMessage, &kLeaseBudgets[0]}};
+
+enum LeaseCounter : std::uint8_t { kGranted, kMissed };
+constexpr ServiceCounter kLeaseCounters[] = {
+    {"leases_granted", "Requests for the lease that a quorum of voters agreed to."},
+    {"leases_missed", "Requests of this node as the leader that no quorum of voters agreed to in time."}};
+
+constexpr int kReleasePeriods = 3;  // for which a leaver waits to be asked for its release
+
+api::Integer whole_ms(Duration duration) { return std::chrono::ceil<std::chrono::milliseconds>(duration).count(); }
+
+}  // namespace
+
+constexpr ServiceDeclaration Leases::kDeclaration{.name = "lease",
+                                                  .make = make_service<Leases>,
+                                                  .messages = kLeaseMessages,
+                                                  .budgets = kLeaseBudgets,
+                                                  .counters = kLeaseCounters,
+                                                  .interface = lease_interface};
+
+Leases::Leases(const ServiceHost& host)
+    : s_(host), sender_(host.sender), views_(host.services.get<Views>()), counters_(host.own_counters) {}
+
+const Leases::Scope* Leases::find(const Among& among) const noexcept {
+  const auto found = std::ranges::find_if(scopes_, [&among](const Scope& scope) { return scope.is(among); });
+  return found != scopes_.end() ? &*found : nullptr;
+}
+
+Leases::Scope* Leases::find(const Among& among) noexcept {
+  const auto found = std::ranges::find_if(scopes_, [&among](const Scope& scope) { return scope.is(among); });
+  return found != scopes_.end() ? &*found : nullptr;
+}
+
+// --- views ---
+
+void Leases::follow_view() {
+  if (views_.view() == view_) return;
+  const ViewPtr before = std::exchange(view_, views_.view());
+  has_news_ = true;
+  if (!view_) return;
+  // A new era may have a shorter lease than the one before, and a time without views may lie between them.
+  longest_lease_ = std::max<Duration>(longest_lease_, view_->lease);
+  wait_until_ = std::max(wait_until_, s_.now + with_drift(longest_lease_));
+  if (s_.authorities.term().number > 1 && view_->number.count == 1) {
+    awaits_quorum_ = true;
+  } else {
+    begin_wait();
+  }
+  for (Scope& scope : scopes_) {
+    if (scope.on_view(*view_, before && view_->previous == before->digest, wait_until_)) scope.release_nonce.reset();
+    scope.round.reset();
+  }
+  add_own_scopes();
+}
+
+// Requires: this is term 1, or a quorum of this era's voters has been in this term.
+void Leases::begin_wait() {
+  if (awaits_quorum_) term_free_at_ = std::max(term_free_at_, s_.now + with_drift(longest_lease_));
+  awaits_quorum_ = false;
+  longest_lease_ = view_->lease;
+}
+
+Instant Leases::free_at(const Scope& scope) const { return std::max(scope.free_at(), term_free_at_); }
+
+void Leases::add_own_scopes() {
+  const ViewMember* const own = view_->find(s_.id());
+  if (own == nullptr) return;
+  if (scopes_.size() + kOwnScopesMax > kScopesMax) {
+    std::erase_if(scopes_, [&](const Scope& scope) {
+      return !scope.among().matches(*own) && !scope.is_held(s_.now) && scope.requests.empty();
+    });
+  }
+  const auto add = [this](const Among& among) {
+    if (find(among) == nullptr && scopes_.size() < kScopesMax) {
+      scopes_.emplace_back(among).on_view(*view_, false, wait_until_);
+    }
+  };
+  add({});
+  add({.zone = own->zone});
+  for (const std::string& role : own->roles) {
+    add({.role = role});
+    add({role, own->zone});
+  }
+}
+
+// --- applications ---
+
+Fallible<api::Lease> Leases::status(const Among& among) const {
+  if (!view_ || views_.is_orphaned()) return fail(views_.trouble());
+  if (!has_all(cluster_features(s_), kProtocol3)) {
+    return fail(
+        "the lease needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
+        "FILE`");
+  }
+  const ViewMember* const leader = leader_of(*view_, among);
+  if (leader == nullptr) {
+    return not_found("no member of view " + to_string(view_->number) +
+                     " has that role and zone; `quorumor view` lists the members");
+  }
+  const Scope* const scope = find(among);
+  api::Lease out{.held = scope != nullptr && scope->is_held(s_.now),
+                 .leads = scope != nullptr && leads(*scope),
+                 .leader = leader->name,
+                 .view = to_string(view_->number),
+                 .token = view_->number.token(),
+                 .lease_ms = whole_ms(view_->lease)};
+  if (!out.leads) {
+    out.reason =
+        leader->id == s_.id() && (s_.leaving || s_.silent) ? "this node is leaving" : leader->name + " is the leader";
+  } else if (s_.now < free_at(*scope)) {
+    out.wait_ms = whole_ms(free_at(*scope) - s_.now);
+    out.reason = "this node leads, and waits for the previous lease to end";
+  } else if (!out.held) {
+    out.reason = "no application on this node has the lease";
+  }
+  return out;
+}
+
+bool Leases::leads(const Scope& scope) const {
+  return view_ && scope.is_led_by(self()) && !s_.leaving && !s_.silent && !views_.is_orphaned();
+}
+
+// While this node awaits a quorum, a round grants nothing and only begins the wait.
+bool Leases::may_ask(const Scope& scope) const { return leads(scope) && (awaits_quorum_ || s_.now >= free_at(scope)); }
+
+Fallible<void> Leases::ask(const Among& among, std::string holder, Ticket ticket) {
+  BOOST_OUTCOME_TRY(api::Lease lease, status(among));
+  Scope* const scope = find(among);
+  if (scope == nullptr || !may_ask(*scope)) {
+    if (scope != nullptr && lease.leads) ask_for_release(*scope);
+    lease.held = false;
+    s_.out.push(OperationNews{ticket, std::move(lease)});
+    return success();
+  }
+  if (scope->requests.size() >= kRequestsMax)
+    return fail("too many requests for the lease are open; try again shortly");
+  scope->requests.push_back({ticket, std::move(holder), s_.now});
+  has_news_ = true;
+  return success();
+}
+
+void Leases::release(const Among& among, const std::string& holder) {
+  Scope* const scope = find(among);
+  if (scope == nullptr) return;
+  scope->release(holder);
+  for (Request& request : scope->requests) request.is_withdrawn = request.is_withdrawn || request.holder == holder;
+  has_news_ = true;
+}
+
+void Leases::answer(Scope& scope, std::size_t requests, bool is_held) {
+  Fallible<api::Lease> lease = status(scope.among());
+  if (lease) {
+    api::Lease& said = lease.value();
+    said.held = is_held;
+    if (is_held) {
+      said.reason.reset();
+    } else if (may_ask(scope)) {
+      const std::string trouble = views_.trouble();
+      said.reason = trouble.empty() ? "no quorum of the voters has agreed in time" : trouble;
+      counters_[kMissed] += requests;
+    }
+  }
+  for (const Request& request : std::span(scope.requests).first(requests)) {
+    if (!lease) {
+      s_.out.push(OperationNews{.ticket = request.ticket, .failure = lease.error()});
+      continue;
+    }
+    api::Lease said = lease.value();
+    if (request.is_withdrawn) {
+      said.held = false;
+      said.reason = "the holder has released the lease meanwhile";
+    }
+    if (said.held) scope.hold(request.holder, request.at + with_drift(view_->lease), s_.now);
+    s_.out.push(OperationNews{request.ticket, std::move(said)});
+  }
+  scope.requests.erase(scope.requests.begin(), scope.requests.begin() + static_cast<std::ptrdiff_t>(requests));
+  if (scope.round) scope.round->requests -= std::min(requests, scope.round->requests);
+  if (scope.round && scope.round->requests == 0) scope.round.reset();
+  if (!is_held) return;
+  counters_[kGranted] += requests;
+  scope.owes_release = true;
+}
+
+// --- rounds ---
+
+bool Leases::agrees(const LeaseLeader& leader, const Among& among) const {
+  const AgreedView* const next = views_.voter() != nullptr ? views_.voter()->precommitted() : nullptr;
+  if (next == nullptr || next->voters != view_->voters || next->tolerated != view_->tolerated) return false;
+  return holder_of(*view_, among) == leader && (next == view_.get() || holder_of(*next, among) == leader);
+}
+
+void Leases::advance(Scope& scope) {
+  if (scope.requests.empty()) return;
+  if (!may_ask(scope)) return answer(scope, scope.requests.size(), false);
+  if (!scope.round && s_.now >= scope.round_at) {
+    scope.round = Round{.nonce = s_.public_rng.next_u64(), .requests = scope.requests.size(), .send_at = s_.now};
+    scope.round_at = s_.now + kRoundPause;
+  }
+  if (scope.round) advance_round(scope);
+  const auto is_late = [this](const Request& request) { return s_.now >= request.at + s_.config.probe_interval; };
+  if (const auto late = std::ranges::count_if(scope.requests, is_late); late > 0) {
+    answer(scope, static_cast<std::size_t>(late), false);
+  }
+  if (scope.requests.empty()) return;
+  keep_earlier(due_, scope.requests.front().at + s_.config.probe_interval);
+  keep_earlier(due_, scope.round ? scope.round->send_at : scope.round_at);
+}
+
+void Leases::advance_round(Scope& scope) {
+  if (!scope.round) return;
+  Round& round = *scope.round;
+  if (agrees(self(), scope.among())) round.agreed.insert(s_.id());
+  if (round.agreed.size() >= view_->quorum()) {
+    if (!awaits_quorum_) return answer(scope, round.requests, true);
+    begin_wait();
+    return answer(scope, scope.requests.size(), false);
+  }
+  if (s_.now < round.send_at) return;
+  for (; round.next_voter < view_->voters.size() && s_.out.room(); ++round.next_voter) {
+    const NodeId& voter = view_->voters[round.next_voter].id;
+    if (!round.agreed.contains(voter))
+      send(voter, {LeaseMessage::Kind::ask, round.nonce, view_->digest, view_->lease, scope.among()});
+  }
+  round.next_voter %= view_->voters.size();
+  round.send_at = s_.now + (round.next_voter == 0 ? view_timeout(s_.config) : 1ms);
+}
+
+// --- the handover ---
+
+void Leases::ask_for_release(Scope& scope) {
+  const std::optional<LeaseLeader>& predecessor = scope.predecessor();
+  if (!predecessor || s_.now < scope.round_at) return;
+  scope.round_at = s_.now + kRoundPause;
+  if (!scope.release_nonce) scope.release_nonce = s_.public_rng.next_u64();
+  send(predecessor->id,
+       {LeaseMessage::Kind::ask_release, *scope.release_nonce, view_->digest, view_->lease, scope.among()});
+}
+
+// An honest successor asks only after the decision that has ended this node's lead. No later round of this node can
+// succeed, so the answer needs no view. The length is the successor's, because this node's disk may hold an earlier
+// era.
+bool Leases::give_release(const LeaseMessage& question) {
+  if (!started_at_ || s_.now < *started_at_ + with_drift(question.lease)) return false;
+  Scope* const scope = find(question.scope);
+  if (scope == nullptr) return true;
+  if (scope->is_held(s_.now) || !scope->requests.empty()) return false;
+  scope->owes_release = false;
+  return true;
+}
+
+void Leases::advance_leave() {
+  if (!lingers_until_) lingers_until_ = s_.now + kReleasePeriods * s_.config.probe_interval;
+  const auto has_successor = [this](const Scope& scope) {
+    return std::ranges::any_of(view_->members, [&](const ViewMember& member) {
+      const Member* const known = s_.table.find(member.id);
+      return known != nullptr && known != s_.self && known->is_live() && scope.among().matches(member);
+    });
+  };
+  for (Scope& scope : scopes_) {
+    scope.owes_release =
+        scope.owes_release && s_.now < *lingers_until_ && view_ && (scope.is_held(s_.now) || has_successor(scope));
+    if (scope.owes_release) keep_earlier(due_, lingers_until_);
+  }
+}
+
+// The voters act only on the claim that announces the leave, so that claim is not delayed.
+bool Leases::delays_leave() const noexcept {
+  return s_.self->core->core.leaving && std::ranges::any_of(scopes_, &Scope::owes_release);
+}
+
+// --- hooks ---
+
+MessageResult Leases::on_message(Member& sender, const Endpoint& /*from*/, const Message& message) {
+  auto said = decode_lease_message(message.payload);
+  if (!said) return MessageResult::unexpected;
+  follow_view();
+  if (!view_) return MessageResult::taken;
+  Scope* const scope = find(said->scope);
+  const LeaseLeader author{sender.id(), sender.credential->credential.identity};
+  switch (said->kind) {
+    case LeaseMessage::Kind::ask:
+      said->kind = LeaseMessage::Kind::agree;
+      if (said->view == view_->digest && agrees(author, said->scope)) send(sender.id(), *said);
+      break;
+    case LeaseMessage::Kind::agree:
+      if (scope == nullptr || !scope->round || scope->round->nonce != said->nonce) break;
+      if (const auto index = view_->voter_index(author.id); index && view_->voters[*index] == author) {
+        scope->round->agreed.insert(sender.id());
+        has_news_ = true;
+      }
+      break;
+    case LeaseMessage::Kind::ask_release:
+      said->kind = LeaseMessage::Kind::release;
+      if (give_release(*said)) send(sender.id(), *said);
+      break;
+    case LeaseMessage::Kind::release:
+      if (scope != nullptr && scope->predecessor() == author && scope->release_nonce == said->nonce) {
+        scope->on_release();
+      }
+      break;
+  }
+  return MessageResult::taken;
+}
+
+void Leases::on_call_end() {
+  follow_view();
+  if (!has_news_ && !s_.leaving && !(due_ && (s_.silent || s_.now >= *due_))) return;
+  has_news_ = false;
+  due_.reset();
+  for (Scope& scope : scopes_) advance(scope);
+  if (s_.leaving) advance_leave();
+}
+
+void Leases::send(const NodeId& to, const LeaseMessage& message) {
+  Member* const member = s_.table.find(to);
+  if (member == nullptr || member == s_.self || s_.silent) return;
+  const ByteVector payload = encode_lease_message(message);
+  Message& out = sender_.blank(kLeaseMessage);
+  out.payload = payload;
+  Sender::Options options = Sender::bare();
+  const Contact& contact = s_.contacts[*member];
+  options.introduce = !contact.proven && (!contact.introduced_at || s_.now >= *contact.introduced_at + 10s);
+  sender_.send(*member, out, options);
+}
+
+}  // namespace quorumor

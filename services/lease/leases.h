@@ -1,0 +1,105 @@
+// The leader's lease (docs/protocol/lease.md). In one era, no two honest members hold the lease of one scope at once.
+//
+//  * Each request of an application is answered by a round that begins after it. So the application counts the lease on
+//    its own clock, from before its request, and no pause of this process can extend a lease.
+//  * A voter agrees if it holds the leader's view, and has not precommitted a view with another leader, other voters or
+//    another f. A quorum of agreements shows that no other leader was decided before the round began. Voters promise
+//    and store nothing.
+//  * A new leader first waits for one lease (lease_scope.h), unless its predecessor states that it holds none.
+//  * After a succession, the former term grants leases until its voters have left it. So in an era's first view the
+//    wait begins only when a quorum is known to be in the new term: it has agreed in a round, or decided a view.
+//
+// Nothing is sent unless an application asks.
+#pragma once
+
+#include "services/lease/lease_message.h"
+#include "services/lease/lease_scope.h"
+#include "services/lease/operations.h"
+
+#include <set>
+#include <vector>
+
+namespace quorumor {
+
+class Views;
+
+class Leases final : public Service {
+ public:
+  static const ServiceDeclaration kDeclaration;
+  static constexpr std::size_t kRequestsMax = 256;  // open ones, in each scope
+  static constexpr Duration kRoundPause = 100ms;    // between the starts of two rounds in one scope
+
+  explicit Leases(const ServiceHost& host);
+
+  // See operations.h.
+  Fallible<void> ask(const Among& among, std::string holder, Ticket ticket);
+  void release(const Among& among, const std::string& holder);
+  Fallible<api::Lease> status(const Among& among) const;
+
+  MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
+  bool delays_leave() const noexcept override;
+  void on_start() override { started_at_ = s_.now; }
+  void on_call_end() override;
+  std::optional<Instant> next_deadline() const override { return due_; }
+
+ private:
+  struct Request {
+    Ticket ticket = kNoTicket;
+    std::string holder{};
+    Instant at{};
+    bool is_withdrawn = false;  // its holder has released the lease meanwhile
+  };
+  struct Round {
+    std::uint64_t nonce = 0;
+    std::size_t requests = 0;  // it answers so many of the first
+    std::set<NodeId> agreed{};
+    std::size_t next_voter = 0;
+    Instant send_at{};
+  };
+  struct Scope : LeaseScope {
+    using LeaseScope::LeaseScope;
+
+    std::vector<Request> requests;  // oldest first
+    std::optional<Round> round;
+    Instant round_at;                            // the next may begin
+    std::optional<std::uint64_t> release_nonce;  // drawn after this node learnt that it leads
+    bool owes_release = false;                   // this process has held the lease since it last gave a release
+  };
+
+  const Scope* find(const Among& among) const noexcept;
+  Scope* find(const Among& among) noexcept;
+  LeaseLeader self() const { return {s_.id(), s_.identity.public_key()}; }
+  bool leads(const Scope& scope) const;
+  void follow_view();
+  void begin_wait();
+  Instant free_at(const Scope& scope) const;
+  void add_own_scopes();
+  bool may_ask(const Scope& scope) const;
+  bool agrees(const LeaseLeader& leader, const Among& among) const;
+  void advance(Scope& scope);
+  void advance_round(Scope& scope);
+  void ask_for_release(Scope& scope);
+  void answer(Scope& scope, std::size_t requests, bool is_held);
+  bool give_release(const LeaseMessage& question);
+  void advance_leave();
+  void send(const NodeId& to, const LeaseMessage& message);
+
+  Needs<ReadsClock, ReadsConfig, ReadsAuthorities, ReadsIdentity, ReadsSelf, ReadsRing, UsesTable, ReadsVerdicts,
+        ReadsContacts, UsesPublicRng, ReadsLeaving, ReadsSilent, UsesOutputs>
+      s_;
+  Sender& sender_;
+  const Views& views_;
+  std::span<std::uint64_t> counters_;
+  ViewPtr view_;
+  std::vector<Scope> scopes_;   // those that this node has been a member of
+  Instant wait_until_;          // all leases that were granted before the present view have ended by then
+  Instant term_free_at_;        // the same for leases of former terms; no release shortens this wait
+  Duration longest_lease_{};    // of the views that this process has held since a wait last began
+  bool awaits_quorum_ = false;  // no quorum of the present view is known to have left the former term
+  std::optional<Instant> started_at_;
+  std::optional<Instant> lingers_until_;  // set when the leave begins
+  std::optional<Instant> due_;
+  bool has_news_ = false;
+};
+
+}  // namespace quorumor

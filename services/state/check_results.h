@@ -1,0 +1,34 @@
+// The results of one member's health checks, and their encoding (docs/protocol/state.md).
+#pragma once
+
+#include "base/names.h"
+#include "base/payload.h"
+
+#include <map>
+#include <optional>
+
+namespace quorumor {
+
+// The protocol fixes these limits. The largest results still fit into the datagram of their head.
+inline constexpr std::size_t kChecksMax = 16;
+inline constexpr std::size_t kCheckNameMax = 32;  // characters
+inline constexpr std::size_t kCheckResultsSizeMax = kChecksMax * (1 + kCheckNameMax + 1);
+
+inline constexpr const char* kCheckNameRule = "1 to 32 characters of a-z, 0-9, '.', '_' and '-'";
+constexpr bool is_check_name(std::string_view name) noexcept { return is_valid_name(name, false, kCheckNameMax); }
+
+inline constexpr const char* kChecksNeedProtocol3 =
+    "health checks are not published, because they need protocol-3; upgrade all members, then switch it on with "
+    "`quorumor authority enable protocol-3`";
+
+// By name; true if the check is passing.
+using CheckResults = std::map<std::string, bool, std::less<>>;
+
+constexpr const char* check_word(bool is_passing) noexcept { return is_passing ? "passing" : "failing"; }
+
+// Null if there are no results. Requires: at most kChecksMax results, with valid names.
+Payload encode_check_results(const CheckResults& results);
+// Empty if the bytes are malformed or exceed a limit.
+std::optional<CheckResults> decode_check_results(Bytes bytes);
+
+}  // namespace quorumor

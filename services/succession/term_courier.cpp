@@ -1,0 +1,209 @@
+#include "services/succession/term_courier.h"
+
+#include "membership/parts/paths.h"
+#include "membership/parts/sampler.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+constexpr Duration kTermRoundPause = 400ms;
+constexpr std::size_t kTermFanout = 3;        // members in one round
+constexpr Duration kTermDialPause = 3s;       // to one address
+constexpr Duration kKeymastersFirst = 2s;     // for a node without a cluster key
+constexpr Duration kFetchPause = 30s;         // between two tries to fetch the present term's order
+constexpr Duration kFirstEpochPause = 200ms;  // for other members to show that they have a key
+constexpr int kRankPeriods = 2;               // between the turns of two keymasters
+constexpr Rate kAfterRefusals{2, 1s, 8};
+
+}  // namespace
+
+TermCourier::TermCourier(const Needs& needs, Connections& connections, Sessions& sessions, const Joiner& joiner)
+    : s_(needs),
+      sessions_(sessions),
+      joiner_(joiner),
+      exchange_(needs, connections, [this](const TermExchange::Outcome& outcome) { on_exchange(outcome); }) {}
+
+void TermCourier::begin_asking() {
+  asks_until_ = s_.now + kAskFor;
+  round_at_ = s_.now;
+}
+
+void TermCourier::on_start() {
+  round_at_.reset();
+  if (s_.authorities.term().number == 1) return;
+  round_at_ = s_.now;
+  if (!may_begin_epochs()) return;
+  first_epoch_at_ = terms_.present()->members().size() == 1 ? s_.now : s_.now + kAloneAfter;
+}
+
+void TermCourier::remember(const Member& member) {
+  const auto address = endpoint_of(s_, member);
+  std::erase_if(remembered_, [&member](const auto& one) { return one.first == member.id(); });
+  if (address && address->is_ip() && !has_relays(member)) remembered_.emplace_back(member.id(), *address);
+}
+
+void TermCourier::on_term() {
+  entered_at_ = s_.now;
+  if (key_seen_at_ && s_.now >= *key_seen_at_ + kAloneAfter) key_seen_at_.reset();  // it was a former term's key
+  pushes_until_ = s_.now + Transitions::kTrucePeriods * s_.config.probe_interval;
+  dialed_at_.clear();
+  std::erase_if(remembered_, [this](const auto& one) {
+    return !std::ranges::binary_search(terms_.present()->members(), one.first, {}, &Succession::Listed::id);
+  });
+  first_epoch_at_.reset();
+  on_start();
+}
+
+void TermCourier::on_other_authority(const Endpoint& server) {
+  if (!s_.leaving && refusals_.allows(s_.now, kAfterRefusals) && try_dial(server))
+    refusals_.take(s_.now, kAfterRefusals);
+}
+
+void TermCourier::on_unanswered(const NodeId& member) {
+  const Member* const silent = s_.authorities.trusted_root() ? s_.table.find(member) : nullptr;
+  const auto address = silent != nullptr && !has_relays(*silent) ? endpoint_of(s_, *silent) : std::nullopt;
+  if (address) on_other_authority(*address);
+}
+
+// --- the first epoch ---
+
+bool TermCourier::may_begin_epochs() const {
+  const SuccessionPtr& order = terms_.present();
+  return order && lacks_key() && s_.self->credential->credential.is_keymaster &&
+         order->find(s_.id(), s_.identity.public_key()) != nullptr;
+}
+
+// A keymaster counts unless this node knows that it is down.
+unsigned TermCourier::rank() const {
+  return static_cast<unsigned>(std::ranges::count_if(terms_.present()->members(), [this](const auto& listed) {
+    const Member* const member = s_.table.find(listed.id);
+    const bool is_down = member != nullptr && (member->is_failed() || member->state == MemberState::left);
+    return listed.is_keymaster && listed.id < s_.id() && !is_down;
+  }));
+}
+
+bool TermCourier::is_first_epoch_due() const noexcept {
+  return first_epoch_at_ && s_.now >= *first_epoch_at_ && lacks_key() && !s_.leaving;
+}
+
+void TermCourier::postpone_first_epoch() noexcept { first_epoch_at_ = s_.now + kAloneAfter; }
+
+// --- dials ---
+
+void TermCourier::on_exchange(const TermExchange::Outcome& outcome) {
+  const TermGreeting& peer = outcome.peer;
+  const bool is_in_term = outcome.has_taken || peer.term == s_.authorities.term_id();
+  const bool has_key = is_in_term && peer.has_key;
+  // A sync without a key would spread claims of the new term, and end their owners' truce too early.
+  const bool moves_key = outcome.has_taken ? peer.has_key : has_key || !lacks_key();
+  if (outcome.dialed && (outcome.has_given || is_in_term) && moves_key) syncs_.push_back(*outcome.dialed);
+  const SuccessionPtr& order = outcome.has_taken ? terms_.next() : terms_.present();
+  if (!order || order->find(peer.id, peer.identity) == nullptr) return;
+  // Only the first counts, so a member that merely claims to have the key cannot keep this node waiting.
+  if (has_key && !key_seen_at_ && (outcome.has_taken || lacks_key())) key_seen_at_ = s_.now;
+  if (asks_until_ || !may_begin_epochs()) return;
+  const Duration turn = kFirstEpochPause + kRankPeriods * rank() * s_.config.probe_interval;
+  if (!has_key) keep_earlier(first_epoch_at_, s_.now + turn);
+  if (key_seen_at_ && first_epoch_at_) first_epoch_at_ = std::max(*first_epoch_at_, *key_seen_at_ + kAloneAfter);
+}
+
+// Members that this node has dialed without a key need it now.
+void TermCourier::on_ring() {
+  if (lacks_key()) return;
+  key_seen_at_.reset();
+  dialed_at_.clear();
+  if (s_.now < pushes_until_) round_at_ = s_.now;
+}
+
+// The time without an answer shows nothing.
+void TermCourier::on_gap() {
+  if (!first_epoch_at_ || terms_.present()->members().size() == 1) return;
+  postpone_first_epoch();
+  round_at_ = s_.now;
+}
+
+bool TermCourier::try_dial(const Endpoint& to) {
+  std::erase_if(dialed_at_, [this](const auto& entry) { return s_.now >= entry.second + kTermDialPause; });
+  const std::vector<Endpoint> seeds = joiner_.given_seeds();
+  if (dialed_at_.contains(to) || !exchange_.dial(to, std::ranges::count(seeds, to) > 0)) return false;
+  dialed_at_[to] = s_.now;
+  return true;
+}
+
+// Hidden members accept no connection. They dial when their relays refuse them.
+void TermCourier::dial_members(FunctionRef<bool(const Member&)> fits) {
+  const auto is_due = [&](const Member& member) {
+    const auto address = &member != s_.self && !has_relays(member) ? endpoint_of(s_, member) : std::nullopt;
+    const auto dialed = address ? dialed_at_.find(*address) : dialed_at_.end();
+    return address && (dialed == dialed_at_.end() || s_.now >= dialed->second + kTermDialPause) && fits(member);
+  };
+  for (const Member* const member : s_.sampler.draw(s_.table.all(), kTermFanout, is_due)) {
+    try_dial(*endpoint_of(s_, *member));
+  }
+}
+
+void TermCourier::dial_seed() {
+  const std::vector<Endpoint> seeds = joiner_.given_seeds();
+  if (!seeds.empty()) try_dial(seeds[static_cast<std::size_t>(s_.secret_rng.below(seeds.size()))]);
+}
+
+void TermCourier::dial_remembered() {
+  std::erase_if(remembered_, [this](const auto& one) {
+    const Member* const member = s_.table.find(one.first);
+    return member != nullptr && member->core && !member->has_former_claim();
+  });
+  if (remembered_.empty()) return;
+  try_dial(remembered_[static_cast<std::size_t>(s_.secret_rng.below(remembered_.size()))].second);
+}
+
+void TermCourier::dial_round() {
+  round_at_ = s_.now + kTermRoundPause;
+  const auto is_there = [](const Member& member) { return member.state != MemberState::left; };
+  if (asks_until_) {
+    dial_seed();
+    return dial_members([](const Member&) { return true; });
+  }
+  const bool pushes = s_.now < pushes_until_;
+  if (!terms_.present()) {
+    round_at_ = s_.now + (s_.joined ? kFetchPause : kTermDialPause);
+    const Member* const giver = s_.sampler.draw_one(s_.table.all(), [this](const Member& member) {
+      return is_peer(s_, member) && !member.is_failed() && !has_relays(member) && endpoint_of(s_, member);
+    });
+    if (giver != nullptr && s_.joined) try_dial(*endpoint_of(s_, *giver));
+    return;
+  }
+  if (lacks_key()) {
+    if (!pushes) round_at_ = s_.now + kTermDialPause;
+    dial_members([](const Member& member) { return member.credential->credential.is_keymaster; });
+    if (!may_begin_epochs() && s_.now < entered_at_ + kKeymastersFirst) return;
+    dial_seed();
+    dial_members(is_there);
+  } else if (pushes) {
+    dial_members([&](const Member& member) { return is_there(member) && member.has_former_claim(); });
+  } else {
+    round_at_ = remembered_.empty() ? std::nullopt : std::optional(s_.now + kFetchPause);
+  }
+  dial_remembered();
+}
+
+void TermCourier::on_timer() {
+  if (!lacks_key()) first_epoch_at_.reset();
+  if (s_.leaving) return;
+  for (const Endpoint& to : std::exchange(syncs_, {})) {
+    if (!asks_until_) sessions_.begin(to, SyncCause::lost);
+  }
+  if (round_at_ && s_.now >= *round_at_) dial_round();
+}
+
+std::optional<Instant> TermCourier::next_deadline() const {
+  if (s_.leaving) return std::nullopt;
+  std::optional<Instant> next = round_at_;
+  if (!syncs_.empty()) keep_earlier(next, s_.now);
+  keep_earlier(next, first_epoch_at_);
+  keep_earlier(next, asks_until_);
+  return next;
+}
+
+}  // namespace quorumor

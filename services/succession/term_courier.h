@@ -1,0 +1,73 @@
+// Decides with whom this node exchanges orders of the root (term_exchange.h), and who begins a term's first epoch.
+//
+// * A node that is refused for its authority asks the server that refused it. With a root, it also asks a member whose
+//   probe has failed without a dial. So an order reaches members that were away or hidden.
+// * A node that has entered a term dials the listed members that have not, and then syncs with them. While it has no
+//   cluster key to give, it dials keymasters first. Members that the change has removed from its table are dialed for
+//   as long as they stay away.
+// * A node that its term has stopped asks its seeds and remembered members at its start, for kAskFor.
+// * A member that was admitted later fetches its term's order, so that it can pass it on.
+// * A listed keymaster without a cluster key begins the first epoch once a listed member has shown that it has none
+//   either. Keymasters take turns by their ids. One that meets nobody begins after kAloneAfter.
+#pragma once
+
+#include "services/joining/joiner.h"
+#include "services/succession/term_exchange.h"
+
+namespace quorumor {
+
+class TermCourier {
+ public:
+  static constexpr Duration kAskFor = 30s;
+  static constexpr Duration kAloneAfter = 30s;
+
+  using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsAuthorities, ReadsIdentity, ReadsSelf,
+                                ReadsAddresses, ReadsRing, UsesTable, ReadsContacts, UsesSampler, UsesSecretRng,
+                                ReadsJoined, ReadsLeaving, UsesServices>;
+
+  TermCourier(const Needs& needs, Connections& connections, Sessions& sessions, const Joiner& joiner);
+
+  // Before the start of a node that cannot run in its term.
+  void begin_asking();
+  bool has_asked_in_vain() const noexcept { return asks_until_ && s_.now >= *asks_until_; }
+  void stop_asking() noexcept { asks_until_.reset(); }
+  void on_start();
+  void on_other_authority(const Endpoint& server);
+  void on_unanswered(const NodeId& member);
+  // Before the change of term removes a listed member from the table.
+  void remember(const Member& member);
+  void on_term();
+  bool is_first_epoch_due() const noexcept;
+  void postpone_first_epoch() noexcept;
+
+  void on_ring();
+  void on_gap();
+  void on_timer();
+  std::optional<Instant> next_deadline() const;
+
+ private:
+  void on_exchange(const TermExchange::Outcome& outcome);
+  bool lacks_key() const noexcept { return s_.ring.newest() == nullptr; }
+  bool may_begin_epochs() const;
+  unsigned rank() const;
+  bool try_dial(const Endpoint& to);
+  void dial_remembered();
+  void dial_members(FunctionRef<bool(const Member&)> fits);
+  void dial_seed();
+  void dial_round();
+
+  Needs s_;
+  Sessions& sessions_;
+  const Joiner& joiner_;
+  Terms& terms_ = s_.services.get<Terms>();
+  TermExchange exchange_;
+  std::optional<Instant> round_at_, asks_until_, first_epoch_at_;
+  std::optional<Instant> key_seen_at_;  // when a listed member first said that it has this term's key
+  Instant entered_at_, pushes_until_;
+  std::vector<std::pair<NodeId, Endpoint>> remembered_;  // at most one for each listed member
+  std::map<Endpoint, Instant> dialed_at_;                // those of the last few seconds
+  std::vector<Endpoint> syncs_;  // to begin at the next timer; one for each exchange that has just ended
+  Gcra refusals_;
+};
+
+}  // namespace quorumor

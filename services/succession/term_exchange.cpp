@@ -1,0 +1,192 @@
+#include "services/succession/term_exchange.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+constexpr std::size_t kBodyPart = limits::kStreamMessage / 2;
+
+}  // namespace
+
+TermExchange::TermExchange(const Needs& needs, Connections& connections, Listener listener)
+    : s_(needs), connections_(connections), listener_(std::move(listener)) {
+  connections.add_user(*this);
+  connections.set_term_exchange(*this);
+}
+
+std::size_t TermExchange::count(bool inbound) const noexcept {
+  return static_cast<std::size_t>(std::ranges::count_if(exchanges_, [inbound](const auto& entry) {
+    return entry.second.outcome.dialed.has_value() != inbound;
+  }));
+}
+
+bool TermExchange::dial(const Endpoint& to, bool is_seed) {
+  const auto is_same = [&to](const auto& entry) { return entry.second.outcome.dialed == to; };
+  if (!to.is_ip() || count(false) >= (is_seed ? 2 : 1) * kEachWayMax || std::ranges::any_of(exchanges_, is_same))
+    return false;
+  Connection* const connection = connections_.dial(to, *this, false);
+  if (connection == nullptr) return false;
+  connection->has_no_hellos = true;
+  exchanges_[connection->id] = {connection, {.dialed = to}};
+  return true;
+}
+
+// The oldest connection gives way, unless it carries the body to a listed key.
+bool TermExchange::make_inbound_room() {
+  if (count(true) < kEachWayMax) return true;
+  const auto oldest = std::ranges::find_if(exchanges_, [](const auto& entry) {
+    return !entry.second.outcome.dialed && !entry.second.given && !entry.second.outcome.has_taken;
+  });
+  if (oldest == exchanges_.end()) return false;
+  connections_.close(*oldest->second.connection);
+  return true;
+}
+
+void TermExchange::greet(Connection& connection) {
+  const auto proven = session_proof_content(connection.is_inbound(), connection.exporter);
+  const ByteVector greeting =
+      encode_term_greeting({.term = s_.authorities.term_id(),
+                            .has_order = terms_.present() != nullptr,
+                            .has_key = s_.ring.newest_with_key() != nullptr,
+                            .id = s_.id(),
+                            .identity = s_.identity.public_key(),
+                            .proof = s_.identity.sign(SignDomain::session, s_.cluster, proven)});
+  StreamMessage message;
+  message.kind = StreamKind::rumors;
+  message.rumors.push_back({kGreetingRecord, greeting, {}});
+  append_first_frame(message, s_.cluster, connection.is_inbound(), connection.exporter,
+                     exchanges_.at(connection.id).unsent);
+}
+
+void TermExchange::on_connected(Connection& connection) {
+  greet(connection);
+  on_drained(connection);
+}
+
+bool TermExchange::on_petition(Connection& connection, std::span<const Rumor> records) {
+  if (records.size() != 1 || records.front().kind != kGreetingRecord) return false;
+  const auto peer = decode_term_greeting(records.front().record);
+  if (!peer) return false;
+  const auto proven = session_proof_content(!connection.is_inbound(), connection.exporter);
+  if (!verify(peer->identity, SignDomain::session, s_.cluster, proven, peer->proof)) return false;
+  if (connection.is_inbound() && (peer->id == s_.id() || !make_inbound_room())) {
+    return connections_.refuse(connection, Refusal::busy), true;
+  }
+  Exchange& exchange = exchanges_[connection.id];
+  exchange.connection = &connection;
+  exchange.is_greeted = true;
+  exchange.outcome.peer = *peer;
+  connection.has_no_hellos = true;
+  connection.reader.set_cap(limits::kStreamMessage);
+  if (connection.is_inbound()) greet(connection);
+  if (peer->term != s_.authorities.term_id() || !peer->has_order) exchange.shown = terms_.present();
+  append_term_frame({TermFrame::Type::head, exchange.shown ? exchange.shown->encoded_head() : Bytes{}},
+                    exchange.unsent);
+  on_drained(connection);
+  return true;
+}
+
+void TermExchange::on_frame(Connection& connection, Bytes frame) {
+  Exchange& exchange = exchanges_.at(connection.id);
+  const auto decoded = decode_term_frame(frame);
+  if (!decoded) return connections_.close(connection);
+  bool is_in_turn = exchange.has_head;
+  switch (decoded->type) {
+    case TermFrame::Type::head: is_in_turn = on_head(exchange, decoded->bytes); break;
+    case TermFrame::Type::want: is_in_turn = is_in_turn && on_want(exchange); break;
+    case TermFrame::Type::body: is_in_turn = on_body(exchange, decoded->bytes); break;
+    case TermFrame::Type::done: is_in_turn = is_in_turn && !std::exchange(exchange.is_peer_done, true); break;
+    case TermFrame::Type::denied:
+      is_in_turn = exchange.wanted.has_value();
+      if (!is_in_turn) break;
+      if (exchange.wanted->newest() != s_.authorities.term()) {
+        terms_.on_left_out(*exchange.wanted,
+                           "a peer says that it is not on the list; `quorumor succeed FILE` tells for sure");
+      }
+      finish(exchange);
+  }
+  is_in_turn ? on_drained(connection) : connections_.close(connection);
+}
+
+void TermExchange::finish(Exchange& exchange) {
+  exchange.wanted.reset();
+  exchange.is_done = true;
+  append_term_frame({TermFrame::Type::done}, exchange.unsent);
+}
+
+bool TermExchange::on_head(Exchange& exchange, Bytes encoded) {
+  if (std::exchange(exchange.has_head, true)) return false;
+  if (encoded.empty()) return finish(exchange), true;
+  exchange.wanted = decode_succession_head(encoded);
+  if (!exchange.wanted) return false;
+  const bool has_it = terms_.present() && exchange.wanted->newest() == terms_.present()->term();
+  const Heir verdict = has_it ? Heir::older : terms_.judge(*exchange.wanted);
+  if (verdict != Heir::next && verdict != Heir::present) return finish(exchange), true;
+  append_term_frame({TermFrame::Type::want}, exchange.unsent);
+  return true;
+}
+
+bool TermExchange::on_want(Exchange& exchange) {
+  if (!exchange.shown || exchange.given) return false;
+  const TermGreeting& peer = exchange.outcome.peer;
+  const Member* const member = s_.table.find(peer.id);
+  const bool is_member = member != nullptr && member->credential->credential.identity == peer.identity;
+  const bool is_out = member != nullptr && is_revoked(*member);
+  if (is_out || (!is_member && exchange.shown->find(peer.id, peer.identity) == nullptr)) {
+    exchange.shown = nullptr;
+    append_term_frame({TermFrame::Type::denied}, exchange.unsent);
+    return true;
+  }
+  exchange.given = 0;
+  exchange.connection->deadline = s_.now + s_.config.sync_deadline;
+  return true;
+}
+
+bool TermExchange::on_body(Exchange& exchange, Bytes part) {
+  if (!exchange.wanted || part.empty()) return false;
+  const std::size_t size = exchange.wanted->orders.back().body_size;
+  if (part.size() != std::min(size - exchange.body.size(), kBodyPart)) return false;
+  // Anybody can show a genuine head, so only progress buys time.
+  Connection& connection = *exchange.connection;
+  connection.deadline = std::min(s_.now + s_.config.stream_deadline, connection.began + s_.config.sync_deadline);
+  exchange.body.insert(exchange.body.end(), part.begin(), part.end());
+  if (exchange.body.size() < size) return true;
+  const SuccessionPtr whole = Succession::assemble(*std::exchange(exchange.wanted, std::nullopt), exchange.body);
+  if (!whole) return false;
+  // This node may have learnt a root since it judged the head.
+  const Heir verdict = terms_.judge(whole->head());
+  if ((verdict != Heir::next && verdict != Heir::present) || terms_.next()) return finish(exchange), true;
+  if (const auto taken = terms_.take(whole); !taken) terms_.on_left_out(whole->head(), taken.error().message);
+  // The change of term closes the connection. So the peer learns by its end that this node is ready for a sync.
+  exchange.outcome.has_taken = terms_.next() != nullptr;
+  if (!exchange.outcome.has_taken) finish(exchange);
+  connection.deadline = std::min(connection.deadline, s_.now + s_.config.probe_interval);  // if a write fails
+  return true;
+}
+
+// Sends the next batch, or closes the connection when both sides are done.
+void TermExchange::on_drained(Connection& connection) {
+  if (connection.is_draining) return;
+  Exchange& exchange = exchanges_.at(connection.id);
+  if (exchange.given && !exchange.outcome.has_given) {
+    const Bytes rest = exchange.shown->body().subspan(*exchange.given);
+    const Bytes part = rest.first(std::min(rest.size(), kBodyPart));
+    append_term_frame({TermFrame::Type::body, part}, exchange.unsent);
+    *exchange.given += part.size();
+    exchange.outcome.has_given = part.size() == rest.size();
+  }
+  if (!exchange.unsent.empty()) {
+    connection.out = std::exchange(exchange.unsent, {});
+    return connections_.send(connection);
+  }
+  if (exchange.is_done && exchange.is_peer_done) connections_.close(connection);
+}
+
+void TermExchange::on_closed(Connection& connection) {
+  const auto ended = exchanges_.extract(connection.id);
+  if (ended && ended.mapped().is_greeted) listener_(ended.mapped().outcome);
+}
+
+}  // namespace quorumor

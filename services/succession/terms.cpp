@@ -1,0 +1,267 @@
+#include "services/succession/terms.h"
+
+#include "membership/parts/cluster_features.h"
+#include "membership/spread/sender.h"
+#include "membership/state/renewal_file.h"
+#include "membership/state/signed_by.h"
+#include "services/revocation/revocations.h"
+#include "services/succession/operations.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+constexpr RumorKind kTermRumors[] = {kTermRumor};
+constexpr Duration kRootSendPause = 2s;  // to one member
+constexpr Duration kRootAlarmPause = 10min;
+
+std::string short_key(Bytes key) { return to_hex(key.first(8)); }
+
+}  // namespace
+
+constexpr ServiceDeclaration Terms::kDeclaration{.name = "succession",
+                                                 .make = make_service<Terms>,
+                                                 .rumors = kTermRumors,
+                                                 .counters = kCounters,
+                                                 .file = kFile,
+                                                 .interface = succession_interface};
+
+// Requires: the authorities have the root that this node has stored.
+Terms::Terms(const ServiceHost& host)
+    : s_(host),
+      counters_(host.own_counters),
+      self_claim_(host.self_claim),
+      sender_(host.sender),
+      slot_(host.own_slot),
+      pin_(host.option<PinnedRoot>().fingerprint) {
+  const SuccessionPtr stored = Succession::decode(host.own_file);
+  if (stored && stored->term() == s_.authorities.term()) present_ = stored;
+  follow_pin();
+  told_root_ = s_.authorities.trusted_root();
+  if (!stored || present_) return;
+  if (judge_succession(stored->head(), s_.authorities, takes_named_root()) != Heir::next) return;
+  if (const auto fits = check_entry(*stored); !fits) {
+    left_out_ = fits.error().message;
+  } else {
+    next_ = stored;
+  }
+}
+
+// A root that has handed over to another one does not come back by an old setting.
+void Terms::follow_pin() {
+  bool has_handed_over = false;
+  for (std::uint32_t number = 1; pin_ && present_ && number < present_->term().number; ++number) {
+    has_handed_over = has_handed_over || present_->head().term(number).root.fingerprint() == *pin_;
+  }
+  s_.authorities.pin_root(has_handed_over ? std::nullopt : pin_);
+}
+
+// --- the root ---
+
+Fallible<void> Terms::name_root(std::span<const ByteVector> chain) {
+  const auto record = std::ranges::find_if(chain, is_term_record);
+  const auto named = record != chain.end() ? decode_term_record(*record) : std::nullopt;
+  if (!named) return misuse("this is not an order that names a root");
+  if (s_.silent || s_.leaving) return fail("this node is about to end; give the order to another member");
+  const auto held = s_.authorities.trusted_root();
+  if (held && *held != named->root.fingerprint()) {
+    return fail("this node has the root " + to_hex(*held) + " already; only that root can name another, by `quorumor " +
+                "root propose`");
+  }
+  if (!held && !takes_named_root()) {
+    return fail("under a shared secret every member could sign this order; set root = \"" +
+                to_hex(named->root.fingerprint()) + "\" in each node's configuration instead");
+  }
+  if (!has_all(cluster_features(s_), kProtocol3)) {
+    return fail(
+        "a root needs protocol-3; switch it on with `quorumor authority enable protocol-3 --authority DIR --out "
+        "FILE`");
+  }
+  auto& revocations = s_.services.get<Revocations>();
+  if (revocations.endorse(chain) || s_.authorities.term().root != named->root) {
+    return fail("this cluster's authority has not signed this order");
+  }
+  revocations.persist(true);
+  return success();
+}
+
+IntakeResult Terms::on_rumor(RumorOffer& offer) {
+  if (!is_term_record(offer.rumor.record)) return IntakeResult::refused;
+  if (!s_.authorities.term().root.empty() || !takes_named_root()) return IntakeResult::known;
+  if (!has_all(cluster_features(s_), kProtocol3)) return IntakeResult::known;
+  const auto named = decode_term_record(offer.rumor.record);
+  const auto& pinned = s_.authorities.pinned_root();
+  if (!named || (pinned && *pinned != named->root.fingerprint())) return IntakeResult::refused;
+  const bool is_taken = s_.authorities.endorse(offer.rumor.record) == Authorities::Fit::news;
+  if (const auto check = note_check(s_.counters, is_taken); !is_taken) return check;
+  s_.services.get<Revocations>().note_change();
+  return IntakeResult::accepted;
+}
+
+Terms::Stated Terms::root_stated_by(const Member& member) const {
+  if (!member.body || member.body->fields_size == 0 || member.has_former_claim()) return Stated::unknown;
+  const Bytes stated = member.body->fields().root;
+  if (stated.empty()) return Stated::none;
+  return told_root_ && equal(stated, Bytes(*told_root_).first(stated.size())) ? Stated::same : Stated::other;
+}
+
+void Terms::on_frame(Member& sender, const std::optional<Endpoint>& /*from*/, const Message& message) {
+  if (!told_root_ || (message.kind != MessageKind::ping && message.kind != MessageKind::ack)) return;
+  const Stated stated = root_stated_by(sender);
+  if (stated == Stated::other && s_.now >= alarm_at_) {
+    alarm_at_ = s_.now + kRootAlarmPause;
+    s_.event(kTermAlarm, sender,
+             std::string(sender.credential->credential.name) +
+                 " obeys another root than this node; set `root` in the configuration of the one that is wrong");
+  }
+  // In a later term every member has the root from its credential's file.
+  const bool can_send = s_.authorities.term().number == 1 && !s_.authorities.pinned_root();
+  if (stated != Stated::none || !can_send || s_.now < send_at_[sender]) return;
+  if (!has_all(cluster_features(s_), kProtocol3)) return;
+  send_at_.own(sender) = s_.now + kRootSendPause;
+  Message& told = sender_.blank(MessageKind::want);
+  for (const ByteVector& record : s_.authorities.endorsements()) {  // a standby may have named the root
+    told.rumors.push_back({RumorKind::endorsement, record, {}});
+  }
+  told.rumors.push_back({kTermRumor, s_.authorities.term_record(), {}});
+  sender_.send(sender, told, Sender::bare());
+}
+
+void Terms::on_call_end() {
+  const Root& root = s_.authorities.term().root;
+  if (told_root_ || root.empty() || s_.silent || s_.leaving) return;
+  told_root_ = s_.authorities.trusted_root();
+  s_.event(kTermNotice, *s_.self,
+           "the authority has named a root of " + root.to_string() + " keys: " + to_hex(root.fingerprint()));
+  self_claim_.adapt();
+}
+
+// --- orders ---
+
+// Only the operator can move a node back, from a term that another root has begun.
+Heir Terms::judge(const SuccessionHead& head) {
+  const Term& own = s_.authorities.term();
+  if (head.newest().number <= own.number && head.newest() != own) return Heir::older;
+  const Heir verdict = judge_succession(head, s_.authorities, takes_named_root());
+  if (verdict != Heir::next && verdict != Heir::present && verdict != Heir::older) ++counters_["successions_refused"];
+  return verdict;
+}
+
+Fallible<void> Terms::check_entry(const Succession& succession) const {
+  const std::string term = "term " + std::to_string(succession.term().number);
+  const Succession::Listed* const own = succession.find(s_.id(), s_.identity.public_key());
+  if (own == nullptr)
+    return fail("this node is not on the list of " + term + "; have the new authority admit it with a new directory");
+  if (!verify_credential(succession.head().authorities(), content_of(own->record), signature_of(own->record))) {
+    return fail("the new authority has not signed this node's credential for " + term + "; have it admit this node");
+  }
+  if (!has_all(s_.software.features(), succession.term().features)) {
+    return fail(term + " needs a feature that this node lacks; upgrade this node");
+  }
+  return success();
+}
+
+Fallible<void> Terms::take(SuccessionPtr succession) {
+  if (next_) return fail("this node is entering term " + std::to_string(next_->term().number) + "; try again");
+  const bool is_present = succession->term() == s_.authorities.term();
+  if (is_present && present_) return success();
+  if (!is_present) {
+    BOOST_OUTCOME_TRYV(check_entry(*succession));
+    if (s_.leaving || (s_.silent && !is_waiting_)) return fail("this node is about to end; start it again");
+  }
+  s_.out.push(Persist{slot_, true, to_vector(succession->file())});
+  (is_present ? present_ : next_) = std::move(succession);
+  follow_pin();
+  if (is_present && told_root_ != s_.authorities.trusted_root()) {
+    told_root_ = s_.authorities.trusted_root();
+    self_claim_.advance();
+  }
+  return success();
+}
+
+Fallible<void> Terms::take_order(Bytes file, Ticket ticket) {
+  const SuccessionPtr succession = Succession::decode(file);
+  if (!succession) return misuse("the body is not an order of the root");
+  const Heir verdict = judge_succession(succession->head(), s_.authorities, takes_named_root());
+  if (verdict != Heir::next && verdict != Heir::present) {
+    return fail(refusal_text(verdict, succession->head(), s_.authorities));
+  }
+  BOOST_OUTCOME_TRYV(take(succession));
+  if (next_) {
+    ticket_ = ticket;
+  } else if (ticket != kNoTicket) {
+    s_.out.push(OperationNews{ticket, NoResult{}});
+  }
+  return success();
+}
+
+void Terms::on_left_out(const SuccessionHead& head, const std::string& why) {
+  left_out_ = "the root has begun term " + std::to_string(head.newest().number) + " without this node: " + why;
+  if (s_.now < alarm_at_) return;
+  alarm_at_ = s_.now + kRootAlarmPause;
+  s_.event(kTermAlarm, *s_.self, left_out_);
+}
+
+void Terms::write_credential() {
+  const Bytes own = next_->find(s_.id(), s_.identity.public_key())->record;
+  s_.out.push(Persist{Persist::What::credential, true, encode_renewal(own, {next_->head().term_record()})});
+  writes_credential_ = true;
+}
+
+void Terms::on_written(bool on_disk) {
+  if (!next_ || writes_credential_) return;
+  on_disk ? write_credential() : give_up("the order is not on disk, so this node stays in its term");
+}
+
+SuccessionPtr Terms::on_credential_written(bool on_disk) {
+  if (!std::exchange(writes_credential_, false)) return nullptr;
+  if (!on_disk) give_up("the new credential is not on disk, so this node stays in its term");
+  return next_;
+}
+
+// The courier fetches the order again.
+void Terms::give_up(const char* reason) {
+  next_ = nullptr;
+  const Ticket ticket = std::exchange(ticket_, kNoTicket);
+  if (ticket != kNoTicket) s_.out.push(OperationNews{.ticket = ticket, .failure = fail(reason)});
+}
+
+void Terms::on_term(const Succession& succession) {
+  present_ = std::exchange(next_, nullptr);
+  follow_pin();
+  told_root_ = s_.authorities.trusted_root();
+  left_out_.clear();
+  ++counters_["successions"];
+  s_.event(kTermNotice, *s_.self,
+           "term " + std::to_string(succession.term().number) + " has begun" +
+               (succession.order().is_planned ? " as planned" : " after a leak") + ", with the authority " +
+               short_key(succession.term().authority) + " and " + std::to_string(succession.members().size()) +
+               " members");
+  const Ticket ticket = std::exchange(ticket_, kNoTicket);
+  if (ticket != kNoTicket) s_.out.push(OperationNews{ticket, NoResult{}});
+}
+
+Terms::Status Terms::status() const {
+  Status out{.trouble = left_out_};
+  out.is_on = s_.authorities.trusted_root() || has_all(cluster_features(s_), kProtocol3);
+  for (const Member* const member : s_.table.all()) {
+    if (member == s_.self || member->state == MemberState::left || member->state == MemberState::evicted) continue;
+    const std::string_view name = member->credential->credential.name;
+    const Stated stated = root_stated_by(*member);
+    if (s_.authorities.term().number > 1 && member->has_former_claim()) {
+      out.awaited.emplace_back(name);
+    } else if (told_root_ && stated != Stated::same && member->core) {
+      (stated == Stated::other ? out.other_root : out.lacking).emplace_back(name);
+    }
+  }
+  if (is_waiting_) {
+    out.trouble = "this node cannot run in its term, and asks for an order of the root; see `quorumor succeed --help`";
+  } else if (out.trouble.empty() && present_ && s_.ring.newest() == nullptr) {
+    out.trouble = "no keymaster has begun this term's first epoch; start one that is on the order's list";
+  }
+  return out;
+}
+
+}  // namespace quorumor

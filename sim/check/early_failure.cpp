@@ -1,0 +1,103 @@
+// The two promises of early failure (services/crashes/crashes.h):
+//  * No honest reader fails a running process early, whether it is paused, blocked, cut off or lied about. Not demanded
+//    once an attacker has been on the path.
+//  * A reader that watches a member fails it early within kPeriods of the crash of its process. Demanded only in runs
+//    without loss, faults of the network, pauses and liars.
+// Bound: one entry for each watcher of a member that has crashed lately.
+#include "services/crashes/crashes.h"
+#include "sim/cast/inspect.h"
+#include "sim/check/parts.h"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+namespace quorumor::sim {
+namespace {
+
+bool is_undisturbed(const Scenario& scenario) {
+  using What = Action::What;
+  constexpr std::array kDisturbing{What::pause,   What::block,  What::cut,     What::flip_flop,
+                                   What::degrade, What::skew,   What::roam,    What::renumber,
+                                   What::close,   What::revoke, What::restore, What::leak};
+  const auto disturbs = [&](const Action& action) { return std::ranges::count(kDisturbing, action.what) != 0; };
+  return scenario.adversaries.empty() && scenario.nats.empty() && scenario.ports.empty() &&
+         scenario.zone_links.empty() && scenario.network.loss_ppm.value_or(0) == 0 &&
+         std::ranges::none_of(scenario.actions, disturbs);
+}
+
+class EarlyFailure final : public Checker {
+ public:
+  explicit EarlyFailure(SharedPtr shared) : shared_(std::move(shared)) {}
+  std::string_view promise() const noexcept override { return "early-failure"; }
+
+  void on_event(const Stage& stage, const Recorded& r) override {
+    has_had_paths_ = has_had_paths_ || stage.world.has_paths();
+    if (r.event.kind != Event::Kind::member_failed || r.event.reason != Crashes::kReason) return;
+    const auto subject = stage.world.find(r.event.id);
+    if (!subject || !stage.cast.is_honest(r.node) || !stage.cast.is_honest(*subject)) return;
+    std::erase_if(owed_, [&](const Owed& owed) { return owed.reader == r.node && owed.subject == *subject; });
+    if (has_had_paths_ || !stage.scenario.cluster.is_defended() || !stage.world.is_running(*subject)) return;
+    if (look_into(stage.world, *subject).generation != r.event.generation) return;
+    violated(stage, name_of(stage, r.node) + " has failed " + name_of(stage, *subject) + " early, although it runs",
+             shared_->trace.window(stage, r.node, *subject));
+  }
+
+  void on_action(const Stage& stage, const std::string& what, World::Index node) override {
+    if (what != "crash" || stage.world.ending_of(node) != Ending::process || !is_undisturbed(stage.scenario)) return;
+    for (World::Index reader = 0; reader < stage.cast.size(); ++reader) {
+      if (!stage.cast.is_reader(reader) || !stage.world.is_running(reader)) continue;
+      const NodeParts& state = look_into(stage.world, reader);
+      const Member* const member = state.table.find(stage.world.id(node));
+      if (member == nullptr || !state.services.get<Crashes>().is_watching(*member)) continue;
+      if (is_awaited(stage, reader, *member)) continue;
+      const Instant due = stage.world.now() + kPeriods * state.config.probe_interval + kRoundTrips;
+      owed_.push_back({reader, node, stage.world.boot(reader), stage.world.boot(node), due});
+    }
+  }
+
+  void on_second(const Stage& stage) override {
+    has_had_paths_ = has_had_paths_ || stage.world.has_paths();
+    std::erase_if(owed_, [&](const Owed& owed) {
+      if (stage.world.now() < owed.due) return false;
+      if (is_still_owed(stage, owed)) {
+        violated(stage, name_of(stage, owed.reader) + " has not failed " + name_of(stage, owed.subject) + " early",
+                 shared_->trace.window(stage, owed.reader, owed.subject));
+      }
+      return true;
+    });
+  }
+
+ private:
+  static constexpr int kPeriods = 2;
+  static constexpr Duration kRoundTrips = 500ms;  // the swarm's longest latency is 85 ms
+  struct Owed {
+    World::Index reader = 0, subject = 0;
+    std::uint64_t reader_boot = 0, subject_boot = 0;
+    Instant due;
+  };
+
+  // Another machine may have taken the address.
+  static bool is_still_owed(const Stage& stage, const Owed& owed) {
+    const World& world = stage.world;
+    if (world.boot(owed.reader) != owed.reader_boot || world.boot(owed.subject) != owed.subject_boot) return false;
+    const auto entered = world.term_since(owed.reader);
+    if (entered && entered >= stage.cast[owed.subject].stopped_at) return false;  // it has dropped its connections
+    const NodeParts& state = look_into(world, owed.reader);
+    const Member* const member = state.table.find(world.id(owed.subject));
+    return !state.leaving && !state.silent && member != nullptr && member->is_live() && !member->is_failed() &&
+           world.find(world.endpoint(owed.subject)) == owed.subject;
+  }
+
+  SharedPtr shared_;
+  std::vector<Owed> owed_;
+  bool has_had_paths_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Checker> early_failure_checker(SharedPtr shared) {
+  return std::make_unique<EarlyFailure>(std::move(shared));
+}
+
+}  // namespace quorumor::sim

@@ -1,0 +1,42 @@
+// The promises of the leader's lease, in one scope. The applications say for how long they act on a lease.
+//
+//  * Within an era, no two honest members act at once, and the later one has the higher token.
+//  * After healing, a leader that is in touch with a quorum gets the lease.
+#pragma once
+
+#include "services/lease/operations.h"
+#include "sim/cast/view_watch.h"
+#include "sim/check/checker.h"
+
+#include <map>
+
+namespace quorumor::sim {
+
+class LeaseChecker final : public Checker {
+ public:
+  explicit LeaseChecker(GetLease scope) : scope_(std::move(scope)) {}
+  std::string_view promise() const noexcept override { return "one-lease"; }
+
+  // The member's application acts from now until `until`, in the world's time.
+  void on_held(const Stage& stage, World::Index member, std::uint64_t token, Instant until);
+  void on_stopped(const Stage& stage, World::Index member);
+
+  void on_phase(const Stage& stage, Phase phase) override;
+  void on_event(const Stage& stage, const Recorded& r) override { history_.note(stage, r); }
+  void on_second(const Stage& stage) override;
+  bool is_waiting(const Stage&) const override { return !lacking_since_.empty(); }
+
+ private:
+  struct Held {
+    std::uint64_t token = 0;
+    Instant until{};
+  };
+
+  GetLease scope_;
+  ViewHistory history_;
+  std::map<World::Index, Held> held_;  // the latest
+  std::map<World::Index, Instant> lacking_since_;
+  bool is_healed_ = false;
+};
+
+}  // namespace quorumor::sim

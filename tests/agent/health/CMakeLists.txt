@@ -1,0 +1,1 @@
+quorumor_test(agent_health LINKS quorumor_agent)

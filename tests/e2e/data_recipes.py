@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""The handlers of docs/recipes/deploy.md and docs/recipes/shared-file.md, through a lying member, a restart, a late
+joiner and a replacement.
+
+    data_recipes.py PATH_TO_QUORUMOR
+"""
+import os
+import pathlib
+import sys
+import unittest
+
+from agents import end_well_on_signals, wait
+from documents import blocks
+from view_cluster import ViewCluster
+
+PROGRAM = os.path.abspath(sys.argv.pop(1))
+FIRST = ["n1", "n2", "n3", "n4"]
+
+
+class RecipeCluster(ViewCluster):
+    """Four members with the handler of a recipe. The folder NAME.srv stands for /srv."""
+
+    def __init__(self, page):
+        super().__init__(PROGRAM)
+        self.handler = next(block.text for block in blocks(page) if block.language == "toml")
+        for name in FIRST:
+            self.admit(name, *(["--role", "keymaster"] if name == "n1" else []))
+            self.begin(name, *(["--bootstrap"] if name == "n1" else ["--join", self.address("n1")]))
+        wait(lambda: self.all_alive(FIRST), 30)
+
+    def begin(self, name, *more):
+        srv = pathlib.Path(self.path(f"{name}.srv"))
+        for folder in ("app", "shared"):
+            (srv / folder).mkdir(parents=True, exist_ok=True)
+        (srv / "app/deploy").write_text(f'#!/bin/sh\necho "$1" >> {srv}/versions\n')
+        (srv / "app/deploy").chmod(0o755)
+        (srv / "agent.toml").write_text("suspicion_mult = 15\n" + self.handler.replace("/srv", str(srv)))
+        self.launch(name, more=["--config", str(srv / "agent.toml"), *more])
+
+    def join(self, name):
+        self.admit(name)
+        self.begin(name, "--join", self.address("n3"))
+
+    def stop(self, name):
+        self.agents[name].terminate()
+        self.agents[name].wait(60)
+
+    def replace(self, old, new):
+        """The directory `new` takes the name `old`."""
+        self.kill(old)
+        self.at(new, "node", "init")
+        self.at(new, "authority", "admit", "--authority", self.path("authority"), "--name", old, "--replace",
+                self.path("old.revoked"))
+        self.at("n3", "revoke", self.path("old.revoked"))
+        self.begin(new, "--join", self.address("n3"))
+
+    def file(self, name, path):
+        file = pathlib.Path(self.path(f"{name}.srv"), path)
+        return file.read_bytes() if file.exists() else None
+
+    def runs(self, name):
+        return int(self.ask(name, "status")["handlers"]["runs"])
+
+    def after_a_run(self, name, action):
+        """Returns when the action has made the member's handler run."""
+        before = self.runs(name)
+        action()
+        wait(lambda: self.runs(name) > before, 30)
+
+
+class Recipes(unittest.TestCase):
+    def cluster(self, page):
+        cluster = RecipeCluster(page)
+        self.addCleanup(cluster.close)
+        return cluster
+
+    def test_deploy(self):
+        cluster = self.cluster("docs/recipes/deploy.md")
+
+        def sign(payload, signers):
+            for name in signers:
+                cluster.at(name, "event", "--quorum", "deploy", payload, "--ttl", "1h")
+
+        def expect(versions, names):
+            wait(lambda: all(cluster.file(name, "versions") == versions for name in names), 30, repr(versions))
+
+        sign("99 forged", ["n4"])
+        cluster.at("n4", "event", "deploy", "99 forged")
+        sign("7 v1", FIRST)
+        expect(b"v1\n", FIRST)
+        cluster.after_a_run("n2", lambda: sign("6 older", FIRST))
+        cluster.stop("n2")
+        sign("8 v2", ["n1", "n3", "n4"])
+        expect(b"v1\nv2\n", ["n1", "n3", "n4"])
+        cluster.begin("n2")
+        expect(b"v1\nv2\n", ["n2"])
+        cluster.join("late")
+        cluster.replace("n2", "new")
+        for name in ("late", "new"):
+            wait(lambda: (cluster.file(name, "versions") or b"").endswith(b"v2\n"), 30, f"v2 at {name}")
+            self.assertNotIn(b"forged", cluster.file(name, "versions"))
+
+    def test_shared_file(self):
+        cluster = self.cluster("docs/recipes/shared-file.md")
+
+        def publish(name, content, key="file/app.conf"):
+            pathlib.Path(cluster.path("app.conf")).write_bytes(content)
+            cluster.at(name, "state", "set", key, "--file", cluster.path("app.conf"))
+
+        def expect(content, names):
+            wait(lambda: all(cluster.file(name, "shared/app.conf") == content for name in names), 30, f"it at {names}")
+
+        large = bytes(range(256)) * 250
+        publish("n1", large)
+        expect(large, FIRST)
+        cluster.after_a_run("n3", lambda: publish("n4", b"forged"))
+        cluster.after_a_run("n3", lambda: publish("n1", b"another file", "file/app.conf.old"))
+        self.assertEqual(cluster.file("n3", "shared/app.conf"), large)
+        cluster.stop("n2")
+        publish("n1", b"second")
+        cluster.begin("n2")
+        cluster.stop("n1")
+        cluster.begin("n1")
+        cluster.join("late")
+        expect(b"second", [*FIRST, "late"])
+        cluster.after_a_run("n3", lambda: cluster.replace("n1", "new"))  # deletes the old member's keys
+        self.assertEqual(cluster.file("n3", "shared/app.conf"), b"second")
+        cluster.at("new", "wait", "--members", "2")
+        publish("new", b"third")
+        expect(b"third", ["new", "n2", "n3", "n4", "late"])
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    unittest.main()

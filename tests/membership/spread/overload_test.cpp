@@ -1,0 +1,73 @@
+// A mass start on too few cores: every timer runs late, and some processes do not run for many seconds.
+#include "membership/spread/overload.h"
+
+#include "sim/world/formed.h"
+#include "support/labs/support.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+constexpr std::size_t kNodes = 30, kSilent = 7;
+
+void start_together(sim::World& world) {
+  for (std::size_t i = 0; i < kNodes; ++i) {
+    auto s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
+    s.config = Config::lan();
+    world.add(std::move(s));
+  }
+  world.start(0, true);
+  world.run_for(100ms);
+  for (std::size_t i = 1; i < kNodes; ++i) world.start(i);
+}
+
+// All nodes except `but` run for 20 ms in every 230 ms, which does not divide the probe period.
+void starve(sim::World& world, Duration time, std::size_t but) {
+  for (const Instant end = world.now() + time; world.now() < end;) {
+    for (const bool paused : {true, false}) {
+      for (std::size_t i = 0; i < world.size(); ++i) {
+        if (i != but) world.set_pause(i, paused);
+      }
+      world.run_for(paused ? 210ms : 20ms);
+    }
+  }
+}
+
+}  // namespace
+
+TEST_CASE("overload: in a starved mass start, a process that is silent for 12 s is not suspected") {
+  sim::World world(61);
+  start_together(world);
+  REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
+  world.set_pause(kSilent, true);
+  starve(world, 12s, kSilent);
+  CHECK(world.count(Event::Kind::member_suspect) == 0);
+}
+
+TEST_CASE("overload: a crash in a mass start is found although the nodes stay starved") {
+  sim::World world(62);
+  start_together(world);
+  REQUIRE(world.run_until([&] { return world.all_alive(); }, 20s));
+  world.crash(kSilent);
+  starve(world, 60s, kSilent);
+  CHECK(world.all_see(MemberState::dead, kSilent));
+}
+
+TEST_CASE("overload: a starved mass start converges by syncs, and all members meet") {
+  sim::World world(63);
+  start_together(world);
+  starve(world, 30s, kNodes);
+  CHECK(world.all_alive());
+  for (std::size_t i = 0; i < kNodes; ++i) {
+    const auto& all = CoreAccess::impl(world.peek(i)).state.table.all();
+    CHECK(std::ranges::all_of(all, [](const Member* m) { return m->met; }));
+  }
+}
+
+TEST_CASE("overload: late timers alone do not count") {
+  sim::World world(64);
+  start_formed(world, kNodes, Config::lan());
+  starve(world, 3s, kNodes);
+  CHECK(!CoreAccess::impl(world.peek(0)).state.services.get<Overload>().is_on());
+}

@@ -1,0 +1,246 @@
+// Early failure (services/crashes/crashes.h), in whole clusters.
+#include "services/crashes/crashes.h"
+#include "services/crashes/crash_hint.h"
+#include "services/views/views_lab.h"
+#include "sim/world/process.h"
+#include "support/counter.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+using Index = sim::World::Index;
+using Kind = Event::Kind;
+using sim::Ending;
+
+struct CrashLab {
+  sim::World world{1};
+
+  explicit CrashLab(std::size_t members) {
+    world.set_early_failure(true);
+    test::form_cluster(world, members);
+    world.run_for(5s);
+    world.clear_events();
+  }
+
+  // The readers that have failed the member early.
+  std::size_t early(Index subject) const {
+    return static_cast<std::size_t>(std::ranges::count_if(world.events(), [&](const sim::Recorded& r) {
+      return r.event.kind == Kind::member_failed && r.event.id == world.id(subject) &&
+             r.event.reason == Crashes::kReason;
+    }));
+  }
+
+  std::size_t watchers(Index subject) const {
+    std::size_t count = 0;
+    for (Index reader = 0; reader < world.size(); ++reader) {
+      const NodeParts& state = sim::state_of(world, reader);
+      count += state.services.get<Crashes>().is_watching(*state.table.find(world.id(subject))) ? 1 : 0;
+    }
+    return count;
+  }
+
+  void hint(Index liar, Index reader, Index subject) {
+    const auto bytes = encode_crash_hint({world.id(subject), sim::state_of(world, subject).generation});
+    const auto fill = [&](NodeParts&, const Member&, Message& message) {
+      message.kind = kCrashHintMessage;
+      message.payload = bytes;
+      return true;
+    };
+    REQUIRE(sim::tell(world, liar, std::array{reader}, fill) == 1);
+  }
+
+  // Answers each datagram to the member with an ICMP error that quotes it.
+  void reject_datagrams_to(Index subject, bool drops) {
+    world.set_path([this, subject, drops](Index from, Index to, Bytes datagram) {
+      if (to == subject) world.inject_refusal(from, world.endpoint(to), datagram);
+      return sim::PathEffect{drops && to == subject, {}};
+    });
+  }
+};
+
+TEST_CASE("early failure: a killed process fails everywhere within a second, and dies no sooner than before") {
+  CrashLab lab(20);
+  CHECK(lab.watchers(7) == 2);
+  lab.world.crash(7, Ending::process);
+  lab.world.run_for(450ms);
+  CHECK(lab.early(7) == 0);
+  lab.world.run_for(550ms);
+  CHECK(lab.early(7) == 19);
+  lab.world.run_for(3s);
+  CHECK(lab.world.count(Kind::member_dead) == 0);
+  CHECK(lab.world.run_until([&] { return lab.world.all_see(MemberState::dead, 7); }, 20s));
+  CHECK(lab.world.count(Kind::member_failed) == 19);
+}
+
+TEST_CASE("early failure: idle connections are reopened without an inquiry, and still watch") {
+  CrashLab lab(8);
+  const auto total = [&](std::uint64_t Counters::*counter) {
+    std::uint64_t sum = 0;
+    for (Index i = 0; i < 8; ++i) sum += sim::state_of(lab.world, i).counters.*counter;
+    return sum;
+  };
+  const auto inquiries = [&] {
+    std::uint64_t sum = 0;
+    for (Index i = 0; i < 8; ++i) sum += counter_named(sim::state_of(lab.world, i).counters, "crash_inquiries");
+    return sum;
+  };
+  const std::uint64_t dials = total(&Counters::streams_out), inquired = inquiries();
+  for (Index i = 0; i < 8; ++i) {
+    sim::with_core(lab.world, i, [](auto& impl) { impl.state.effects.post(SessionKeySwitched{}); });
+  }
+  lab.world.run_for(10s);
+  CHECK(total(&Counters::streams_out) == dials + 8);
+  CHECK(inquiries() == inquired);
+  CHECK(lab.watchers(3) == 2);
+  lab.world.crash(3, Ending::process);
+  lab.world.run_for(1s);
+  CHECK(lab.early(3) == 7);
+}
+
+TEST_CASE("early failure: a restart recovers the member, and its next crash is found as early") {
+  CrashLab lab(20);
+  for (std::size_t round = 1; round <= 2; ++round) {
+    lab.world.crash(7, Ending::process);
+    lab.world.run_for(1s);
+    CHECK(lab.early(7) == 19 * round);
+    lab.world.start(7);
+    lab.world.run_for(5s);
+    CHECK(lab.world.count(Kind::member_recovered) == 19 * round);
+  }
+}
+
+TEST_CASE("early failure: without a refusal, a member keeps its time") {
+  CrashLab lab(8);
+  SUBCASE("a lost machine") { lab.world.crash(3, Ending::machine); }
+  SUBCASE("a container whose address is gone") { lab.world.crash(3, Ending::container); }
+  SUBCASE("a paused process, with resets, hints and ICMP errors that quote no ping") {
+    lab.world.set_pause(3, true);
+    lab.world.reset_streams(3);
+    for (int round = 0; round < 20; ++round) {
+      lab.hint(1, 2, 3);
+      lab.world.inject_refusal(2, lab.world.endpoint(3), ByteArray<64>{});
+      lab.world.run_for(50ms);
+    }
+  }
+  lab.world.run_for(2s);
+  CHECK(lab.world.count(Kind::member_failed) == 0);
+}
+
+TEST_CASE("early failure: refusals do not fail a member that answers pings, even if only through relays") {
+  CrashLab lab(8);
+  lab.reject_datagrams_to(3, false);
+  lab.world.set_ports(3, {.is_tcp_closed = true});
+  lab.world.set_loss(2, 3, sim::World::kAll);
+  lab.hint(1, 2, 3);
+  lab.world.run_for(30s);
+  CHECK(lab.world.count(Kind::member_failed) == 0);
+}
+
+TEST_CASE("early failure: a firewall that has always rejected datagrams causes none") {
+  sim::World world(2);
+  world.set_early_failure(true);
+  world.set_path([&world](Index from, Index to, Bytes datagram) {
+    const bool is_rejected = from == 1 && to == 3;
+    if (is_rejected) world.inject_refusal(from, world.endpoint(to), datagram);
+    return sim::PathEffect{is_rejected, {}};
+  });
+  test::form_cluster(world, 4);
+  world.run_for(10s);
+  world.set_pause(3, true);
+  world.reset_streams(3);
+  world.run_for(3s);
+  CHECK(world.count(Kind::member_failed) == 0);
+}
+
+TEST_CASE("early failure: where ICMP is lost, a watcher's refused dial suffices") {
+  CrashLab lab(5);
+  for (Index reader = 0; reader < 5; ++reader) lab.world.set_loss(3, reader, sim::World::kAll);
+  lab.world.crash(3, Ending::process);
+  lab.world.run_for(1s);
+  CHECK(lab.early(3) >= 1);
+}
+
+TEST_CASE("early failure: a liar's hints cause few pings") {
+  CrashLab lab(8);
+  std::size_t pings = 0;
+  lab.world.set_tap(
+      [&](Index from, const Transmit& t) { pings += from == 2 && t.to == lab.world.endpoint(3) ? 1 : 0; });
+  for (int round = 0; round < 40; ++round) {
+    lab.hint(1, 2, 3);
+    lab.world.run_for(50ms);
+  }
+  CHECK(pings >= 3);
+  CHECK(pings <= 6);  // three inquiries, and the probe cycles of both
+}
+
+TEST_CASE("early failure: a member that leaves is not failed") {
+  CrashLab lab(8);
+  lab.world.leave(3);
+  REQUIRE(lab.world.run_until([&] { return lab.world.count(Kind::left) == 1; }, 10s));
+  lab.world.crash(3, Ending::process);
+  lab.world.run_for(30s);
+  CHECK(lab.world.count(Kind::member_failed) == 0);
+}
+
+TEST_CASE("early failure: the setting switches off the connections and the judgement") {
+  sim::World world(3);
+  world.set_early_failure(true);
+  for (const char* const name : {"n0", "n1", "n2"}) {
+    sim::NodeSpec spec = test::spec(name, std::vector<std::size_t>(world.size() == 0 ? 0 : 1, 0));
+    kCrashSettings[0].write(spec.config, 0);
+    world.start(world.add(spec), spec.seeds.empty());
+    world.run_for(5s);
+  }
+  const NodeParts& first = sim::state_of(world, 0);
+  CHECK_FALSE(first.services.get<Crashes>().is_watching(*first.table.find(world.id(2))));
+  world.crash(2, Ending::process);
+  world.run_for(3s);
+  CHECK(world.count(Kind::member_failed) == 0);
+}
+
+TEST_CASE("early failure: a member whose UDP is newly rejected is not failed while it answers dials") {
+  CrashLab lab(6);
+  lab.reject_datagrams_to(3, true);
+  lab.world.run_for(6s);
+  CHECK(lab.early(3) == 0);
+}
+
+TEST_CASE("early failure: a member cannot cause many inquiries by closing its connections") {
+  CrashLab lab(2);
+  const auto pings = [&] {
+    return sim::state_of(lab.world, 0).counters.messages_out[static_cast<std::size_t>(MessageKind::ping)];
+  };
+  const auto before = pings();
+  for (int round = 0; round < 20; ++round) {
+    sim::with_core(lab.world, 0, [&](CoreAccess::Impl& core) {
+      IdleLinks::Listener& listener = core.state.services.get<Crashes>();
+      listener.on_link_lost(lab.world.id(1));
+    });
+    lab.world.run_for(50ms);
+  }
+  CHECK(pings() - before >= 3);
+  CHECK(pings() - before <= 5);  // three inquiries, and the probe cycle
+}
+
+TEST_CASE("early failure: the views drop a killed leader within a second, and quarantine it only the second time") {
+  for (int run = 0; run < 10; ++run) {
+    CAPTURE(run);
+    test::ViewsLab lab(5, test::ViewsLab::Named{.voters = run < 8 ? 0U : 3U, .fails_early = true});
+    lab.world.run_for(5s + run * 125ms);  // each phase of the period
+    REQUIRE(leader_of(*lab.view(1))->id == lab.world.id(0));
+    for (const bool is_first : {true, false}) {
+      lab.world.crash(0, Ending::process);
+      CHECK(lab.agree_on(4, 1s));
+      lab.world.start(0);
+      CHECK(lab.agree_on(5, 10s) == is_first);
+      lab.world.run_for(5s);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace quorumor

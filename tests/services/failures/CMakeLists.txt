@@ -1,0 +1,1 @@
+quorumor_test(services_failures MEMO LINKS quorumor_test_labs)

@@ -1,0 +1,335 @@
+// The leader's lease (services/lease/leases.h).
+#include "services/lease/leases.h"
+
+#include "services/views/views_lab.h"
+#include "support/labs/term_lab.h"
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct LeaseLab : ViewsLab {
+  explicit LeaseLab(std::size_t members = 4, std::size_t voters = 3) : ViewsLab(members, Named{voters, true}) {
+    world.set_operation_listener([this](Index, const OperationNews& news) {
+      if (const auto* const lease = std::any_cast<api::Lease>(&news.result)) answers[news.ticket] = *lease;
+    });
+    world.run_for(6s);
+  }
+
+  Ticket begin_asking(Index i, const AskLease& request = {}) {
+    const Ticket own = ++ticket;
+    REQUIRE_FALSE(sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), request, own); }));
+    return own;
+  }
+  // Everybody votes, and n0 leads.
+  void begin_era(std::uint32_t era, std::chrono::milliseconds lease) {
+    std::vector<ViewMember> members;
+    for (const Index i : running()) members.push_back(ViewMember::of(world.credential(i).credential));
+    const ViewPtr first = first_view(era, 100'000, {}, members, Voting::everybody, lease);
+    REQUIRE_FALSE(give(0, encode_view_order(sign_view_order(world.authority(), world.cluster(), first))));
+  }
+  ViewPtr view_of_second_term(Index leader) const {
+    std::vector<ViewMember> members;
+    for (const Index i : running()) members.push_back(ViewMember::of(world.credential(i).credential));
+    std::swap(members[0], members[leader]);
+    return first_view(first_era_of(2), 100'000, {}, members, Voting::named);
+  }
+  api::Lease ask(Index i, const AskLease& request = {.holder = "job"}) {
+    const Ticket own = begin_asking(i, request);
+    REQUIRE(world.run_until([&] { return answers.contains(own); }, 1001ms));
+    return answers[own];
+  }
+  void release(Index i, const std::string& holder = "job") {
+    REQUIRE_FALSE(
+        sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), ReleaseLease{.holder = holder}); }));
+  }
+  Instant first_lease(Index i) {
+    REQUIRE(within(30s, [&] { return ask(i).held; }));
+    return world.now();
+  }
+  Index leader_without(Index gone) const {
+    AgreedView rest = *view(gone);
+    std::erase_if(rest.members, [&](const ViewMember& member) { return member.id == world.id(gone); });
+    return world.find(leader_of(rest)->id).value_or(gone);
+  }
+  void tell(Index from, Index to, const LeaseMessage& said) {
+    const ByteVector payload = encode_lease_message(said);
+    world.act(from, [&](NodeCore& core) {
+      auto& impl = CoreAccess::impl(core);
+      impl.begin(world.now());
+      Message& message = impl.sender.blank(kLeaseMessage);
+      message.payload = payload;
+      impl.sender.send(*impl.state.table.find(world.id(to)), message, Sender::bare());
+      return impl.end();
+    });
+  }
+
+  std::map<Ticket, api::Lease> answers;
+  Ticket ticket = 0;
+};
+
+}  // namespace
+
+TEST_CASE("the leader gets the lease, and other members do not") {
+  LeaseLab lab;
+  CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
+  const api::Lease lease = lab.ask(0);
+  CHECK(lease.held);
+  CHECK(lease.lease_ms == 5000);
+  CHECK(lease.token == lab.view(0)->number.token());
+  CHECK(lab.world.peek(0).read(GetLease{}).value().held);
+  const std::uint64_t sent = lab.world.datagrams();
+  const api::Lease other = lab.ask(1);
+  CHECK_FALSE(other.held);
+  CHECK(other.reason == "n0 is the leader");
+  CHECK(lab.world.datagrams() == sent);
+  CHECK(lab.ask(0, {.role = "voter"}).held);
+  CHECK_FALSE(lab.world.peek(0).read(GetLease{.role = "none"}));
+  lab.world.run_for(6s);
+  CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
+}
+
+TEST_CASE("a cluster without protocol-3 has no lease") {
+  const ViewsLab lab(3);
+  const auto lease = lab.world.peek(0).read(GetLease{});
+  REQUIRE_FALSE(lease);
+  CHECK(lease.error().message.find("protocol-3") != std::string::npos);
+}
+
+TEST_CASE("a leader that is cut off gets no lease, and its successor waits for the last one") {
+  LeaseLab lab;
+  const auto next = lab.leader_without(0);
+  const Instant asked = lab.world.now();
+  const std::uint64_t token = lab.ask(0).token;
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a == 0) == (b == 0); });
+  CHECK_FALSE(lab.ask(0).held);
+  CHECK(lab.first_lease(next) >= asked + 5100ms);
+  CHECK(lab.ask(next).token > token);
+}
+
+TEST_CASE("after a crash the successor waits one lease and the drift, and no longer") {
+  LeaseLab lab;
+  const auto next = lab.leader_without(0);
+  REQUIRE(lab.ask(0).held);
+  lab.world.crash(0, sim::Ending::process);
+  REQUIRE(lab.world.run_until([&] { return !lab.has(next, 0); }, 3s));
+  const Instant learnt = lab.world.now();
+  CHECK(lab.ask(next).wait_ms == 5125);
+  const Duration waited = lab.first_lease(next) - learnt;
+  CHECK(waited >= 5125ms);
+  CHECK(waited < 5400ms);
+}
+
+TEST_CASE("a voter that holds a later view, or has precommitted another leader, does not agree") {
+  LeaseLab lab(4, 0);
+  for (const auto i : lab.running()) {
+    lab.views(i).set_filter([](const NodeId&, const ViewMessage& m) {
+      const auto* const vote = std::get_if<ViewMessage::Vote>(&m.body);
+      return vote == nullptr || vote->kind != ViewStatement::Kind::precommit;
+    });
+  }
+  lab.world.set_pause(0, true);
+  REQUIRE(
+      lab.within(40s, [&] { return lab.views(1).voter()->state().locked && lab.views(2).voter()->state().locked; }));
+  lab.world.set_pause(0, false);
+  REQUIRE(lab.view(1)->digest == lab.view(0)->digest);
+  CHECK_FALSE(lab.ask(0).held);
+  for (const auto i : lab.running()) {
+    lab.views(i).set_filter([&lab](const NodeId& to, const ViewMessage&) { return to != lab.world.id(0); });
+  }
+  REQUIRE(lab.agree_on(3, 40s, {0}));
+  const api::Lease stale = lab.ask(0);
+  CHECK(stale.leads);
+  CHECK_FALSE(stale.held);
+}
+
+TEST_CASE("a leaver hands the lease over as soon as all its holders have released it") {
+  for (const std::size_t voters : {0U, 3U}) {
+    LeaseLab lab(4, voters);
+    const auto next = lab.leader_without(0);
+    REQUIRE(lab.ask(0).held);
+    REQUIRE(lab.ask(0, {.holder = "other"}).held);
+    lab.world.leave(0);
+    CHECK_FALSE(lab.ask(0).leads);
+    lab.release(0);
+    CHECK_FALSE(lab.within(2s, [&] { return lab.ask(next).held; }));
+    CHECK(lab.world.count(Event::Kind::left) == 0);
+    lab.release(0, "other");
+    const Instant released = lab.world.now();
+    CHECK(lab.first_lease(next) - released < 400ms);
+    CHECK(lab.within(1s, [&] { return lab.world.count(Event::Kind::left) == 1; }));
+  }
+}
+
+TEST_CASE("a restarted leader waits, and gives no release for the leases of its earlier process") {
+  LeaseLab lab;
+  const auto next = lab.leader_without(0);
+  const Instant asked = lab.world.now();
+  REQUIRE(lab.ask(0).held);
+  lab.world.set_early_failure(false);
+  lab.world.restart(0);
+  lab.world.run_for(50ms);
+  CHECK(lab.ask(0).wait_ms > 5000);
+  REQUIRE(lab.within(3s, [&] { return lab.status(0).in_touch; }));
+  lab.world.leave(0);
+  CHECK(lab.first_lease(next) >= asked + 5100ms);
+}
+
+TEST_CASE("a release does not skip the lease of the leader before the last") {
+  LeaseLab lab(5, 5);
+  const auto second = lab.leader_without(0);
+  const Instant asked = lab.world.now();
+  REQUIRE(lab.ask(0).held);
+  lab.world.crash(0, sim::Ending::process);
+  REQUIRE(lab.agree_on(4, 3s));
+  const auto third = lab.leader_without(second);
+  lab.world.leave(second);
+  CHECK(lab.first_lease(third) >= asked + 5100ms);
+}
+
+TEST_CASE("only the predecessor's answer to the question is a release") {
+  LeaseLab lab;
+  const auto next = lab.leader_without(0);
+  const sim::World::Index liar = next == 3 ? 2 : 3;
+  REQUIRE(lab.ask(0).held);
+  lab.world.leave(0);
+  REQUIRE(lab.world.run_until([&] { return !lab.has(next, 0); }, 2s));
+  lab.ask(next);
+  lab.tell(0, next, {.kind = LeaseMessage::Kind::release, .nonce = 1});
+  lab.tell(liar, next, {.kind = LeaseMessage::Kind::release, .nonce = 1});
+  lab.world.run_for(200ms);
+  CHECK(lab.ask(next).wait_ms > 0);
+}
+
+TEST_CASE("the era fixes the length of the lease") {
+  LeaseLab lab;
+  std::vector<ViewMember> members;
+  for (const auto i : lab.running()) members.push_back(ViewMember::of(lab.world.credential(i).credential));
+  const ViewPtr plain = first_view(2, 100'000, {}, members);
+  const ViewPtr first = first_view(2, 100'000, {}, members, Voting::everybody, 2s);
+  CHECK_FALSE(first_view(2, 100'000, {}, members, Voting::everybody, 999ms));
+  ByteVector spelled_out = encode_view(*plain);
+  CHECK(encode_view(*first).size() == spelled_out.size() + 4);
+  spelled_out.insert(spelled_out.end(), {std::byte{0x88}, std::byte{0x13}, std::byte{0}, std::byte{0}});
+  CHECK_FALSE(decode_view(spelled_out));
+  lab.begin_era(2, 2s);
+  const auto added = lab.add();
+  REQUIRE(lab.agree_on(5, 20s));
+  CHECK(lab.ask(added).lease_ms == 2000);
+}
+
+TEST_CASE("a new era's leader outwaits a longer lease of the era before") {
+  LeaseLab lab;
+  lab.begin_era(2, 20s);
+  lab.first_lease(0);
+  lab.begin_era(3, 1s);
+  CHECK(lab.ask(0).wait_ms > 20'000);
+}
+
+TEST_CASE("a new term's leader outwaits the leases that the former term grants until a quorum has left it") {
+  LeaseLab lab;
+  for (const auto i : lab.running()) lab.drop<ViewMessage::Vote>(i);  // n0 leads in term 1, and n1 in term 2
+  const ViewPtr first = lab.view_of_second_term(1);
+  lab.world.set_reachable([](std::size_t a, std::size_t b) { return (a == 1) == (b == 1); });
+  begin_second_term(lab.world, RootKeys("root"), {.is_planned = true, .view = first}, 1);
+  CHECK_FALSE(lab.ask(1).held);
+  lab.world.run_for(2s);
+  const Instant asked = lab.world.now();
+  REQUIRE(lab.ask(0).held);
+  lab.world.set_reachable([](std::size_t, std::size_t) { return true; });
+  CHECK(lab.first_lease(1) >= asked + 5100ms);
+  CHECK(lab.ask(1).token == first->number.token());
+}
+
+TEST_CASE("in a new term the wait begins with a quorum, for a former holder too, and no release shortens it") {
+  LeaseLab lab;
+  REQUIRE(lab.ask(0).held);
+  begin_second_term(lab.world, RootKeys("root"), {.is_planned = true, .view = lab.view_of_second_term(0)});
+  lab.world.run_for(10s);
+  REQUIRE(lab.agree_on(4, 10s));
+  const Instant began = lab.world.now();
+  SUBCASE("a quorum agrees") {
+    const Duration waited = lab.first_lease(0) - began;
+    CHECK(waited >= 5125ms);
+    CHECK(waited < 7s);
+  }
+  SUBCASE("a quorum decides the next view") {
+    const auto next = lab.leader_without(0);
+    lab.world.leave(0);
+    CHECK(lab.first_lease(next) >= began + 5125ms);
+  }
+}
+
+TEST_CASE("the first era after a term without views outwaits the former term's longer lease") {
+  LeaseLab lab;
+  lab.begin_era(2, 20s);
+  lab.first_lease(0);
+  const Instant asked = lab.world.now();
+  REQUIRE(lab.ask(0).held);
+  begin_second_term(lab.world, RootKeys("root"));
+  lab.world.run_for(5s);
+  REQUIRE(lab.view(0) == nullptr);
+  const ViewOrder order = sign_view_order(named_key("heir"), lab.world.cluster(), lab.view_of_second_term(0));
+  REQUIRE_FALSE(lab.give(0, encode_view_order(order)));
+  REQUIRE(lab.agree_on(4, 20s));
+  CHECK(lab.first_lease(0) >= asked + 20s);
+}
+
+TEST_CASE("a process that starts with an earlier era on its disk gives no release within the present era's lease") {
+  LeaseLab lab(5, 0);
+  const sim::Disk backup = lab.world.disk(0);
+  lab.begin_era(2, 20s);
+  lab.first_lease(0);
+  const Instant asked = lab.world.now();
+  REQUIRE(lab.ask(0).held);
+  lab.world.crash(0);
+  lab.world.restore_disk(0, backup, std::nullopt);
+  lab.world.start(0);
+  lab.world.run_for(6s);
+  REQUIRE(lab.has(1, 0));
+  lab.world.leave(0);
+  CHECK(lab.first_lease(1) >= asked + 20s);
+}
+
+TEST_CASE("a request has its whole period, also if an older one of its round runs out") {
+  LeaseLab lab;
+  lab.world.set_loss(sim::World::kAll);
+  for (const Duration pause : {10ms, 980ms}) {
+    lab.begin_asking(0);
+    lab.world.run_for(pause);
+  }
+  lab.world.call_at(lab.world.now() + 100ms, [&] { lab.world.set_loss(0); });
+  CHECK(lab.ask(0).held);
+}
+
+TEST_CASE("a release withdraws the holder's open request") {
+  LeaseLab lab;
+  const Ticket open = lab.begin_asking(0, {.holder = "job"});
+  lab.release(0);
+  lab.world.run_for(1s);
+  CHECK_FALSE(lab.answers.at(open).held);
+  CHECK_FALSE(lab.world.peek(0).read(GetLease{}).value().held);
+}
+
+TEST_CASE("the last member stays until its application has released the lease") {
+  LeaseLab lab(1, 1);
+  REQUIRE(lab.ask(0).held);
+  lab.world.leave(0);
+  lab.world.run_for(1s);
+  CHECK(lab.world.count(Event::Kind::left) == 0);
+  lab.release(0);
+  CHECK(lab.within(500ms, [&] { return lab.world.count(Event::Kind::left) == 1; }));
+}
+
+TEST_CASE("a lease message has one encoding") {
+  const LeaseMessage message{LeaseMessage::Kind::release, 7, {}, 9s, {"db", "eu"}};
+  ByteVector encoded = encode_lease_message(message);
+  CHECK(equal(encode_lease_message(decode_lease_message(encoded).value_or(LeaseMessage{})), encoded));
+  CHECK_FALSE(decode_lease_message(Bytes(encoded).first(encoded.size() - 1)));
+  encoded.back() = std::byte{'\n'};
+  CHECK_FALSE(decode_lease_message(encoded));
+  encoded = encode_lease_message(message);
+  encoded[0] = std::byte{5};
+  CHECK_FALSE(decode_lease_message(encoded));
+}

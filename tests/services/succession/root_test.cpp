@@ -1,0 +1,104 @@
+// Naming a root, and which orders a node obeys.
+#include "succession_lab.h"
+
+#include "services/succession/terms.h"
+#include "sim/world/invitations.h"
+
+using namespace quorumor;
+using quorumor::test::SuccessionLab;
+
+namespace {
+
+bool says(const std::string& refusal, std::string_view words) { return refusal.find(words) != std::string::npos; }
+
+SuccessionPtr order_by(const SuccessionLab& lab, const sim::RootKeys& keys) {
+  SuccessionPtr order = sim::sign_succession(lab.world, keys, sim::machine_key("another authority"), lab.plan());
+  REQUIRE((order != nullptr));
+  return order;
+}
+
+void pin_root_at(SuccessionLab& lab, const std::set<SuccessionLab::Index>& nodes) {
+  lab.world.set_edit_options([nodes, pin = lab.root.root.fingerprint()](std::size_t node, CoreOptions& options) {
+    if (nodes.contains(node)) options.service_options.emplace_back(PinnedRoot{pin});
+  });
+  for (const auto node : nodes) {
+    lab.world.restart(node);
+    REQUIRE(lab.gathers());
+  }
+}
+
+}  // namespace
+
+TEST_CASE("root: it reaches every member, also a hidden one and one that was off, and outlasts a restart") {
+  SuccessionLab lab({.members = 5, .hidden = 1, .has_root = false});
+  const std::string fingerprint = to_hex(lab.root.root.fingerprint());
+  const auto all_have_it = [&] {
+    return lab.all_running([&](std::size_t i) { return lab.term_at(i).root == fingerprint; });
+  };
+  lab.world.crash(2);
+  REQUIRE_FALSE(sim::name_root(lab.world, 1, lab.root).has_value());
+  CHECK(lab.within(30s, all_have_it));
+  CHECK(lab.within(10s, [&] { return lab.term_at(0).lacking_root == api::Texts{"n2"}; }));
+  lab.world.start(2);
+  CHECK(lab.within(30s, all_have_it));
+  CHECK(lab.within(10s, [&] { return lab.term_at(0).lacking_root.empty(); }));
+  lab.world.run_for(2s);
+  lab.world.restart(3);
+  CHECK(all_have_it());
+}
+
+TEST_CASE("root: a second one is refused, from the operator and from a member") {
+  SuccessionLab lab;
+  const sim::RootKeys second = sim::root_keys("second");
+  const auto refusal = sim::name_root(lab.world, 1, second);
+  CHECK(says(refusal ? refusal->message : "", "already"));
+  const Term named{.authority = lab.world.authority().public_key(), .root = second.root};
+  test::offer(lab.world, 2, kTermRumor, sign_term(lab.world.authority(), lab.world.cluster(), named));
+  lab.world.run_for(10s);
+  CHECK(lab.all_running([&](std::size_t i) { return lab.term_at(i).root == to_hex(lab.root.root.fingerprint()); }));
+  CHECK(says(lab.refusal_of(2, *order_by(lab, second)), "another root"));
+}
+
+TEST_CASE("root: one of its keys alone begins no term") {
+  SuccessionLab lab;
+  sim::RootKeys one = sim::root_keys();
+  one.signers.pop_back();
+  CHECK(says(lab.refusal_of(1, *order_by(lab, one)), "1 of the 2 signatures"));
+  CHECK(lab.term_at(1).number == 1);
+}
+
+TEST_CASE("root: an older order is refused, and the present one changes nothing") {
+  SuccessionLab lab;
+  lab.succeed();
+  const SuccessionPtr second = Succession::decode(lab.world.order().file());
+  lab.succeed();
+  lab.world.clear_events();
+  CHECK(says(lab.refusal_of(1, *second), "already in term 3"));
+  lab.give(1);
+  CHECK(lab.is_together());
+  CHECK(lab.world.count(kTermNotice) == 0);
+}
+
+TEST_CASE("root: a pinned one needs no order of the authority, and binds only the nodes that pin it") {
+  SuccessionLab lab({.has_root = false});
+  pin_root_at(lab, {0, 1, 2});
+  lab.sign();
+  CHECK(says(lab.refusal_of(3, lab.world.order()), "has no root"));
+  lab.give(1);
+  lab.members.pop_back();
+  CHECK(lab.gathers());
+  lab.world.run_for(10s);
+  CHECK(lab.term_at(3).number == 1);
+}
+
+TEST_CASE("root: a pinned one overrides the root that a thief has named") {
+  SuccessionLab lab({.has_root = false});
+  const sim::RootKeys stolen = sim::root_keys("thief");
+  REQUIRE_FALSE(sim::name_root(lab.world, 0, stolen).has_value());
+  REQUIRE(lab.within(30s, [&] { return lab.all_running([&](std::size_t i) { return !!lab.term_at(i).root; }); }));
+  lab.world.run_for(2s);
+  pin_root_at(lab, {0, 1, 2, 3});
+  CHECK(says(lab.refusal_of(1, *order_by(lab, stolen)), "another root"));
+  lab.succeed(1);
+  CHECK(lab.term_at(3).root == to_hex(lab.root.root.fingerprint()));
+}
