@@ -61,6 +61,9 @@ function(quorumor_test name)
   set_tests_properties(${name} PROPERTIES LABELS "${TEST_LABELS}" TIMEOUT 900 PROCESSORS 2)
 endfunction()
 
+# What the tests with the labels `e2e` and `release` run.
+add_custom_target(products)
+
 foreach(room base crypto wire membership defense services pki node bindings agent cli sim scenarios e2e compat)
   add_subdirectory(${room})
 endforeach()
@@ -68,9 +71,7 @@ foreach(folder e2e compat)
   set_property(DIRECTORY ${folder} PROPERTY LABELS e2e)
 endforeach()
 
-# What the tests with the labels `e2e` and `release` run.
 get_property(compat_programs DIRECTORY compat PROPERTY BUILDSYSTEM_TARGETS)
-add_custom_target(products)
 add_dependencies(products quorumor_installed example_registry example_leader c_cycles c_interface ${compat_programs})
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
