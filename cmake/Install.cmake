@@ -61,8 +61,8 @@ install(EXPORT quorumorTargets NAMESPACE quorumor:: DESTINATION ${package_dir} C
 
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/quorumorConfig.cmake.in
   ${CMAKE_BINARY_DIR}/quorumorConfig.cmake INSTALL_DESTINATION ${package_dir})
-# Before 1.0 a minor version may change anything.
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/quorumorConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A release only adds, so it satisfies a request for any earlier one.
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/quorumorConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES
   ${CMAKE_BINARY_DIR}/quorumorConfig.cmake
   ${CMAKE_BINARY_DIR}/quorumorConfigVersion.cmake

@@ -3,6 +3,6 @@
 
 namespace quorumor {
 
-inline constexpr const char* kVersionText = "0.1.0";
+inline constexpr const char* kVersionText = "0.4.0";
 
 }  // namespace quorumor
