@@ -22,11 +22,11 @@ inline Features cluster_features(const Needs<ReadsRing, ReadsVerdicts>& own) noe
 }
 
 // True if the member's signed body lacks a feature that is switched on. This node sends such a member no gossip, and
-// drops its frames. An upgraded member returns with a new claim. A claim of incarnation 0 is from before the member had
-// a keyring, so it shows only the protocol version.
+// drops its frames. An upgraded member returns with a new claim. A body without fields is from before the member
+// knew that protocol 2 is on, so it shows only the protocol version.
 inline bool is_too_old(const Needs<ReadsRing, ReadsVerdicts>& own, const Member& member) noexcept {
   if (!member.body) return false;
-  const bool states_features = !member.core || member.core->core.at.incarnation != Incarnation{0};
+  const bool states_features = member.body->fields_size != 0;
   return !has_all(member.body->features,
                   cluster_features(own) & (states_features ? ~Features{0} : initial_features(3)));
 }

@@ -1,5 +1,6 @@
 // Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/upgrade.py does the
 // same with the real old release.
+#include "membership/parts/cluster_features.h"
 #include "sim/world/authority.h"
 #include "support/labs/stream_lab.h"
 #include "support/labs/support.h"
@@ -153,6 +154,22 @@ TEST_CASE("a member that states protocol 1 does not hold an order back, and is n
   for (World::Index i = 0; i < 4; ++i) CHECK(has_protocol_2(world, i));
   CHECK_FALSE(has_protocol_2(world, 4));
   CHECK(total(world, &Counters::frames_too_old) > 0);
+}
+
+TEST_CASE("a member is too old for a feature only if its body states that it lacks the feature") {
+  for (const bool has_fields : {false, true}) {
+    CAPTURE(has_fields);
+    World world(12);
+    world.set_parameters({.features = kProtocol2 | kEventRate200});
+    form_cluster(world, 3);
+    // A node that changes its tags before it has a keyring signs such a body without fields.
+    Member& held = *CoreAccess::impl(world.core(0)).state.table.find(world.id(2));
+    Body body = decode_body(held.body->record).value();
+    body.fields = has_fields ? encode_body_fields(kProtocol2, "earlier", {}, false) : ByteVector{};
+    held.body = HeldBody(encode_body(body), body);
+    REQUIRE(held.core->core.at.incarnation != Incarnation{0});
+    CHECK(is_too_old(CoreAccess::impl(world.peek(0)).state, held) == has_fields);
+  }
 }
 
 TEST_CASE("a body with fields is held only once protocol 2 is on, and keeps its unknown fields") {
