@@ -133,8 +133,8 @@ constexpr Setting kClusterSettings[] = {
      "the time; shorter lets one eviction follow another sooner. A rotation may double or halve the value, up to 24h. "
      "It never falls below 1m, or below its value at bootstrap if that is less than 1m."},
     {kBootstrap, "protocol", Setting::Cluster::protocol,
-     "The protocol version that every member must speak. 2 also admits nodes of release 16136ea5, and 1 those of "
-     "f2065456, until the authority switches on a later protocol."},
+     "The protocol version that every member must speak. 2 also admits nodes of release 0.3, and 1 those of "
+     "0.2, until the authority switches on a later protocol."},
     {kBootstrap, "views", Setting::Cluster::views,
      "Whether the members agree on a sequence of views, for `quorumor view`, `leader` and `owners`. Needs protocol 2. "
      "The authority can also switch views on later."},

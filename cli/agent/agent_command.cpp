@@ -160,8 +160,7 @@ void add_agent_flags(CLI::App* c, AgentFlags& o) {
   c->add_option("--path-attacker", o.path_attacker,
                 "With --bootstrap: on draws more observers, to resist liars aided by an on-path attacker (off)")
       ->check(CLI::IsMember({"on", "off"}));
-  c->add_option("--protocol", o.protocol,
-                "With --bootstrap: 3; or 2 to admit release 16136ea5, or 1 for f2065456 too (3)")
+  c->add_option("--protocol", o.protocol, "With --bootstrap: 3; or 2 to admit release 0.3, or 1 for 0.2 too (3)")
       ->check(not_empty);
   c->add_flag("--views", o.views, "With --bootstrap: agree on views, for `quorumor view`, `leader` and `owners`");
   c->add_flag("--voters", o.voters, "With --bootstrap --views: only members with the role `voter` vote");
