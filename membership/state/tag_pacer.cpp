@@ -9,6 +9,7 @@ constexpr ServiceDeclaration TagPacer::kDeclaration{.name = "tags", .make = make
 // Only a node that has been a member starts with a keyring, and so with an incarnation above 0 (SelfClaim::begin).
 void TagPacer::on_start() {
   if (s_.self->core->core.at.incarnation == Incarnation{0}) return;
+  recent_.take(s_.now, kRecent, kRecent.burst() - kReserved);
   sustained_.take(s_.now, kSustained, kSustained.burst() - kOverdraft - kAfterRestart);
 }
 

@@ -5,7 +5,8 @@
 // * The pacer counts every claim of this node, whatever its cause, and delays only those for new tags.
 // * A change is claimed at once if the count has room. Otherwise it waits for kSustained's period at most, and
 //   for up to kOverdraft periods more after other claims that found no room.
-// * Other members go on counting when this node restarts. So a restarted node has room for only kAfterRestart claims.
+// * Other members go on counting when this node restarts. So a restarted node has room for only kAfterRestart claims,
+//   and assumes that its previous process has just used the tags' part of kRecent.
 // * Changes that arrive meanwhile share one claim. Any other claim carries the newest tags, and ends the wait.
 #pragma once
 

@@ -73,6 +73,20 @@ TEST_CASE("tags: rapid changes across quick restarts stay within the rate limits
   CHECK(lab.refusals() == 0);
 }
 
+TEST_CASE("tags: changes just before and after a restart stay within the smaller burst of a new neighbour") {
+  TagLab lab;
+  lab.world.restart(0);
+  lab.world.run_for(1s);
+  for (int i = 1; i <= 6; ++i) {
+    if (i == 4) lab.world.restart(1);
+    lab.world.run_for(150ms);
+    lab.set(std::to_string(i));
+    lab.world.run_for(150ms);
+  }
+  CHECK(lab.world.run_until([&] { return lab.all_see("6"); }, 5s));
+  CHECK(lab.refusals() == 0);
+}
+
 TEST_CASE("tags: a paused member accepts all claims that have queued up") {
   TagLab lab;
   lab.world.set_pause(0, true);
