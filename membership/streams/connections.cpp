@@ -180,7 +180,9 @@ void Connections::on_hello(Connection& connection, const Hello& hello) {
       const auto shown = show_revocation(s_, hello, connection.exporter);
       if (shown) append_first_frame(*shown, s_.cluster, true, connection.exporter, connection.out);
     }
-    if (checked.error() == Refusal::expired && !hello.visit) on_expired(connection, hello);
+    // A renewal cures an expired credential, and one whose id this node knows with another key.
+    const bool is_curable = checked.error() == Refusal::expired || checked.error() == Refusal::bad_proof;
+    if (is_curable && !hello.visit) on_expired(connection, hello);
     if (checked.error() == Refusal::bad_proof || checked.error() == Refusal::revoked) {
       intake_.meet_twin({RumorKind::credential, hello.credential, {}});
     }

@@ -19,6 +19,7 @@
 // A reader that holds an earlier process of the subject is right to call that one dead. Without defense nobody promises
 // this: the figures count false deaths there, and this says nothing.
 // Bound: one entry for each pair of a reader and a member that it doubts now, and one for each member.
+#include "membership/parts/twins.h"
 #include "sim/check/parts.h"
 
 #include <algorithm>
@@ -183,6 +184,8 @@ class NoFalseDeath final : public Checker {
     if (!proven || world.destination(reader, *proven) != subject || !is_unfiltered(world, reader, subject))
       return false;
     if (!shares_epoch(stage, reader, subject, since)) return false;
+    // A restored keymaster has given the reader's id to another key, so the subject cannot open the reader's frames.
+    if (is_disputed(look_into(world, subject), world.credential(reader).credential)) return false;
     if (worst(world, reader, subject) + worst(world, subject, reader) >= config.probe_timeout) return false;
     for (Instant at = since; at < now; at += kStep) {
       if (!is_clear_both_ways(world, at, reader, subject)) return false;

@@ -171,6 +171,24 @@ TEST_CASE("a newcomer takes neither admission of a repeated number until the aut
   CHECK(lab.sees_alive(kMember, first));
 }
 
+TEST_CASE("a renewal reaches its owner although the only other member lists the other key") {
+  RestoreLab lab;
+  const InvitedNode first = lab.admit(lab.token, "web-1");
+  const World::Index earlier = lab.join(first);
+  lab.repeat_number();
+  for (World::Index i = 0; i < lab.world.size(); ++i) {
+    if (i != kFirstKeymaster && i != earlier) lab.world.crash(i);
+  }
+  Credential renewed = first.credential.credential;
+  renewed.admitted.reset();
+  renewed.serial = Serial{2};
+  const SignedCredential issued = issue_credential(lab.world.authority(), lab.world.cluster(), renewed);
+  const ByteVector record = join_record(issued.content, issued.signature);
+  const std::vector<Bytes> records{record};
+  lab.world.act(kFirstKeymaster, [&](NodeCore& core) { return core.take_renewals(lab.world.now(), records); });
+  CHECK(lab.world.run_until([&] { return lab.sees_alive(kFirstKeymaster, first); }, 600s));
+}
+
 TEST_CASE("a closure from before the restore voids only the second admission") {
   Features features = initial_features(3);
   SUBCASE("protocol 3") {}
