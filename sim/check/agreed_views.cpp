@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace quorumor::sim {
 namespace {
@@ -59,6 +60,10 @@ class CurrentViews final : public ViewChecker {
   using ViewChecker::ViewChecker;
   std::string_view promise() const noexcept override { return "current-views"; }
 
+  void on_action(const Stage&, const std::string& what, World::Index node) override {
+    if (what == "restore") restored_.insert(node);
+  }
+
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind != kViewNotice || !stage.cast.is_honest(r.node)) return;
     history_.note(stage, r);
@@ -67,6 +72,10 @@ class CurrentViews final : public ViewChecker {
     held.erase(held.upper_bound(view.number), held.end());  // a disk has lost them
     held.try_emplace(view.number, r.at);
     if (r.event.is_unconfirmed) return;
+    // The manual's exception: a node that is restored to a view in which it is the only voter decides the next again.
+    const ViewPtr& before = r.event.details<NewView>().before;
+    const bool decided_alone = before && before->voters.size() == 1 && before->voters[0].id == stage.world.id(r.node);
+    if (decided_alone && restored_.contains(r.node)) return;
     const Instant started = stage.cast[r.node].started_at.value_or(r.at);
     const auto had_moved_on = [&](const ViewVoter& voter) {
       const auto& views = held_since_[stage.world.find(voter.id).value_or(World::kNobody)];
@@ -82,6 +91,7 @@ class CurrentViews final : public ViewChecker {
 
  private:
   std::map<World::Index, std::map<ViewNumber, Instant>> held_since_;
+  std::set<World::Index> restored_;
 };
 
 // No honest, reachable member is removed. A member counts as reachable unless a fault has touched it in this run, or
