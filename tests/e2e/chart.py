@@ -1,30 +1,23 @@
 #!/usr/bin/env python3
-"""The Helm chart's values, its init container, and its documented upgrade. No pod runs.
+"""The Helm chart's values and its init container. scripts/container-test installs the chart and runs its pods.
 
     chart.py PATH_TO_QUORUMOR
 
-Exit code 77: helm is not in PATH. The upgrade also needs etcd, kube-apiserver, openssl and a network namespace.
-conda-forge has the packages kubernetes-helm and kubernetes-server.
+Exit code 77: helm is not in PATH. conda-forge's package is kubernetes-helm.
 """
 import json
 import os
 import pathlib
 import re
-import secrets
-import shlex
 import shutil
-import ssl
 import subprocess
 import sys
 import unittest
-import urllib.request
 
 from agents import Place, die_with_parent, end_well_on_signals, wait
-from networks import Refused, own_namespace
 
 PROGRAM = ""
 CHART = str(pathlib.Path(__file__).resolve().parents[2] / "packaging/helm/quorumor")
-SERVER = "https://127.0.0.1:6443"
 ODD_VALUES = """
 config: null
 podAnnotations: {scrape: true, port: 9947}
@@ -38,7 +31,7 @@ settings:
 """
 
 
-class Case(unittest.TestCase):
+class Templates(unittest.TestCase):
     def setUp(self):
         self.place = Place(PROGRAM)
         self.addCleanup(self.place.close)
@@ -48,7 +41,7 @@ class Case(unittest.TestCase):
         return self.place.path(name)
 
     def helm(self, *words, code=0):
-        """Without the user's variables and files, so helm knows no cluster but this test's."""
+        """Without the user's variables and files, so helm knows no cluster."""
         variables = {"PATH": os.environ["PATH"], "HOME": self.place.root, "KUBECONFIG": self.place.path("kubeconfig")}
         done = subprocess.run(["helm", *words], capture_output=True, text=True, env=variables, timeout=300)
         self.assertEqual(done.returncode, code, done.stderr)
@@ -60,8 +53,6 @@ class Case(unittest.TestCase):
                                                        preexec_fn=die_with_parent, **options)
         return self.place.agents[name]
 
-
-class Templates(Case):
     def render(self, *words, name="x", code=0):
         return self.helm("template", name, CHART, "--kube-version", "1.30.0", *words, code=code)
 
@@ -75,6 +66,9 @@ class Templates(Case):
         shown = subprocess.run([PROGRAM, "config", "show"], env=variables, capture_output=True, text=True, timeout=60)
         self.assertEqual(shown.returncode, 0, shown.stderr)
         return shown.stdout
+
+    def test_lint(self):
+        self.helm("lint", "--strict", CHART)
 
     def test_settings_reach_the_agent(self):
         shown = self.settings("--values", self.write("values.yaml", ODD_VALUES))
@@ -100,6 +94,7 @@ class Templates(Case):
         wait(lambda: re.search(r"qreq2-\S+\s", self.place.log("first")), 20)
         self.place.agents["first"].kill()
         token = re.search(r"qreq2-\S+", self.place.log("first"))[0]
+        subprocess.run(["chmod", "-R", "g+rwX", self.place.path("node")], check=True)  # as fsGroup does at each mount
         second = self.spawn("second", ["sh", "-ec", script], env=variables)
         wait(lambda: token in self.place.log("second"), 20)
         self.place.authority()
@@ -109,61 +104,10 @@ class Templates(Case):
         self.assertEqual(second.wait(60), 0)
 
 
-@unittest.skipUnless(all(map(shutil.which, ("etcd", "kube-apiserver", "openssl"))), "no Kubernetes API server in PATH")
-class ApiServer(Case):
-    def get(self, path):
-        try:
-            context = ssl.create_default_context(cafile=self.place.path("apiserver.crt"))
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                                 urllib.request.HTTPSHandler(context=context))
-            request = urllib.request.Request(SERVER + path, headers={"Authorization": "Bearer " + self.token})
-            with opener.open(request, timeout=30) as answer:
-                return answer.read().decode()
-        except OSError:
-            return ""
-
-    def start_server(self):
-        try:
-            own_namespace()
-        except (Refused, OSError) as error:
-            self.skipTest(f"no network namespace: {error}")
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        self.token = secrets.token_hex(16)
-        key = self.place.path("accounts.key")
-        subprocess.run(["openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key], check=True)
-        self.spawn("etcd", ["etcd", "--data-dir=etcd"])
-        self.spawn("server", ["kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=.",
-                              "--bind-address=127.0.0.1", "--advertise-address=192.0.2.1",
-                              "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.0.0.0/24",
-                              "--token-auth-file", self.write("tokens", f"{self.token},test,1,system:masters\n"),
-                              "--service-account-issuer=test", "--service-account-key-file", key,
-                              "--service-account-signing-key-file", key])
-        self.write("kubeconfig", json.dumps({
-            "current-context": "test", "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-            "clusters": [{"name": "test", "cluster": {"server": SERVER, "certificate-authority": "apiserver.crt"}}],
-            "users": [{"name": "test", "user": {"token": self.token}}]}))
-        wait(lambda: self.get("/readyz") == "ok", 120)
-
-    def agent_of_keymasters(self):
-        found = json.loads(self.get("/apis/apps/v1/namespaces/other/statefulsets/q-keymaster"))
-        return found["spec"]["template"]["spec"]["containers"][0]
-
-    def test_the_upgrade_in_the_notes_keeps_the_other_values(self):
-        self.start_server()
-        notes = self.helm("install", "q", CHART, "-n", "other", "--create-namespace", "--set", "image=example.org/q:1",
-                          "--values", self.write("values.yaml", ODD_VALUES))
-        before = self.agent_of_keymasters()
-        self.helm(*shlex.split(re.search(r"helm (upgrade .*)", notes)[1].replace("CHART", shlex.quote(CHART))))
-        after = self.agent_of_keymasters()
-        self.assertEqual(["--bootstrap" in str(agent["args"]) for agent in (before, after)], [True, False])
-        self.assertEqual((after["image"], after["env"]), ("example.org/q:1", before["env"]))
-
-
 if __name__ == "__main__":
     if not shutil.which("helm"):
         print("skipped: helm is not in PATH")
         sys.exit(77)
-    os.environ["PATH"] += ":/usr/sbin:/sbin"
     end_well_on_signals()
     PROGRAM = os.path.abspath(sys.argv.pop(1))
     unittest.main()

@@ -1,275 +1,185 @@
-"""The Dockerfile, the Compose file and the Helm chart, with namespaces in place of a container engine.
+"""The Compose file and the Helm chart, by the commands of docs/CONTAINERS.md and of the chart's notes.
 
-    containers.py PATH_TO_QUORUMOR DEBIAN_ROOT
-
-scripts/container-test runs this in PID, network and mount namespaces of its own. Commands, variables, users, mounts and
-probes come from the shipped files. This script stands in for the engine: a bridge, /etc/hosts, and the kubelet's
-treatment of Secrets and fsGroup.
+scripts/container-test builds the image, configures podman, and runs this in PID, network and mount namespaces.
 """
-import http.client
-import itertools
 import json
 import os
 import pathlib
 import re
-import shlex
-import shutil
-import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
-
-import yaml
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/e2e"))
-from agents import wait  # noqa: E402
+from chart import CHART, ODD_VALUES  # noqa: E402
+from kube import Cluster, answers, logs, run, spawn, stop  # noqa: E402
 
-PROGRAM, ROOT = "", pathlib.Path()
-CHART = str(SOURCE / "packaging/helm/quorumor")
-IMAGE = {"ENV": {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin"}}
-NUMBERS = itertools.count(2)
-
-
-def run(*words, **more):
-    done = subprocess.run(words, capture_output=True, **more)
-    assert done.returncode == 0, f"{words}: {done.stderr.decode()}"
-    return done.stdout.decode()
-
-
-def copy_program(target):
-    """A development build needs libraries that the image lacks."""
-    shutil.copy(PROGRAM, target)
-    for library in re.findall(r"=> (/\S+)", run("ldd", PROGRAM)):
-        if not (ROOT / library[1:]).exists():
-            shutil.copy(library, ROOT / library[1:])
+MANUAL = (SOURCE / "docs/CONTAINERS.md").read_text()
+PROGRAMS = pathlib.Path.home() / "bin"
 
 
 def setUpModule():
-    stage = (SOURCE / "packaging/container/Dockerfile").read_text().replace("\\\n", "").split("\nFROM ")[-1]
-    for verb, rest in re.findall(r"^([A-Z]+) (.*)$", stage, re.M):
-        if verb == "RUN":
-            run("chroot", ROOT, "sh", "-c", rest)
-        elif verb == "COPY":
-            copy_program(ROOT / rest.split()[-1][1:])
-        elif verb == "ENV":
-            IMAGE["ENV"].update([rest.split("=")])
-        else:
-            IMAGE[verb] = json.loads(rest[rest.index("["):]) if "[" in rest else rest
-    run("sh", "-ec", "mkdir -p /run/netns; mount -t tmpfs none /run/netns; ip link set lo up;"
-                     "ip link add br0 type bridge; ip addr add 192.0.2.1/24 dev br0; ip link set br0 up")
+    """The operator's `quorumor` is the image's, and `docker` is podman."""
+    PROGRAMS.mkdir(exist_ok=True)
+    (PROGRAMS / "docker").write_text('#!/bin/sh\nexec podman "$@"\n')
+    (PROGRAMS / "docker").chmod(0o755)
+    run("sh", "-ec", 'podman cp "$(podman create --name copy quorumor)":/usr/local/bin/quorumor "$0"; podman rm -v copy',
+        PROGRAMS)
+    os.environ["PATH"] = f"{PROGRAMS}:{os.environ['PATH']}"
 
 
-def set_hosts(containers):
-    lines = "".join(f"{container.address} {name}\n" for name, container in containers)
-    (ROOT / "etc/hosts").write_text("127.0.0.1 localhost\n" + lines)
+def command(text, start):
+    return re.search(rf"(?m)^ *({start}.*)$", text)[1]
 
 
-class Container:
-    """A new address and host name, a read-only root, and volumes: {path inside: folder outside}."""
-
-    def __init__(self, name, volumes, variables, user=None):
-        number = next(NUMBERS)
-        self.name, self.volumes, self.address, self.network = name, volumes, f"192.0.2.{number}", f"c{number}"
-        self.variables, self.user, self.process = {**IMAGE["ENV"], **variables}, user or IMAGE["USER"], None
-        self.log = ROOT / f"tmp/{name}-{number}.log"
-        run("sh", "-ec", "ip netns add $0; ip link add $0 master br0 up type veth peer eth0 netns $0;"
-                         f"ip -n $0 addr add {self.address}/24 dev eth0; ip -n $0 link set eth0 up;"
-                         "ip -n $0 link set lo up; ip -n $0 route add default via 192.0.2.1", self.network)
-
-    def words(self, command):
-        script = [f"echo {self.name} > /proc/sys/kernel/hostname", f"mount --bind -o ro {ROOT} {ROOT}",
-                  f"mount -t proc proc {ROOT}/proc"]
-        for inside, outside in self.volumes.items():
-            (ROOT / inside[1:]).mkdir(parents=True, exist_ok=True)
-            script.append(f"mount --bind {outside} {ROOT}{inside}")
-        script.append(shlex.join(["exec", "chroot", f"--userspec={self.user}", str(ROOT), "env", "-i",
-                                  *(f"{key}={value}" for key, value in self.variables.items()), *command]))
-        return ["ip", "netns", "exec", self.network, "unshare", "--pid", "--uts", "--mount", "--kill-child",
-                "sh", "-ec", "\n".join(script)]
-
-    def start(self, command):
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.words(command), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def stop(self, by=signal.SIGTERM):
-        """As an engine does: a signal to process 1. It would outlive `unshare`, because it changes its user."""
-        for pid in subprocess.run(["pgrep", "-P", str(self.process.pid)], capture_output=True).stdout.split():
-            os.kill(int(pid), by)
-        return self.process.wait(20)
-
-    def alive(self):
-        done = subprocess.run(self.words(["quorumor", "members", "--json"]), capture_output=True)
-        members = json.loads(done.stdout) if done.returncode == 0 else []
-        return sorted(m["name"] for m in members if m["state"] == "alive")
-
-    def answers(self, port, path):
-        connection = http.client.HTTPConnection(self.address, port, timeout=2)
-        try:
-            connection.request("GET", path)
-            return connection.getresponse().status == 200
-        except OSError:
-            return False
-        finally:
-            connection.close()
+def alive(members):
+    return sorted(m["name"] for m in json.loads(members or "[]") if m["state"] == "alive")
 
 
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.containers = []
-
-    def container(self, *words):
-        made = Container(*words)
-        self.containers.append(made)
-        self.addCleanup(lambda: made.process and made.process.poll() is None and made.stop(signal.SIGKILL))
-        return made
+        self.addCleanup(run, "sh", "-ec", "podman pod rm -aft0; podman rm -aft0; podman volume rm -af")
 
     def until(self, condition):
-        try:
-            wait(condition, 30)
-        except AssertionError as error:
-            self.fail(f"{error}\n" + "".join(f"--- {c.log.name}\n{c.log.read_text()[-1500:]}"
-                                             for c in self.containers if c.log.exists()))
+        deadline = time.monotonic() + 60
+        while not (result := condition()):
+            if time.monotonic() > deadline:
+                self.fail(logs())
+            time.sleep(1)
+        return result
+
+    def expect(self, container, names):
+        self.until(lambda: alive(run("podman", "exec", container, "quorumor", "members", "--json", check=False))
+                   == sorted(names))
 
 
 class Compose(Case):
-    def service(self, name, host):
-        spec = yaml.safe_load((SOURCE / "packaging/container/compose.yaml").read_text())["services"][name]
-        volumes = {IMAGE["VOLUME"]: self.folder / f"anonymous-{host}"}
-        volumes.update({text.split(":")[1]: self.folder / text.split(":")[0] for text in spec["volumes"]})
-        for inside, outside in volumes.items():
-            if not outside.exists():
-                run("cp", "-a", ROOT / inside[1:], outside)
-        command = spec.get("entrypoint", IMAGE["ENTRYPOINT"]) + spec.get("command", IMAGE["CMD"])
-        return self.container(host, volumes, spec.get("environment", {})), [word.replace("$$", "$") for word in command]
+    def compose(self, words):
+        return run("sh", "-c", f"docker compose -f packaging/container/compose.yaml {words}", cwd=SOURCE)
 
-    def test_up_stop_and_up_again(self):
-        names = ["0f3a9c27be41", "7d19e0c4a5b2", "keymaster"]
-        for _ in range(2):
-            setup, command = self.service("setup", "setup")
-            run(*setup.words(command))
-            started = [self.service(name if name == "keymaster" else "member", name) for name in names]
-            set_hosts((c.name, c) for c, _ in started)
-            for container, command in reversed(started):
-                container.start(command)
-            for container, _ in started:
-                self.until(lambda: container.alive() == names and container.answers(9947, "/readyz"))
-                run(*container.words(IMAGE["HEALTHCHECK"]))
-            self.assertEqual([container.stop() for container, _ in started], [0, 0, 0])
+    def expect_members(self, count):
+        """Returns the containers. A member's name is its host name, which is its container's short id."""
+        members = [line[:12] for line in self.compose("ps --quiet member").split()]
+        self.assertEqual(len(members), count)
+        containers = ["quorumor-keymaster-1", *members]
+        for container in containers:
+            self.expect(container, ["keymaster", *members])
+            run("podman", "healthcheck", "run", container)
+            self.assertNotIn("NOT locked", run("podman", "exec", container, "quorumor", "status"))
+        self.until(lambda: answers("127.0.0.1", 9947, "/readyz"))
+        return containers
+
+    def test_up_scale_stop_and_up_again(self):
+        socket = self.folder / "podman.sock"
+        os.environ["DOCKER_HOST"] = f"unix://{socket}"
+        self.addCleanup(stop, spawn(self.folder / "podman.log", "podman", "system", "service", "-t0", f"unix://{socket}"))
+        self.until(socket.exists)
+        # Without --build, which needs Docker's BuildKit.
+        run("sh", "-c", command(MANUAL, "docker compose .* up").replace(" --build", ""), cwd=SOURCE)
+        self.expect_members(3)
+        self.assertIn("keymaster*", run("sh", "-c", command(MANUAL, "docker compose .* exec"), cwd=SOURCE))
+        self.compose("up --detach --scale member=5")
+        self.expect_members(5)
+        self.compose("up --detach --scale member=2")
+        before = self.expect_members(2)
+        self.compose("stop")
+        self.assertEqual(run("podman", "inspect", "--format", "{{.State.ExitCode}}", *before).split(), ["0"] * 3)
+        self.compose("up --detach")
+        self.assertLess(set(before), set(self.expect_members(3)))
+        self.compose("down")  # keeps the keymaster's volume, and drops the members'
+        self.compose("up --detach")
+        self.expect_members(3)
 
 
-@unittest.skipUnless(shutil.which("helm"), "no helm in PATH")
 class Chart(Case):
-    def render(self, *values):
-        text = run("helm", "template", "quorumor", CHART, "--namespace", "test", "--kube-version", "1.30.0",
-                   *(f"--set={value}" for value in ["keymasters.replicas=1", *values]))
-        self.objects = {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(text) if o}
+    def setUp(self):
+        super().setUp()
+        self.cluster = Cluster(self.folder, "test")
+        self.addCleanup(self.cluster.close)
+        self.until(self.cluster.is_ready)
+        self.cluster.create_namespace()
 
-    def volume(self, pod, name, source, group):
-        """`source` is None for a claim. The kubelet applies fsGroup at each mount."""
-        path = self.folder / f"{pod}-{name}"
-        if source:
-            shutil.rmtree(path, ignore_errors=True)
-        path.mkdir(0o755, exist_ok=True)
-        if source and "emptyDir" in source:
-            path.chmod(0o777)
-        elif source and "configMap" in source:
-            for key, text in self.objects["ConfigMap", source["configMap"]["name"]]["data"].items():
-                (path / key).write_text(text)
-        elif source:
-            (path / "..data").mkdir()
-            shutil.copy(self.folder / "invitation", path / "..data")
-            (path / "..data/invitation").chmod(source["secret"].get("defaultMode", 0o644))
-            (path / "invitation").symlink_to("..data/invitation")
-        run("chgrp", "-R", str(group), path)
-        run("chmod", "-R", "ug+rX" if source and "emptyDir" not in source else "ug+rwX", path)
-        run("find", path, "-type", "d", "-exec", "chmod", "g+s", "{}", "+")
-        return path
+    def shell(self, line):
+        """`kubectl logs` and `kubectl exec` need a kubelet, so they become podman's commands."""
+        line = re.sub(r"kubectl -n test (logs|exec -i) (\S+) -c (\S+)( --)?", r"podman \1 \2-\3", line)
+        return run("sh", "-c", line.replace("CHART", CHART), cwd=self.folder)
 
-    def pod(self, name):
-        group, index = name.rsplit("-", 1)
-        spec = self.objects["StatefulSet", group]["spec"]["template"]["spec"]
-        agent, security = spec["containers"][0], spec["securityContext"]
-        sources = {v["name"]: v for v in spec["volumes"]}
-        volumes = {m["mountPath"]: self.volume(name, m["name"], sources.get(m["name"]), security["fsGroup"])
-                   for m in agent["volumeMounts"]}
-        variables = {v["name"]: v.get("value", index) for v in agent["env"]}
-        variables["QUORUMOR_PORT"] = "tcp://192.0.2.254:7947"
-        pod = self.container(name, volumes, variables, f"{security['runAsUser']}:{security['runAsGroup']}")
-        pod.agent = agent
-        in_order = spec.get("initContainers", []) + [agent]
-        pod.commands = [c.get("command", IMAGE["ENTRYPOINT"]) + c["args"] for c in in_order]
-        return pod
+    def until(self, condition):
+        return super().until(lambda: (self.cluster.sync(), condition())[1])
 
-    def passes_probes(self, pod):
-        ports = {port["name"]: port["containerPort"] for port in pod.agent["ports"]}
-        probes = [pod.agent[kind + "Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")]
-        return all(pod.answers(ports[probe["port"]], probe["path"]) for probe in probes)
+    def install(self, options=""):
+        line = command(MANUAL, "helm install").replace("packaging/helm/quorumor", "CHART")
+        self.image = re.search(r"image=(\S+)", line)[1]
+        run("podman", "tag", "quorumor", self.image)
+        self.notes = self.shell(f"{line} --namespace test {options}")
 
-    def quorumor(self, *words):
-        return run(PROGRAM, *words, cwd=self.folder)
+    def note(self, start, pod="quorumor-keymaster-0"):
+        return command(self.notes, start).replace("quorumor-keymaster-0", pod)
 
-    def start_keymaster(self):
-        pod = self.pod("quorumor-keymaster-0")
-        self.assertTrue(self.objects["Service", "quorumor-keymaster"]["spec"]["publishNotReadyAddresses"])
-        set_hosts([("quorumor-keymaster.test.svc", pod)])
-        pod.start(pod.commands[0])
-        if not (self.folder / "authority").exists():
-            self.until(lambda: "qreq2-" in pod.log.read_text())
-            token = re.search(r"(qreq2-\S+)", pod.log.read_text()).group(1)
-            self.quorumor("authority", "init", "--label", "chart", "--out", "authority")
-            self.quorumor("authority", "admit", "--authority", "authority", "--request", token, "--name", pod.name,
-                          "--role", "keymaster", "--role", "voter", "--out", "bundle")
-            run(*pod.words(["quorumor", "node", "install", "-"]), input=(self.folder / "bundle").read_bytes())
-        self.assertEqual(pod.process.wait(20), 0)
-        pod.start(pod.commands[1])
-        return pod
+    def request(self, pod):
+        line = self.note("kubectl .* logs", pod) + " || true"
+        return self.until(lambda: re.search(r"qreq2-\S+", self.shell(line)))[0]
 
-    def start_member(self, index):
-        pod = self.pod(f"quorumor-member-{index}")
-        pod.start(pod.commands[0])
-        return pod
+    def admit_and_invite(self, keymasters):
+        self.shell("quorumor authority init --label chart --out authority")
+        for pod in keymasters:
+            self.shell(self.note("quorumor authority admit", pod).replace("TOKEN", self.request(pod)))
+            self.shell(self.note("kubectl .* exec", pod))
+        self.invite()
 
-    def expect(self, pods):
-        for pod in pods:
-            self.until(lambda: pod.alive() == [p.name for p in pods] and self.passes_probes(pod))
+    def invite(self):
+        self.shell(self.note("quorumor authority invite"))
+        self.shell(self.note("kubectl .* create secret"))
 
-    def install(self, uses):
-        keymaster = self.start_keymaster()
-        self.quorumor("authority", "invite", "--authority", "authority", "--name", "quorumor-member-*",
-                      "--uses", str(uses), "--expires", "1h", "--introduce", "quorumor-keymaster.test.svc:7947",
-                      "--out", "invitation")
-        pods = [keymaster, self.start_member(0), self.start_member(1)]
-        self.expect(pods)
-        return pods
+    def expect_pods(self, keymasters, members):
+        """Waits for the end of the rollout and for full member lists. Returns each pod's uid."""
+        names = [f"quorumor-{role}-{index}" for role, count in (("keymaster", keymasters), ("member", members))
+                 for index in range(count)]
+        self.until(lambda: self.cluster.is_rolled_out() and sorted(self.cluster.pods) == names)
+        for name in names:
+            self.expect(f"{name}-agent", names)
+        return {name: pod["metadata"]["uid"] for name, pod in self.cluster.pods.items()}
 
-    def test_lint(self):
-        run("helm", "lint", "--strict", CHART)
+    def expect_voters(self, text):
+        self.until(lambda: f"Named voters: {text}." in self.shell("podman exec quorumor-keymaster-0-agent quorumor view || true"))
 
-    def test_a_lone_keymaster_is_ready_and_again_in_a_new_pod(self):
-        for values in (["settings.members_max=500", "settings.networks={10.1.0.0/16}"], ["keymasters.bootstrap=false"]):
-            self.render(*values)
-            pod = self.start_keymaster()
-            self.expect([pod])
-            self.assertIn("Named voters: quorumor-keymaster-0.", run(*pod.words(["quorumor", "view"])))
-            self.assertEqual(pod.stop(), 0)
+    def test_install_upgrade_and_restart(self):
+        keymasters = [f"quorumor-keymaster-{index}" for index in range(3)]
+        self.install()
+        token = self.request(keymasters[1])
+        self.cluster.kubectl("delete", "pod", keymasters[1])
+        self.assertEqual(self.request(keymasters[1]), token)
+        self.admit_and_invite(keymasters)
+        before = self.expect_pods(3, 3)
+        self.expect_voters(", ".join(keymasters))
+        self.assertIn("--bootstrap", str(self.cluster.pods[keymasters[0]]["spec"]))
 
-    def test_all_pods_return_at_new_addresses(self):
-        self.render()
-        for pod in self.install(uses=2):
-            pod.stop(signal.SIGKILL)
-        self.render("keymasters.bootstrap=false")
-        self.expect([self.start_keymaster(), self.start_member(0), self.start_member(1)])
+        self.shell(self.note("helm upgrade"))
+        after = self.expect_pods(3, 3)
+        self.assertEqual([name for name in sorted(after) if after[name] != before[name]], keymasters)
+        self.assertNotIn("--bootstrap", str(self.cluster.pods[keymasters[0]]["spec"]))
+        self.assertEqual({pod["spec"]["containers"][0]["image"] for pod in self.cluster.pods.values()}, {self.image})
 
-    def test_a_pod_without_a_volume_gets_its_name_back(self):
-        self.render("members.storage=")
-        pods = self.install(uses=3)
-        self.assertEqual(pods.pop().stop(), 0)
-        self.expect(pods + [self.start_member(1)])
+        run("podman", "kill", *(f"{name}-agent" for name in after))
+        self.cluster.kubectl("delete", "pods", "--all")
+        self.assertFalse(set(self.expect_pods(3, 3).values()) & set(after.values()))
+        self.expect_voters(", ".join(keymasters))
+
+    def test_one_keymaster_and_members_without_volumes(self):
+        (self.folder / "values.yaml").write_text(ODD_VALUES)
+        self.install("--values values.yaml --set keymasters.replicas=1,members.replicas=2,members.storage=,settings.join=null")
+        self.admit_and_invite(["quorumor-keymaster-0"])
+        before = self.expect_pods(1, 2)
+        self.shell("rm invitation; kubectl -n test delete secret quorumor-invitation")
+        self.invite()
+        self.shell(self.note("helm upgrade") + " --set settings.tags.rack=8")
+        self.assertFalse(set(self.expect_pods(1, 2).values()) & set(before.values()))
+        self.expect_voters("quorumor-keymaster-0")
 
 
 if __name__ == "__main__":
-    PROGRAM, ROOT = sys.argv.pop(1), pathlib.Path(sys.argv.pop(1))
     unittest.main()

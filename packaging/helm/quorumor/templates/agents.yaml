@@ -79,6 +79,8 @@ spec:
           args:
             - |
               trap 'exit 143' TERM
+              # fsGroup opens the files to the group at each mount, and `quorumor node` refuses such a directory.
+              [ ! -e "$QUORUMOR_DIR" ] || chmod -R go= "$QUORUMOR_DIR"
               if [ ! -e "$QUORUMOR_DIR/identity" ]; then
                 quorumor node init --dir "$QUORUMOR_DIR"
               elif [ ! -e "$QUORUMOR_DIR/credential" ]; then
