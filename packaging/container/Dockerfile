@@ -2,7 +2,7 @@
 #
 #   docker build -f packaging/container/Dockerfile -t quorumor .
 #
-# scripts/container-test runs the last stage's instructions without a container engine.
+# With podman, add --format docker, or the image has no health check.
 ARG BASE=debian:12-slim
 
 FROM ${BASE} AS build

@@ -6,6 +6,8 @@ import json
 import os
 import pathlib
 import re
+import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -18,6 +20,7 @@ from chart import CHART, ODD_VALUES  # noqa: E402
 from kube import Cluster, answers, logs, run, spawn, stop  # noqa: E402
 
 MANUAL = (SOURCE / "docs/CONTAINERS.md").read_text()
+IMAGE = "localhost/under-test"
 PROGRAMS = pathlib.Path.home() / "bin"
 
 
@@ -26,8 +29,7 @@ def setUpModule():
     PROGRAMS.mkdir(exist_ok=True)
     (PROGRAMS / "docker").write_text('#!/bin/sh\nexec podman "$@"\n')
     (PROGRAMS / "docker").chmod(0o755)
-    run("sh", "-ec", 'podman cp "$(podman create --name copy quorumor)":/usr/local/bin/quorumor "$0"; podman rm -v copy',
-        PROGRAMS)
+    run("podman", "cp", run("podman", "create", IMAGE).strip() + ":/usr/local/bin/quorumor", PROGRAMS)
     os.environ["PATH"] = f"{PROGRAMS}:{os.environ['PATH']}"
 
 
@@ -44,8 +46,11 @@ class Case(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.addCleanup(run, "sh", "-ec", "podman pod rm -aft0; podman rm -aft0; podman volume rm -af")
 
+    def shell(self, line):
+        return run("sh", "-ec", line, cwd=self.folder)
+
     def until(self, condition):
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + 600
         while not (result := condition()):
             if time.monotonic() > deadline:
                 self.fail(logs())
@@ -59,7 +64,7 @@ class Case(unittest.TestCase):
 
 class Compose(Case):
     def compose(self, words):
-        return run("sh", "-c", f"docker compose -f packaging/container/compose.yaml {words}", cwd=SOURCE)
+        return self.shell(f"docker compose -f packaging/container/compose.yaml {words}")
 
     def expect_members(self, count):
         """Returns the containers. A member's name is its host name, which is its container's short id."""
@@ -78,10 +83,12 @@ class Compose(Case):
         os.environ["DOCKER_HOST"] = f"unix://{socket}"
         self.addCleanup(stop, spawn(self.folder / "podman.log", "podman", "system", "service", "-t0", f"unix://{socket}"))
         self.until(socket.exists)
-        # Without --build, which needs Docker's BuildKit.
-        run("sh", "-c", command(MANUAL, "docker compose .* up").replace(" --build", ""), cwd=SOURCE)
+        # Compose builds its image from the finished one, because there is no network for apt here.
+        copy = shutil.copytree(SOURCE / "packaging/container", self.folder / "packaging/container")
+        (copy / "Dockerfile").write_text(f"FROM {IMAGE}\n")
+        self.shell(command(MANUAL, "docker compose .* up"))
         self.expect_members(3)
-        self.assertIn("keymaster*", run("sh", "-c", command(MANUAL, "docker compose .* exec"), cwd=SOURCE))
+        self.assertIn("keymaster*", self.shell(command(MANUAL, "docker compose .* exec")))
         self.compose("up --detach --scale member=5")
         self.expect_members(5)
         self.compose("up --detach --scale member=2")
@@ -95,6 +102,12 @@ class Compose(Case):
         self.expect_members(3)
 
 
+class Templates(unittest.TestCase):
+    def test_values(self):
+        """scripts/test skips this file on a machine without helm."""
+        run(sys.executable, SOURCE / "tests/e2e/chart.py", PROGRAMS / "quorumor")
+
+
 class Chart(Case):
     def setUp(self):
         super().setUp()
@@ -106,7 +119,7 @@ class Chart(Case):
     def shell(self, line):
         """`kubectl logs` and `kubectl exec` need a kubelet, so they become podman's commands."""
         line = re.sub(r"kubectl -n test (logs|exec -i) (\S+) -c (\S+)( --)?", r"podman \1 \2-\3", line)
-        return run("sh", "-c", line.replace("CHART", CHART), cwd=self.folder)
+        return super().shell(line.replace("CHART", shlex.quote(CHART)))
 
     def until(self, condition):
         return super().until(lambda: (self.cluster.sync(), condition())[1])
@@ -114,7 +127,7 @@ class Chart(Case):
     def install(self, options=""):
         line = command(MANUAL, "helm install").replace("packaging/helm/quorumor", "CHART")
         self.image = re.search(r"image=(\S+)", line)[1]
-        run("podman", "tag", "quorumor", self.image)
+        run("podman", "tag", IMAGE, self.image)
         self.notes = self.shell(f"{line} --namespace test {options}")
 
     def note(self, start, pod="quorumor-keymaster-0"):

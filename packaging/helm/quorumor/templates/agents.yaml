@@ -81,12 +81,15 @@ spec:
               trap 'exit 143' TERM
               # fsGroup opens the files to the group at each mount, and `quorumor node` refuses such a directory.
               [ ! -e "$QUORUMOR_DIR" ] || chmod -R go= "$QUORUMOR_DIR"
-              if [ ! -e "$QUORUMOR_DIR/identity" ]; then
+              if [ -e "$QUORUMOR_DIR/credential" ]; then
+                exit 0
+              elif [ ! -e "$QUORUMOR_DIR/identity" ]; then
                 quorumor node init --dir "$QUORUMOR_DIR"
-              elif [ ! -e "$QUORUMOR_DIR/credential" ]; then
+              else
                 quorumor node show  # a replaced pod has lost the log with its request
               fi
               until [ -e "$QUORUMOR_DIR/credential" ]; do sleep 1; done
+              sleep 3  # the end of this container would kill the operator's `node install` before it answers
           volumeMounts:
             - {name: state, mountPath: /var/lib/quorumor}
       {{- end }}
