@@ -8,7 +8,6 @@ import pathlib
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -81,7 +80,8 @@ class Compose(Case):
     def test_up_scale_stop_and_up_again(self):
         socket = self.folder / "podman.sock"
         os.environ["DOCKER_HOST"] = f"unix://{socket}"
-        self.addCleanup(stop, spawn(self.folder / "podman.log", "podman", "system", "service", "-t0", f"unix://{socket}"))
+        service = spawn(self.folder / "podman.log", "podman", "system", "service", "--time=0", f"unix://{socket}")
+        self.addCleanup(stop, service)
         self.until(socket.exists)
         # Compose builds its image from the finished one, because there is no network for apt here.
         copy = shutil.copytree(SOURCE / "packaging/container", self.folder / "packaging/container")
@@ -158,7 +158,8 @@ class Chart(Case):
         return {name: pod["metadata"]["uid"] for name, pod in self.cluster.pods.items()}
 
     def expect_voters(self, text):
-        self.until(lambda: f"Named voters: {text}." in self.shell("podman exec quorumor-keymaster-0-agent quorumor view || true"))
+        view = "podman exec quorumor-keymaster-0-agent quorumor view || true"
+        self.until(lambda: f"Named voters: {text}." in self.shell(view))
 
     def test_install_upgrade_and_restart(self):
         keymasters = [f"quorumor-keymaster-{index}" for index in range(3)]
@@ -184,7 +185,8 @@ class Chart(Case):
 
     def test_one_keymaster_and_members_without_volumes(self):
         (self.folder / "values.yaml").write_text(ODD_VALUES)
-        self.install("--values values.yaml --set keymasters.replicas=1,members.replicas=2,members.storage=,settings.join=null")
+        self.install("--values values.yaml --set settings.join=null "
+                     "--set keymasters.replicas=1,members.replicas=2,members.storage=")
         self.admit_and_invite(["quorumor-keymaster-0"])
         before = self.expect_pods(1, 2)
         self.shell("rm invitation; kubectl -n test delete secret quorumor-invitation")

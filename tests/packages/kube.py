@@ -84,13 +84,13 @@ class Cluster:
         run("podman", "network", "create", "--ignore", "pods")
         self.has_namespace = True
 
-    def all(self, kind):
+    def find(self, kind):
         return [found for (its_kind, _), found in self.objects.items() if its_kind == kind]
 
     def is_rolled_out(self):
         return all(s["status"].get("observedGeneration") == s["metadata"]["generation"] and
                    s["status"].get("updatedReplicas") == s["status"].get("readyReplicas") == s["spec"]["replicas"]
-                   for s in self.all("StatefulSet")) and all(map(self.is_pod_ready, self.all("Pod")))
+                   for s in self.find("StatefulSet")) and all(map(self.is_pod_ready, self.find("Pod")))
 
     @staticmethod
     def is_pod_ready(pod):
@@ -101,10 +101,10 @@ class Cluster:
             return
         found = json.loads(self.kubectl("get", "statefulsets,pods,services,configmaps,secrets", "-o", "json"))["items"]
         self.objects = {(o["kind"], o["metadata"]["name"]): o for o in found}
-        uids = [pod["metadata"]["uid"] for pod in self.all("Pod")]
+        uids = [pod["metadata"]["uid"] for pod in self.find("Pod")]
         for name in [name for name, pod in self.pods.items() if pod["metadata"]["uid"] not in uids]:
             self.remove(name)
-        for pod in self.all("Pod"):
+        for pod in self.find("Pod"):
             if pod["metadata"]["name"] not in self.pods:
                 self.play(pod)
             elif not self.is_pod_ready(pod):
@@ -128,14 +128,14 @@ class Cluster:
                     documents.insert(0, {**source, "metadata": {"name": volume[key][field]}})
             if volume.pop("emptyDir", None) is not None:
                 volume["persistentVolumeClaim"] = {"claimName": f"{uid}-{volume['name']}"}
-        aliases = [f"alias={s['metadata']['name']}.{self.namespace}.svc" for s in self.all("Service")
+        aliases = [f"alias={s['metadata']['name']}.{self.namespace}.svc" for s in self.find("Service")
                    if s["spec"]["selector"].items() <= pod["metadata"]["labels"].items() and
                    s["spec"].get("publishNotReadyAddresses")]
-        run("podman", "kube", "play", "--start=false", "--network", ":".join(["pods", ",".join(aliases)]).rstrip(":"), "-",
+        run("podman", "kube", "play", "--start=false", "--network", f"pods:{','.join(aliases)}".rstrip(":"), "-",
             input="\n---\n".join(map(json.dumps, documents)))
         for mount in json.loads(run("podman", "inspect", f"{name}-{spec['containers'][0]['name']}"))[0]["Mounts"]:
-            run("sh", "-ec", 'chgrp -R $1 "$0"; chmod -R $2 "$0"; find "$0" -type d -exec chmod g+s {} +', mount["Source"],
-                str(spec["securityContext"]["fsGroup"]), "g+rwX" if mount["RW"] else "g+rX")
+            run("sh", "-ec", 'chgrp -R $1 "$0"; chmod -R $2 "$0"; find "$0" -type d -exec chmod g+s {} +',
+                mount["Source"], str(spec["securityContext"]["fsGroup"]), "g+rwX" if mount["RW"] else "g+rX")
         self.pods[name] = pod
 
     def advance(self, pod):
