@@ -42,11 +42,12 @@ bool is_failure(const api::Past& past) { return past.reason.starts_with("failed:
 std::string headline(const api::Why& why) {
   std::string out = text(why.name) + " " + state_text(why);
   const auto change = std::find_if_not(why.history.rbegin(), why.history.rend(), is_failure);
-  if (change != why.history.rend() && change->state == why.state) {
+  const bool is_silent = why.failed && why.state != "dead";
+  if (!is_silent && change != why.history.rend() && change->state == why.state) {
     if (!change->reason.empty() && change->reason != why.state) out += ": " + change->reason;
   }
   if (why.self) return out + " (this node itself)";
-  if (why.failed && why.state != "dead") out += "; it has failed: it does not answer this node";
+  if (is_silent) out += ", but it has failed: it does not answer this node";
   return out + (why.lapsed ? "; it has lapsed, so its own accusations do not count" : "");
 }
 

@@ -21,6 +21,7 @@
 #include "services/admission/token/invitation_token.h"
 #include "services/revocation/verdict_file.h"
 #include "services/state/state_image.h"
+#include "wire/renewals.h"
 
 #include <boost/json/array.hpp>
 
@@ -261,6 +262,18 @@ std::optional<json::object> decoded_root_order(Bytes bytes) {
   return out;
 }
 
+std::optional<json::object> decoded_renewals(Bytes bytes) {
+  const auto list = decode_renewals(bytes);
+  if (!list) return std::nullopt;
+  json::array credentials;
+  for (const Bytes record : list->credentials) credentials.push_back(record_value(RumorKind::credential, record));
+  json::object out;
+  out["format"] = "renewals";
+  out["cluster"] = to_hex(list->cluster);
+  out["credentials"] = std::move(credentials);
+  return out;
+}
+
 struct FileFormat {
   std::string_view magic, name;
   std::optional<json::object> (*decode)(Bytes);
@@ -275,6 +288,7 @@ const FileFormat* format_of(Bytes file) noexcept {
       {"QTERM", "an order of the root", decoded_succession},
       {"QROOT", "an order that names the root", decoded_root_order},
       {"QRECD", "an order", decoded_order},
+      {kRenewalsMagic, "a file of renewals", decoded_renewals},
       {"QRING", "a ring", decoded_ring},
       {"QMEMS1", "a snapshot", decoded_members},
       {"QSNAP", "a snapshot", decoded_snapshot},

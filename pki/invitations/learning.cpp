@@ -301,9 +301,9 @@ class Learner {
     const bool is_revoked = ledger_.is_revoked(loser);
     const bool may_hold = !loser.roles.empty() || may_have_returned(loser, wins ? credential : *rival);
     if (may_hold && !is_revoked) return true;  // a conflict
-    if (!is_revoked && rival->identity != credential.identity) {
-      out_.displaced.push_back(loser.name + " (" + to_hex(loser.id) + ")");
-    }
+    const std::string named = loser.name + " (" + to_hex(loser.id) + ")";
+    const bool is_listed = std::ranges::count(out_.displaced, named) > 0;  // several files may have its credential
+    if (!is_revoked && rival->identity != credential.identity && !is_listed) out_.displaced.push_back(named);
     if (wins) ledger_.forget(NodeId(rival->id));
     return wins;
   }

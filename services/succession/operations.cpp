@@ -42,7 +42,7 @@ CheckResult check_term(const boost::json::value& section) {
   const auto term = api::from_json<api::TermStatus>(section);
   if (term.reason) return {"root", false, *term.reason};
   if (!term.root) {
-    return {"root", true, "none, so a leaked authority key would end this cluster; see `quorumor root --help`"};
+    return {"root", true, "not named; a root could replace a leaked authority key: see `quorumor root --help`"};
   }
   if (term.other_root_count > 0) {
     return {"root", false, "another root is obeyed by " + names_text(term.other_root, term.other_root_count)};

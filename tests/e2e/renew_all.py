@@ -109,6 +109,14 @@ class Commands(Case):
         wait(lambda: p.all_alive(["n1", "n2"]), 10)
         self.assertEqual(p.ask("n2", "status")["earliest_expiry"]["member"], "n1")
 
+    def test_decode_lists_the_credentials(self):
+        self.p.authority()
+        self.p.node("n1")
+        self.p.node("n2")
+        self.issue("--all")
+        decoded = json.loads(self.p.run("decode", "--json", self.file))
+        self.assertEqual(sorted(one["name"] for one in decoded["credentials"]), ["n1", "n2"])
+
     def test_mistakes_change_nothing(self):
         p = self.p
         p.authority()
