@@ -313,7 +313,7 @@ class Live(unittest.TestCase):
         p.run(*fill(admitted, "n2", TOKEN=token))
         (join,) = steps(p.run(*fill(installed, "n2")))
         p.run("authority", "admit", *self.authority, "--renew", "n1", "--out", p.path("n1.bundle"))
-        bootstrap = steps(p.run("node", "install", *self.at("n1"), p.path("n1.bundle")))[0]
+        bootstrap = steps(p.run("node", "install", *self.at("n1"), p.path("n1.bundle")))[-1]
         for name, words in (("n1", bootstrap), ("n2", join)):
             self.assertEqual(words[0], "agent")
             p.agent_words = lambda *_, words=words, name=name: [p.program, *fill(words, name)]
