@@ -60,12 +60,12 @@ void declare_core(DeclaredBy& by) {
 
 // The tables are never destroyed, because a program's global Node still uses them while the program ends.
 template <class Table>
-const Table& for_ever(Table table) {
-  return *new Table(std::move(table));
+const Table* for_ever(Table table) {
+  return new Table(std::move(table));
 }
 
 void require_no_clash() {
-  static const std::string& clash = for_ever(find_clash(declared_services()));
+  static const std::string& clash = *for_ever(find_clash(declared_services()));
   if (!clash.empty()) assertion_failed(clash.c_str(), __FILE__, __LINE__);
 }
 
@@ -81,7 +81,7 @@ std::vector<Entry> with_declared(std::span<const Entry> own, std::span<const Ent
 
 // Indexed by slot. The core's own files are nullptr.
 const std::vector<const StoredFile*>& files_by_slot() {
-  static const auto& all = for_ever([] {
+  static const auto& all = *for_ever([] {
     require_no_clash();
     std::vector<const StoredFile*> files(static_cast<std::size_t>(Persist::What::credential) + 1);
     for (const ServiceDeclaration* service : declared_services()) {
@@ -116,12 +116,12 @@ std::string find_clash(std::span<const ServiceDeclaration* const> services) {
 }
 
 std::span<const ConfigKey> declared_settings() {
-  static const auto& settings = for_ever(with_declared<ConfigKey>(kConfigKeys, &ServiceDeclaration::settings));
+  static const auto& settings = *for_ever(with_declared<ConfigKey>(kConfigKeys, &ServiceDeclaration::settings));
   return settings;
 }
 
 std::span<const Budget> declared_budgets() {
-  static const auto& all = for_ever([] {
+  static const auto& all = *for_ever([] {
     auto declared = with_declared<Budget>(budgets::kOfMembership, &ServiceDeclaration::budgets);
     // Released outputs list these two before the budgets of all other services.
     std::stable_partition(declared.begin() + std::ssize(budgets::kOfMembership), declared.end(),
@@ -147,11 +147,11 @@ const StoredFile* declared_file(Persist::What slot) noexcept {
 }
 
 std::span<const ServiceInterface* const> declared_interfaces() {
-  static const auto& all = for_ever([] {
+  static const auto& all = *for_ever([] {
     require_no_clash();
     std::vector<const ServiceInterface*> offered;
     for (const ServiceDeclaration* service : declared_services()) {
-      if (service->interface != nullptr) offered.push_back(&for_ever(service->interface()));
+      if (service->interface != nullptr) offered.push_back(for_ever(service->interface()));
     }
     return offered;
   }());
@@ -159,7 +159,7 @@ std::span<const ServiceInterface* const> declared_interfaces() {
 }
 
 std::span<const DeclaredNotice> declared_notices() {
-  static const auto& all = for_ever([] {
+  static const auto& all = *for_ever([] {
     std::vector<DeclaredNotice> notices;
     for (const ServiceInterface* offered : declared_interfaces()) {
       for (const NoticeType& type : offered->notices) {

@@ -38,9 +38,10 @@ void PayloadSwarm::tell_untold(const Member& member, Peer& peer) {
   while (!peer.is_full && !peer.untold.empty()) {
     const PayloadKey key = peer.untold.extract(peer.untold.begin()).value();
     Holding& holding = holdings_.at(key);
-    const Partner& partner = partner_of(holding, member.id());
+    const NodeId id = member.id();
+    const Partner& partner = partner_of(holding, id);
     const bool is_news = !partner.has_spoken || !(holding.content.chunks() - partner.offered).empty();
-    const bool is_owner = memory_.is_claimed(key, member.id());  // it reports the progress to its user
+    const bool is_owner = memory_.is_claimed(key, id);  // it reports the progress to its user
     if ((is_news || is_owner || needs_handover(key, holding)) && !partner.is_banned) tell(key, holding, member);
   }
 }
