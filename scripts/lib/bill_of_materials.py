@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""Prints a CycloneDX 1.5 bill of materials for the packages that scripts/package has just built on this system.
+
+    bill_of_materials.py DEB...
+
+It lists each package with its hash, the shared libraries that it needs, and the libraries that are compiled into it.
+Their versions are those of this system. The output depends only on these and on SOURCE_DATE_EPOCH.
+"""
+import datetime
+import functools
+import hashlib
+import json
+import os
+import pathlib
+import platform
+import subprocess
+import sys
+import urllib.parse
+import uuid
+
+Component = dict[str, object]
+
+# Libraries with code in their headers: one header of each, and the license. Keep packaging/debian/copyright in step.
+IN_ALL = {"boost/version.hpp": "BSL-1.0", "capnp/common.h": "MIT"}
+IN_PROGRAMS = {"CLI/CLI.hpp": "BSD-3-Clause", "fmt/core.h": "MIT", "kainjow/mustache.hpp": "BSL-1.0",
+               "msgpuck.h": "BSD-2-Clause", "spdlog/spdlog.h": "MIT", "toml++/toml.h": "MIT"}
+
+
+def output(*words: str) -> str:
+    return subprocess.run(words, check=True, text=True, stdout=subprocess.PIPE).stdout.strip()
+
+
+def purl(vendor: str, name: str, version: str, **qualifiers: str) -> str:
+    query = urllib.parse.urlencode(sorted(qualifiers.items()))
+    return f"pkg:deb/{vendor}/{urllib.parse.quote(name)}@{urllib.parse.quote(version, safe=':')}?{query}"
+
+
+@functools.cache
+def providers() -> dict[str, list[str]]:
+    """The name, version, architecture and source of each installed package, also under the names that it provides."""
+    native = ("all", output("dpkg", "--print-architecture"))
+    fields = "${db:Status-Status} ${Package} ${Version} ${Architecture} ${source:Package}|${Provides}\n"
+    real: dict[str, list[str]] = {}
+    virtual: dict[str, list[str]] = {}
+    for line in output("dpkg-query", "--show", "--showformat", fields).splitlines():
+        about, provided = line.split("|")
+        status, *package = about.split()
+        if status == "installed" and package[2] in native:
+            real[package[0]] = package
+            virtual |= {entry.split()[0]: package for entry in provided.split(",") if entry}
+    return virtual | real
+
+
+def installed(package: str) -> Component:
+    """A package of the distribution. Vulnerability scanners look it up by its source package, `upstream`."""
+    system = platform.freedesktop_os_release()
+    name, version, architecture, source = providers()[package]
+    url = purl(system["ID"], name, version, arch=architecture, upstream=source,
+               distro=f"{system['ID']}-{system.get('VERSION_ID', 'unstable')}")
+    return {"type": "library", "bom-ref": name, "name": name, "version": version, "purl": url}
+
+
+def compiled_in(header: str, spdx_license: str) -> Component:
+    owner = output("dpkg-query", "--search", f"/usr/include/{header}").split(":")[0]
+    return installed(owner) | {"description": "Compiled in", "licenses": [{"license": {"id": spdx_license}}]}
+
+
+def field(deb: str, name: str) -> str:
+    return output("dpkg-deb", "--field", deb, name)
+
+
+def built(deb: str) -> Component:
+    name, version = field(deb, "Package"), field(deb, "Version")
+    return {"type": "application" if name == "quorumor" else "library", "bom-ref": name, "name": name,
+            "version": version, "purl": purl("quorumor", name, version, arch=field(deb, "Architecture")),
+            "licenses": [{"license": {"id": "Apache-2.0"}}],
+            "hashes": [{"alg": "SHA-256", "content": hashlib.sha256(pathlib.Path(deb).read_bytes()).hexdigest()}]}
+
+
+def libraries(deb: str) -> list[Component]:
+    """Dependencies that are no libraries, such as systemd-sysusers, need not be installed here and are left out."""
+    names = [dependency.split()[0] for dependency in field(deb, "Depends").split(",")]
+    shared = [installed(name) | {"description": "Loaded at run time; the version is that of the build"}
+              for name in names if name.startswith("lib") and not name.startswith("libquorumor")]
+    headers = IN_ALL | (IN_PROGRAMS if field(deb, "Package") == "quorumor" else {})
+    return shared + [compiled_in(*entry) for entry in headers.items()]
+
+
+def main(debs: list[str]) -> None:
+    components: dict[str, Component] = {}
+    needs: dict[str, list[str]] = {"release": sorted(field(deb, "Package") for deb in debs)}
+    for deb in debs:
+        used = libraries(deb)
+        components |= {str(each["bom-ref"]): each for each in [built(deb), *used]}
+        own = [name for name in needs["release"] if name in field(deb, "Depends").split()]
+        needs[field(deb, "Package")] = sorted(own + [str(each["bom-ref"]) for each in used])
+    made = datetime.datetime.fromtimestamp(int(os.environ["SOURCE_DATE_EPOCH"]), datetime.timezone.utc)
+    release = {"type": "application", "bom-ref": "release", "name": "quorumor", "version": field(debs[0], "Version")}
+    content = {"metadata": {"timestamp": made.isoformat(), "component": release},
+               "components": [components[name] for name in sorted(components)],
+               "dependencies": [{"ref": name, "dependsOn": needs[name]} for name in sorted(needs)]}
+    serial = uuid.uuid5(uuid.NAMESPACE_OID, json.dumps(content)).urn
+    print(json.dumps({"bomFormat": "CycloneDX", "specVersion": "1.5", "serialNumber": serial, "version": 1, **content},
+                     indent=2))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
