@@ -7,7 +7,8 @@ The test does what the page leaves to the reader: it copies files, presses Ctrl-
 machines. Then the fleet loses a durable machine, and an invited machine loses its disk.
 
 systemd does not run here, and there is only one user. `systemctl` starts the unit's ExecStart without the sandbox, and
-each machine has its /etc, /srv and /var in a directory of its own.
+each machine has its /etc, /srv and /var in a directory of its own. tests/packages/systemd.py runs the same steps from
+the package, under systemd.
 """
 import os
 import re
@@ -30,6 +31,8 @@ systemctl() {
 
 
 class Machine(Host):
+    LOG = "cat agent.log"
+
     def __init__(self, network, place, name):
         super().__init__(network, place, name)
         Host.run(self, f"exec unshare --uts sh -c 'hostname {name} && exec bash'")
@@ -43,8 +46,11 @@ class Machine(Host):
     def run(self, commands):
         return super().run(self.here(commands))
 
+    def write(self, file, text):
+        self.run(f"cat > {file} <<'END OF FILE'\n{text}END OF FILE")
+
     def configure(self, text):
-        self.run(f"cat > /etc/quorumor/agent.toml <<'END OF FILE'\n{text}END OF FILE")
+        self.write("/etc/quorumor/agent.toml", text)
 
     def succeeds(self, commands):
         return self.run(f"if (set -o pipefail; {commands}) > /dev/null 2>&1; then echo yes; fi") == "yes\n"
@@ -55,7 +61,7 @@ class Machine(Host):
         try:
             wait(lambda: self.succeeds(commands) and same(block.shown, self.run("cat printed")), 120)
         except AssertionError:
-            print(self.run("cat printed agent.log"))
+            print(self.run(f"cat printed; {self.LOG}"))
             raise
 
     def crash(self):
@@ -65,37 +71,57 @@ class Machine(Host):
         shutil.move(os.path.join(self.directory, file), other.directory)
 
 
-def run_section(k1, k2, k3, web1, web2, offline):
-    section = [b for b in blocks("docs/DEPLOYMENT.md") if b.section == SECTION and b.language in ("sh", "toml")]
-    durable, bootstrap, admit, start, invite, invited, join, check = section
-    for machine in (k1, k2, k3):
-        machine.configure(durable.text)
-    k1.run(bootstrap.text.rstrip() + " > agent.log 2>&1 &")
-    wait(lambda: k1.succeeds("grep 'joined the cluster' agent.log"), 60, "the first agent")
-    k1.run("kill -INT $!; wait $! || { echo exit code $?; cat agent.log; false; }")
-    k1.give("srv/authority", offline)
+class Page:
+    """The section's blocks, and the steps that a reader takes with them."""
 
-    for machine in (k2, k3):
-        request, sign, install = admit.text.replace("k2", machine.name).replace("\\\n", "").splitlines()
+    def __init__(self, offline):
+        self.offline = offline
+        section = [b for b in blocks("docs/DEPLOYMENT.md") if b.section == SECTION and b.language in ("sh", "toml")]
+        self.durable, self.bootstrap, self.admit, self.start, self.invite, self.invited, self.join, self.check = section
+
+    def start_cluster(self, k1):
+        k1.configure(self.durable.text)
+        k1.run(self.bootstrap.text.rstrip() + " > agent.log 2>&1 &")
+        wait(lambda: k1.succeeds("grep 'joined the cluster' agent.log"), 60, "the first agent")
+        k1.run("kill -INT %+; wait $! || { echo exit code $?; cat agent.log; false; }")
+        k1.run("mv /srv/authority .")
+        k1.give("authority", self.offline)
+
+    def admit_durable(self, machine, name, sign=None):
+        """`sign` replaces the page's command at the authority."""
+        request, admit, install = self.admit.text.replace("k2", name).replace("\\\n", "").splitlines()
+        machine.configure(self.durable.text)
         token = re.search(r"qreq2-\S+", machine.run(request)).group(0)
-        offline.run(sign.replace("TOKEN", token))
-        offline.give(f"{machine.name}.bundle", machine)
+        self.offline.run((sign or admit).replace("TOKEN", token))
+        self.offline.give(f"{name}.bundle", machine)
         machine.run(install)
-    for machine in (k1, k2, k3):
-        machine.run(start.text)
 
-    offline.run(invite.text)
-    for machine in (web1, web2):
-        shutil.copy(os.path.join(offline.directory, "web.invitation"), machine.directory)
-        machine.configure(invited.text)
-        machine.run(join.text)
-    for machine in (web2, web1, k3, k2, k1):
-        machine.run_until_shown(check)
+    def join_invited(self, machine):
+        shutil.copy(os.path.join(self.offline.directory, "web.invitation"), machine.directory)
+        machine.configure(self.invited.text)
+        machine.run(self.join.text)
+
+    def deploy(self, durable, invited):
+        self.start_cluster(durable[0])
+        for machine in durable[1:]:
+            self.admit_durable(machine, machine.name)
+        for machine in durable:
+            machine.run(self.start.text)
+        self.offline.run(self.invite.text)
+        for machine in invited:
+            self.join_invited(machine)
+        for machine in reversed(durable + invited):
+            machine.run_until_shown(self.check)
+
+
+def run_section(k1, k2, k3, web1, web2, offline):
+    page = Page(offline)
+    page.deploy([k1, k2, k3], [web1, web2])
     print("ok    the page's commands give three durable and two invited machines")
 
     k1.crash()
     web1.crash()
-    web1.run("rm -r var/lib/quorumor/*\n" + join.text)
+    web1.run("rm -r var/lib/quorumor/*\n" + page.join.text)
     wait(lambda: web1.succeeds("quorumor leader --role voter --dir /var/lib/quorumor | grep -w 'k[23]'"), 120)
     print("ok    without k1, a machine with an empty disk is admitted and finds a new leader")
 
