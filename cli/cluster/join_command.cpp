@@ -95,7 +95,7 @@ void add_join_command(CLI::App& app, Chosen& chosen) {
   const auto o =
       add_question<JoinFlags>(app, chosen, "join", "Join through these addresses and report each result", join);
   auto* c = app.get_subcommand("join");
-  c->add_option("HOST:PORT", o->addresses, "Address of a member, or _quorumor._udp.DOMAIN for a service's SRV records")
+  c->add_option("ADDRESS", o->addresses, "HOST:PORT of a member, or _quorumor._udp.DOMAIN for a service's SRV records")
       ->required();
   c->add_option("--timeout", o->timeout, "How long to wait for answers")
       ->capture_default_str()
