@@ -41,7 +41,7 @@ std::string next_start(const std::string& dir, const Bundle& bundle) {
   const std::string join = agent + (is_introduced ? "  # joins by the bundle's introducers\n" : "--join MEMBER:7947\n");
   const bool may_bootstrap =
       bundle.credential.credential.has_role(kKeymasterRole) && bundle.authorities().term().number == 1;
-  return "Next:\n" + join + (may_bootstrap ? agent + "--bootstrap   # instead, if this is the cluster's first node\n" : "");
+  return "Next:\n" + join + (may_bootstrap ? agent + "--bootstrap   # instead, for a cluster's first node\n" : "");
 }
 
 const char* validity_of(const Credential& c, WallTime now) {
