@@ -5,8 +5,10 @@
 
 #include "cli/inspect/decoded.h"
 #include "envelope_keys.h"
+#include "input.h"
 #include "reasons.h"
 #include "target.h"
+#include "wire/renewals.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -85,6 +87,10 @@ FUZZ_TARGET(decode) {
   const DatagramKeys keys{kGiven, fuzz::id_of("receiver")};
   check_output(decoded_bytes(input, nullptr), kGiven, input);
   check_output(decoded_bytes(input, &keys), kGiven, input);
+  if (as_text(input).starts_with(kRenewalsMagic)) {
+    const ByteVector whole = fuzz::with_checksum(input, [](Bytes body) { return hash("quorumor renewals", {body}); });
+    check_output(decoded_bytes(whole, nullptr), kGiven, whole);
+  }
   if (messages.note(decoded_message(input))) check_message(input);
   if (streams.note(decoded_stream(input))) check_stream(input);
   datagrams.note(decoded_datagram(input, &keys));

@@ -104,15 +104,15 @@ void write_fields(std::string& out, const json::object& fields, const std::strin
       write_fields(out, value.get_object(), indent + "  ");
     } else if (value.get_array().empty()) {
       out += gap + "none\n";
-    } else if (is_scalar(value.get_array().front())) {
+    } else if (std::ranges::all_of(value.get_array(), is_scalar)) {
       std::string list;
       for (const json::value& item : value.get_array()) list += (list.empty() ? "" : ", ") + scalar_text(item);
       out += gap + list + "\n";
     } else {
       for (const json::value& item : value.get_array()) {
         if (&item != &value.get_array().front()) out += indent + std::string(key);
-        out += "\n";
-        write_fields(out, item.get_object(), indent + "  ");
+        out += item.is_object() ? "\n" : gap + scalar_text(item) + "\n";  // a record that does not parse
+        if (item.is_object()) write_fields(out, item.get_object(), indent + "  ");
       }
     }
   }
