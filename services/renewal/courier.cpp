@@ -132,7 +132,8 @@ void RenewalCourier::deliver() {
     const Delivery& next = planned_.front();
     const auto is_same = [&next](const auto& other) { return other.second.to.id == next.to.id; };
     const Member* const member = s_.table.find(next.to.id);
-    const bool is_renewed = member != nullptr && is_heard(*member) && !has_expired(*member);
+    const bool is_owner = member != nullptr && member->credential->credential.identity == next.to.identity;
+    const bool is_renewed = is_owner && is_heard(*member) && !has_expired(*member);
     if (is_renewed || sent_at_.contains(next.to.id) || std::ranges::any_of(under_way_, is_same)) continue;
     if (const Connection* const dialled = connections_.dial(next.at, *this, false)) under_way_[dialled->id] = next;
   }

@@ -76,6 +76,7 @@ class CurrentViews final : public ViewChecker {
     const ViewPtr& before = r.event.details<NewView>().before;
     const bool decided_alone = before && before->voters.size() == 1 && before->voters[0].id == stage.world.id(r.node);
     if (decided_alone && restored_.contains(r.node)) return;
+    if (before) restored_.erase(r.node);  // it has reached the others
     const Instant started = stage.cast[r.node].started_at.value_or(r.at);
     const auto had_moved_on = [&](const ViewVoter& voter) {
       const auto& views = held_since_[stage.world.find(voter.id).value_or(World::kNobody)];
