@@ -137,11 +137,11 @@ def check_cluster(program, quorumor, folder):
 
 
 def check_fuzzing(program, folder):
-    """The seed passes; the fuzzer finds the example's bug within a minute, and writes a script that shows it again."""
+    """The seed passes; the fuzzer finds the example's bug within 10,000 runs, and writes a script that shows it again."""
     seeds = SOURCE / "examples" / "fuzz" / "scripts"
     run(program, *seeds.iterdir())
     (folder / "grown").mkdir()
-    subprocess.run([program, "-seed=1", "-max_total_time=60", "grown", seeds], cwd=folder, capture_output=True, check=False)
+    subprocess.run([program, "-seed=1", "-runs=10000", "grown", seeds], cwd=folder, capture_output=True, check=False)
     found = list(folder.glob("crash-*"))
     if not found or b"std::out_of_range" not in subprocess.run([program, *found], capture_output=True, check=False).stderr:
         raise Failed(f"the bug of examples/fuzz/balancer.cpp was not found; findings: {found}")
