@@ -17,6 +17,8 @@ using Verb = Step::Verb;
 constexpr Index kSelf = Step::kMembers;
 constexpr Duration kAfterStep = 120ms;  // two rounds of gossip
 constexpr Duration kWait = 5s;          // a crash becomes a death
+// The members start as restarted nodes, whose first tags would wait (membership/state/tag_pacer.h).
+constexpr Duration kAfterStart = 3s;
 
 class Others {
  public:
@@ -29,6 +31,7 @@ class Others {
       world_.set_parameters(parameters);
     }
     sim::start_formed(world_, Step::kMembers - 1, Config::local());
+    world_.run_for(kAfterStart);
     for (const char* name : {"n3", "self"}) {
       sim::NodeSpec spec;
       spec.name = name;
