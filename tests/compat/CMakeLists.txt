@@ -15,13 +15,15 @@ set(embed_examples "")
 foreach(release ca616dc f2065456)
   quorumor_compat_program(compat_embed_${release} quorumor::quorumor ${release}/examples/embed/main.cxx)
   list(APPEND embed_examples $<TARGET_FILE:compat_embed_${release}>)
+endforeach()
+foreach(release ca616dc f2065456 16136ea5)
   add_test(NAME compat_stored_${release}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/stored_test.py ${release} $<TARGET_FILE:quorumor>)
 endforeach()
 add_test(NAME compat_surface
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/surface_test.py $<TARGET_FILE:quorumor>
           $<TARGET_FILE:quorumor-sim> ${CMAKE_CXX_COMPILER} $<TARGET_FILE:compat_library_user> ${embed_examples})
-set_tests_properties(compat_stored_ca616dc compat_stored_f2065456 compat_surface
+set_tests_properties(compat_stored_ca616dc compat_stored_f2065456 compat_stored_16136ea5 compat_surface
   PROPERTIES LABELS e2e TIMEOUT 600 COST 20)
 
 set(fuzz_examples ${CMAKE_CURRENT_SOURCE_DIR}/f2065456/examples/fuzz)
