@@ -176,6 +176,8 @@ TEST_CASE("a renewal reaches its owner although the only other member lists the 
   const InvitedNode first = lab.admit(lab.token, "web-1");
   const World::Index earlier = lab.join(first);
   lab.repeat_number();
+  lab.world.leave(lab.world.size() - 1);  // gossip brings only the renewals of live members
+  lab.world.run_for(10s);
   for (World::Index i = 0; i < lab.world.size(); ++i) {
     if (i != kFirstKeymaster && i != earlier) lab.world.crash(i);
   }
