@@ -65,10 +65,13 @@ class Cluster(agents.Place):
     def unlock(self, name):
         return ["--passphrase-file", self.path("passphrase")] if name in self.sealed else []
 
-    def up(self, name, join=(), bootstrap=False):
-        agent = self.start(name, join, bootstrap, ["--config", self.path("agent.toml"), *self.unlock(name)])
+    def up(self, name, join=(), bootstrap=False, more=()):
+        agent = self.start(name, join, bootstrap, ["--config", self.path("agent.toml"), *self.unlock(name), *more])
         wait(lambda: self.ask(name, "status") or agent.poll() is not None, PATIENCE)
         assert agent.poll() is None, self.log(name)
+
+    def invite(self, name):
+        self.up(name, more=["--invitation", self.path("invitation"), "--name", name])
 
     def down(self, name):
         self.agents[name].terminate()
@@ -103,3 +106,15 @@ class Cluster(agents.Place):
 
     def formed(self, names):
         wait(lambda: self.all_alive_of(names), PATIENCE)
+
+    def agreed(self, names):
+        """Waits until these nodes hold one view of exactly themselves, and returns it."""
+        views = []
+
+        def has_agreed():
+            views[:] = [self.ask(name, "view") or {} for name in names]
+            return (all(view.get("in_touch") and view["digest"] == views[0]["digest"] for view in views)
+                    and sorted(member["name"] for member in views[0]["members"]) == sorted(names))
+
+        wait(has_agreed, PATIENCE)
+        return views[0]

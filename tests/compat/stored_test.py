@@ -11,6 +11,7 @@ from release import HERE, PATIENCE, Cluster, wait
 
 RELEASE, PROGRAM = sys.argv[1:3]
 STORED = HERE / RELEASE / "stored"
+PROTOCOL2 = HERE / RELEASE / "stored_protocol2"
 IS_FIRST = RELEASE == "ca616dc"
 
 
@@ -110,6 +111,39 @@ class Stored(unittest.TestCase):
     def test_a_certificate_verifies(self):
         key = json.loads(self.c.at("n3", "node", "show", "--json"))["authority"]
         self.c.run("verify", self.c.path("n5.certificate"), "--authority", key)
+
+
+@unittest.skipUnless(PROTOCOL2.exists(), "this release has no protocol 2")
+class Protocol2(unittest.TestCase):
+    """make_protocol2_fixtures.py describes this cluster."""
+
+    def test_views_state_renewals_invitations_and_waiting_events_go_on(self):
+        c = Cluster(PROGRAM, RELEASE)
+        self.addCleanup(c.close)
+        c.load(PROTOCOL2)
+        expected = json.loads(c.read("expected.json"))
+        for name in ("n1", "n2", "n3", "n4", "n5"):
+            c.write(f"{name}.go", "")
+
+        for file in ("renewals", "n3/renewals"):
+            renewed = json.loads(c.run("decode", "--json", c.path(file)))["credentials"]
+            self.assertEqual({one["name"]: one["serial"] for one in renewed}, expected["serials"])
+        c.up("n3")  # alone, so all that it shows comes from its files
+        self.assertEqual(c.ask("n3", "view")["digest"], expected["view"]["digest"])
+        self.assertEqual({n: c.serial_at("n3", n) for n in expected["serials"]}, expected["serials"])
+        wait(lambda: pathlib.Path(c.path("n3.got")).exists() and c.read("n3.got").strip() == b"v1", PATIENCE)
+
+        names = ["n3", "n1", "n2", "n4"]
+        for name in names[1:]:
+            c.up(name)
+        c.formed(names)
+        for owner in names[:3]:
+            wait(lambda: c.call("state", "get", owner, "home", "--dir", c.path("n4")).stdout == f"of {owner}", PATIENCE)
+        c.invite("n5")
+        view = c.agreed([*names, "n5"])
+        self.assertEqual(view["era"], expected["view"]["era"])
+        self.assertGreater(int(view["token"]), int(expected["view"]["token"]))
+        self.assertEqual(list(pathlib.Path(c.root).rglob("*.damaged")), [])
 
 
 @unittest.skipUnless(IS_FIRST, "the files of later releases need no migration")
