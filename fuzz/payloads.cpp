@@ -1,5 +1,5 @@
 // The decoders of the payload channel and of direct messages, over any bytes. The first byte chooses one. What a
-// decoder accepts must encode to the same bytes, and a chunk must pass its proof only if it is the right one.
+// decoder accepts must encode to the same bytes, and a chunk must pass its proof only if its root commits to it.
 #include "input.h"
 #include "services/messages/letter.h"
 #include "services/payloads/payload_message.h"
@@ -15,19 +15,31 @@ const PayloadContent& known_content() {
   return kContent;
 }
 
+ByteVector with_last_bit_flipped(Bytes bytes) {
+  ByteVector changed(bytes.begin(), bytes.end());
+  changed.back() ^= std::byte{1};
+  return changed;
+}
+
 void check_payload_message(Bytes input) {
   const auto message = decode_payload_message(input);
   if (!message) return;
   QUORUMOR_ASSERT(equal(encode_payload_message(*message), input));
   QUORUMOR_ASSERT(message->chunks.bytes(message->manifest.size) <= message->manifest.size);
   if (message->type != PayloadMessage::Type::chunk) return;
-  const PayloadContent& known = known_content();
-  const bool is_right = message->manifest == known.manifest() && equal(message->bytes, known.chunk(message->index)) &&
-                        equal(message->proof, known.proof(message->index));
   PayloadContent content(message->manifest);
-  QUORUMOR_ASSERT(content.verify(message->index, message->bytes, message->proof) == is_right);
-  if (!is_right) return;
+  const bool passes = content.verify(message->index, message->bytes, message->proof);
+  // A fuzzer sees the root that `verify` compares, so it also finds valid chunks of other payloads.
+  if (const PayloadContent& known = known_content(); message->manifest == known.manifest()) {
+    QUORUMOR_ASSERT(passes == (equal(message->bytes, known.chunk(message->index)) &&
+                               equal(message->proof, known.proof(message->index))));
+  }
+  if (!passes) return;
+  QUORUMOR_ASSERT(!content.verify(message->index, with_last_bit_flipped(message->bytes), message->proof));
+  QUORUMOR_ASSERT(message->proof.empty() ||
+                  !content.verify(message->index, message->bytes, with_last_bit_flipped(message->proof)));
   content.store(message->index, message->bytes, message->proof);
+  QUORUMOR_ASSERT(equal(content.chunk(message->index), message->bytes));
   QUORUMOR_ASSERT(equal(content.proof(message->index), message->proof));
 }
 
