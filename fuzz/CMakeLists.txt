@@ -80,6 +80,14 @@ if(QUORUMOR_FUZZ AND QUORUMOR_FUZZ_ENGINE STREQUAL -fsanitize=fuzzer AND NOT CMA
   endforeach()
 endif()
 
+if(QUORUMOR_FUZZ)
+  find_package(CLI11 REQUIRED)
+  add_library(fuzz_quick_cli11 OBJECT EXCLUDE_FROM_ALL support/quick_cli11.cpp)
+  set_target_properties(fuzz_quick_cli11 PROPERTIES QUORUMOR_UNFUZZED ON)
+  target_link_libraries(fuzz_quick_cli11 PRIVATE quorumor_flags CLI11::CLI11)
+  target_link_libraries(fuzz_arguments PRIVATE fuzz_quick_cli11)
+endif()
+
 add_executable(replay)
 target_link_libraries(replay PRIVATE fuzz_replaying ${fuzz_objects})
 if(QUORUMOR_TESTS)

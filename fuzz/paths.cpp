@@ -2,6 +2,7 @@
 // encode again to the same fields. Then the liar seals it for the listener: directly, from a stranger's address, or
 // through the third member. No message may end a process or make it hold more than its limits, and the listener sends
 // the stranger at most three bytes for each byte from there.
+#include "aftermath.h"
 #include "path_peer.h"
 #include "reasons.h"
 #include "sim/check/memory_bound.h"
@@ -68,7 +69,7 @@ FUZZ_TARGET(paths) {
     }
     world.run_for(20ms);
   }
-  world.run_for(2s);
+  fuzz::run_aftermath(world, input, 2s);
   QUORUMOR_ASSERT(is_named || out <= limits::kAmplification * in);
   fuzz::note_outcome(world.trace_hash());
   for (sim::World::Index i = 0; i < world.size(); ++i) QUORUMOR_ASSERT(sim::find_overflow(world, i).empty());

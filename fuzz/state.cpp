@@ -56,19 +56,23 @@ void check_state_file(Bytes input) {
   check_image(decode_state_file({}, file));
 }
 
-// Two bytes a change: the key, and what happens. The copy misses the changes with the top bit set.
+// Three bytes a step: the first key, how many more, and what happens to them. Each step costs as much as the whole
+// image, so there are few. The copy misses the steps with the top bit set.
 void check_changes(Bytes input) {
+  constexpr std::size_t kStepsMax = 10, kKeys = kStateTombstonesMax + 8;
   StateImage owner, copy;
   std::map<std::string, std::string> model;
-  Reader reader(input.first(std::min<std::size_t>(input.size(), 1024)));
-  while (reader.left() >= 2) {
-    const std::string key = std::to_string(reader.u8());
-    const unsigned what = reader.u8();
-    const std::string value(what % 4, 'v');
-    const bool deletes = (what & 4) != 0;
-    const StateChange change[] = {{key, deletes ? nullptr : make_payload(value)}};
-    deletes ? void(model.erase(key)) : void(model[key] = value);
-    owner = owner.changed(change, owner.last());
+  Reader reader(input.first(std::min(input.size(), 3 * kStepsMax)));
+  while (reader.left() >= 3) {
+    const unsigned first = reader.u8(), more = reader.u8() % kKeys, what = reader.u8();
+    const Payload value = (what & 4) != 0 ? nullptr : make_payload(std::string(what % 4, 'v'));
+    std::vector<StateChange> changes;
+    for (unsigned i = first; i <= first + more; ++i) {
+      const std::string key = std::to_string(i % kKeys);
+      changes.push_back({key, value});
+      value ? void(model[key] = *value) : void(model.erase(key));
+    }
+    owner = owner.changed(changes, owner.last());
     if ((what & 0x80) != 0) continue;
     const auto patched = copy.patched(owner.delta(copy.last()));
     QUORUMOR_ASSERT(patched && patched->root() == owner.root() && patched->keys() == model.size());

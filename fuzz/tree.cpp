@@ -2,6 +2,7 @@
 // listener's recent rumors. No message may end a process, exceed a limit, or keep an event from a member.
 #include "services/broadcast/tree.h"
 
+#include "aftermath.h"
 #include "path_peer.h"
 #include "sim/memo/memo.h"
 #include "sim/world/process.h"
@@ -49,7 +50,8 @@ FUZZ_TARGET(tree) {
       QUORUMOR_ASSERT(link.offers.size() <= Tree::kOffersMost && link.grafted.size() <= Tree::kOffersMost);
     }
   }
-  world.run_for(3s);
+  QUORUMOR_ASSERT(world.run_until([&] { return delivered >= sent * world.size(); }, 3s));
+  fuzz::run_aftermath(world, input, 3s);
   QUORUMOR_ASSERT(delivered == sent * world.size());
   fuzz::note_outcome(world.trace_hash());
 }

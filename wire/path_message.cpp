@@ -71,7 +71,9 @@ struct FieldWriter {
     at && !at->is_unusable() ? write_endpoint(out, *at) : out.u8(0);
   }
   void pad_to(std::size_t size) const noexcept {
-    while (!out.failed() && out.finish().size() < size) out.u8(0);
+    static constexpr ByteArray<256> kZeros{};
+    while (!out.failed() && out.finish().size() < size)
+      out.raw(Bytes(kZeros).first(std::min(kZeros.size(), size - out.finish().size())));
   }
 
   void operator()(const Carry& m) const noexcept {

@@ -42,11 +42,9 @@ void make_state_seeds() {
   // The copy misses more deletions than there are tombstones.
   ByteVector changes;
   for (const unsigned what : {0x01U, 0x84U}) {
-    for (unsigned key = 0; key < kStateTombstonesMax + 2; ++key) {
-      changes.insert(changes.end(), {static_cast<std::byte>(key), static_cast<std::byte>(what)});
-    }
+    changes.insert(changes.end(), {std::byte{0}, std::byte{kStateTombstonesMax + 1}, static_cast<std::byte>(what)});
   }
-  changes.insert(changes.end(), {std::byte{0}, std::byte{2}});
+  changes.insert(changes.end(), {std::byte{0}, std::byte{0}, std::byte{2}});
   save_chosen("state/changes", 5, changes);
 }
 
