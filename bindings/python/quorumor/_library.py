@@ -89,7 +89,8 @@ def _load() -> ctypes.CDLL:
     try:
         library = ctypes.CDLL(os.environ.get("QUORUMOR_LIBRARY") or (str(bundled) if bundled.exists() else name))
     except OSError as error:
-        raise ImportError(f"{error}; install the package libquorumor-c0, or set QUORUMOR_LIBRARY to {name}") from None
+        raise ImportError(f"{error}; install the package libquorumor-c0, which quorumor's scripts/package builds, "
+                          f"or set QUORUMOR_LIBRARY to {name}") from None
     for functions, returned in ((_WITH_STATUS, c_int), (_WITH_BOOL, c_bool), (_WITHOUT_RESULT, None),
                                 (_WITH_TEXT, c_char_p)):
         for function, letters in functions.items():
