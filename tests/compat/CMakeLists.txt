@@ -12,13 +12,14 @@ endfunction()
 
 quorumor_compat_program(compat_library_user quorumor::quorumor library_user.cpp)
 set(embed_examples "")
-foreach(release ca616dc f2065456)
+foreach(release ca616dc f2065456 16136ea5)
   quorumor_compat_program(compat_embed_${release} quorumor::quorumor ${release}/examples/embed/main.cxx)
   list(APPEND embed_examples $<TARGET_FILE:compat_embed_${release}>)
-endforeach()
-foreach(release ca616dc f2065456 16136ea5)
   add_test(NAME compat_stored_${release}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/stored_test.py ${release} $<TARGET_FILE:quorumor>)
+endforeach()
+foreach(example leader registry)  # they must still compile and link
+  quorumor_compat_program(compat_${example}_16136ea5 quorumor::quorumor 16136ea5/examples/${example}/main.cxx)
 endforeach()
 add_test(NAME compat_surface
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/surface_test.py $<TARGET_FILE:quorumor>

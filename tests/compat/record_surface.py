@@ -1,19 +1,19 @@
 #!/usr/bin/env python3
 """Records a release's public surface: record_surface.py RELEASE SOURCE_FOLDER BIN_FOLDER.
 
-Writes tests/compat/RELEASE/surface.txt and copies the release's examples. Besides the facts of observe.py:
+Writes tests/compat/RELEASE/surface.txt and copies the release's examples. Besides the facts of observe.py and
+libraries.py:
 
   cpp ASSERTION    holds for the release's public headers
   stat NAME        a key of Node::stats
   word TEXT        a JSON field, handler variable or notice in the source, which a short run may not show
 """
-import json
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
 
+import libraries
 import observe
 from release import HERE
 
@@ -30,7 +30,8 @@ def declarations(node, scope, is_public=True):
         kind, name = child["kind"], f"{scope}::{child.get('name')}"
         if kind == "AccessSpecDecl":
             is_public = child["access"] == "public"
-        if not is_public or child.get("isImplicit") or "name" not in child or "operator" in name:
+        is_repeated = "parentDeclContextId" in child  # a member that is defined outside its class
+        if not is_public or is_repeated or child.get("isImplicit") or "name" not in child or "operator" in name:
             continue
         if kind in ("NamespaceDecl", "EnumDecl") or (kind == "CXXRecordDecl" and child.get("completeDefinition")):
             yield from declarations(child, name, child.get("tagUsed") != "class")
@@ -47,31 +48,29 @@ def declarations(node, scope, is_public=True):
 def headers(source):
     out = set()
     for header in sorted((source / "include" / "quorumor").glob("*.h")):
-        dump = subprocess.run(["clang++-14", "-xc++", "-std=c++20", "-w", "-fsyntax-only", f"-I{source}/include",
-                               "-Xclang", "-ast-dump=json", "-Xclang", "-ast-dump-filter=quorumor", header],
-                              capture_output=True, text=True, check=True).stdout
-        for text in re.findall(r"^\{\n.*?^\}", dump, re.MULTILINE | re.DOTALL):
-            node = json.loads(text)
+        for node in libraries.syntax_trees(source, header):
             if node["kind"] == "NamespaceDecl":
                 out |= {f"cpp {fact}" for fact in declarations(node, node["name"])}
     return out
 
 
 def copy_examples(source, target):
-    """The suffix .cxx keeps formatters and linters away: these files must stay as they were released."""
+    """Those in C++. The suffix .cxx keeps formatters and linters away: these files must stay as they were released."""
     shutil.rmtree(target, ignore_errors=True)
-    shutil.copytree(source, target, ignore=shutil.ignore_patterns("CMakeLists.txt"))
+    shutil.copytree(source, target, ignore=shutil.ignore_patterns("CMakeLists.txt", "c", "go", "python"))
     for file in list(target.rglob("*.cpp")):
         file.rename(file.with_suffix(".cxx"))
 
 
 def main(release, source, programs):
     source, programs = pathlib.Path(source), pathlib.Path(programs)
-    code = "".join(file.read_text() for file in sorted((source / "node").rglob("*.cpp")))
+    code = "".join(file.read_text() for layer in ("node", "agent") for file in sorted(source.glob(f"{layer}/**/*.cpp")))
     routes = [(method, path) for path, method in re.findall(r'\{"(/v1/[^"]*)", "(GET|POST)"', code)]
+    for page in source.glob("docs/reference/http-api.md"):
+        routes += re.findall(r"`(GET|POST) (/v1/[^`?]*)", page.read_text())
     # A fact that only some runs show is not a promise.
     facts = set.intersection(*(observe.observe(programs / "quorumor", routes) for _ in range(3)))
-    facts |= headers(source)
+    facts |= headers(source) | libraries.c_facts(source) | libraries.python_facts(source) | libraries.go_facts(source)
     if (programs / "quorumor-sim").exists():
         facts |= observe.simulator(programs / "quorumor-sim")
     scenarios = source / "sim" / "scenarios"

@@ -5,6 +5,7 @@ import subprocess
 import sys
 import unittest
 
+import libraries
 import observe
 from release import HERE, PATIENCE, Cluster, wait
 
@@ -32,7 +33,8 @@ class Surface(unittest.TestCase):
         self.assertEqual(sorted(wanted - present), [], "a release offered these: restore them beside any new names")
 
     def test_program(self):
-        wanted = {f for f in PROMISED if not is_of_simulator(f) and not f.startswith(("cpp ", "stat ", "word "))}
+        in_source = ("cpp ", "stat ", "word ", "python ", "go ")
+        wanted = {f for f in PROMISED if not is_of_simulator(f) and not f.startswith(in_source)}
         self.keeps(wanted, observe.observe(PROGRAM, [route.split() for route in promised("route")]))
 
     def test_simulator(self):
@@ -49,16 +51,21 @@ class Surface(unittest.TestCase):
         words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "services/events/event_text.h",
                        "cli/keys/rotation.h")
         words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
+        words |= found(r'"(QUORUMOR_\w+=)"', "services/**/*.cpp")
         words |= found(r'\{"(\w+)",\s+"', "services/**/*.h")  # declared counters
         self.keeps(promised("word"), words)
 
     def test_headers(self):
-        lines = [f"#include <quorumor/{header}.h>" for header in ("fuzz", "node", "version")]
+        lines = [f"#include <quorumor/{header}.h>" for header in ("fuzz", "node", "quorumor", "version")]
         lines += ["using namespace quorumor;", "using namespace quorumor::fuzz;"]
         lines += [f"static_assert({assertion});" for assertion in sorted(promised("cpp"))]
         done = subprocess.run([COMPILER, "-std=c++20", "-fsyntax-only", f"-I{SOURCE}/include", "-xc++", "-"],
                               input="\n".join(lines), capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_python_and_go(self):
+        for kind, facts in (("python", libraries.python_facts), ("go", libraries.go_facts)):
+            self.keeps({f"{kind} {fact}" for fact in promised(kind)}, facts(SOURCE))
 
     def test_example_configurations(self):
         for file in HERE.glob("*/examples/agent.toml"):
