@@ -19,6 +19,7 @@ struct HelperThread::Shared {
   bool busy = false;
 
   void loop();
+  void run_first(std::unique_lock<std::mutex>& lock);
 };
 
 void HelperThread::Shared::loop() {
@@ -26,16 +27,21 @@ void HelperThread::Shared::loop() {
   for (;;) {
     changed.wait(lock, [this] { return stopping || !jobs.empty(); });
     if (jobs.empty() || stopping) break;  // what is left when stopping, `stop` runs itself
-    std::function<void()> job = std::move(jobs.front());
-    jobs.pop_front();
-    busy = true;
-    lock.unlock();
-    job();
-    job = nullptr;  // what it captured goes before the lock is taken again
-    lock.lock();
-    busy = false;
-    changed.notify_all();
+    run_first(lock);
   }
+}
+
+// Without the lock, because a job may take other locks whose holders call `run`.
+void HelperThread::Shared::run_first(std::unique_lock<std::mutex>& lock) {
+  std::function<void()> job = std::move(jobs.front());
+  jobs.pop_front();
+  busy = true;
+  lock.unlock();
+  job();
+  job = nullptr;  // what it captured goes before the lock is taken again
+  lock.lock();
+  busy = false;
+  changed.notify_all();
 }
 
 HelperThread::HelperThread() : shared_(std::make_shared<Shared>()) {}
@@ -61,11 +67,7 @@ void HelperThread::stop() {
   shared_->stopping = true;
   shared_->changed.notify_all();
   shared_->changed.wait(lock, [this] { return !shared_->busy; });
-  while (!shared_->jobs.empty()) {
-    const auto job = std::move(shared_->jobs.front());
-    shared_->jobs.pop_front();
-    job();
-  }
+  while (!shared_->jobs.empty()) shared_->run_first(lock);
   std::thread thread = std::move(shared_->thread);
   lock.unlock();
   if (thread.joinable()) thread.join();

@@ -3,8 +3,10 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <future>
+#include <memory>
 #include <thread>
 #include <vector>
 
@@ -49,6 +51,28 @@ TEST_CASE("stop returns once everything that must be done is done") {
   helper.run([&] { ++ran; });
   helper.stop();
   CHECK(ran == 6);
+}
+
+TEST_CASE("a job that is left for stop may call run") {
+  HelperThread helper;
+  std::promise<void> queued;
+  helper.run([&] {
+    queued.get_future().wait();
+    // Ends when stop has begun: from then on, run keeps no job.
+    for (auto held = std::make_shared<int>(); true; held = std::make_shared<int>()) {
+      helper.run([held] {});
+      if (held.use_count() == 1) return;
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    }
+  });
+  bool has_returned = false;
+  helper.run([&] {
+    helper.run([] {});
+    has_returned = true;
+  });
+  queued.set_value();
+  helper.stop();
+  CHECK(has_returned);
 }
 
 TEST_CASE("without a job there is no thread, and nothing to stop; the first one starts it") {
