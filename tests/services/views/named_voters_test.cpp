@@ -17,6 +17,16 @@ TEST_CASE("named voters: only they vote, and f follows from their number") {
   CHECK(decode_view(encode_view(*lab.view(5)))->voters == lab.view(5)->voters);
 }
 
+TEST_CASE("named voters: a second voter gets its vote only once it answers checks") {
+  ViewsLab lab(3, Named{1});
+  const ViewsLab::Index second = lab.add(true);
+  lab.drop<ViewMessage::Reply>(second);
+  lab.world.run_for(20s);
+  CHECK(lab.view(0)->voters.size() == 1);
+  lab.views(second).set_filter({});
+  CHECK(lab.within(20s, [&] { return lab.view(0)->voters.size() == 2; }));
+}
+
 TEST_CASE("named voters: one that leaves or crashes stops leading, and keeps its vote") {
   ViewsLab lab(5, Named{3});
   SUBCASE("leaves") { lab.leave(0); }
