@@ -13,6 +13,7 @@
 #include "sim/world/formed.h"
 #include "target.h"
 #include "violations.h"
+#include "wire/features.h"
 
 #include <algorithm>
 #include <cmath>
@@ -90,11 +91,14 @@ Action fault_of(const CoreScript::Step& step, Duration at, const sim::ClusterPar
   return out;
 }
 
-// 0: none. A liar is the second member, which may be a keymaster. Liars and outsiders aim at the first.
+// 0: none. A liar is the second member, which may be a keymaster. Liars and outsiders aim at the first. The cluster
+// gets the features that the adversary attacks.
 void add_adversary(sim::Scenario& scenario, std::uint8_t which) {
   if (which == 0) return;
   const auto all = sim::behaviours();
   const sim::Behaviour& behaviour = all[(which - 1u) % all.size()];
+  if (behaviour.needs_views || behaviour.needs_data) scenario.cluster.parameters.features = initial_features(3);
+  scenario.cluster.views = behaviour.needs_views;
   sim::AdversaryPart part;
   part.behaviour = behaviour.name;
   part.rate = static_cast<std::uint32_t>(std::max<std::int64_t>(1, 2s / scenario.cluster.config.probe_interval));

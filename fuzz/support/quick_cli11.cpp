@@ -1,6 +1,6 @@
 // Optimised copies of the CLI11 functions that build a parser, without coverage counters. The command line's rooms are
-// not optimised under sanitizers, and `arguments` builds a parser for each input. Of the copies of an inline function the
-// linker keeps the first, and this object comes before the libraries.
+// not optimised under sanitizers, and `arguments` builds a parser for each input. Of the copies of an inline function
+// the linker keeps the first, and this object comes before the libraries.
 #include <CLI/CLI.hpp>
 
 #include <tuple>
