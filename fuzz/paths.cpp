@@ -69,8 +69,12 @@ FUZZ_TARGET(paths) {
     }
     world.run_for(20ms);
   }
+  const auto check_limits = [&] {
+    QUORUMOR_ASSERT(is_named || out <= limits::kAmplification * in);
+    for (sim::World::Index i = 0; i < world.size(); ++i) QUORUMOR_ASSERT(sim::find_overflow(world, i).empty());
+  };
+  check_limits();
   fuzz::run_aftermath(world, input, 2s);
-  QUORUMOR_ASSERT(is_named || out <= limits::kAmplification * in);
+  check_limits();
   fuzz::note_outcome(world.trace_hash());
-  for (sim::World::Index i = 0; i < world.size(); ++i) QUORUMOR_ASSERT(sim::find_overflow(world, i).empty());
 }

@@ -30,9 +30,10 @@ void check_payload_message(Bytes input) {
   PayloadContent content(message->manifest);
   const bool passes = content.verify(message->index, message->bytes, message->proof);
   // A fuzzer sees the root that `verify` compares, so it also finds valid chunks of other payloads.
-  if (const PayloadContent& known = known_content(); message->manifest == known.manifest()) {
-    QUORUMOR_ASSERT(passes == (equal(message->bytes, known.chunk(message->index)) &&
-                               equal(message->proof, known.proof(message->index))));
+  if (const PayloadContent& known = known_content(); message->manifest.root == known.manifest().root) {
+    const bool is_right = message->manifest == known.manifest() && equal(message->bytes, known.chunk(message->index)) &&
+                          equal(message->proof, known.proof(message->index));
+    QUORUMOR_ASSERT(passes == is_right);
   }
   if (!passes) return;
   QUORUMOR_ASSERT(!content.verify(message->index, with_last_bit_flipped(message->bytes), message->proof));
