@@ -27,8 +27,12 @@ add_test(NAME compat_surface
 set_tests_properties(compat_stored_ca616dc compat_stored_f2065456 compat_stored_16136ea5 compat_surface
   PROPERTIES LABELS e2e TIMEOUT 600 COST 20)
 
-set(fuzz_examples ${CMAKE_CURRENT_SOURCE_DIR}/f2065456/examples/fuzz)
-quorumor_compat_program(compat_fuzz_balancer quorumor::fuzz ${fuzz_examples}/balancer.cxx replay_seed.cpp)
-quorumor_compat_program(compat_fuzz_inventory quorumor::fuzz ${fuzz_examples}/inventory.cxx replay_seed.cpp)
-add_test(NAME compat_fuzz_balancer COMMAND compat_fuzz_balancer ${fuzz_examples}/scripts/two_backends)
-add_test(NAME compat_fuzz_inventory COMMAND compat_fuzz_inventory ${fuzz_examples}/seeds/two_packages)
+foreach(release f2065456 16136ea5)
+  set(fuzz_examples ${CMAKE_CURRENT_SOURCE_DIR}/${release}/examples/fuzz)
+  foreach(example "balancer;scripts/two_backends" "inventory;seeds/two_packages")
+    list(POP_FRONT example name seed)
+    set(program compat_fuzz_${name}_${release})
+    quorumor_compat_program(${program} quorumor::fuzz ${fuzz_examples}/${name}.cxx replay_seed.cpp)
+    add_test(NAME ${program} COMMAND ${program} ${fuzz_examples}/${seed})
+  endforeach()
+endforeach()

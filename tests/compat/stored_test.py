@@ -122,6 +122,8 @@ class Protocol2(unittest.TestCase):
         self.addCleanup(c.close)
         c.load(PROTOCOL2)
         expected = json.loads(c.read("expected.json"))
+        # A member that starts slowly may be removed from the view, and must return soon.
+        c.write("agent.toml", 'view_quarantine = "1s"\n' + c.read("agent.toml").decode())
         for name in ("n1", "n2", "n3", "n4", "n5"):
             c.write(f"{name}.go", "")
 
