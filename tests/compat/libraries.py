@@ -1,7 +1,7 @@
 """Lists the public surface of the C, Python and Go libraries from a release's source, one fact a line:
 
   cpp ASSERTION    the type of a C function or field, the offset of a field, or the value of a constant
-  python NAME      a class, function or field; `NAME(N:ARGUMENT)` can be passed at that position, `NAME(ARGUMENT=)` by name
+  python NAME      a class, function or field; `NAME(N:ARGUMENT)` is passed by position, `NAME(ARGUMENT=)` by name
   go DECLARATION   an exported function with its signature, a type, a field or a constant
 """
 import ast

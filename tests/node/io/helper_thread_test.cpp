@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
-#include <chrono>
 #include <filesystem>
 #include <future>
 #include <memory>
@@ -62,7 +61,7 @@ TEST_CASE("a job that is left for stop may call run") {
     for (auto held = std::make_shared<int>(); true; held = std::make_shared<int>()) {
       helper.run([held] {});
       if (held.use_count() == 1) return;
-      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+      std::this_thread::yield();
     }
   });
   bool has_returned = false;
