@@ -114,6 +114,12 @@ void Forwarder::pop(Side& side, NodeId origin) {
 
 // Ends when each origin in turn has been refused.
 void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
+  // A gateway that joins in a later term learns of its orders afterwards. Without them the pool would refuse the event.
+  const auto has_sent_orders = [&to](const Export& item) {
+    return item.term <= 1 || std::ranges::any_of(to.revocations, [&item](const auto& entry) {
+             return entry.first.second == item.envelope.pool && entry.second.version.orders >= item.term;
+           });
+  };
   NodeId cursor = to.served;
   for (std::size_t refused = 0; refused < to.queues.size();) {
     auto next = to.queues.upper_bound(cursor);
@@ -126,6 +132,9 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
       pool.note_dropped();
       note_("events expired before this gateway could send them in the pool " + to.name +
             "; check that it has joined, and its event rate and payload_memory there");
+    } else if (!has_sent_orders(item)) {
+      ++refused;
+      continue;
     } else if (const auto error = pool.carry(item)) {
       if (error == BroadcastError::needs_protocol_2) {
         note_("forwarding into the pool " + to.name + " needs protocol-2; " + kEnableProtocol2);
