@@ -42,6 +42,7 @@ class ProofForger final : public Scheme {
     if (kind == 2) {
       Credential credential = held->credential->whole();
       credential.identity = own.identity.public_key();
+      credential.admitted.reset();  // the forgery claims the authority's signature
       const ByteVector content = encode_credential(credential);
       proof.credential = join_record(content, own.identity.sign(SignDomain::credential, own.cluster, content));
     }
