@@ -82,15 +82,19 @@ class QueriesAnswered final : public Checker {
     return std::nullopt;
   }
 
+  // An asker fetches 16 large answers in each 2 s (docs/protocol/payloads.md).
+  static Duration fetch_time(std::size_t answers) { return 2s * static_cast<std::int64_t>((answers + 15) / 16); }
+
   void end(const Stage& stage, Asked& asked) {
     asked.has_ended = true;
     if (asked.sent.timeout < kAnswerDelayMax + kExchangeTime + transfer_time(stage, asked.sent.answer_size)) return;
+    const bool can_fetch_all = asked.sent.timeout >= kAnswerDelayMax + fetch_time(asked.is_whole.size());
     for (const World::Index member : asked.in_touch.remaining(stage)) {
       if (!is_in_zone(stage.world, member, asked.sent.zone)) continue;
       const auto answer = asked.is_whole.find(member);
       if (answer == asked.is_whole.end()) {
         report(stage, asked, member, "gets no answer of");
-      } else if (!answer->second) {
+      } else if (!answer->second && can_fetch_all) {
         report(stage, asked, member, "gets only a cut answer of");
       }
     }
