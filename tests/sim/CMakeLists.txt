@@ -40,6 +40,8 @@ set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION
 quorumor_sim_test(sim_swarm 900 "slow;release" ${sim} swarm --seeds 200 --fast-crypto)
 quorumor_sim_test(sim_swarm_views 900 "slow;release" ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
 quorumor_sim_test(sim_swarm_operations 900 "slow;release" ${sim} swarm --operations --seeds 60 --fast-crypto)
+# Gateways that join after a succession have events to forward before they have its orders.
+quorumor_sim_test(sim_swarm_new_gateways 900 "slow;release" ${sim} swarm --operations --first-seed 521566726 --seeds 1)
 set_tests_properties(sim_scenarios PROPERTIES COST 100)  # seconds: ctest begins with the longest
 set_tests_properties(sim_swarm PROPERTIES COST 45)
 quorumor_test(sim_embed SOURCES embed_test.cpp LINKS quorumor_sim_embed)
