@@ -115,8 +115,10 @@ void Forwarder::pop(Side& side, NodeId origin) {
 // Ends when each origin in turn has been refused.
 void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
   // A gateway that joins in a later term learns of its orders afterwards. Without them the pool would refuse the event.
-  const auto has_sent_orders = [&to](const Export& item) {
-    return item.term <= 1 || std::ranges::any_of(to.revocations, [&item](const auto& entry) {
+  const auto knows_term = [&to](const Export& item) {
+    const auto followed = to.versions.find(item.envelope.pool);
+    const std::uint32_t term = followed != to.versions.end() ? followed->second.term : 1;
+    return item.term <= term || std::ranges::any_of(to.revocations, [&item](const auto& entry) {
              return entry.first.second == item.envelope.pool && entry.second.version.orders >= item.term;
            });
   };
@@ -131,8 +133,10 @@ void Forwarder::drain(Side& to, Federation& pool, WallTime now) {
     } else if (now > item.ends + Events::kSkew) {
       pool.note_dropped();
       note_("events expired before this gateway could send them in the pool " + to.name +
-            "; check that it has joined, and its event rate and payload_memory there");
-    } else if (!has_sent_orders(item)) {
+            (knows_term(item) ? "; check that it has joined, and its event rate and payload_memory there"
+                              : ", because it could not send the root's order first; give it the order with `quorumor "
+                                "succeed`, and check that it has joined that pool with protocol-2"));
+    } else if (!knows_term(item)) {
       ++refused;
       continue;
     } else if (const auto error = pool.carry(item)) {

@@ -82,19 +82,25 @@ class QueriesAnswered final : public Checker {
     return std::nullopt;
   }
 
-  // An asker fetches 16 large answers in each 2 s (docs/protocol/payloads.md).
-  static Duration fetch_time(std::size_t answers) { return 2s * static_cast<std::int64_t>((answers + 15) / 16); }
+  // An asker fetches 16 large answers at once, and the next 2 s later (docs/protocol/payloads.md).
+  static bool lacks_time(const Stage& stage, const Asked& asked) {
+    constexpr std::int64_t kAtOnce = 16;
+    const auto whole = std::ranges::count_if(asked.is_whole, [](const auto& entry) { return entry.second; });
+    const std::int64_t batches = (std::ssize(asked.is_whole) + kAtOnce - 1) / kAtOnce;
+    const Duration needed = kAnswerDelayMax + batches * (2s + transfer_time(stage, asked.sent.answer_size));
+    return whole >= kAtOnce && asked.sent.timeout < needed;
+  }
 
   void end(const Stage& stage, Asked& asked) {
     asked.has_ended = true;
     if (asked.sent.timeout < kAnswerDelayMax + kExchangeTime + transfer_time(stage, asked.sent.answer_size)) return;
-    const bool can_fetch_all = asked.sent.timeout >= kAnswerDelayMax + fetch_time(asked.is_whole.size());
+    const bool may_cut = lacks_time(stage, asked);
     for (const World::Index member : asked.in_touch.remaining(stage)) {
       if (!is_in_zone(stage.world, member, asked.sent.zone)) continue;
       const auto answer = asked.is_whole.find(member);
       if (answer == asked.is_whole.end()) {
         report(stage, asked, member, "gets no answer of");
-      } else if (!answer->second && can_fetch_all) {
+      } else if (!answer->second && !may_cut) {
         report(stage, asked, member, "gets only a cut answer of");
       }
     }
