@@ -348,7 +348,7 @@ void Probes::probe_again(Member& target, Flight& probe) {
 }
 
 // A newcomer may lack UDP and not know it yet, and a hidden member gets no TLS probe that would show that. So such a
-// probe ends without a result if all relays were silent too.
+// probe ends like a first probe if all relays were silent too: it accuses nobody, and the member is probed again.
 void Probes::on_timer() {
   const auto is_inconclusive = [this](const Flight& probe) {
     const bool may_accuse = probe.kind == ProbeKind::cycle || probe.kind == ProbeKind::verify;
@@ -360,11 +360,8 @@ void Probes::on_timer() {
   for (std::size_t i = 0; i < probes_.size(); ++i) {
     if (!is_over(probes_[i])) continue;
     fail(probes_[i]);
-    if (is_inconclusive(probes_[i])) {
-      probes_.erase(probes_.begin() + static_cast<std::ptrdiff_t>(i--));
-    } else {
-      end(i--, false);
-    }
+    if (is_inconclusive(probes_[i])) probes_[i].kind = ProbeKind::first;
+    end(i--, false);
   }
 }
 

@@ -110,3 +110,21 @@ TEST_CASE("members without UDP use streams as soon as all their relays have cras
     CHECK(site.chat(c, a, 2) == 2);
   }
 }
+
+TEST_CASE("a newcomer that is cut off keeps probing the hidden members that it may not accuse") {
+  Site site(3);
+  for (int i = 0; i < 20; ++i) site.hide();
+  site.settle();
+  const auto newcomer = site.add(std::nullopt);
+  site.world.run_for(4s);
+  REQUIRE(site.state(newcomer).counters.probes < 6);
+  site.world.set_reachable([newcomer](auto from, auto to) { return from != newcomer && to != newcomer; });
+  for (Site::Index hidden = 3; hidden < newcomer; ++hidden) {
+    sim::with_core(site.world, newcomer,
+                   [&](auto& core) { REQUIRE(core.probes.begin(site.member(hidden, newcomer), ProbeKind::verify)); });
+  }
+  site.world.run_for(50s);  // nine minimum suspicion timeouts
+  for (Site::Index hidden = 3; hidden < newcomer; ++hidden) {
+    CHECK(site.member(hidden, newcomer).state != MemberState::alive);
+  }
+}
