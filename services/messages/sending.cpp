@@ -111,6 +111,7 @@ std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& mess
     if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
       return Ending::gone;
     }
+    if (id.generation != s_.generation) return Ending::outlived;
     if (s_.now >= message.until) return Ending::timed_out;
     transmit(*to, id, message);
   }
@@ -187,6 +188,9 @@ void Messages::report(const Caller& caller, Ending result) {
   ++counters_["direct_messages_failed"];
   std::string why = " has stopped or restarted before it acknowledged the message, and may or may not have got it";
   if (result == Ending::refused) why = " refuses messages of this name; see its [events] settings";
+  if (result == Ending::outlived) {
+    why = " did not acknowledge the message before this node began a new generation, and may or may not have got it";
+  }
   if (result == Ending::timed_out) {
     why = " has not acknowledged the message in time, and may or may not have it; check with `quorumor why " +
           caller.member + " --dir NODEDIR`, or allow more time";

@@ -10,13 +10,14 @@ using namespace quorumor::test;
 
 namespace {
 
-enum class Ending { delivered, refused, timed_out, gone };
+enum class Ending { delivered, refused, timed_out, gone, outlived };
 
 Ending ending_of(const OperationNews& news) {
   if (!news.failure) return Ending::delivered;
   const auto says = [&news](const char* words) { return news.failure->message.find(words) != std::string::npos; };
   if (says("refuses messages")) return Ending::refused;
   if (says("has not acknowledged the message in time")) return Ending::timed_out;
+  if (says("a new generation")) return Ending::outlived;
   REQUIRE(says("has stopped or restarted"));
   return Ending::gone;
 }
@@ -148,6 +149,20 @@ TEST_CASE("a restart of the receiver ends an open message, and a restart of the 
     lab.world.restart(2);
     lab.world.run_for(3s);
   }
+}
+
+TEST_CASE("an open message ends with its sender's generation, and the next one arrives") {
+  MessageLab lab(3);
+  lab.world.set_loss(1, 0, sim::World::kAll);
+  REQUIRE(lab.post(0, "n1", text("once"), "note", 60s) == "");
+  lab.world.run_for(100ms);
+  sim::with_core(lab.world, 0, [](auto& core) { core.self.outlive(core.state.generation); });
+  CHECK(lab.ends(Ending::outlived, 5s));
+  lab.world.clear_link_losses();
+  lab.world.run_for(3s);
+  REQUIRE(lab.post(0, "n1", text("next")) == "");
+  CHECK(lab.ends(Ending::delivered, 5s));
+  CHECK(lab.inbox(1) == std::multiset<std::string>{"once", "next"});
 }
 
 TEST_CASE("a message times out without receipts, but not while its transfer makes progress") {
