@@ -4,6 +4,16 @@ jobs=$(nproc)
 
 say() { printf '\n==> %s\n' "$*"; }
 
+# no_arguments "$@": prints the script's opening comment for --help, and refuses anything else.
+no_arguments() {
+  local script="scripts/${0##*/}"
+  case "$*" in
+    "") ;;
+    -h | --help) exec sed -n '2,/^[^#]/s/^# \?//p' "$script" ;;
+    *) echo "quorumor: $script takes no argument, not: $*" >&2; exit 2 ;;
+  esac
+}
+
 # build PRESET [TARGET...]
 build() {
   local preset=$1
