@@ -47,8 +47,9 @@ MessageResult Messages::on_message(Member& sender, const Endpoint& from, const M
     on_receipt(sender, *letter);
     return MessageResult::prove_sender;
   }
-  // Otherwise a thief could name a late generation, and block the slots after the owner's restart.
-  if (!sender.core || letter->id.generation != sender.core->core.at.generation) return MessageResult::unexpected;
+  // Otherwise a thief could name a late generation, and block the slots after the owner's restart. An honest
+  // letter gets here too, if it crosses the claim of its sender's new generation.
+  if (!sender.core || letter->id.generation != sender.core->core.at.generation) return MessageResult::taken;
   Letter receipt{Letter::Type::receipt, letter->id, letter->slot};
   if (letter->type != Letter::Type::knock) receipt.status = receive(sender, *letter);
   if (letter->type == Letter::Type::large) {

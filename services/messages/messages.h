@@ -10,7 +10,7 @@
 //  * Each open message to a member has one of kSlots slots. The receiver remembers the newest message of each slot, and
 //    its result. So it delivers a message once, with bounded memory, and a slow message delays no other.
 //  * A message names the receiver's generation. A restarted receiver has lost its slots, so it does not deliver it.
-//  * A message also names the sender's generation, and ends with it. Under a new id it could be delivered twice.
+//  * A message also names the sender's generation, and is not repeated in a later one: it could be delivered twice.
 //  * An address that is not proven gets only short datagrams, at the rate kKnocks. The receipt leads to its proof.
 //  * The receiver's rules for event names apply. A message has one signer, so a name that needs a quorum is refused.
 //

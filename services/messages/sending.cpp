@@ -111,9 +111,14 @@ std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& mess
     if (to == nullptr || has_ended(*to) || to->core->core.at.generation != message.generation) {
       return Ending::gone;
     }
-    if (id.generation != s_.generation) return Ending::outlived;
+    if (message.letter.empty()) return Ending::outlived;
     if (s_.now >= message.until) return Ending::timed_out;
-    transmit(*to, id, message);
+    if (id.generation == s_.generation) {
+      transmit(*to, id, message);
+    } else {  // the receiver would drop a repetition, but it may still fetch and acknowledge
+      message.letter.clear();
+      message.due = s_.now + kFetchFor;
+    }
   }
   keep_earlier(wake_at_, std::min(message.due, message.until));
   return std::nullopt;

@@ -54,6 +54,9 @@ struct MessageLab : PayloadLab {
     }
     return all;
   }
+  void begin_generation(Index node) {
+    sim::with_core(world, node, [](auto& core) { core.self.outlive(core.state.generation); });
+  }
   void forge(Index from, Index to, const Letter& letter) {
     sim::with_core(world, from, [&](auto& core) {
       const ByteVector bytes = encode_letter(letter);
@@ -156,13 +159,35 @@ TEST_CASE("an open message ends with its sender's generation, and the next one a
   lab.world.set_loss(1, 0, sim::World::kAll);
   REQUIRE(lab.post(0, "n1", text("once"), "note", 60s) == "");
   lab.world.run_for(100ms);
-  sim::with_core(lab.world, 0, [](auto& core) { core.self.outlive(core.state.generation); });
-  CHECK(lab.ends(Ending::outlived, 5s));
+  lab.begin_generation(0);
+  lab.world.run_for(1s);
   lab.world.clear_link_losses();
-  lab.world.run_for(3s);
+  CHECK(lab.ends(Ending::outlived, 12s));
   REQUIRE(lab.post(0, "n1", text("next")) == "");
   CHECK(lab.ends(Ending::delivered, 5s));
   CHECK(lab.inbox(1) == std::multiset<std::string>{"once", "next"});
+}
+
+TEST_CASE("a transfer that is under way outlasts its sender's generation") {
+  MessageLab lab(3);
+  lab.world.set_uplink(2'000'000);
+  REQUIRE(lab.post(0, "n1", sample_payload(kMiB)) == "");
+  lab.world.run_for(100ms);
+  lab.begin_generation(0);
+  CHECK(lab.ends(Ending::delivered, 10s));
+}
+
+TEST_CASE("a letter of another generation is dropped, and not counted against its sender") {
+  MessageLab lab(3);
+  const auto dropped = lab.state(1).counters.dropped;
+  const ByteVector payload = to_vector(as_bytes("early"));
+  lab.forge(0, 1,
+            {.id = {Generation{lab.state(0).generation.value + 1}, 1},
+             .receiver = lab.state(1).generation,
+             .name = "note",
+             .payload = payload});
+  CHECK(lab.inbox(1).empty());
+  CHECK(lab.state(1).counters.dropped == dropped);
 }
 
 TEST_CASE("a message times out without receipts, but not while its transfer makes progress") {
