@@ -156,7 +156,7 @@ void add_succeed_command(CLI::App& app, Chosen& chosen) {
   auto* c = app.add_subcommand("succeed", "Carry out the root's order that replaces the authority");
   const auto o = std::make_shared<SucceedOptions>();
   add_path(c, "FILE", o->file, "The order, signed by enough root keys ('-': standard input)")->required();
-  add_node_directory(c, o->dir, "The directory of a listed member, running or not")->required();
+  add_node_directory(c, o->dir, "The directory of a listed member or a later gateway, running or not")->required();
   c->add_flag("--force", o->force, "Carry out a planned order even if it omits running members or lists revoked ones");
   c->add_option("--root", o->root, "For a stopped node that has the setting root: its value");
   add_duration(c, "--timeout", o->timeout, "How long to wait until all listed members have followed (10s)", 1ms, 24h);
