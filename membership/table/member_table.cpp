@@ -15,6 +15,12 @@ std::uint16_t name_tag(std::string_view name) noexcept {
   return static_cast<std::uint16_t>(std::hash<std::string_view>{}(name) % UINT16_MAX + 1);
 }
 
+// Makes room for one more. Doubling alone would leave up to half of a full table's list unused.
+template <class T>
+void make_room(std::vector<T>& list, std::size_t most) {
+  if (list.size() == list.capacity()) list.reserve(std::min(2 * list.size(), most));
+}
+
 }  // namespace
 
 static_assert(sizeof(Member) == 56, "a simulated cluster has n * n of them");
@@ -57,6 +63,7 @@ MemberTable::Slot MemberTable::new_slot() {
     return slot;
   }
   if (slots_ % kChunk == 0) chunks_.emplace_back(std::allocator<Member>().allocate(kChunk));
+  make_room(name_tags_, capacity_);
   name_tags_.push_back(0);
   return slots_++;
 }
@@ -73,6 +80,7 @@ Member* MemberTable::place(Shared<HeldCredential> credential) {
   Member* const member = std::construct_at(&at(slot), std::move(credential));
   member->slot = slot;
   member->number = next_number_++;
+  make_room(members_, capacity_);
   members_.push_back(member);
   by_prefix_.insert(slot);
   return member;
@@ -252,7 +260,10 @@ void MemberTable::note(Member& member) {
   if (!is_unsettled(member)) return;
   const auto place = std::lower_bound(unsettled_.begin(), unsettled_.end(), member.number,
                                       [](const Member* m, std::uint64_t number) { return m->number < number; });
-  if (place == unsettled_.end() || *place != &member) unsettled_.insert(place, &member);
+  if (place != unsettled_.end() && *place == &member) return;
+  const auto index = place - unsettled_.begin();
+  make_room(unsettled_, capacity_);
+  unsettled_.insert(unsettled_.begin() + index, &member);
 }
 
 void MemberTable::settle() {
