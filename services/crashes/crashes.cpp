@@ -23,6 +23,8 @@ constexpr Rate kLookupsRate{20, 1s, 64};
 
 // Liars must not make this node exceed a member's limits on pings or relays, or its probes would go unanswered.
 Rate inquiry_rate(const Config& config) { return {1, 60 * config.probe_interval, 3}; }
+// A liar can claim a restart several times a second.
+Rate greeting_rate(const Config& config) { return {1, 60 * config.probe_interval, 8}; }
 
 }  // namespace
 
@@ -55,7 +57,9 @@ const Crashes::Process& Crashes::process_of(const Member& member) const noexcept
 Crashes::Process& Crashes::own_process(const Member& member) {
   Process& process = processes_.own(member);
   const Generation generation = member.core->core.at.generation;
-  if (process.generation != generation) process = {.generation = generation, .is_restarted = process.is_restarted};
+  if (process.generation != generation) {
+    process = {.generation = generation, .is_restarted = process.is_restarted, .greetings = process.greetings};
+  }
   return process;
 }
 
@@ -81,7 +85,7 @@ void Crashes::on_member(const Member& member) {
 
 void Crashes::on_restart(const Member& member) {
   links_.on_member(member);
-  if (is_enabled_) processes_.own(member) = {.is_restarted = true};
+  if (is_enabled_) processes_.own(member) = {.is_restarted = true, .greetings = processes_[member].greetings};
 }
 
 // A new process pings all members. Its address is proven already, so nothing else would ping it before its turn in the
@@ -89,7 +93,8 @@ void Crashes::on_restart(const Member& member) {
 void Crashes::on_frame(Member& sender, const std::optional<Endpoint>& from, const Message& message) {
   if (!is_enabled_) return;
   const bool is_direct = from && from->is_ip();
-  if (message.kind == MessageKind::ping && is_direct && processes_[sender].is_restarted) {
+  if (message.kind == MessageKind::ping && is_direct && processes_[sender].is_restarted &&
+      own_process(sender).greetings.take(s_.now, greeting_rate(s_.config))) {
     own_process(sender).is_restarted = false;
     if (s_.contacts[sender].proven == from) s_.services.probes().ping(sender, Sender::bare(from));
   }
@@ -111,7 +116,10 @@ void Crashes::on_effect(const Effect& effect) {
     // A sync proves an address without a ping.
     Member* const peer = is_enabled_ && ended->purpose != StreamPurpose::probe ? s_.table.find(ended->peer) : nullptr;
     const bool is_untried = peer != nullptr && is_peer(s_, *peer) && !process_of(*peer).by_udp.is_ip();
-    if (is_untried && is_plainly_reached(s_, *peer)) s_.services.probes().ping(*peer, Sender::bare());
+    if (is_untried && is_plainly_reached(s_, *peer) &&
+        own_process(*peer).greetings.take(s_.now, greeting_rate(s_.config))) {
+      s_.services.probes().ping(*peer, Sender::bare());
+    }
   } else if (const auto* const answered = std::get_if<DialAnswered>(&effect); answered != nullptr && is_enabled_) {
     const Member* const member = s_.table.find(answered->member);
     if (member != nullptr && member->core) own_process(*member).by_tcp = answered->at;

@@ -73,6 +73,7 @@ class Crashes final : public Service, public IdleLinks::Listener {
     Gcra hearsay{}, losses{};
     Endpoint by_udp{}, by_tcp{};  // where it has answered
     bool is_restarted = false;    // and has not been pinged since
+    Gcra greetings{};             // such pings, to all processes of the member
     bool has_crashed = false;
   };
   struct Inquiry {  // NOLINT(bugprone-exception-escape): moving a static_vector of bytes cannot throw

@@ -113,6 +113,20 @@ TEST_CASE("early failure: a restart recovers the member, and its next crash is f
   }
 }
 
+TEST_CASE("early failure: a member that keeps restarting gets a limited number of extra pings") {
+  CrashLab lab(20);
+  const auto pings = [&] {
+    return sim::state_of(lab.world, 7).counters.messages_in[static_cast<std::size_t>(MessageKind::ping)];
+  };
+  std::vector<std::uint64_t> got;
+  for (int round = 0; round < 14; ++round) {
+    lab.world.restart(7);
+    lab.world.run_for(3s);
+    got.push_back(pings());
+  }
+  CHECK(got.back() + 10 < got.front());
+}
+
 TEST_CASE("early failure: without a refusal, a member keeps its time") {
   CrashLab lab(8);
   SUBCASE("a lost machine") { lab.world.crash(3, Ending::machine); }
