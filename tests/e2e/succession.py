@@ -310,7 +310,8 @@ class Planned(unittest.TestCase):
         for file in ("chain", "left"):
             verify(1, "with its --term", file, key)
         verify(2, "is of term 2, not 3", "chain", p.path("order"), "--term", "3")
-        verify(0, "whether the root has replaced it", "former.chain", p.path("authority"))
+        # If all members joined in one change of the view, only two have signed this chain.
+        verify(0, "whether the root has replaced it", "former.chain", p.path("authority"), "--liars", "1")
 
 
 class PlannedAmongThirty(Planned):
