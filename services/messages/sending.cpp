@@ -117,7 +117,7 @@ std::optional<Messages::Ending> Messages::advance(const LetterId& id, Open& mess
       transmit(*to, id, message);
     } else {  // the receiver would drop a repetition, but it may still fetch and acknowledge
       message.letter.clear();
-      message.due = s_.now + kFetchFor;
+      message.due = s_.now + (message.manifest ? kFetchFor : kAgain);
     }
   }
   keep_earlier(wake_at_, std::min(message.due, message.until));

@@ -160,9 +160,8 @@ TEST_CASE("an open message ends with its sender's generation, and the next one a
   REQUIRE(lab.post(0, "n1", text("once"), "note", 60s) == "");
   lab.world.run_for(100ms);
   lab.begin_generation(0);
-  lab.world.run_for(1s);
+  CHECK(lab.ends(Ending::outlived, 1s));
   lab.world.clear_link_losses();
-  CHECK(lab.ends(Ending::outlived, 12s));
   REQUIRE(lab.post(0, "n1", text("next")) == "");
   CHECK(lab.ends(Ending::delivered, 5s));
   CHECK(lab.inbox(1) == std::multiset<std::string>{"once", "next"});
