@@ -18,7 +18,7 @@ using namespace quorumor;
 
 namespace {
 
-fuzz::Outcomes messages("decoded_message"), streams("decoded_stream"), datagrams("decoded_datagram");
+fuzz::Outcomes decoded_messages("decoded_message"), streams("decoded_stream"), datagrams("decoded_datagram");
 
 // The ring of the input, if it is one, else an empty one.
 Keyring ring_of(Bytes input) {
@@ -43,7 +43,7 @@ void check_secrets(const Keyring& ring, const std::string& text, Bytes echoed = 
 // shown. Instead the output must stay the same when only the keys change.
 constexpr ByteArray<32> kOneKey{}, kOtherKey{std::byte{1}};
 
-void check_message(Bytes plain) {
+void check_decoded_message(Bytes plain) {
   const auto words = test::aligned_copy(plain);
   Message message;
   if (!decode_message(std::as_bytes(std::span(words)).first(plain.size()), message)) return;
@@ -91,7 +91,7 @@ FUZZ_TARGET(decode) {
     const ByteVector whole = fuzz::with_checksum(input, [](Bytes body) { return hash("quorumor renewals", {body}); });
     check_output(decoded_bytes(whole, nullptr), kGiven, whole);
   }
-  if (messages.note(decoded_message(input))) check_message(input);
+  if (decoded_messages.note(decoded_message(input))) check_decoded_message(input);
   if (streams.note(decoded_stream(input))) check_stream(input);
   datagrams.note(decoded_datagram(input, &keys));
   // The same bytes as an introduction, which anybody with an epoch's key can seal.

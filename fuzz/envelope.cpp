@@ -23,7 +23,7 @@ namespace {
 using namespace quorumor;
 using namespace quorumor::fuzz;
 
-auto frames =
+auto opened_frames =
     Reasons::of<DropReason>("Links::open",
                             {{{DropReason::malformed, DropReason::over_limit}, "nodes judge so what has been opened"}});
 
@@ -90,9 +90,9 @@ ByteVector changed(Bytes frame, Bytes content, const EpochTag4& other_tag, const
 
 void try_raw(World& world, Bytes input) {
   ByteArray<limits::kDatagram> buffer;
-  const auto opened = frames.note(test::open_frame(world.receiver, world.ring, input, buffer));
+  const auto opened = opened_frames.note(test::open_frame(world.receiver, world.ring, input, buffer));
   if (opened) {
-    const auto again = frames.note(test::open_frame(world.receiver, world.ring, input, buffer));
+    const auto again = opened_frames.note(test::open_frame(world.receiver, world.ring, input, buffer));
     QUORUMOR_ASSERT(!again && again.error() == DropReason::replayed);
   }
   const auto head = parse_head(input);

@@ -16,7 +16,7 @@ using namespace quorumor;
 
 namespace {
 
-auto messages =
+auto stream_messages =
     fuzz::Reasons::of<DecodeError>("decode_stream_message", {{{DecodeError::misaligned, DecodeError::too_large},
                                                               "StreamReader cuts no such frame"}});
 
@@ -46,9 +46,9 @@ void check_first(const StreamMessage& message, Bytes encoded) {
   QUORUMOR_ASSERT(opened && equal(*opened, encoded));
 }
 
-void check_message(Bytes frame) {
+void check_stream_message(Bytes frame) {
   StreamMessage first;
-  if (!messages.note(decode_stream_message(frame, first))) return;
+  if (!stream_messages.note(decode_stream_message(frame, first))) return;
   // A sender may leave out words that we always write: then ours can be too long.
   if (stream_message_size(first) > limits::kStreamMessage) return;
   ByteVector encoded;
@@ -103,7 +103,7 @@ std::vector<Got> read_in_pieces(Bytes stream, std::size_t cap, std::size_t piece
       QUORUMOR_ASSERT(next.frame.size() <= cap);
       out.push_back({next.status, to_vector(next.frame), next.refusal});
       if (next.status == StreamReader::Status::frame) {
-        check_message(next.frame);
+        check_stream_message(next.frame);
         check_channel_frame(next.frame);
         std::vector<std::uint64_t> storage;
         QUORUMOR_ASSERT(!open_first_frame(next.frame, {}, true, {}, storage));  // nobody has sealed it

@@ -5,11 +5,11 @@
 namespace quorumor {
 namespace {
 
-using Kind = Event::Kind;
+using EventKind = Event::Kind;
 
-int order_of(Kind kind) {
-  constexpr Kind kOrder[] = {Kind::member_failed, Kind::member_left, Kind::member_forgotten, Kind::member_alive,
-                             Kind::member_updated};
+int order_of(EventKind kind) {
+  constexpr EventKind kOrder[] = {EventKind::member_failed, EventKind::member_left, EventKind::member_forgotten,
+                                  EventKind::member_alive, EventKind::member_updated};
   return static_cast<int>(std::find(std::begin(kOrder), std::end(kOrder), kind) - std::begin(kOrder));
 }
 
@@ -18,9 +18,9 @@ bool has_address(const MemberView& member) { return member.endpoints != nullptr 
 }  // namespace
 
 void MemberRoster::on_notice(const Event& notice) {
-  if (notice.kind == Kind::joined) own_status_ = Status::up;
-  if (notice.kind == Kind::left) own_status_ = Status::left;
-  if (notice.kind != Kind::member_left && notice.kind != Kind::member_evicted) return;
+  if (notice.kind == EventKind::joined) own_status_ = Status::up;
+  if (notice.kind == EventKind::left) own_status_ = Status::left;
+  if (notice.kind != EventKind::member_left && notice.kind != EventKind::member_evicted) return;
   const auto told = told_.find(notice.name);
   if (told != told_.end() && told->second.id == notice.id) told->second.has_left = true;
 }
@@ -60,8 +60,8 @@ std::vector<MemberRoster::Change> MemberRoster::update(const Table& table) {
       ++entry;
       continue;
     }
-    if (told.is_up) out.push_back({has_left ? Kind::member_left : Kind::member_failed, told.member});
-    out.push_back({Kind::member_forgotten, std::move(told.member)});
+    if (told.is_up) out.push_back({has_left ? EventKind::member_left : EventKind::member_failed, told.member});
+    out.push_back({EventKind::member_forgotten, std::move(told.member)});
     entry = told_.erase(entry);
   }
   std::stable_sort(out.begin(), out.end(),
@@ -75,7 +75,7 @@ void MemberRoster::compare(const Present& present, std::vector<Change>& out) {
   if (present.status != Status::up) {
     if (entry == told_.end() || !std::exchange(entry->second.is_up, false)) return;
     const bool has_left = present.status == Status::left || entry->second.has_left;
-    out.push_back({has_left ? Kind::member_left : Kind::member_failed, entry->second.member});
+    out.push_back({has_left ? EventKind::member_left : EventKind::member_failed, entry->second.member});
     return;
   }
   if (!has_address(view)) return;  // address and tags arrive after the claim that announces them
@@ -86,11 +86,11 @@ void MemberRoster::compare(const Present& present, std::vector<Change>& out) {
   if (told.is_up && !has_moved && equal(told.metadata, view.metadata)) return;
 
   HandlerMember member = handler_member(view);
-  if (has_moved) out.push_back({Kind::member_left, told.member, "new address"});
+  if (has_moved) out.push_back({EventKind::member_left, told.member, "new address"});
   if (!told.is_up || has_moved) {
-    out.push_back({Kind::member_alive, member, has_moved ? "new address" : ""});
+    out.push_back({EventKind::member_alive, member, has_moved ? "new address" : ""});
   } else if (member.tags != told.member.tags) {
-    out.push_back({Kind::member_updated, member});
+    out.push_back({EventKind::member_updated, member});
   }
   told.is_up = true;
   told.member = std::move(member);

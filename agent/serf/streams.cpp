@@ -10,7 +10,7 @@
 namespace quorumor::serf {
 namespace {
 
-constexpr Duration kRosterInterval = 1s;  // not every change of the table has a notice
+constexpr Duration kMembersInterval = 1s;  // not every change of the table has a notice
 constexpr std::uint64_t kEarlierLines = 512;
 constexpr std::pair<LogLevel, const char*> kLevelWords[] = {{LogLevel::debug, "DEBUG"},
                                                             {LogLevel::info, "INFO"},
@@ -161,7 +161,7 @@ void ClientStreams::send_lines(Stream& monitor) {
 
 void ClientStreams::send_member_events() {
   const auto changes = roster_.update([this](const MemberRoster::Visit& v) { runtime_.core().for_each_member(v); });
-  roster_due_ = runtime_.now() + (roster_.expects_join() ? kTick : kRosterInterval);
+  roster_due_ = runtime_.now() + (roster_.expects_join() ? kTick : kMembersInterval);
   if (changes.empty()) return;
   MemberList present = list_members(runtime_.core(), false);
   std::vector<Packed> members;

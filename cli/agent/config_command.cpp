@@ -21,14 +21,14 @@ struct ConfigOptions {
   std::vector<std::string> serf_files;
 };
 
-int check(const AgentFlags& o) {
+int check_config(const AgentFlags& o) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n", {});
 }
 
-int show(const ConfigOptions& o) {
+int show_config(const ConfigOptions& o) {
   std::vector<GivenSetting> flags;
   if (!o.preset.empty()) {
     flags.push_back(given_by_flag("", "preset", {TomlValue::Kind::text, o.preset, false, {}}));
@@ -93,12 +93,12 @@ void add_config_command(CLI::App& app, Chosen& chosen) {
   add_path(c, "FILE", flags->config, "The configuration file")->required();
   add_agent_flags(c, *flags);
   c->footer("Add the flags that you start the agent with.");
-  c->callback([flags, &chosen] { chosen = [flags] { return check(*flags); }; });
+  c->callback([flags, &chosen] { chosen = [flags] { return check_config(*flags); }; });
 
   c = group->add_subcommand("show", "Print every setting in effect, as TOML, with its origin");
   add_path(c, "--config", o->file, "The configuration file; without it, show the defaults");
   c->add_option("--preset", o->preset, "lan, wan or local; overrides the file");
-  c->callback([o, &chosen] { chosen = [o] { return show(*o); }; });
+  c->callback([o, &chosen] { chosen = [o] { return show_config(*o); }; });
 
   c = group->add_subcommand("example", "Print a commented file with every setting and its default");
   c->callback([&chosen] { chosen = [] { return print_answer(false, example_text(), {}); }; });

@@ -22,7 +22,7 @@ struct VerdictOptions {
   bool json = false, anew = false, voids_unknown = false;
 };
 
-Fallible<int> revoke(const VerdictOptions& o) {
+Fallible<int> sign_revoke(const VerdictOptions& o) {
   if (!is_valid_reason(o.reason))
     return misuse("--reason takes at most " + std::to_string(limits::kRevocationReason) +
                   " printable ASCII characters: every node keeps and shows it");
@@ -62,7 +62,7 @@ Fallible<int> revoke(const VerdictOptions& o) {
                              out);
 }
 
-Fallible<int> force_leave(const VerdictOptions& o) {
+Fallible<int> sign_force_leave(const VerdictOptions& o) {
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
@@ -84,7 +84,7 @@ Fallible<int> force_leave(const VerdictOptions& o) {
                              out);
 }
 
-Fallible<int> enable(const VerdictOptions& o) {
+Fallible<int> sign_enable(const VerdictOptions& o) {
   BOOST_OUTCOME_TRY(const Features features, parse_features(o.features));
   if ((features & (kViews | kVoters)) != 0)
     return misuse("views need a first view; use `quorumor authority start-views --from NODEDIR`");
@@ -143,7 +143,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "
               "ledger is out of date");
   c->footer("Example:\n  quorumor authority revoke n2 --reason stolen --authority ~/authority --out n2.revoked");
-  run_with(c, o, chosen, revoke);
+  run_with(c, o, chosen, sign_revoke);
 
   c = group->add_subcommand("force-leave", "Sign an order that marks a crashed member as left");
   o = std::make_shared<VerdictOptions>();
@@ -155,7 +155,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c->footer(
       "Example:\n  quorumor authority force-leave n2 --generation 117653645279101907 --authority ~/authority "
       "--out n2.left");
-  run_with(c, o, chosen, force_leave);
+  run_with(c, o, chosen, sign_force_leave);
 
   c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
   o = std::make_shared<VerdictOptions>();
@@ -166,7 +166,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
       ->required();
   add_places(c, *o);
   c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
-  run_with(c, o, chosen, enable);
+  run_with(c, o, chosen, sign_enable);
 }
 
 }  // namespace quorumor

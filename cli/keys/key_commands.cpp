@@ -108,7 +108,7 @@ Fallible<int> watch_keys(const KeyOptions& o) {
   }
 }
 
-Fallible<int> status(const KeyOptions& o) { return o.watch ? watch_keys(o) : list_keys(o); }
+Fallible<int> key_status(const KeyOptions& o) { return o.watch ? watch_keys(o) : list_keys(o); }
 
 Fallible<int> retire(const KeyOptions& o) {
   BOOST_OUTCOME_TRYV(retire_through(o.dir, o.epoch));
@@ -266,7 +266,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c = group->add_subcommand("list", "List epochs, and which members hold and use them; prints no key");
   add(c, chosen, list_keys);
   c = group->add_subcommand("status", "Like `list`; --watch refreshes the list");
-  c->add_flag("--watch", add(c, chosen, status)->watch, "Update the list until Ctrl-C");
+  c->add_flag("--watch", add(c, chosen, key_status)->watch, "Update the list until Ctrl-C");
   c = group->add_subcommand("retire", "Retire an epoch and all before it");
   c->add_option("EPOCH", add(c, chosen, retire)->epoch, "The highest epoch to retire")
       ->required()

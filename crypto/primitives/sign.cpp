@@ -33,9 +33,10 @@ constexpr bool domains_are_sound() noexcept {
 static_assert(domains_are_sound(), "a domain of at most 16 characters for each purpose, all different");
 
 // What is signed: domain || ClusterId || content. On the stack, because signing must not allocate.
-class Message {
+class SignedText {
  public:
-  Message(SignDomain domain, const ClusterId& cluster, Bytes content) noexcept : size_(kPrefixBytes + content.size()) {
+  SignedText(SignDomain domain, const ClusterId& cluster, Bytes content) noexcept
+      : size_(kPrefixBytes + content.size()) {
     const std::string_view name = kDomains[static_cast<std::size_t>(domain)];
     std::memset(bytes_.data(), 0, kDomainBytes);
     std::memcpy(bytes_.data(), name.data(), name.size());
@@ -76,7 +77,7 @@ SigningKey SigningKey::from_signer(std::shared_ptr<ExternalSigner> signer) noexc
 Signature SigningKey::sign(SignDomain domain, const ClusterId& cluster, Bytes content) const {
   QUORUMOR_ASSERT(key_ || signer_);
   QUORUMOR_ASSERT(content.size() <= kSignedContentMax);
-  const Message message(domain, cluster, content);
+  const SignedText message(domain, cluster, content);
   if (signer_) {
     const auto made = signer_->sign(message.view());
     if (!made) throw SigningError(made.error().message);
@@ -96,7 +97,7 @@ bool verify(const PublicKey& key, SignDomain domain, const ClusterId& cluster, B
             const Signature& signature) noexcept {
   if (content.size() > kSignedContentMax) return false;
   crypto_init();
-  const Message message(domain, cluster, content);
+  const SignedText message(domain, cluster, content);
   return crypto_sign_verify_detached(uchar(Bytes(signature)), message.data(), message.size(), uchar(Bytes(key))) == 0;
 }
 

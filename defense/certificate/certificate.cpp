@@ -10,7 +10,7 @@ namespace {
 
 using Verdict = Certificate::Verdict;
 
-constexpr std::string_view kMagic = "QCERT1";
+constexpr std::string_view kCertificateMagic = "QCERT1";
 constexpr std::size_t kRankedSize = sizeof(NodeId) + 1;
 constexpr std::size_t kAccuserLeast = 3 * 2;  // three lengths
 
@@ -108,7 +108,7 @@ Certificate::Death read_death(RecordReader& r) {
 ByteVector encode_certificate(const Certificate& c, const SigningKey& identity) {
   ByteVector buffer(kCertificateMax);
   Writer w(MutableBytes(buffer).first(kCertificateMax - sizeof(Signature)));
-  w.raw(as_bytes(kMagic));
+  w.raw(as_bytes(kCertificateMagic));
   w.raw(c.cluster);
   w.u8(static_cast<std::uint8_t>(c.verdict));
   w.i64(unix_millis(c.at));
@@ -136,7 +136,7 @@ std::optional<SignedCertificate> decode_certificate(Bytes file) {
   if (file.size() > kCertificateMax || file.size() <= sizeof(Signature)) return std::nullopt;
   const Bytes content = file.first(file.size() - sizeof(Signature));
   RecordReader r(content);
-  if (!equal(r.raw().raw(kMagic.size()), as_bytes(kMagic))) return std::nullopt;
+  if (!equal(r.raw().raw(kCertificateMagic.size()), as_bytes(kCertificateMagic))) return std::nullopt;
   SignedCertificate out;
   Certificate& c = out.certificate;
   c.cluster = r.raw().array<32>();

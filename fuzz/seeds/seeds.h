@@ -4,10 +4,13 @@
 
 #include "base/bytes.h"
 #include "base/rng.h"
+#include "base/time.h"
 
 #include <string>
 
 namespace quorumor::fuzz {
+
+inline constexpr WallTime kThen = wall_from_seconds(1'700'000'000);  // when the seeds were signed
 
 // Writes fuzz/corpus/NAME, under the repository's root.
 void save(const std::string& name, Bytes bytes);

@@ -17,7 +17,6 @@ namespace {
 
 constexpr std::size_t kBox = 13, kDescription = 14, kBackup = 15, kLog = 16, kRenewals = 17,
                       kInvitations = 18;  // the readers in files.cpp
-constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
 
 void make_boxes() {
   const ByteVector box = sealed_box();

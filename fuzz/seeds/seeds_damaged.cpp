@@ -16,7 +16,6 @@
 namespace quorumor::fuzz {
 namespace {
 
-constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
 constexpr std::size_t kChecksum = 32;
 
 // As the target does: with the checksum put right.

@@ -15,8 +15,6 @@
 namespace quorumor::fuzz {
 namespace {
 
-constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
-
 // A token for any key, whose checksum is right.
 std::string make_token(Bytes key, Bytes signature) {
   ByteVector content = to_vector(key);

@@ -16,8 +16,6 @@
 namespace quorumor::fuzz {
 namespace {
 
-constexpr WallTime kThen = wall_from_seconds(1'700'000'000);
-
 void save_content(const std::string& name, RumorKind kind, Bytes content) {
   save_chosen("records/" + name, choice_of(kind), content);
 }

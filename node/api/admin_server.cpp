@@ -18,7 +18,7 @@ using local = asio::local::stream_protocol;
 
 namespace {
 
-constexpr int kBacklog = 16;
+constexpr int kAdminBacklog = 16;
 
 Failure os_failure(const std::filesystem::path& path, const char* what) {
   return fail(path.string() + ": " + what + ": " + std::strerror(errno));
@@ -52,7 +52,7 @@ Fallible<void> listen_at(local::acceptor& acceptor, const std::filesystem::path&
     unlink(path.c_str());
     return fail(path.string() + ": this file system does not keep the socket's mode of 0600; move the directory");
   }
-  acceptor.listen(kBacklog, error);
+  acceptor.listen(kAdminBacklog, error);
   if (error) {
     unlink(path.c_str());
     return fail(path.string() + ": cannot listen: " + error.message());

@@ -11,7 +11,7 @@
 namespace quorumor::sim {
 namespace {
 
-std::string number(double value) {
+std::string number_text(double value) {
   char out[40];
   const double size = std::fabs(value);
   std::snprintf(out, sizeof out,
@@ -57,8 +57,8 @@ std::string expectations_of(const Point& point, bool only_missed = false) {
     if (ok && only_missed) continue;
     out += std::string(ok ? "  ok      " : "  MISSED  ") + expected.figure + " " + expected.text + ", was " +
            (!any            ? std::string("absent")
-            : least == most ? number(least)
-                            : number(least) + " to " + number(most)) +
+            : least == most ? number_text(least)
+                            : number_text(least) + " to " + number_text(most)) +
            (any && absent > 0 ? " or absent" : "") +
            (ok || point.runs.size() == 1 ? ""
                                          : ", in " + std::to_string(point.runs.size() - met) + " of " +
@@ -82,7 +82,7 @@ std::string render_point(const Point& point) {
   const Scenario& s = point.scenario;
   if (point.runs.empty()) return s.name + ": no run was finished\n";
   std::string out = s.name + ": " + to_string(s.cluster.protocol) + ", " + std::to_string(s.cluster.nodes) +
-                    " members, " + number(std::chrono::duration<double>(s.duration).count()) + " s, " +
+                    " members, " + number_text(std::chrono::duration<double>(s.duration).count()) + " s, " +
                     seeds_of(point) + "\n";
   if (!s.description.empty()) out += "  " + s.description + "\n";
   const auto summary = summarise(point.runs);
@@ -91,9 +91,10 @@ std::string render_point(const Point& point) {
     const auto found = summary.find(std::string(figure.name));
     if (found == summary.end()) continue;
     const Summary& x = found->second;
-    Row row = {"  " + std::string(figure.name), number(x.p50)};
+    Row row = {"  " + std::string(figure.name), number_text(x.p50)};
     if (x.count > 1) {
-      row.insert(row.end(), {number(x.p90), number(x.p99), number(x.most), number(x.mean), std::to_string(x.count)});
+      row.insert(row.end(), {number_text(x.p90), number_text(x.p99), number_text(x.most), number_text(x.mean),
+                             std::to_string(x.count)});
     } else {
       row.insert(row.end(), 5, "");
     }
@@ -148,7 +149,7 @@ std::string sweep_cell(const Point& point, const std::string& name) {
     known += value ? 1 : 0;
   }
   if (known == 0) return "-";
-  const std::string mean = number(sum / static_cast<double>(known));
+  const std::string mean = number_text(sum / static_cast<double>(known));
   if (known == point.runs.size()) return mean;
   return mean + " (" + std::to_string(known) + " of " + std::to_string(point.runs.size()) + " runs)";
 }

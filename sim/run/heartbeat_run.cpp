@@ -11,7 +11,7 @@ namespace {
 
 using Index = HeartbeatCluster::Index;
 
-double seconds(Duration d) { return std::chrono::duration<double>(d).count(); }
+double in_seconds(Duration d) { return std::chrono::duration<double>(d).count(); }
 
 struct Crash {
   Instant at;
@@ -61,13 +61,13 @@ void report_detection(const HeartbeatCluster& cluster, const std::map<Index, Ins
       everywhere = everywhere && (cluster.is_crashed(reader) || cluster.holds_failed(reader, subject));
     }
     const auto found = seen.find(subject);
-    if (found != seen.end()) out.samples["first_detection_s"].push_back(seconds(found->second.first - at));
+    if (found != seen.end()) out.samples["first_detection_s"].push_back(in_seconds(found->second.first - at));
     if (!everywhere || found == seen.end()) {
       ++undetected;
       continue;
     }
-    out.samples["full_detection_s"].push_back(seconds(found->second.second - at));
-    out.samples["dissemination_s"].push_back(seconds(found->second.second - found->second.first));
+    out.samples["full_detection_s"].push_back(in_seconds(found->second.second - at));
+    out.samples["dissemination_s"].push_back(in_seconds(found->second.second - found->second.first));
   }
   out.figures["false_deaths"] = out.figures["false_positives"] = out.figures["false_positives_healthy"] = false_deaths;
   if (!crashed.empty()) out.figures["undetected"] = undetected;
@@ -149,12 +149,12 @@ RunResult run_heartbeat(const Scenario& scenario, std::uint64_t seed, const RunO
   out.trace_hash = cluster.trace_hash();
   report_detection(cluster, crashed, out);
   const double member_seconds =
-      static_cast<double>(settings.nodes - crashed.size()) * std::max(seconds(cluster.now() - began), 1e-9);
+      static_cast<double>(settings.nodes - crashed.size()) * std::max(in_seconds(cluster.now() - began), 1e-9);
   out.figures["messages_sent"] = static_cast<double>(cluster.datagrams() - before[0]) / member_seconds;
   out.figures["messages_received"] = static_cast<double>(cluster.arrived() - before[1]) / member_seconds;
   out.figures["bytes_sent"] = static_cast<double>(cluster.bytes() - before[2]) / member_seconds;
-  out.figures["messages_sent_period"] = out.figures["messages_sent"] * seconds(settings.period);
-  out.virtual_seconds = seconds(cluster.now() - start);
+  out.figures["messages_sent_period"] = out.figures["messages_sent"] * in_seconds(settings.period);
+  out.virtual_seconds = in_seconds(cluster.now() - start);
   if (options.cpu_seconds) out.cpu_seconds = options.cpu_seconds() - cpu_begin;
   return out;
 }

@@ -11,7 +11,7 @@
 namespace quorumor::sim {
 namespace {
 
-ByteArray<32> seed_bytes(std::uint64_t seed) {
+ByteArray<32> run_seed_bytes(std::uint64_t seed) {
   ByteArray<32> out{};
   store_le<std::uint64_t>(out.data(), seed);
   return out;
@@ -33,7 +33,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
     : scenario_(scenario),
       options_(options),
       world_(seed, options.chain_links),
-      rng_(seed_bytes(seed), "run"),
+      rng_(run_seed_bytes(seed), "run"),
       placement_(scenario, seed),
       far_pool_(scenario.workload && scenario.workload->has_far_pool
                     ? std::make_unique<FarPool>(world_, cast_, audience_, seed)

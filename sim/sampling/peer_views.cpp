@@ -23,17 +23,17 @@ struct Share {
 };
 
 // What both samplers share: who attacks, what attackers say, and what is counted.
-class Views {
+class AllViews {
  public:
-  Views(const ViewsSetting& setting, Drbg rng)
+  AllViews(const ViewsSetting& setting, Drbg rng)
       : setting_(setting), rng_(std::move(rng)), liars_(setting.nodes * setting.liars_ppm / 1'000'000) {
     for (int twice = 0; twice < 2; ++twice) {
       for (Peer liar = 0; liar < liars_; ++liar) lies_.push_back(liar);
     }
   }
-  virtual ~Views() = default;
-  Views(const Views&) = delete;
-  Views& operator=(const Views&) = delete;
+  virtual ~AllViews() = default;
+  AllViews(const AllViews&) = delete;
+  AllViews& operator=(const AllViews&) = delete;
 
   virtual void take_step(bool measured) = 0;
   virtual void copy_view(std::size_t honest, std::vector<Peer>& out) const = 0;
@@ -68,10 +68,10 @@ class Views {
   std::vector<Peer> lies_;  // each twice
 };
 
-class BasaltViews final : public Views {
+class BasaltViews final : public AllViews {
  public:
   BasaltViews(const ViewsSetting& setting, Drbg rng)
-      : Views(setting, std::move(rng)),
+      : AllViews(setting, std::move(rng)),
         members_(honest()),
         trusted_(setting.nodes * setting.trusted_ppm / 1'000'000),
         told_(trusted_ > 0 ? setting.nodes : 0) {
@@ -162,9 +162,9 @@ class BasaltViews final : public Views {
   std::vector<Peer> names_;          // scratch
 };
 
-class BrahmsViews final : public Views {
+class BrahmsViews final : public AllViews {
  public:
-  BrahmsViews(const ViewsSetting& setting, Drbg rng) : Views(setting, std::move(rng)), members_(honest()) {
+  BrahmsViews(const ViewsSetting& setting, Drbg rng) : AllViews(setting, std::move(rng)), members_(honest()) {
     for (std::size_t i = 0; i < members_.size(); ++i) {
       Member& member = members_[i];
       rng_.fill(member.secret);
@@ -246,7 +246,7 @@ std::string_view to_string(SamplerKind kind) noexcept { return kind == SamplerKi
 
 namespace {
 
-ViewGossip gossip_of(const Views& views, const ViewsSetting& setting, Rng& rng) {
+ViewGossip gossip_of(const AllViews& views, const ViewsSetting& setting, Rng& rng) {
   std::vector<std::vector<Peer>> all(setting.nodes);
   for (std::size_t i = 0; i < views.honest(); ++i) views.copy_view(i, all[setting.nodes - views.honest() + i]);
   return gossip_over(all, setting.fanout, setting.transmissions, rng);
@@ -258,7 +258,7 @@ ViewsResult run_views(const ViewsSetting& setting, std::uint64_t seed) {
   ByteArray<32> bytes{};
   store_le<std::uint64_t>(bytes.data(), seed);
   Drbg rng(bytes, "views");
-  std::unique_ptr<Views> views;
+  std::unique_ptr<AllViews> views;
   if (setting.sampler == SamplerKind::basalt) {
     views = std::make_unique<BasaltViews>(setting, std::move(rng));
   } else {

@@ -28,8 +28,8 @@ constexpr std::array<std::string_view, 43> kActions = {
 constexpr std::array<std::string_view, 3> kFeatures = {"protocol-3", "views", "post-quantum"};
 constexpr std::array<std::string_view, 6> kNats = {"one-to-one", "address-filtered", "port-filtered",
                                                    "symmetric",  "firewall",         "mixed"};
-constexpr std::array<std::string_view, 6> kPlaces = {"one-to-one", "address-filtered", "port-filtered",
-                                                     "symmetric",  "firewall",         "none"};
+constexpr std::array<std::string_view, 6> kNatPlaces = {"one-to-one", "address-filtered", "port-filtered",
+                                                        "symmetric",  "firewall",         "none"};
 constexpr std::array<std::string_view, 4> kDuring = {"call", "write", "urgent-write", "vote"};
 constexpr std::array<std::string_view, 3> kWhere = {"before", "torn", "after"};
 constexpr std::array<std::string_view, 3> kDiskFaults = {"none", "fail", "lose"};
@@ -66,7 +66,7 @@ Complaint rate(V v, std::optional<std::uint32_t>& out) {
 
 Complaint roams_to(V v, Action& action) {
   NatChoice choice{};
-  Complaint wrong = word(v, kPlaces, choice);
+  Complaint wrong = word(v, kNatPlaces, choice);
   if (wrong.empty()) action.nat = choice > NatChoice::firewall ? NatChoice::none : choice;
   return wrong;
 }

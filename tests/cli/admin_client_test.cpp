@@ -18,6 +18,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <thread>
+#include <tuple>
 
 using namespace quorumor;
 namespace fs = std::filesystem;
@@ -179,9 +180,9 @@ TEST_CASE("what listens but is no agent") {
     CAPTURE(bytes);
     std::thread other([&] {
       const int peer = accept(fd, nullptr, nullptr);
-      static_cast<void>(write(peer, bytes, std::string(bytes).size()));
+      std::ignore = write(peer, bytes, std::string(bytes).size());
       char request[4096];
-      static_cast<void>(read(peer, request, sizeof request));
+      std::ignore = read(peer, request, sizeof request);
       close(peer);
     });
     CHECK(!refusal_of(empty.directory).empty());

@@ -22,12 +22,12 @@ PeerView peer(std::string_view name, std::uint8_t id) {
 }
 ChannelUse& use(PeerView& of, Channel channel) { return of.channels[static_cast<std::size_t>(channel)]; }
 
-using Answer = api::Received<api::Peers>;
+using PeersAnswer = api::Received<api::Peers>;
 
-Answer answer(std::initializer_list<PeerView> peers) {
+PeersAnswer answer(std::initializer_list<PeerView> peers) {
   PeersJson out;
   for (const PeerView& p : peers) out.add(p);
-  return api::from_json<Answer>(json::parse(std::move(out).finish()));
+  return api::from_json<PeersAnswer>(json::parse(std::move(out).finish()));
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ TEST_CASE("peers: two answers become rates, and counters may wrap between them")
   use(before, Channel::frames) = {0xffff'fff0U, 5, 0.5};
   use(now, Channel::frames) = {184, 25, 1.0};
   use(now, Channel::hints) = {12, 4, 0.25};
-  const Answer first = answer({before}), second = answer({now});
+  const PeersAnswer first = answer({before}), second = answer({now});
   CHECK(peers_text(first, second, 2) ==
         "NAME  FRAMES/S  BUDGET  REFUSED/S  REFUSED  BY CHANNEL\n"
         "n2    100       100%    12         29       frames 25, hints 4\n");
@@ -69,7 +69,7 @@ TEST_CASE("peers: a member that has passed on forged records is named, until its
   PeerView forger = peer("n2", 2);
   for (const double share : {0.2, 0.0}) {
     use(forger, Channel::forgeries) = {1, 0, share};
-    const Answer now = answer({forger});
+    const PeersAnswer now = answer({forger});
     for (const std::string& shown : {peers_text(now, now, 1), peer_text(now, now, 1)}) {
       CHECK((shown.find("n2 has passed on forged records") != std::string::npos) == (share > 0));
     }
@@ -77,12 +77,12 @@ TEST_CASE("peers: a member that has passed on forged records is named, until its
 }
 
 TEST_CASE("peers: one member by its id") {
-  const Answer both = answer({peer("n1", 1), peer("n2", 2)});
-  Answer one = both;
+  const PeersAnswer both = answer({peer("n1", 1), peer("n2", 2)});
+  PeersAnswer one = both;
   CHECK(keep_peer(one, "02020202020202020202020202020202"));
   REQUIRE(one.source.at("peers").as_array().size() == 1);
   CHECK(one.source.at("peers").as_array()[0].at("name") == "n2");
-  Answer none = both;
+  PeersAnswer none = both;
   CHECK_FALSE(keep_peer(none, "03030303030303030303030303030303"));
   CHECK(peer_text(none, none, 1).empty());
 }
@@ -96,7 +96,7 @@ TEST_CASE("peers: a member that is new in the second answer, and one that has us
 }
 
 TEST_CASE("peers: what is missing or of another type does not crash a command") {
-  const Answer odd = api::from_json<Answer>(
+  const PeersAnswer odd = api::from_json<PeersAnswer>(
       json::parse(R"({"peers": [3, {}, {"name": 5, "channels": {"frames": 3, "x": {"used": "y"}}}]})"));
   CHECK(!peers_text(odd, odd, 1).empty());
   CHECK(!peers_text({}, odd, 1).empty());

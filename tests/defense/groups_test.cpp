@@ -11,13 +11,13 @@ namespace quorumor {
 namespace {
 
 AddressRange range(std::string_view text) { return AddressRange::parse(text).value(); }
-Endpoint at(std::string_view text) { return Endpoint::parse(text).value(); }
+Endpoint endpoint_of(std::string_view text) { return Endpoint::parse(text).value(); }
 
 TEST_CASE("groups: a zone, a named range, or the narrowest network") {
   const Groups groups({range("10.1.0.0/16"), range("10.0.0.0/8")});
   const auto are_together = [&](std::string_view zone, std::string_view address, std::string_view other_zone,
                                 std::string_view other) {
-    return Groups::are_together(groups.place(zone, at(address)), groups.place(other_zone, at(other)));
+    return Groups::are_together(groups.place(zone, endpoint_of(address)), groups.place(other_zone, endpoint_of(other)));
   };
   CHECK(are_together("", "192.0.2.1:1", "", "192.0.2.200:2"));
   CHECK_FALSE(are_together("", "192.0.2.1:1", "", "192.0.3.1:1"));
@@ -34,7 +34,7 @@ TEST_CASE("groups: the hash of a named range stands for that of the widest netwo
   const ByteArray<16> secret{std::byte{7}};
   const Groups named({range("10.1.0.0/16"), range("10.2.0.0/16")}), none;
   const auto hash = [&](const Groups& groups, std::string_view address) {
-    return groups.hash(secret, at(address), {});
+    return groups.hash(secret, endpoint_of(address), {});
   };
   CHECK(hash(none, "10.1.0.1:1")[0] == hash(none, "10.2.0.1:1")[0]);
   CHECK(hash(named, "10.1.0.1:1")[0] != hash(named, "10.2.0.1:1")[0]);
@@ -47,12 +47,14 @@ TEST_CASE("groups: an autonomous system stands for the widest network, unless a 
   const auto system_of = [](const Endpoint& e) { return e.address[0] == std::byte{10} ? 0U : 64'496U; };
   const Groups groups({range("198.51.100.0/24")}, system_of), none;
   const auto are_together = [&](std::string_view a, std::string_view b) {
-    return Groups::are_together(groups.place("", at(a)), groups.place("", at(b)));
+    return Groups::are_together(groups.place("", endpoint_of(a)), groups.place("", endpoint_of(b)));
   };
   CHECK(are_together("192.0.2.1:1", "203.0.113.1:1"));
   CHECK_FALSE(are_together("10.0.2.1:1", "10.0.113.1:1"));  // of no known system
   const ByteArray<16> secret{std::byte{7}};
-  const auto hash = [&](const Groups& of, std::string_view address) { return of.hash(secret, at(address), {}); };
+  const auto hash = [&](const Groups& of, std::string_view address) {
+    return of.hash(secret, endpoint_of(address), {});
+  };
   CHECK(hash(groups, "192.0.2.1:1")[0] == hash(groups, "203.0.113.1:1")[0]);
   CHECK(hash(groups, "192.0.2.1:1")[1] == hash(none, "192.0.2.1:1")[1]);
   CHECK(hash(groups, "198.51.100.1:1")[0] != hash(groups, "192.0.2.1:1")[0]);

@@ -13,8 +13,8 @@ namespace {
 
 using test::member;
 
-constexpr MemberState kMembers[] = {MemberState::alive, MemberState::suspect, MemberState::unreachable,
-                                    MemberState::dead};
+constexpr MemberState kMemberStates[] = {MemberState::alive, MemberState::suspect, MemberState::unreachable,
+                                         MemberState::dead};
 constexpr MemberState kOthers[] = {MemberState::unknown, MemberState::left, MemberState::evicted};
 
 // The naive model: sort everybody, for every question.
@@ -56,7 +56,7 @@ TEST_CASE("population: who belongs, who lives, and slots that are used again") {
   CHECK(population.is_out_of_reach(population.find(member(2))));
   CHECK_FALSE(population.is_out_of_reach(population.find(member(1))));
   const auto version = population.version();
-  for (const MemberState state : kMembers) {
+  for (const MemberState state : kMemberStates) {
     population.set_state(member(1), state);
     CHECK(population.version() == version);
     CHECK(population.is_out_of_reach(population.find(member(1))) ==
@@ -90,7 +90,7 @@ TEST_CASE("observers: as the naive model ranks them, through joins, leaves, chan
       const bool ebb = (step / 1500) % 3 == 2;
       if (what < 70) {
         const bool leaves = rng.below(10) < (ebb ? 7 : 2);
-        const MemberState state = leaves ? kOthers[rng.below(3)] : kMembers[rng.below(4)];
+        const MemberState state = leaves ? kOthers[rng.below(3)] : kMemberStates[rng.below(4)];
         population.set_state(id, state);
         model.set_state(id, state);
       } else if (step % 6000 > 4000) {

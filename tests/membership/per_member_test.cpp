@@ -10,7 +10,7 @@
 namespace quorumor {
 namespace {
 
-struct Crowd {
+struct FilledTable {
   Member& add() {
     SignedCredential credential;
     store_le(credential.credential.id.data(), ++next);
@@ -23,7 +23,7 @@ struct Crowd {
 };
 
 TEST_CASE("per member: empty until it is written to, and apart from all others") {
-  Crowd crowd;
+  FilledTable crowd;
   PerMember<int> kept(crowd.table);
   std::vector<Member*> members;
   for (int i = 0; i < 200; ++i) members.push_back(&crowd.add());
@@ -40,7 +40,7 @@ TEST_CASE("per member: empty until it is written to, and apart from all others")
 }
 
 TEST_CASE("per member: an erased member takes what was kept of it along, and a slot used again starts clean") {
-  Crowd crowd;
+  FilledTable crowd;
   PerMember<int> numbers(crowd.table);
   PerMember<std::shared_ptr<int>> owners(crowd.table);
   const auto counted = std::make_shared<int>(0);
@@ -63,7 +63,7 @@ TEST_CASE("per member: an erased member takes what was kept of it along, and a s
 
 TEST_CASE("per member: as a map from ids does, whatever comes in which order") {
   Drbg rng = test::seeded(1, "per member test");
-  Crowd crowd;
+  FilledTable crowd;
   PerMember<std::string> kept(crowd.table);
   std::map<NodeId, std::string> model;
   for (int step = 0; step < 20'000; ++step) {

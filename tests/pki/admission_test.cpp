@@ -33,7 +33,7 @@ Admission make_admission(unsigned char key, const std::string& name) {
 }
 
 // Gives what it is told, then counts up.
-struct ScriptedRng final : Rng {
+struct ScriptedIds final : Rng {
   std::deque<unsigned char> draws;
   unsigned char last = 100;
   void fill(MutableBytes out) override {
@@ -48,7 +48,7 @@ struct ScriptedRng final : Rng {
 
 struct Authority {
   Ledger ledger{ClusterId{}};
-  ScriptedRng rng;
+  ScriptedIds rng;
 
   Fallible<LedgerEntry> plan(const Admission& a, std::int64_t now = kNow) {
     return plan_admission(ledger, a, wall_from_seconds(now), rng);

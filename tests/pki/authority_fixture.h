@@ -38,7 +38,7 @@ struct AuthorityFixture {
 };
 
 // Requires: an encoded order. No byte of it can change, be cut or be added unnoticed.
-inline void check_is_exact(const ByteVector& whole) {
+inline void check_order_is_exact(const ByteVector& whole) {
   REQUIRE(decode_record(whole, "F").has_value());
   for (std::size_t i = 0; i < whole.size(); ++i) {
     CAPTURE(i);

@@ -40,7 +40,7 @@ TEST_CASE("an order comes back as it was, and its rumor verifies") {
 
 TEST_CASE("no byte of an order can change, be cut or be added unnoticed") {
   RecordFixture f;
-  check_is_exact(encode_record(sign_record(f.authority, "t", f.revocation())));
+  check_order_is_exact(encode_record(sign_record(f.authority, "t", f.revocation())));
 }
 
 TEST_CASE("signed by another than it names") {

@@ -57,7 +57,7 @@ TEST_CASE("a standby's order: no byte can change, be cut or be added unnoticed")
   Fixture f;
   const auto standby = f.endorse(f.make("root"), "standby");
   const ForceLeave leave{{}, Generation{7}, f.now};
-  check_is_exact(encode_record(standby.sign(standby.key(std::nullopt).value(), leave)));
+  check_order_is_exact(encode_record(standby.sign(standby.key(std::nullopt).value(), leave)));
 }
 
 TEST_CASE("a standby's description: damage shows, and so does a chain that is none") {

@@ -13,7 +13,7 @@ using namespace quorumor::sim;
 
 namespace {
 
-Scenario scenario_of(const std::string& text) {
+Scenario zone_scenario_of(const std::string& text) {
   const auto parsed = parse_scenario("warm_up = \"2s\"\ncheck.liveness = false\n" + text, "s.toml");
   if (!parsed) FAIL(parsed.error().front());
   return parsed.value();
@@ -28,7 +28,7 @@ std::string matrix_problem(std::string_view text) {
 
 TEST_CASE("only signed zones keep traffic in the zone") {
   const auto share = [](const std::string& keys) {
-    const Scenario scenario = scenario_of("duration = \"30s\"\n[cluster]\nnodes = 10\nzones = 2\n" + keys);
+    const Scenario scenario = zone_scenario_of("duration = \"30s\"\n[cluster]\nnodes = 10\nzones = 2\n" + keys);
     return run_scenario(scenario, 1).figures.at("cross_zone_share");
   };
   CHECK(share("") == doctest::Approx(5.0 / 9).epsilon(0.1));
@@ -39,7 +39,8 @@ TEST_CASE("only signed zones keep traffic in the zone") {
 TEST_CASE("between two members, an event and a payload cross once") {
   const auto figures = [](const std::string& size) {
     const std::string cluster = "duration = \"2s\"\n[cluster]\nnodes = 2\nzones = 2\nwire_protocol = 2\n";
-    return run_scenario(scenario_of(cluster + "[[action]]\ndo = \"event\"\nwho = \"n0\"\nsize = " + size), 1).figures;
+    return run_scenario(zone_scenario_of(cluster + "[[action]]\ndo = \"event\"\nwho = \"n0\"\nsize = " + size), 1)
+        .figures;
   };
   CHECK(figures("400").at("cross_zone_share") == 1);
   CHECK(figures("400").at("event_crossings.max") == doctest::Approx(1.25).epsilon(0.2));
@@ -49,7 +50,8 @@ TEST_CASE("between two members, an event and a payload cross once") {
 TEST_CASE("members are chosen by their zone") {
   const auto liars = [](const std::string& who) {
     const std::string cluster = "duration = \"1ms\"\n[cluster]\nnodes = 8\nzones = 3\n";
-    return run_scenario(scenario_of(cluster + "[[adversary]]\nbehaviour = \"silent\"\nwho = \"" + who + "\""), 1).liars;
+    return run_scenario(zone_scenario_of(cluster + "[[adversary]]\nbehaviour = \"silent\"\nwho = \"" + who + "\""), 1)
+        .liars;
   };
   CHECK(liars("zone 1") == std::vector<std::size_t>{1, 4, 7});
   const auto two = liars("2 random of zone 0");

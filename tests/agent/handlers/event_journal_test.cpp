@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-using Payloads = std::vector<std::string>;
+using PayloadList = std::vector<std::string>;
 
 SigningKey identity(unsigned char seed = 1) {
   Drbg rng = test::make_rng(seed);
@@ -35,8 +35,8 @@ struct Opened {
 
   explicit Opened(const fs::path& file, unsigned char seed = 1)
       : journal(file, identity(seed)), stored(journal.load(note).value()) {}
-  Payloads payloads() const {
-    Payloads out;
+  PayloadList payloads() const {
+    PayloadList out;
     for (const auto& run : stored.runs) out.emplace_back(as_text(run.second.event.data()));
     return out;
   }
@@ -76,7 +76,7 @@ struct Process {
   }
 };
 
-struct Node {
+struct JournalNode {
   test::TemporaryFolder folder;
   fs::path file = folder / "pending";
 
@@ -115,7 +115,7 @@ TEST_CASE("journal: unfinished runs return in order, with all that a handler see
   disk.journal.remove(first.value());
   const Opened next(disk.crash());
   CHECK(next.note.empty());
-  REQUIRE(next.payloads() == Payloads{"2", "3"});
+  REQUIRE(next.payloads() == PayloadList{"2", "3"});
   const Event& loaded = next.stored.runs.begin()->second.event;
   CHECK(loaded.needs_quorum);
   CHECK(occasion_of(loaded, std::nullopt).environment == occasion_of(signed_by_two, std::nullopt).environment);
@@ -135,12 +135,12 @@ TEST_CASE("journal: a torn end costs only its own write, and later writes are re
     test::spill(copy, whole.substr(0, size));
     {
       Opened next(copy);
-      CHECK(next.payloads() == Payloads{"1"});
+      CHECK(next.payloads() == PayloadList{"1"});
       test::check_message(next.note, {"torn", copy.string()});
       next.journal.add({1}, event(3));
       REQUIRE(next.journal.close().has_value());
     }
-    CHECK(Opened(copy).payloads() == Payloads{"1", "3"});
+    CHECK(Opened(copy).payloads() == PayloadList{"1", "3"});
   }
 }
 
@@ -188,7 +188,7 @@ TEST_CASE("journal: the file stays small, and is deleted with its last run") {
   large.payload.resize(limits::kEventPayload);
   for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, large).value());
   CHECK(fs::file_size(disk.crash()) < 2 * EventJournal::kObsoleteBytesLeast);
-  CHECK(Opened(disk.crash()).payloads() == Payloads{"0"});
+  CHECK(Opened(disk.crash()).payloads() == PayloadList{"0"});
   disk.journal.remove(kept.value());
   CHECK(disk.journal.close().has_value());
   CHECK_FALSE(disk.journal.add({1}, large));
@@ -204,11 +204,11 @@ TEST_CASE("journal: a full disk fails the flush and loses nothing") {
     disk.journal.add({1}, event(2));
     test::check_message(test::message_of(disk.journal.flush()), {"cannot write", disk.file.string()});
   }
-  CHECK(Opened(disk.crash()).payloads() == Payloads{"1", "2"});
+  CHECK(Opened(disk.crash()).payloads() == PayloadList{"1", "2"});
 }
 
 TEST_CASE("journal: after a stop, each handler continues with the first event that it has not started") {
-  const Node node;
+  const JournalNode node;
   const std::vector handlers{node.handler({"user"}, "a"), node.handler({"user:other"}, "b")};
   node.stop_with(handlers, {event(1), event(2, "other"), event(3), event(4, "other")});
   Process next(node.file, handlers);
@@ -220,14 +220,14 @@ TEST_CASE("journal: after a stop, each handler continues with the first event th
 }
 
 TEST_CASE("journal: a crash repeats the running event, and no finished one") {
-  const Node node;
+  const JournalNode node;
   const Handler handler{{parse_trigger("user").value()}, {"/bin/sh", "-c", "read n; [ $n = 1 ] || sleep 1000"}, 30s};
   Process process(node.file, {handler});
   for (std::uint64_t i = 1; i <= 3; ++i) process.offer(event(i));
   process.wait_for_runs(2);
   REQUIRE(process.journal->flush().has_value());
   fs::copy_file(node.file, node.folder / "copy");
-  CHECK(Opened(node.folder / "copy").payloads() == Payloads{"2", "3"});
+  CHECK(Opened(node.folder / "copy").payloads() == PayloadList{"2", "3"});
 }
 
 TEST_CASE("journal: an edited handler inherits the stored runs that it still wants") {
@@ -246,7 +246,7 @@ TEST_CASE("journal: an edited handler inherits the stored runs that it still wan
   };
   for (const Row& row : rows) {
     CAPTURE(row.on.back());
-    const Node node;
+    const JournalNode node;
     node.stop_with({node.handler({"user"}, "a")}, {event(1), event(2), event(3, "other")});
     Process next(node.file, {node.handler({"left"}, "c"), node.handler(row.on, row.log)});
     next.runner.finish(30s);
@@ -258,7 +258,7 @@ TEST_CASE("journal: an edited handler inherits the stored runs that it still wan
 }
 
 TEST_CASE("journal: it follows a reload, and holds neither queries nor member events") {
-  const Node node;
+  const JournalNode node;
   const auto hang = [](const char* on, const char* seconds) {
     return Handler{{parse_trigger(on).value()}, {"sleep", seconds}, 30s};
   };
@@ -312,18 +312,18 @@ TEST_CASE("journal: a large payload is written once, stays in place for small ev
   CHECK(fs::file_size(copy) < kSize + 1000);
   {
     Opened next(copy);
-    CHECK(next.payloads() == Payloads{"1", bytes, bytes});
+    CHECK(next.payloads() == PayloadList{"1", bytes, bytes});
     REQUIRE(next.journal.close().has_value());  // a rewrite
   }
   CHECK(fs::file_size(copy) < kSize + 1000);
-  CHECK(Opened(copy).payloads() == Payloads{"1", bytes, bytes});
+  CHECK(Opened(copy).payloads() == PayloadList{"1", bytes, bytes});
   fs::resize_file(disk.crash(), kSize / 2);
-  CHECK(Opened(copy).payloads() == Payloads{"1"});
+  CHECK(Opened(copy).payloads() == PayloadList{"1"});
 
   fs::create_hard_link(disk.file, disk.folder / "before");
   for (int i = 0; i < 1000; ++i) disk.journal.remove(disk.journal.add({1}, event(2)).value());
   disk.journal.remove(first.value());
-  CHECK(Opened(disk.crash()).payloads() == Payloads{"1", bytes});
+  CHECK(Opened(disk.crash()).payloads() == PayloadList{"1", bytes});
   CHECK(fs::equivalent(disk.file, disk.folder / "before"));
   disk.journal.remove(first.value() + 1);
   CHECK(fs::file_size(disk.crash()) < 1000);
@@ -348,7 +348,7 @@ TEST_CASE("journal: large quorum events of one name are told apart, and a messag
 }
 
 TEST_CASE("journal: messages and large payloads wait across a stop") {
-  const Node node;
+  const JournalNode node;
   const auto message = [](Event out) {
     out.kind = kMessageNotice;
     return out;

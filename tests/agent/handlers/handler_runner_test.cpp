@@ -20,7 +20,7 @@ using End = HandlerReport::End;
 
 namespace {
 
-constexpr Duration kPatience = 60s;
+constexpr Duration kHandlerWait = 60s;
 
 Handler shell(const char* on, const std::string& line, Duration timeout = 30s) {
   return {{parse_trigger(on).value()}, {"/bin/sh", "-c", line}, timeout};
@@ -41,7 +41,7 @@ struct Lab {
   }
   // What the only program has printed.
   std::string output() {
-    runner.finish(kPatience);
+    runner.finish(kHandlerWait);
     REQUIRE(reports.size() == 1);
     const std::string& text = reports.front().text;
     const std::size_t at = text.find("ms: ");
@@ -51,7 +51,7 @@ struct Lab {
 
 // A zombie has ended too: its new parent may not have come to it yet.
 bool ends_soon(pid_t process) {
-  const auto until = std::chrono::steady_clock::now() + kPatience;
+  const auto until = std::chrono::steady_clock::now() + kHandlerWait;
   while (std::chrono::steady_clock::now() < until) {
     std::ifstream status("/proc/" + std::to_string(process) + "/stat");
     std::string state;
@@ -84,13 +84,13 @@ TEST_CASE("a program gets its input, the environment, three descriptors and defa
 TEST_CASE("a program that fails, and one that cannot start, are reported") {
   Lab lab({shell("dead", "echo no >&2; exit 3"), {{parse_trigger("left").value()}, {"/nowhere/program"}, 30s}});
   lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5");
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 1);
   CHECK(lab.reports[0].end == End::failed);
   CHECK(lab.reports[0].text.find("'sh' for member-failed: exit code 3 after ") == 0);
   Lab other({{{parse_trigger("left").value()}, {"/nowhere/program"}, 30s}});
   other.offer(member_news(Event::Kind::member_left, "n5"), "n5");
-  other.runner.finish(kPatience);
+  other.runner.finish(kHandlerWait);
   REQUIRE(other.reports.size() == 1);
   CHECK(other.reports[0].text == "'program' for member-leave: cannot start: No such file or directory");
   CHECK(other.runner.counters().failures == 1);
@@ -100,7 +100,7 @@ TEST_CASE("a program that hangs is killed with all that it started") {
   const auto directory = fresh_directory();
   Lab lab({shell("user", "sleep 1000 & echo $! > " + (directory / "pid").string() + "; wait", 500ms)});
   lab.offer(user_news("deploy", ""));
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 1);
   CHECK(lab.reports[0].end == End::timed_out);
   CHECK(lab.reports[0].text == "'sh' for user: killed after its time limit of 500ms");
@@ -149,7 +149,7 @@ TEST_CASE("events about members that wait become one run of each kind, in order;
   lab.offer(member_news(Event::Kind::member_dead, "a"), "a");
   lab.offer(member_news(Event::Kind::member_alive, "a"), "a");
   std::ofstream(go) << "now";
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   std::string all;
   std::getline(std::ifstream(log), all);
   CHECK(all == "user 0 member-join a b c user 1 member-failed a member-join a ");
@@ -165,7 +165,7 @@ TEST_CASE("handlers can be replaced while one runs") {
   lab.runner.replace({shell("dead", "echo new")});
   CHECK_FALSE(lab.runner.is_wanted(user_news("deploy", "")));
   lab.offer(member_news(Event::Kind::member_dead, "n5"), "n5");
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   REQUIRE(lab.reports.size() == 2);
   CHECK(lab.reports[0].text.ends_with("ms: new"));
   CHECK(lab.reports[1].text == "'sh' for user: killed, because the agent ends");
@@ -180,7 +180,7 @@ TEST_CASE("an edited handler takes over what waits, and never runs beside the pr
   lab.runner.replace({shell("user", "echo new >> " + log)});
   CHECK_FALSE(lab.runner.is_idle());
   std::ofstream(go) << "now";
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   CHECK(lab.runner.is_idle());
   std::ifstream in(log);
   const std::string all{std::istreambuf_iterator<char>(in), {}};
@@ -220,7 +220,7 @@ TEST_CASE("member events run in one sequence across handlers, and other events d
     lab.offer(member_news(kind, "a"), "a");
   }
   lab.offer(user_news("deploy", "1"));
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   std::ifstream in(log);
   const std::string all{std::istreambuf_iterator<char>(in), {}};
   CHECK(all == "user 1\nmember-join a\nmember-leave a\nmember-join a\n");
@@ -248,7 +248,7 @@ TEST_CASE("a query that several handlers want has one answer") {
     Event query = user_news("load", "");
     query.kind = Event::Kind::query;
     lab.offer(query);
-    lab.runner.finish(kPatience);
+    lab.runner.finish(kHandlerWait);
     std::erase_if(lab.reports, [](const HandlerReport& report) { return !report.query; });
     REQUIRE(lab.reports.size() == 1);
     CHECK(lab.reports[0].answer == row.answer);
@@ -278,7 +278,7 @@ TEST_CASE("programs run and report their exit code although SIGCHLD was ignored"
   ::signal(SIGCHLD, SIG_IGN);
   Lab lab({shell("user", "exit 3")});
   for (int i = 0; i < 2; ++i) lab.offer(user_news("deploy", ""));
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   ::signal(SIGCHLD, SIG_DFL);
   REQUIRE(lab.reports.size() == 2);
   CHECK(lab.reports[1].text.find("exit code 3") != std::string::npos);
@@ -287,7 +287,7 @@ TEST_CASE("programs run and report their exit code although SIGCHLD was ignored"
 TEST_CASE("a large payload is the exact input, and a program need not read it") {
   Lab lab({shell("user", "echo $QUORUMOR_PAYLOAD_SIZE $(wc -c)"), shell("user", "true")});
   lab.offer(large_news("file", std::string(limits::kLargePayload, 'x')));
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   CHECK(lab.runner.counters().runs == 2);
   CHECK(lab.runner.counters().failures == 0);
   std::erase_if(lab.reports, [](const HandlerReport& report) { return report.text.ends_with("ms"); });
@@ -368,7 +368,7 @@ TEST_CASE("a slow state handler skips values and ends with the newest, also afte
   change(1, "a/first", "2");
   change(1, "a/gone", nullptr);
   std::ofstream(directory / "go") << "now";
-  lab.runner.finish(kPatience);
+  lab.runner.finish(kHandlerWait);
   std::string log;
   std::getline(std::ifstream(directory / "log"), log, '\0');
   CHECK(log == "n1 set a/first 0\nn1 set a/first 2\nn1 delete a/older\nn2 set a/first\n");

@@ -10,14 +10,13 @@
 
 using namespace quorumor;
 using Kind = Event::Kind;
-using State = MemberState;
 
 namespace {
 
 struct Row {
   std::string name;
   std::uint64_t generation = 1;
-  State state = State::alive;
+  MemberState state = MemberState::alive;
   bool met = true, failed = false, self = false;
   std::vector<Endpoint> endpoints = {};
   ByteVector metadata = {};
@@ -26,7 +25,7 @@ struct Row {
 
   void move_to(std::uint8_t host) { endpoints = {Endpoint::v4(192, 0, 2, host, 7947)}; }
   void set_role(const std::string& role) { metadata = encode_tags({{"role", role}}).value(); }
-  bool is_up() const { return met && !failed && state != State::left && state != State::evicted; }
+  bool is_up() const { return met && !failed && state != MemberState::left && state != MemberState::evicted; }
 };
 
 struct RosterLab {
@@ -75,7 +74,8 @@ TEST_CASE("roster: suspicions, restarts and a later death change nothing") {
   RosterLab lab;
   Row& a = lab.add(1, "a", 1);
   CHECK(lab.changes() == "join a 192.0.2.1");
-  for (const State state : {State::suspect, State::alive, State::unreachable, State::alive}) {
+  for (const MemberState state :
+       {MemberState::suspect, MemberState::alive, MemberState::unreachable, MemberState::alive}) {
     a.state = state;
     ++a.generation;
     CHECK(lab.changes() == "");
@@ -84,13 +84,13 @@ TEST_CASE("roster: suspicions, restarts and a later death change nothing") {
   CHECK(lab.changes() == "update a 192.0.2.1");
   a.failed = true;
   CHECK(lab.changes() == "failed a 192.0.2.1");
-  a.state = State::dead;
+  a.state = MemberState::dead;
   a.set_role("db");
   CHECK(lab.changes() == "");
-  a.state = State::alive;
+  a.state = MemberState::alive;
   a.failed = false;
   CHECK(lab.changes() == "join a 192.0.2.1");
-  a.state = State::evicted;
+  a.state = MemberState::evicted;
   CHECK(lab.changes() == "leave a 192.0.2.1");
   lab.rows.clear();
   CHECK(lab.changes() == "reap a 192.0.2.1");
@@ -104,7 +104,7 @@ TEST_CASE("roster: a member joins when it is met and has an address, and one tha
   a.met = b.met = false;
   CHECK(lab.changes() == "");
   CHECK(lab.roster.expects_join());
-  b.state = State::dead;
+  b.state = MemberState::dead;
   b.failed = a.met = true;
   a.endpoints.clear();
   CHECK(lab.changes() == "");
@@ -123,7 +123,7 @@ TEST_CASE("roster: a replaced process does not join again unless it was heard af
   CHECK(lab.changes() == "leave a 192.0.2.1; join a 192.0.2.2");
   crashed.heard = 3s;
   successor.heard = 1s;
-  successor.state = State::left;
+  successor.state = MemberState::left;
   CHECK(lab.changes() == "leave a 192.0.2.2");
   crashed.heard = 0s;
   CHECK(lab.changes() == "join a 192.0.2.1");
@@ -139,9 +139,9 @@ TEST_CASE("roster: a superseded member does not stand for its name, even if it i
   CHECK_FALSE(lab.roster.expects_join());
   holder.heard = 3s;
   rival.heard = 1s;
-  rival.state = State::left;
+  rival.state = MemberState::left;
   CHECK(lab.changes() == "");
-  rival.state = State::alive;
+  rival.state = MemberState::alive;
   holder.failed = true;
   CHECK(lab.changes() == "failed a 192.0.2.1");
   std::swap(holder.superseded, rival.superseded);
@@ -166,7 +166,7 @@ TEST_CASE("roster: a name is up while any of its ids is, and a new address is a 
   lab.add(3, "a", 9);
   CHECK(lab.changes() == "leave a 192.0.2.1; join a 192.0.2.9");
   lab.rows[2].failed = true;
-  lab.rows[3].state = State::left;
+  lab.rows[3].state = MemberState::left;
   CHECK(lab.changes() == "leave a 192.0.2.9");
 }
 
@@ -174,7 +174,7 @@ TEST_CASE("roster: a departure precedes the join of the member that takes its ad
   RosterLab lab;
   lab.add(1, "old", 1);
   lab.changes();
-  lab.rows[1].state = State::left;
+  lab.rows[1].state = MemberState::left;
   lab.add(2, "new", 1);
   CHECK(lab.changes() == "leave old 192.0.2.1; join new 192.0.2.1");
 }
@@ -231,7 +231,7 @@ TEST_CASE("roster: after any history, each name's events are in sequence and a l
     switch (below(7)) {
       case 0: row.failed = !row.failed; break;
       case 1: row.met = !row.met; break;
-      case 2: row.state = below(2) == 0 ? State::left : State::suspect; break;
+      case 2: row.state = below(2) == 0 ? MemberState::left : MemberState::suspect; break;
       case 3: row.move_to(below(3)); break;
       case 4: row.set_role(std::to_string(below(3))); break;
       case 5: lab.rows.erase(id); break;

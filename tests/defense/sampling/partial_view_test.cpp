@@ -7,7 +7,7 @@ namespace {
 
 using test::DetectorLab;
 
-constexpr std::size_t kMembers = 120, kView = 32;
+constexpr std::size_t kClusterSize = 120, kView = 32;
 
 bench::FixtureSetup with_view(std::size_t members, std::size_t view) {
   bench::FixtureSetup setup = DetectorLab::with(members);
@@ -16,7 +16,7 @@ bench::FixtureSetup with_view(std::size_t members, std::size_t view) {
 }
 
 struct ViewLab : DetectorLab {
-  explicit ViewLab(std::size_t members = kMembers) : DetectorLab(with_view(members, kView)) { pass(2s); }
+  explicit ViewLab(std::size_t members = kClusterSize) : DetectorLab(with_view(members, kView)) { pass(2s); }
   const std::vector<Member*>& view() const { return impl.state.sampler.view().members(); }
   std::set<std::size_t> indices() const {
     std::set<std::size_t> out;
@@ -26,7 +26,7 @@ struct ViewLab : DetectorLab {
 };
 
 TEST_CASE("partial view: every member has the same chance of a place, and this node has none") {
-  DetectorLab lab(with_view(kMembers, 0));
+  DetectorLab lab(with_view(kClusterSize, 0));
   constexpr int kViews = 3000;
   std::map<const Member*, int> counts;
   int all = 0;
@@ -37,9 +37,9 @@ TEST_CASE("partial view: every member has the same chance of a place, and this n
     for (const Member* const m : view.members()) ++counts[m];
     all += static_cast<int>(view.members().size());
   }
-  CHECK(counts.size() == kMembers - 1);
+  CHECK(counts.size() == kClusterSize - 1);
   CHECK(!counts.contains(lab.impl.state.self));
-  const double expected = static_cast<double>(all) / (kMembers - 1), share = expected / kViews;
+  const double expected = static_cast<double>(all) / (kClusterSize - 1), share = expected / kViews;
   double chi_square = 0;
   for (const auto& [member, count] : counts) {
     chi_square += (count - expected) * (count - expected) / (expected * (1 - share));
@@ -48,7 +48,7 @@ TEST_CASE("partial view: every member has the same chance of a place, and this n
 }
 
 TEST_CASE("partial view: members that did not count for a while have the same chance as the others") {
-  DetectorLab lab(with_view(kMembers, 0));
+  DetectorLab lab(with_view(kClusterSize, 0));
   NodeParts& s = lab.impl.state;
   const auto has_been_away = [](const Member& m) { return m.slot % 2 == 1; };
   int away = 0, all = 0;
@@ -146,7 +146,7 @@ TEST_CASE("partial view: a member that is erased from the table leaves the view 
 TEST_CASE("partial view: none while it would hold everybody, nor where it is off") {
   CHECK(ViewLab(kView + 1).view().empty());
   CHECK(!ViewLab(kView + 2).view().empty());
-  DetectorLab off(with_view(kMembers, 0));
+  DetectorLab off(with_view(kClusterSize, 0));
   off.pass(20s);
   CHECK(off.impl.state.sampler.view().members().empty());
 }

@@ -9,17 +9,17 @@ using namespace quorumor::test;
 
 namespace {
 
-constexpr std::size_t kNodes = 30, kSilent = 7;
+constexpr std::size_t kClusterNodes = 30, kSilent = 7;
 
 void start_together(sim::World& world) {
-  for (std::size_t i = 0; i < kNodes; ++i) {
+  for (std::size_t i = 0; i < kClusterNodes; ++i) {
     auto s = spec("n" + std::to_string(i), i == 0 ? std::vector<std::size_t>{} : std::vector<std::size_t>{0});
     s.config = Config::lan();
     world.add(std::move(s));
   }
   world.start(0, true);
   world.run_for(100ms);
-  for (std::size_t i = 1; i < kNodes; ++i) world.start(i);
+  for (std::size_t i = 1; i < kClusterNodes; ++i) world.start(i);
 }
 
 // All nodes except `but` run for 20 ms in every 230 ms, which does not divide the probe period.
@@ -57,9 +57,9 @@ TEST_CASE("overload: a crash in a mass start is found although the nodes stay st
 TEST_CASE("overload: a starved mass start converges by syncs, and all members meet") {
   sim::World world(63);
   start_together(world);
-  starve(world, 30s, kNodes);
+  starve(world, 30s, kClusterNodes);
   CHECK(world.all_alive());
-  for (std::size_t i = 0; i < kNodes; ++i) {
+  for (std::size_t i = 0; i < kClusterNodes; ++i) {
     const auto& all = CoreAccess::impl(world.peek(i)).state.table.all();
     CHECK(std::ranges::all_of(all, [](const Member* m) { return m->met; }));
   }
@@ -67,7 +67,7 @@ TEST_CASE("overload: a starved mass start converges by syncs, and all members me
 
 TEST_CASE("overload: late timers alone do not count") {
   sim::World world(64);
-  start_formed(world, kNodes, Config::lan());
-  starve(world, 3s, kNodes);
+  start_formed(world, kClusterNodes, Config::lan());
+  starve(world, 3s, kClusterNodes);
   CHECK(!CoreAccess::impl(world.peek(0)).state.services.get<Overload>().is_on());
 }

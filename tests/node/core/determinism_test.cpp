@@ -6,7 +6,7 @@ using namespace quorumor::test;
 
 namespace {
 
-std::uint64_t trace(std::uint64_t seed) {
+std::uint64_t cluster_trace(std::uint64_t seed) {
   sim::World world(seed);
   world.set_loss(50'000);
   start_cluster(world, 6);
@@ -21,9 +21,9 @@ std::uint64_t trace(std::uint64_t seed) {
 }  // namespace
 
 TEST_CASE("same seed, same trace") {
-  const std::uint64_t first = trace(77);
-  CHECK(trace(77) == first);
-  CHECK(trace(78) != first);
+  const std::uint64_t first = cluster_trace(77);
+  CHECK(cluster_trace(77) == first);
+  CHECK(cluster_trace(78) != first);
 }
 
 TEST_CASE("a timer that fires too early or twice changes nothing") {

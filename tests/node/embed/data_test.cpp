@@ -44,11 +44,11 @@ auto into(Inbox<Delivery>& inbox) {
 }
 
 // Two nodes that have met. Declare it after everything that the callbacks use.
-struct Pair {
+struct NodePair {
   Embedded e;
   std::unique_ptr<Node> a, b;
 
-  Pair(Callbacks of_a, Callbacks of_b) {
+  NodePair(Callbacks of_a, Callbacks of_b) {
     of_a.on_notice = Embedded::into(e.log_a).on_notice;
     of_b.on_notice = Embedded::into(e.log_b).on_notice;
     a = e.start_first(std::move(of_a));
@@ -69,7 +69,7 @@ Payload sample(std::size_t size) {
 TEST_CASE("on_payload gets events of every size, and on_event only those that it was promised") {
   Inbox<Delivery> all;
   Inbox<UserEvent> small;
-  Pair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
+  NodePair pair({.on_payload = into(all)}, {.on_event = [&small](const UserEvent& event) { small.add(event); }});
   const Payload large = sample(100'000);
   pair.a->broadcast_shared("own", large);
   CHECK(all.next().payload == large);  // the same string
@@ -100,7 +100,7 @@ TEST_CASE("a message reaches one member, and its sender learns the result") {
   Inbox<Delivery> messages;
   Inbox<std::optional<std::string>> results;
   const SendDone done = [&results](const auto& failure) { results.add(failure); };
-  Pair pair({}, {.on_message = into(messages)});
+  NodePair pair({}, {.on_message = into(messages)});
   for (const std::size_t size : {0U, 5U, 100'000U}) {
     pair.a->send("n2", "job", *sample(size));
     const Delivery got = messages.next();
@@ -142,7 +142,7 @@ TEST_CASE("a callback can send a message but cannot wait, and closing a node end
     CHECK_THROWS_WITH(server.load()->send("n1", "echo", ""), doctest::Contains("send_async"));
     server.load()->send_async(message.id, "echo", payload);
   };
-  Pair pair({.on_message = into(echoes)}, {.on_message = serve});
+  NodePair pair({.on_message = into(echoes)}, {.on_message = serve});
   server = pair.b.get();
   pair.a->send("n2", "echo", *sample(2000));
   CHECK(*echoes.next().payload == *sample(2000));
@@ -158,11 +158,11 @@ TEST_CASE("a callback can send a message but cannot wait, and closing a node end
 
 TEST_CASE("a Reply answers later and from another thread, once, and outlives its node") {
   Inbox<Reply> replies;
-  Pair pair({}, {.on_question = [&replies](const UserEvent& query, const Reply& reply) {
-              if (query.name == "now") return reply.answer(query.payload);
-              if (query.name == "throw") throw std::out_of_range("no answer");
-              replies.add(reply);
-            }});
+  NodePair pair({}, {.on_question = [&replies](const UserEvent& query, const Reply& reply) {
+                  if (query.name == "now") return reply.answer(query.payload);
+                  if (query.name == "throw") throw std::out_of_range("no answer");
+                  replies.add(reply);
+                }});
   const auto answer_after = [&](const std::function<void(const Reply&)>& act, bool large_answers = false) {
     auto answers = std::async(std::launch::async, [&] {
       return pair.a->query("later", "", {.names = {"n2"}, .large_answers = large_answers});
@@ -197,7 +197,7 @@ TEST_CASE("a Reply answers later and from another thread, once, and outlives its
 
 TEST_CASE("member state is set, watched, read and deleted") {
   Inbox<StateUpdate> updates;
-  Pair pair({}, {.on_state = [&updates](const StateUpdate& update) { updates.add(update); }});
+  NodePair pair({}, {.on_state = [&updates](const StateUpdate& update) { updates.add(update); }});
   const StateChanges first{{"load", "1"}, {"service/db", ""}, {"service/dbx", *sample(3000)}};
   pair.a->change_state(first);
   const StateUpdate update = updates.next();

@@ -12,7 +12,7 @@
 namespace quorumor::test {
 
 // Notices as they come, and a way to wait for one.
-class Log {
+class NoticeLog {
  public:
   void add(const Notice& notice) {
     const std::lock_guard lock{mutex_};
@@ -48,8 +48,8 @@ class Log {
 
 struct Embedded {
   TemporaryFolder folder;
-  Log log_a;
-  Log log_b;
+  NoticeLog log_a;
+  NoticeLog log_b;
 
   std::unique_ptr<Node> start_first(Callbacks callbacks, bool admin_socket = false) {
     NodeOptions options;
@@ -78,7 +78,7 @@ struct Embedded {
     bundle.credential = issue_credential(test_authority(), bundle.cluster(), std::move(next));
     REQUIRE(directory.install_bundle(bundle).has_value());
   }
-  static Callbacks into(Log& log) {
+  static Callbacks into(NoticeLog& log) {
     return Callbacks{[&log](const Notice& n) { log.add(n); }};
   }
 };

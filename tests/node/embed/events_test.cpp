@@ -6,14 +6,14 @@
 
 using namespace quorumor;
 using test::Embedded;
-using test::Log;
+using test::NoticeLog;
 
 TEST_CASE("an event of one reaches both, once; what cannot be sent throws") {
   Embedded e;
   std::mutex mutex;
   std::condition_variable changed;
   std::vector<UserEvent> heard;
-  const auto hear = [&](Log& log) {
+  const auto hear = [&](NoticeLog& log) {
     Callbacks out = Embedded::into(log);
     out.on_event = [&](const UserEvent& event) {
       const std::lock_guard lock{mutex};

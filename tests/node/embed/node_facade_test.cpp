@@ -19,7 +19,7 @@
 using namespace quorumor;
 using test::Embedded;
 using test::holds_soon;
-using test::Log;
+using test::NoticeLog;
 
 namespace {
 

@@ -88,13 +88,13 @@ struct Server {
   std::map<std::string, int> asked;
 };
 
-struct Lab {
+struct LookupLab {
   asio::io_context loop{1};
   Server server{loop};
   std::map<std::string, NameLookup::Answer> answers;
   std::unique_ptr<NameLookup> lookup;
 
-  explicit Lab(Duration patience = 20s) {
+  explicit LookupLab(Duration patience = 20s) {
     lookup = std::make_unique<NameLookup>(loop, NameLookup::Options{server.address(), patience, 100ms});
   }
   void ask(const std::string& name, std::uint16_t port = 7) {
@@ -105,7 +105,7 @@ struct Lab {
 }  // namespace
 
 TEST_CASE("A and AAAA, with the port that was asked for; either is enough") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("good.test");
   lab.ask("v6.test");
   CHECK(lab.answers.empty());  // never from within
@@ -121,7 +121,7 @@ TEST_CASE("A and AAAA, with the port that was asked for; either is enough") {
 }
 
 TEST_CASE("a service's records say hosts and ports; a host that is missing takes nothing from the others") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("_many._udp.test", 0);
   lab.ask("_lost._udp.test", 0);
   lab.ask("_none._udp.test", 0);
@@ -139,7 +139,7 @@ TEST_CASE("a service's records say hosts and ports; a host that is missing takes
 }
 
 TEST_CASE("a service's host whose lookup hangs does not hold back the others") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("_hanging._udp.test", 0);
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
   REQUIRE(lab.answers.at("_hanging._udp.test").has_value());
@@ -148,7 +148,7 @@ TEST_CASE("a service's host whose lookup hangs does not hold back the others") {
 }
 
 TEST_CASE("a name that does not exist fails at once, and the error names it and says why") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("none.test");
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
   REQUIRE_FALSE(lab.answers.at("none.test").has_value());
@@ -156,7 +156,7 @@ TEST_CASE("a name that does not exist fails at once, and the error names it and 
 }
 
 TEST_CASE("silent servers delay no other name, and end in an error of their own") {
-  Lab lab(Duration{3s});
+  LookupLab lab(Duration{3s});
   for (const char* name : {"silent-1.test", "silent-2.test", "silent-3.test", "good.test"}) lab.ask(name);
   REQUIRE(run_until(lab.loop, [&] { return lab.answers.contains("good.test"); }));
   CHECK(lab.answers.size() == 1);  // none of the silent ones, each of which takes three seconds, came before it
@@ -165,7 +165,7 @@ TEST_CASE("silent servers delay no other name, and end in an error of their own"
 }
 
 TEST_CASE("nothing comes once it is gone, whatever was under way") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("silent-1.test");
   lab.ask("good.test");
   test::run_for(lab.loop, std::chrono::milliseconds{1});
@@ -176,7 +176,7 @@ TEST_CASE("nothing comes once it is gone, whatever was under way") {
 }
 
 TEST_CASE("a name of /etc/hosts needs no server") {
-  Lab lab;
+  LookupLab lab;
   lab.ask("localhost");
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
   REQUIRE(lab.answers.at("localhost").has_value());
@@ -184,7 +184,7 @@ TEST_CASE("a name of /etc/hosts needs no server") {
 }
 
 TEST_CASE("an AAAA question without an answer does not hold back the A answer") {
-  Lab lab(1h);
+  LookupLab lab(1h);
   lab.ask("v4.test");
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));
   CHECK(lab.answers.at("v4.test").value().size() == 1);
@@ -200,7 +200,7 @@ TEST_CASE("the search list does not apply to a service's hosts") {
     }
     ~Search() { ::unsetenv("LOCALDOMAIN"), ::unsetenv("RES_OPTIONS"); }
   };
-  Lab lab;
+  LookupLab lab;
   const Search search("wild");
   lab.ask("_many._udp.test");
   REQUIRE(run_until(lab.loop, [&] { return !lab.answers.empty(); }));

@@ -30,7 +30,7 @@ Fixture& quiet(Fixture& f) {
   return f;
 }
 
-std::uint64_t dropped(Fixture& f, DropReason reason) {
+std::uint64_t dropped_at(Fixture& f, DropReason reason) {
   return f.node().stats().counters.dropped[static_cast<std::size_t>(reason)];
 }
 
@@ -74,7 +74,7 @@ TEST_CASE("an epoch's key is given to a member that lacks it, eight times at onc
   request.epoch = Epoch{1};
   CHECK(answers(f, request).empty());  // it says itself that it holds it
   CHECK(f.node().stats().counters.keys_refused == 1);
-  CHECK(dropped(f, DropReason::over_limit) == 1);
+  CHECK(dropped_at(f, DropReason::over_limit) == 1);
   request.newest_commitment = ~std::uint64_t{0};  // it holds another of that number, and a greater one: that only rises
   for (int i = 0; i < 8; ++i) CHECK_FALSE(answers(f, request).empty());
   CHECK(answers(f, request).empty());
@@ -86,7 +86,7 @@ TEST_CASE("an epoch's key is given to a member that lacks it, eight times at onc
   const ByteVector wrong(32, std::byte{7});
   key.epoch_key = wrong;
   CHECK(answers(f, key).empty());
-  CHECK(dropped(f, DropReason::unexpected) == 1);
+  CHECK(dropped_at(f, DropReason::unexpected) == 1);
   CHECK(f.node().stats().counters.keys_taken == 0);
 }
 
@@ -104,7 +104,7 @@ TEST_CASE("a relay forwards to members that have proven their endpoint, and to n
   CHECK(answers(f, relay).empty());
   relay.peer = f.peer().credential.credential.id;  // back to the asker itself
   CHECK(answers(f, relay).empty());
-  CHECK(dropped(f, DropReason::over_limit) == 4);
+  CHECK(dropped_at(f, DropReason::over_limit) == 4);
 }
 
 TEST_CASE(
@@ -139,5 +139,5 @@ TEST_CASE("a relayed frame that does not open, or is not of the member that the 
   const ByteVector genuine = f.frame(f.blank(MessageKind::ping));  // of the peer, not of person 2
   relayed.sealed = genuine;
   CHECK(answers(f, relayed).empty());
-  CHECK(dropped(f, DropReason::unexpected) == 2);
+  CHECK(dropped_at(f, DropReason::unexpected) == 2);
 }

@@ -7,14 +7,14 @@ using namespace quorumor::test;
 
 namespace {
 
-struct Asked {
+struct AskedQuery {
   std::map<std::string, QueryNews> answers;  // by POOL/MEMBER
   std::optional<QueryNews> end;
 };
 
 // Each member of b but `silent` answers with `answer`.
-Asked ask(PoolLab& lab, Site::Index asker, const Question& question, const std::string& answer,
-          std::optional<Site::Index> silent = std::nullopt) {
+AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const std::string& answer,
+               std::optional<Site::Index> silent = std::nullopt) {
   for (LabPool* const pool : {&lab.a, &lab.b}) {
     sim::World* const world = &pool->world;
     const bool is_far = pool == &lab.b;
@@ -27,7 +27,7 @@ Asked ask(PoolLab& lab, Site::Index asker, const Question& question, const std::
       });
     });
   }
-  Asked out;
+  AskedQuery out;
   const auto meddler = lab.a.world.add_meddler(asker, [&out](NodeCore&, std::span<const Output> outputs) {
     for (const Output& output : outputs) {
       const auto* const news = result_in<QueryNews>(output);
@@ -167,7 +167,7 @@ TEST_CASE("a forwarded query ends when the members of all pools have answered") 
   PoolLab lab;
   const std::string answer(5000, 'a');
   for (const Site::Index asker : {3U, 0U}) {
-    const Asked asked = ask(lab, asker, load(), answer);
+    const AskedQuery asked = ask(lab, asker, load(), answer);
     REQUIRE(asked.end);
     CHECK(asked.end->asked == 8);
     CHECK(asked.end->missing.empty());
@@ -177,7 +177,7 @@ TEST_CASE("a forwarded query ends when the members of all pools have answered") 
   Question narrow = load();
   narrow.of.names = {"n2"};
   narrow.wants_large_answers = false;
-  const Asked few = ask(lab, 3, narrow, answer);
+  const AskedQuery few = ask(lab, 3, narrow, answer);
   REQUIRE(few.answers.size() == 2);
   CHECK(few.answers.at("b/n2").is_truncated);
   CHECK(ask(lab, 3, load(2s), "up", 3).end.value_or(QueryNews{}).missing == std::vector<std::string>{"b/n3"});

@@ -7,8 +7,8 @@ using namespace quorumor::test;
 namespace {
 
 // n0 to n2 are in the zone east, n3 and n4 in west.
-struct ZoneLab : Site {
-  explicit ZoneLab(Features features = kProtocol2) : Site(0) {
+struct ZonedEventLab : Site {
+  explicit ZonedEventLab(Features features = kProtocol2) : Site(0) {
     ClusterParameters parameters;
     parameters.features = features;
     world.set_parameters(parameters);
@@ -48,7 +48,7 @@ const std::multiset<Site::Index> kWest{3, 4};
 }  // namespace
 
 TEST_CASE("only the zone's members deliver its event, and all members hold its payload") {
-  ZoneLab lab;
+  ZonedEventLab lab;
   for (const std::size_t size : {0U, 499U, 500U, 512U, 50'000U}) {
     CAPTURE(size);
     lab.send(0, sample_payload(size));
@@ -60,7 +60,7 @@ TEST_CASE("only the zone's members deliver its event, and all members hold its p
 }
 
 TEST_CASE("only the zone's members are asked its query") {
-  ZoneLab lab;
+  ZonedEventLab lab;
   Question question{1, "deploy", {}, 10s, {}};
   question.of.zone = "west";
   lab.world.act(0, [&](NodeCore& core) { return core.ask(lab.world.now(), question).value(); });
@@ -68,9 +68,9 @@ TEST_CASE("only the zone's members are asked its query") {
 }
 
 TEST_CASE("a zone needs a valid name and protocol 2") {
-  const auto check = [](const ZoneLab& lab, std::string_view zone) {
+  const auto check = [](const ZonedEventLab& lab, std::string_view zone) {
     return lab.world.peek(0).check_broadcast("deploy", 0, 60s, EventPolicy::origin_signed, zone);
   };
-  CHECK(check(ZoneLab(), "West 1") == BroadcastError::bad_zone);
-  CHECK(check(ZoneLab(0), "west") == BroadcastError::bad_zone);
+  CHECK(check(ZonedEventLab(), "West 1") == BroadcastError::bad_zone);
+  CHECK(check(ZonedEventLab(0), "west") == BroadcastError::bad_zone);
 }

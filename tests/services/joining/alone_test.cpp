@@ -7,7 +7,7 @@ using namespace quorumor::test;
 
 namespace {
 
-const NodeParts& state_of(const sim::World& world, std::size_t node) {
+const NodeParts& parts_of(const sim::World& world, std::size_t node) {
   return CoreAccess::impl(world.peek(node)).state;
 }
 const EventStore& events_of(const sim::World& world, std::size_t node) {
@@ -48,11 +48,11 @@ TEST_CASE("alone: after 10,000 events that are over, the first that joins is sen
   sim::World world(81);
   start_cluster(world, 1);
   broadcast_many(world, 0, 10'000, 10s);
-  CHECK(state_of(world, 0).queue.size() <= 1000);  // no more than a minute's
+  CHECK(parts_of(world, 0).queue.size() <= 1000);  // no more than a minute's
   world.run_for(20s);
   CHECK(events_of(world, 0).size() == 0);
   world.run_for(60s);
-  CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone);
+  CHECK(parts_of(world, 0).queue.size() <= Gossiper::kKeptAlone);
   const Joined joined = join_one(world);
   CHECK(joined.delivered == 0);
   CHECK(joined.out_of_time == 0);
@@ -63,7 +63,7 @@ TEST_CASE("alone: the first that joins gets all live events by its sync, and few
   sim::World world(82);
   start_cluster(world, 1);
   broadcast_many(world, 0, EventStore::kShare, 3600s);
-  CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone + 10);
+  CHECK(parts_of(world, 0).queue.size() <= Gossiper::kKeptAlone + 10);
   CHECK(events_of(world, 0).size() == EventStore::kShare);
   const Joined joined = join_one(world);
   CHECK(joined.delivered == EventStore::kShare);
@@ -74,9 +74,9 @@ TEST_CASE("alone: two members do not keep one another's events, which they have 
   sim::World world(83);
   form_cluster(world, 2);
   broadcast_many(world, 1, 2'000, 3600s);
-  CHECK(state_of(world, 0).queue.size() <= 700);  // a minute's
+  CHECK(parts_of(world, 0).queue.size() <= 700);  // a minute's
   world.run_for(70s);
-  CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone);
+  CHECK(parts_of(world, 0).queue.size() <= Gossiper::kKeptAlone);
   const Joined joined = join_one(world);
   CHECK(joined.bytes < 200'000);
 }
@@ -94,8 +94,8 @@ TEST_CASE("alone: what a keymaster announces, and a node says of itself, does no
     store_le(metadata.data(), i);
     REQUIRE(world.core(0).set_metadata(world.now(), metadata));
   }
-  CHECK(state_of(world, 0).queue.size() <= Gossiper::kKeptAlone + 10);
-  CHECK(state_of(world, 0).ring.newest_with_key()->epoch() == Epoch{301});
+  CHECK(parts_of(world, 0).queue.size() <= Gossiper::kKeptAlone + 10);
+  CHECK(parts_of(world, 0).ring.newest_with_key()->epoch() == Epoch{301});
   const Joined joined = join_one(world);
   CHECK(joined.bytes < 100'000);
 }
@@ -107,7 +107,7 @@ TEST_CASE("alone: whoever is cut off for minutes and comes back is told what was
   world.run_for(60s);
   REQUIRE(world.peek(3).stats().by_state[static_cast<std::size_t>(MemberState::alive)] == 1);
   broadcast_many(world, 3, 1'000, 3600s);
-  REQUIRE(state_of(world, 3).queue.size() <= Gossiper::kKeptAlone + 10);
+  REQUIRE(parts_of(world, 3).queue.size() <= Gossiper::kKeptAlone + 10);
   world.set_reachable([](std::size_t, std::size_t) { return true; });
   CHECK(world.run_until([&] { return world.all_alive(); }, 120s));
   world.run_for(60s);

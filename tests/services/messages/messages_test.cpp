@@ -10,20 +10,20 @@ using namespace quorumor::test;
 
 namespace {
 
-enum class Ending { delivered, refused, timed_out, gone, outlived };
+enum class MessageEnding { delivered, refused, timed_out, gone, outlived };
 
-Ending ending_of(const OperationNews& news) {
-  if (!news.failure) return Ending::delivered;
+MessageEnding ending_of(const OperationNews& news) {
+  if (!news.failure) return MessageEnding::delivered;
   const auto says = [&news](const char* words) { return news.failure->message.find(words) != std::string::npos; };
-  if (says("refuses messages")) return Ending::refused;
-  if (says("has not acknowledged the message in time")) return Ending::timed_out;
-  if (says("a new generation")) return Ending::outlived;
+  if (says("refuses messages")) return MessageEnding::refused;
+  if (says("has not acknowledged the message in time")) return MessageEnding::timed_out;
+  if (says("a new generation")) return MessageEnding::outlived;
   REQUIRE(says("has stopped or restarted"));
-  return Ending::gone;
+  return MessageEnding::gone;
 }
 
 struct MessageLab : PayloadLab {
-  std::map<std::uint64_t, Ending> results;
+  std::map<std::uint64_t, MessageEnding> results;
   std::uint64_t tickets = 0;
 
   explicit MessageLab(std::size_t members, std::uint64_t seed = 1) : PayloadLab(members, seed) {
@@ -44,7 +44,7 @@ struct MessageLab : PayloadLab {
     return problem;
   }
   // True if all messages end in time, and the last one with this result.
-  bool ends(Ending result, Duration limit) {
+  bool ends(MessageEnding result, Duration limit) {
     return world.run_until([&] { return results.size() == tickets; }, limit) && results.at(tickets) == result;
   }
   std::multiset<std::string> inbox(Index node) const {
@@ -82,7 +82,7 @@ TEST_CASE("a message of each size reaches one member, or this node itself") {
       lab.world.clear_events();
       const Payload payload = sample_payload(size);
       REQUIRE(lab.post(0, size == 0 ? to_hex(lab.world.id(to)) : "n" + std::to_string(to), payload) == "");
-      REQUIRE(lab.ends(Ending::delivered, 1s));
+      REQUIRE(lab.ends(MessageEnding::delivered, 1s));
       REQUIRE(lab.world.events().size() == 1);
       const Event& event = lab.world.events().front().event;
       CHECK(lab.inbox(to).count(*payload) == 1);
@@ -109,7 +109,7 @@ TEST_CASE("each message is delivered once under loss and duplication, in both di
       REQUIRE(lab.post(1, "n0", payload, "note", 60s) == "");
     }
     CHECK(mentions(lab.post(0, "n1", {}), "wait until"));
-    REQUIRE(lab.ends(Ending::delivered, 60s));
+    REQUIRE(lab.ends(MessageEnding::delivered, 60s));
   }
   CHECK(lab.inbox(0) == sent);
   CHECK(lab.inbox(1) == sent);
@@ -142,12 +142,12 @@ TEST_CASE("a restart of the receiver ends an open message, and a restart of the 
   lab.world.run_for(1s);
   lab.world.restart(1);
   lab.world.clear_link_losses();
-  CHECK(lab.ends(Ending::gone, 10s));
+  CHECK(lab.ends(MessageEnding::gone, 10s));
   CHECK(lab.inbox(1).size() == 1);
 
   for (std::size_t i = 1; i <= 2; ++i) {
     REQUIRE(lab.post(2, "n0", text("again")) == "");
-    CHECK(lab.ends(Ending::delivered, 5s));
+    CHECK(lab.ends(MessageEnding::delivered, 5s));
     CHECK(lab.inbox(0).size() == i);
     lab.world.restart(2);
     lab.world.run_for(3s);
@@ -160,10 +160,10 @@ TEST_CASE("an open message ends with its sender's generation, and the next one a
   REQUIRE(lab.post(0, "n1", text("once"), "note", 60s) == "");
   lab.world.run_for(100ms);
   lab.begin_generation(0);
-  CHECK(lab.ends(Ending::outlived, 1s));
+  CHECK(lab.ends(MessageEnding::outlived, 1s));
   lab.world.clear_link_losses();
   REQUIRE(lab.post(0, "n1", text("next")) == "");
-  CHECK(lab.ends(Ending::delivered, 5s));
+  CHECK(lab.ends(MessageEnding::delivered, 5s));
   CHECK(lab.inbox(1) == std::multiset<std::string>{"once", "next"});
 }
 
@@ -173,7 +173,7 @@ TEST_CASE("a transfer that is under way outlasts its sender's generation") {
   REQUIRE(lab.post(0, "n1", sample_payload(kMiB)) == "");
   lab.world.run_for(100ms);
   lab.begin_generation(0);
-  CHECK(lab.ends(Ending::delivered, 10s));
+  CHECK(lab.ends(MessageEnding::delivered, 10s));
 }
 
 TEST_CASE("a letter of another generation is dropped, and not counted against its sender") {
@@ -194,12 +194,12 @@ TEST_CASE("a message times out without receipts, but not while its transfer make
   lab.world.set_uplink(2'000'000);
   const Instant began = lab.world.now();
   REQUIRE(lab.post(0, "n1", sample_payload(kMiB), "note", 1s) == "");
-  CHECK(lab.ends(Ending::delivered, 10s));
+  CHECK(lab.ends(MessageEnding::delivered, 10s));
   CHECK(lab.world.now() - began > 4s);
   lab.world.set_pause(1, true);
   REQUIRE(lab.post(0, "n1", sample_payload(kMiB, 'b'), "note", 1s) == "");
-  CHECK_FALSE(lab.ends(Ending::timed_out, 999ms));
-  CHECK(lab.ends(Ending::timed_out, 2ms));
+  CHECK_FALSE(lab.ends(MessageEnding::timed_out, 999ms));
+  CHECK(lab.ends(MessageEnding::timed_out, 2ms));
   CHECK(lab.swarm(0).views().empty());
 }
 
@@ -209,7 +209,7 @@ TEST_CASE("one file goes to several members, and several times to one, and is he
   for (const char* to : {"n1", "n2", "n3", "n3"}) REQUIRE(lab.post(0, to, payload) == "");
   CHECK(lab.swarm(0).views().size() == 1);
   CHECK(mentions(lab.post(0, "n1", sample_payload(9 * kMiB, 'b')), "payload_memory"));
-  CHECK(lab.ends(Ending::delivered, 60s));
+  CHECK(lab.ends(MessageEnding::delivered, 60s));
   CHECK(lab.sum("direct_messages_delivered") == 4);
 }
 
@@ -223,7 +223,7 @@ TEST_CASE("a member that knows only the manifest of another's message cannot sen
              .name = "note",
              .manifest = PayloadContent(payload).manifest()});
   REQUIRE(lab.post(0, "n1", payload) == "");
-  CHECK(lab.ends(Ending::delivered, 1s));
+  CHECK(lab.ends(MessageEnding::delivered, 1s));
   CHECK(lab.inbox(1).size() == 1);
 }
 
@@ -232,7 +232,7 @@ TEST_CASE("a long message waits for the proof of its receiver's address") {
   lab.state(0).contacts.own(lab.member(1, 0)).proven.reset();
   lab.world.set_latency(1ms, 1ms);
   REQUIRE(lab.post(0, "n1", sample_payload(512)) == "");
-  CHECK(lab.ends(Ending::delivered, 20ms));
+  CHECK(lab.ends(MessageEnding::delivered, 20ms));
 }
 
 TEST_CASE("hidden members exchange messages") {
@@ -243,7 +243,7 @@ TEST_CASE("hidden members exchange messages") {
   for (const std::size_t size : {512U, 100'000U}) {
     for (const auto& [from, to] : {std::pair(3U, "n4"), {0U, "n3"}, {4U, "n0"}}) {
       REQUIRE(lab.post(from, to, sample_payload(size), std::string(64, 'n')) == "");
-      CHECK(lab.ends(Ending::delivered, 10s));
+      CHECK(lab.ends(MessageEnding::delivered, 10s));
     }
   }
 }
@@ -254,7 +254,7 @@ TEST_CASE("the receiver's rules refuse a message before its payload is fetched")
   for (const char* name : {"Deploy", "spam.1"}) {
     for (const std::size_t size : {10U, 50'000U}) {
       REQUIRE(lab.post(0, "n1", sample_payload(size), name) == "");
-      CHECK(lab.ends(Ending::refused, 1s));
+      CHECK(lab.ends(MessageEnding::refused, 1s));
     }
   }
   CHECK(lab.inbox(1).empty());
@@ -298,7 +298,7 @@ TEST_CASE("large messages do not time out while they wait for each other") {
   MessageLab lab(2);
   lab.world.set_uplink(2'000'000);
   for (char fill = 'a'; fill < 'k'; ++fill) REQUIRE(lab.post(0, "n1", sample_payload(100'000, fill), "note", 2s) == "");
-  CHECK(lab.ends(Ending::delivered, 10s));
+  CHECK(lab.ends(MessageEnding::delivered, 10s));
   CHECK(lab.inbox(1).size() == 10);
 }
 
@@ -323,7 +323,7 @@ TEST_CASE("liars that hold all of the sender's accepted connections do not block
   REQUIRE(lab.state(0).services.channels().size() == lab.config.streams_max / 4);
   REQUIRE(lab.post(0, "n1", sample_payload(100'000)) == "");
   for (int i = 0; i < 6; ++i) occupy();
-  CHECK(lab.ends(Ending::delivered, 1ms));
+  CHECK(lab.ends(MessageEnding::delivered, 1ms));
 }
 
 TEST_CASE("a leave waits for open messages, and reports those that take too long") {
@@ -333,7 +333,7 @@ TEST_CASE("a leave waits for open messages, and reports those that take too long
     lab.world.set_uplink(10'000'000);
     REQUIRE(lab.post(0, "n1", sample_payload(fits ? kMiB : 12 * kMiB)) == "");
     lab.world.leave(0);
-    CHECK(lab.ends(fits ? Ending::delivered : Ending::timed_out, 5s));
+    CHECK(lab.ends(fits ? MessageEnding::delivered : MessageEnding::timed_out, 5s));
     CHECK(lab.world.count(Event::Kind::undeliverable) == (fits ? 0 : 1));
   }
 }

@@ -7,9 +7,9 @@ using namespace quorumor::test;
 
 namespace {
 
-struct OrderLab {
+struct SyncOrderLab {
   sim::World world{11};
-  OrderLab() {
+  SyncOrderLab() {
     sim::start_formed(world, 5);
     world.run_for(2s);
   }
@@ -34,7 +34,7 @@ struct OrderLab {
 }  // namespace
 
 TEST_CASE("a sync by command is reported at both ends, with what differed") {
-  OrderLab lab;
+  SyncOrderLab lab;
   CoreAccess::Impl& client = CoreAccess::impl(lab.world.core(0));
   client.erase(*client.state.table.find(lab.world.id(3)));
   StreamId stream = 0;
@@ -63,7 +63,7 @@ TEST_CASE("a sync by command is reported at both ends, with what differed") {
 }
 
 TEST_CASE("a sync that cannot begin says why; one without an answer is reported") {
-  OrderLab lab;
+  SyncOrderLab lab;
   StreamId stream = 0, second = 0;
   CHECK(lab.sync(0, lab.world.id(0), stream) == NoSync::itself);
   CHECK(lab.sync(0, NodeId{}, stream) == NoSync::unknown);

@@ -8,7 +8,7 @@ namespace {
 
 constexpr Digest kA{std::byte{1}}, kB{std::byte{2}};
 constexpr std::optional<Digest> kNil;
-constexpr Voter kSelf = 3;
+constexpr Voter kOwnVoter = 3;
 
 // The proposer of round r is voter r mod 4.
 struct Lone : Host {
@@ -38,7 +38,7 @@ struct Lone : Host {
     REQUIRE(disk.round == round);
   }
 
-  static constexpr Settings kSettings{.voters = 4, .liars = 1, .quorum = quorum_of(4, 1), .self = kSelf};
+  static constexpr Settings kSettings{.voters = 4, .liars = 1, .quorum = quorum_of(4, 1), .self = kOwnVoter};
   Agreement machine{kSettings};
   Durable disk;
   Instant now{};
@@ -47,7 +47,9 @@ struct Lone : Host {
   Judgement judgement = Judgement::kGood;
 };
 
-std::vector<Vote> own(Round round, Phase phase, std::optional<Digest> value) { return {{kSelf, round, phase, value}}; }
+std::vector<Vote> own(Round round, Phase phase, std::optional<Digest> value) {
+  return {{kOwnVoter, round, phase, value}};
+}
 
 TEST_CASE("two quorums share an honest voter, and the honest voters are a quorum") {
   for (std::uint32_t voters = 1; voters <= 300; ++voters) {

@@ -8,7 +8,7 @@
 namespace quorumor::test {
 namespace {
 
-struct OrderLab {
+struct RootOrderLab {
   SigningKey founder = named_key("founder");
   RootKeys root{"root"}, other{"other"};
   SuccessionHead first = first_term(founder, "prod", root.root);
@@ -34,7 +34,7 @@ struct OrderLab {
 }  // namespace
 
 TEST_CASE("order: a file has one encoding, and its head fixes its body") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   const SuccessionPtr order = order_of(lab.root, lab.first, {.is_planned = true});
   const SuccessionPtr read = Succession::decode(order->file());
   REQUIRE(read != nullptr);
@@ -54,7 +54,7 @@ TEST_CASE("order: a file has one encoding, and its head fixes its body") {
 }
 
 TEST_CASE("order: the format refuses a reused authority key, a list without a keymaster, and a repeated id") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   CHECK(order_of(lab.root, lab.first, {.authority = "founder"}) == nullptr);
   CHECK(order_of(lab.root, lab.second, {.authority = "founder"}) == nullptr);
   CHECK(order_of(lab.root, lab.second, {.authority = "heir"}) == nullptr);
@@ -65,7 +65,7 @@ TEST_CASE("order: the format refuses a reused authority key, a list without a ke
 }
 
 TEST_CASE("order: it needs M different keys of the root") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   const SuccessionPtr one = order_of(lab.root, lab.first, {.signatures = 1});
   CHECK(lab.judge(one->head(), lab.rooted()) == Heir::too_few_signatures);
   CHECK(lab.judge(add_root_signature(*one, lab.root.keys[0])->head(), lab.rooted()) == Heir::too_few_signatures);
@@ -81,7 +81,7 @@ TEST_CASE("order: it needs M different keys of the root") {
 }
 
 TEST_CASE("order: each signature counts") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   SuccessionHead head = lab.second;
   SUBCASE("of a root key") { head.orders.back().signatures.back().signature[0] ^= std::byte{1}; }
   SUBCASE("of the term") { head.term_signature[0] ^= std::byte{1}; }
@@ -94,7 +94,7 @@ TEST_CASE("order: each signature counts") {
 }
 
 TEST_CASE("order: a replay, another cluster's and a second root's change nothing") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   const SuccessionHead third = order_of(lab.root, lab.second, {.authority = "third"})->head();
   CHECK(lab.judge(third, lab.rooted()) == Heir::next);
   CHECK(lab.judge(third, third.authorities()) == Heir::present);
@@ -107,7 +107,7 @@ TEST_CASE("order: a replay, another cluster's and a second root's change nothing
 }
 
 TEST_CASE("order: a node without a root takes only one that its authority has named") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   CHECK(lab.judge(lab.second, lab.rootless) == Heir::next);
   CHECK(judge_succession(lab.second, lab.rootless, false) == Heir::no_root);
   SuccessionHead unnamed = lab.second;
@@ -117,7 +117,7 @@ TEST_CASE("order: a node without a root takes only one that its authority has na
 }
 
 TEST_CASE("order: a pinned root overrides a learnt one, also in a later term") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   CHECK(lab.judge(lab.stolen(), lab.pinned(lab.rootless, lab.root)) == Heir::other_root);
   CHECK(lab.judge(lab.second, lab.pinned(lab.rooted(), lab.other)) == Heir::other_root);
   const Authorities misled = order_of(lab.other, lab.stolen(), {.authority = "third"})->head().authorities();
@@ -126,7 +126,7 @@ TEST_CASE("order: a pinned root overrides a learnt one, also in a later term") {
 }
 
 TEST_CASE("order: a root that has handed over signs no further term") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   const SuccessionHead handed = order_of(lab.root, lab.first, {.root = lab.other.root})->head();
   const SuccessionHead third = order_of(lab.other, handed, {.authority = "third"})->head();
   CHECK(order_of(lab.root, handed, {.authority = "third"}) == nullptr);
@@ -139,7 +139,7 @@ TEST_CASE("order: a root that has handed over signs no further term") {
 }
 
 TEST_CASE("order: the next term heals two orders for one term") {
-  const OrderLab lab;
+  const RootOrderLab lab;
   const SuccessionHead twin = order_of(lab.root, lab.first, {.authority = "twin"})->head();
   CHECK(lab.judge(twin, lab.second.authorities()) == Heir::older);
   const SuccessionHead third = order_of(lab.root, twin, {.authority = "third"})->head();

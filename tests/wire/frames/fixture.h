@@ -9,17 +9,12 @@
 
 #include "crypto/primitives/drbg.h"
 #include "support/open_frame.h"
+#include "support/random.h"
 #include "wire/links.h"
 
 namespace quorumor::test {
 
 inline Digest test_digest(std::string_view label) { return hash("quorumor test", {as_bytes(label)}); }
-
-// A generator whose stream the label fixes, so that every run of a test is the same run.
-inline Drbg test_rng(std::string_view label) {
-  static constexpr ByteArray<32> kSeed{};
-  return Drbg(kSeed, label);
-}
 
 constexpr auto kReplayed = std::optional(DropReason::replayed);
 constexpr auto kForged = std::optional(DropReason::forged);
@@ -71,12 +66,6 @@ inline const Keyring::Entry& entry_of(const Keyring& ring, std::uint64_t epoch) 
   const Keyring::Entry* entry = ring.find(Epoch{epoch});
   REQUIRE(entry != nullptr);
   return *entry;
-}
-
-inline ByteVector random_bytes(Rng& rng, std::size_t size) {
-  ByteVector out(size);
-  rng.fill(out);
-  return out;
 }
 
 // What opening said: nothing if the frame opened.

@@ -101,7 +101,7 @@ TEST_CASE("links: with another session key a removed peer starts afresh, and its
   CHECK(opens(p.b.links, p.ring, again.seal_for(p.b, p.entry())));
 }
 
-struct Crowd {
+struct LinkedCrowd {
   // Puts `count` peers one after the other; each speaks once if `heard`; each is removed.
   void pass(std::size_t count, bool heard) {
     for (std::size_t i = 0; i < count; ++i) {
@@ -127,7 +127,7 @@ struct Crowd {
 };
 
 TEST_CASE("links: more removed peers than graves ask for a new session key, and nothing replays meanwhile") {
-  Crowd crowd;
+  LinkedCrowd crowd;
   crowd.pass(200, false);  // never heard: nothing to remember
   crowd.pass(kGravesMax, true);
   CHECK_FALSE(crowd.b.links.needs_new_session_key());
@@ -156,7 +156,7 @@ TEST_CASE("links: more removed peers than graves ask for a new session key, and 
 }
 
 TEST_CASE("links: graves of epochs that left the ring are emptied") {
-  Crowd crowd;
+  LinkedCrowd crowd;
   crowd.pass(kGravesMax, true);
   const Keyring next_ring = make_ring({{"another"}});
   crowd.b.links.forget_epochs_not_in(crowd.ring);  // changes nothing
@@ -285,7 +285,7 @@ TEST_CASE("links: the sessions of ten thousand peers, all heard under the one ep
 
 TEST_CASE("links: memory of the graves stays inside the bound") {
   const Allocations made;
-  Crowd crowd;
+  LinkedCrowd crowd;
   crowd.pass(kGravesMax, true);
   CHECK(made.live() <= Links::memory_bound(1, 1));
 }

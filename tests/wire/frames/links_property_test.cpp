@@ -26,9 +26,9 @@ struct Sent {
 };
 
 // `own` has room for two peers' keys only, the peers for one's.
-class World {
+class LinkWorld {
  public:
-  explicit World(std::uint64_t seed)
+  explicit LinkWorld(std::uint64_t seed)
       : ring_(test::make_ring({{"one"}, {"two", Suite::aes256_gcm}, {"one"}})),  // the third shares the first's key
         rng_(test::test_rng("property " + std::to_string(seed))) {
     for (std::size_t i = 0; i < kPeers; ++i) {
@@ -120,7 +120,7 @@ TEST_CASE("links: no nonce repeats and no frame opens twice, whatever happens in
   std::size_t opened = 0;
   for (std::uint64_t seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);
-    World world(seed);
+    LinkWorld world(seed);
     for (int i = 0; i < 800; ++i) world.step();
     frames += world.frames();
     opened += world.opened();

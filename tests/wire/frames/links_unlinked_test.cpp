@@ -11,8 +11,8 @@ using test::Node;
 using test::Pair;
 
 // A node that knows others, and makes links to those that speak.
-struct Reader {
-  explicit Reader(const Keyring& of) : ring(of) {}
+struct Onlooker {
+  explicit Onlooker(const Keyring& of) : ring(of) {}
   std::optional<DropReason> drop(Bytes frame) {
     const auto envelope = node.links.read(ring, parse_head(frame).value(), frame);
     REQUIRE(envelope);
@@ -41,7 +41,7 @@ struct Reader {
 
 TEST_CASE("links: a forged frame that names a member without a link makes none") {
   Pair p;
-  Reader r(p.ring);
+  Onlooker r(p.ring);
   r.known = {&p.a};
   for (int i = 0; i < 5; ++i) CHECK(r.drop(r.forge(p.a.id)) == kForged);
   CHECK(r.drop(r.forge(test::node_id("nobody"))) == std::optional(DropReason::unknown_sender));
@@ -51,7 +51,7 @@ TEST_CASE("links: a forged frame that names a member without a link makes none")
 
 TEST_CASE("links: the first frame that authenticates makes the link, and is not taken twice") {
   Pair p;
-  Reader r(p.ring);
+  Onlooker r(p.ring);
   r.known = {&p.a};
   p.a.meet(r.node);
   const ByteVector first = p.a.seal_for(r.node, p.entry()), second = p.a.seal_for(r.node, p.entry());
@@ -64,7 +64,7 @@ TEST_CASE("links: the first frame that authenticates makes the link, and is not 
 
 TEST_CASE("links: who was removed and has no link again is not replayed") {
   Pair p;
-  Reader r(p.ring);
+  Onlooker r(p.ring);
   r.known = {&p.a};
   p.a.meet(r.node);
   const ByteVector frame = p.a.seal_for(r.node, p.entry());

@@ -5,15 +5,10 @@
 #include "crypto/identity/credential.h"
 #include "crypto/keys/announcement.h"
 #include "crypto/primitives/drbg.h"
+#include "support/random.h"
 #include "wire/records.h"
 
 namespace quorumor::test {
-
-// A generator whose stream the label fixes, so that every run of a test is the same run.
-inline Drbg test_rng(std::string_view label) {
-  static constexpr ByteArray<32> kSeed{};
-  return Drbg(kSeed, label);
-}
 
 inline std::size_t below(Rng& rng, std::size_t n) { return static_cast<std::size_t>(rng.below(n)); }
 inline std::size_t between(Rng& rng, std::size_t low, std::size_t high) { return low + below(rng, high - low + 1); }
@@ -21,12 +16,6 @@ inline std::size_t between(Rng& rng, std::size_t low, std::size_t high) { return
 template <std::size_t N>
 ByteArray<N> random_array(Rng& rng) {
   ByteArray<N> out;
-  rng.fill(out);
-  return out;
-}
-
-inline ByteVector random_bytes(Rng& rng, std::size_t size) {
-  ByteVector out(size);
   rng.fill(out);
   return out;
 }
