@@ -7,23 +7,83 @@ option(QUORUMOR_TESTS "Build tests" ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_BENCH "Build benchmarks" OFF)
 option(QUORUMOR_FUZZ "Build libFuzzer targets (clang)" OFF)
 set(QUORUMOR_FUZZ_ENGINE "-fsanitize=fuzzer" CACHE STRING "How fuzz targets link their engine; empty: none")
-set(QUORUMOR_FUZZED "" CACHE STRING "Which rooms fuzzers see, as a regular expression; empty: all")
-set(QUORUMOR_FUZZ_EDGES_ONLY "^$" CACHE STRING "Which rooms tell fuzzers no operands of comparisons, as a regular expression")
+set(QUORUMOR_FUZZED "" CACHE STRING "The folders that fuzzers see, as a regular expression; empty: all")
+set(QUORUMOR_FUZZ_EDGES_ONLY "" CACHE STRING "The folders that show fuzzers no operands, as a regular expression")
 # Off in a subproject, because the distribution's archives cannot be linked into a shared object.
 option(QUORUMOR_STATIC "Link third-party libraries and the C++ runtime into the programs" ${PROJECT_IS_TOP_LEVEL})
 option(QUORUMOR_SHARED "Make quorumor::quorumor a shared library; needs QUORUMOR_STATIC=OFF" OFF)
 set(QUORUMOR_SANITIZE "" CACHE STRING "address,undefined | thread | empty")
-option(QUORUMOR_PRECOMPILE "For development: precompile the central headers (clang), and link with mold" OFF)
+option(QUORUMOR_SMALL_UNITS "Compile each folder on its own, for quick rebuilds" OFF)
 option(QUORUMOR_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(Toolchain)
 include(Dependencies)
-include(Rooms)
+include(Targets)  # explains HOT, COLD and APART
+include(Generated)
 
-# The layers, lowest first. A folder may include only its own layer and those before it.
-quorumor_layers(base crypto wire membership defense services pki node bindings agent cli sim)
+# The libraries, lowest first. Each takes the files of its folders that no earlier one has, so a new file or folder needs
+# no change here. tests/tidy.py checks that no file includes a higher layer.
+quorumor_library(json HOT SOURCES base/json
+  LINKS $<BUILD_INTERFACE:Boost::headers>)  # no installed header includes Boost
+quorumor_library(wire HOT SOURCES base crypto wire
+  LINKS quorumor_json Sodium::sodium OpenSSL::Crypto)
+target_link_libraries(quorumor_wire PRIVATE quorumor_schema)
+quorumor_library(membership HOT SOURCES membership defense
+  LINKS quorumor_wire)
+quorumor_library(core HOT SOURCES services node/core
+  APART node/core/service_list.cpp  # a test links another list in its place
+  LINKS quorumor_membership)
+quorumor_library(node HOT SOURCES pki/files node/io node/api node/enrolment
+  LINKS quorumor_core OpenSSL::SSL Cares::cares Threads::Threads)
+quorumor_library(embed HOT SOURCES node/embed
+  LINKS quorumor_node)
+quorumor_library(bindings HOT SOURCES bindings/c
+  LINKS quorumor_embed)
+quorumor_library(toml COLD SOURCES agent/toml
+  LINKS quorumor_wire Toml::headers)
+quorumor_library(agent HOT SOURCES agent
+  LINKS quorumor_node quorumor_toml Msgpuck::headers Re2::re2 spdlog::spdlog_header_only fmt::fmt-header-only)
+quorumor_library(cli COLD SOURCES pki cli ${generated}/dashboard_page.cpp
+  APART pki/token/token_key.cpp  # pkcs11.h defines macros with common names
+  LINKS quorumor_agent CLI11::CLI11 Mustache::headers ${CMAKE_DL_LIBS})
+
+quorumor_library(memo HOT SOURCES sim/memo
+  LINKS quorumor_wire)
+quorumor_library(world HOT SOURCES sim/net sim/disk sim/world
+  LINKS quorumor_core)
+quorumor_library(fuzz HOT SOURCES sim/embed
+  LINKS quorumor_embed quorumor_world quorumor_memo)
+quorumor_library(sim_main COLD SOURCES sim/cli sim/cli/main.cpp sim/report ${generated}/scenarios.cpp
+    ${generated}/report_page.cpp
+  LINKS quorumor_sim quorumor_memo quorumor_cli)
+quorumor_library(sim HOT SOURCES sim
+  LINKS quorumor_world quorumor_toml)
+
+if(MaxMindDB_FOUND)
+  target_compile_definitions(quorumor_agent PUBLIC QUORUMOR_HAS_MAXMINDDB)
+  target_link_libraries(quorumor_agent PUBLIC MaxMindDB::MaxMindDB)
+endif()
+# p11-kit is opened at run time, so only its headers are needed. Without them, a token's URI is refused.
+if(QUORUMOR_P11_KIT_INCLUDE_DIR)
+  target_include_directories(quorumor_cli SYSTEM PRIVATE ${QUORUMOR_P11_KIT_INCLUDE_DIR})
+endif()
+# See sim/memo/memo.h. -u takes the wrappers in before the calls of them are seen.
+foreach(function crypto_sign_verify_detached crypto_sign_detached crypto_sign_seed_keypair
+                 crypto_core_ed25519_is_valid_point crypto_scalarmult_curve25519 crypto_scalarmult_curve25519_base)
+  target_link_options(quorumor_memo INTERFACE -Wl,--wrap=${function} -Wl,-u,__wrap_${function})
+endforeach()
+
+# The programs. Tests link quorumor_main into variants of the first.
+quorumor_library(main COLD SOURCES cli/main.cpp ${generated}/commit.cpp
+  LINKS quorumor_cli)
+add_dependencies(quorumor_main quorumor_commit)
+quorumor_program(quorumor COLD SOURCES ${generated}/empty.cpp LINKS quorumor_main)
+quorumor_program(quorumor-sim COLD SOURCES ${generated}/empty.cpp LINKS quorumor_sim_main)
+set_target_properties(quorumor quorumor-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+
+include(Install)
 
 if(QUORUMOR_TESTS)
   enable_testing()
@@ -35,6 +95,3 @@ endif()
 if(QUORUMOR_FUZZ OR QUORUMOR_TESTS)
   add_subdirectory(fuzz)
 endif()
-
-include(Install)
-include(Precompiled)

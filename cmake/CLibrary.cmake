@@ -2,29 +2,27 @@
 # at run time, and it exports only the versioned symbols of bindings/c/exports.map.
 set(c_exports ${PROJECT_SOURCE_DIR}/bindings/c/exports.map)
 
-# CMake wants a source file, but all code comes from the archives.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/c_library.cpp CONTENT "")
-add_library(quorumor_c SHARED ${PROJECT_BINARY_DIR}/c_library.cpp)
+add_library(quorumor_c SHARED ${generated}/empty.cpp)
 add_library(quorumor::c ALIAS quorumor_c)
 
 if(QUORUMOR_STATIC)
-  # The rooms' targets would add the distribution's archives, which are not position-independent. So this names the
-  # rooms' files, and the shared libraries.
-  set(c_rooms "")
-  quorumor_closure(quorumor_node_embed c_rooms)
+  # Our targets would add the distribution's archives, which are not position-independent. So this names
+  # their files, and the shared libraries.
+  set(c_targets "")
+  quorumor_closure(quorumor_embed c_targets)
   set(c_archives "")
-  foreach(room IN LISTS c_rooms)
-    get_target_property(type ${room} TYPE)
+  foreach(target IN LISTS c_targets)
+    get_target_property(type ${target} TYPE)
     if(type STREQUAL STATIC_LIBRARY)
-      list(APPEND c_archives $<TARGET_FILE:${room}>)
+      list(APPEND c_archives $<TARGET_FILE:${target}>)
     endif()
   endforeach()
-  add_dependencies(quorumor_c quorumor_bindings_c)
+  add_dependencies(quorumor_c quorumor_bindings)
   target_link_libraries(quorumor_c PRIVATE
-    -Wl,--whole-archive $<TARGET_FILE:quorumor_bindings_c> -Wl,--no-whole-archive
+    -Wl,--whole-archive $<TARGET_FILE:quorumor_bindings> -Wl,--no-whole-archive
     -Wl,--start-group ${c_archives} -Wl,--end-group -lcapnp -lkj -lssl -lcrypto -lsodium -lcares Threads::Threads)
 else()
-  target_link_libraries(quorumor_c PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,quorumor_bindings_c>)
+  target_link_libraries(quorumor_c PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,quorumor_bindings>)
 endif()
 # nodelete: a node's thread may outlive the handle, so dlclose must not unmap its code.
 target_link_options(quorumor_c PRIVATE LINKER:--as-needed,-z,nodelete,--version-script=${c_exports})

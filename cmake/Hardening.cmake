@@ -13,8 +13,3 @@ add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
 if(NOT QUORUMOR_SANITIZE)
   add_compile_options("$<$<NOT:$<CONFIG:Debug>>:SHELL:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3>")
 endif()
-
-# Compiles a target without optimisation, whatever the build type.
-function(quorumor_unoptimised target)
-  target_compile_options(${target} PRIVATE -O0 -U_FORTIFY_SOURCE)
-endfunction()

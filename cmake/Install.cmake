@@ -27,30 +27,24 @@ endfunction()
 
 include(CLibrary)
 
+# What quorumor::quorumor and quorumor::fuzz pass on to a program.
+target_compile_features(quorumor_embed INTERFACE cxx_std_20)
+target_include_directories(quorumor_embed INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
+
 set(quorumor_targets "")
 if(QUORUMOR_SHARED)
   include(SharedLibrary)
 else()
   add_library(quorumor_quorumor INTERFACE)
-  target_link_libraries(quorumor_quorumor INTERFACE quorumor_node_embed)
+  target_link_libraries(quorumor_quorumor INTERFACE quorumor_embed)
   quorumor_closure(quorumor_quorumor quorumor_targets)
 endif()
 add_library(quorumor::quorumor ALIAS quorumor_quorumor)
 set_target_properties(quorumor_quorumor PROPERTIES EXPORT_NAME quorumor)
 set_target_properties(quorumor_flags PROPERTIES EXPORT_NAME flags)
-add_library(quorumor::fuzz ALIAS quorumor_sim_embed)
-set_target_properties(quorumor_sim_embed PROPERTIES EXPORT_NAME fuzz)
+add_library(quorumor::fuzz ALIAS quorumor_fuzz)
 
-quorumor_closure(quorumor_sim_embed quorumor_targets)
-
-# No installed header includes Boost, so a program that uses the installed library may have any Boost, or none.
-foreach(target IN LISTS quorumor_targets)
-  get_target_property(links ${target} INTERFACE_LINK_LIBRARIES)
-  if(links)
-    list(TRANSFORM links REPLACE "^Boost::headers$" "$<BUILD_INTERFACE:Boost::headers>")
-    set_property(TARGET ${target} PROPERTY INTERFACE_LINK_LIBRARIES ${links})
-  endif()
-endforeach()
+quorumor_closure(quorumor_fuzz quorumor_targets)
 
 install(TARGETS ${quorumor_targets} EXPORT quorumorTargets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT development
@@ -78,8 +72,7 @@ install(TARGETS quorumor-sim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONE
 
 # Everything that `cmake --install` needs, without the tests.
 add_custom_target(quorumor_installed)
-add_dependencies(quorumor_installed quorumor quorumor-sim quorumor_quorumor quorumor_c quorumor_node_embed
-  quorumor_sim_embed)
+add_dependencies(quorumor_installed quorumor quorumor-sim quorumor_quorumor quorumor_c quorumor_embed quorumor_fuzz)
 
 # Each program writes its own man pages and completions, so a cross build has none.
 if(NOT CMAKE_CROSSCOMPILING)

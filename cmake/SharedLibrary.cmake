@@ -8,10 +8,8 @@ endif()
 # rename the package in packaging/debian.
 set(quorumor_abi 1)
 
-# CMake wants a source file, but all code comes from the archives.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/shared_library.cpp CONTENT "")
-add_library(quorumor_quorumor SHARED ${PROJECT_BINARY_DIR}/shared_library.cpp)
-target_link_libraries(quorumor_quorumor PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,quorumor_node_embed>)
+add_library(quorumor_quorumor SHARED ${generated}/empty.cpp)
+target_link_libraries(quorumor_quorumor PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,quorumor_embed>)
 target_link_options(quorumor_quorumor PRIVATE
   LINKER:--no-undefined,--as-needed,--version-script=${CMAKE_CURRENT_LIST_DIR}/exports.map)
 target_compile_features(quorumor_quorumor INTERFACE cxx_std_20)

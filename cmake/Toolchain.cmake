@@ -11,30 +11,29 @@ endif()
 find_program(QUORUMOR_CCACHE ccache)
 if(QUORUMOR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Paths below the source directory are hashed as relative paths, so checkouts share one cache.
-  # Two more settings are for precompiled headers (cmake/precompile.sh). Huge pages make the compiler faster.
+  # Huge pages make the compiler faster.
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${QUORUMOR_CCACHE})
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-  # CMake's default options have an absolute path that ccache does not make relative.
-  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
-elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ collects its garbage at twice this size (KiB), which most units never reach. The generated code is the same.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ collects its garbage at twice this size (KiB). The generated code is the same.
   add_compile_options(--param=ggc-min-heapsize=524288)
 endif()
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}=.)
 
 include(Hardening)
 
-# A change to the core relinks about a hundred test programs.
-find_program(QUORUMOR_MOLD mold)
-if(QUORUMOR_PRECOMPILE AND QUORUMOR_MOLD)
-  add_link_options(-fuse-ld=mold)
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  set(cold_flags -Og)
+elseif(QUORUMOR_SANITIZE)
+  set(cold_flags -O0)
 endif()
+set(QUORUMOR_COLD_FLAGS "${cold_flags}" CACHE STRING "The optimisation of code that runs seldom")
 
 add_library(quorumor_flags INTERFACE)
 target_compile_features(quorumor_flags INTERFACE cxx_std_20)
+target_include_directories(quorumor_flags INTERFACE
+  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
 # No fused multiply-add: thresholds must agree between nodes of different builds.
 target_compile_options(quorumor_flags INTERFACE
   $<BUILD_INTERFACE:-Wall;-Wextra;-Wconversion;-Wshadow;-ffp-contract=off>)
@@ -51,12 +50,6 @@ if(QUORUMOR_SANITIZE)
   target_compile_options(quorumor_flags INTERFACE
     $<BUILD_INTERFACE:-fsanitize=${QUORUMOR_SANITIZE};-fno-omit-frame-pointer;-fno-sanitize-recover=all>)
   target_link_options(quorumor_flags INTERFACE $<BUILD_INTERFACE:-fsanitize=${QUORUMOR_SANITIZE}>)
-  if(QUORUMOR_FUZZ)
-    # Rooms are instrumented, not only the target's own file: a fuzzer that sees no coverage is blind. Tests are not, nor
-    # are rooms that no fuzzer of this build reaches (QUORUMOR_FUZZED): they compile in three quarters of the time.
-    target_compile_options(quorumor_flags INTERFACE
-      $<BUILD_INTERFACE:$<$<NOT:$<BOOL:$<TARGET_PROPERTY:QUORUMOR_UNFUZZED>>>:-fsanitize=fuzzer-no-link>>)
-  endif()
   if(QUORUMOR_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # Asio uses fences, which g++'s TSan does not model; it warns in every unit.
     target_compile_options(quorumor_flags INTERFACE $<BUILD_INTERFACE:-Wno-tsan>)

@@ -2,72 +2,67 @@
 # that a small target is not slowed down by what a large one links. The program `replay` has all of them, and runs the
 # corpora as ordinary tests under every compiler.
 set(fuzz_targets
-  "envelope|quorumor_wire|quorumor_sim_memo"
-  "links|quorumor_wire|quorumor_sim_memo"
+  "envelope|quorumor_memo"
+  "links|quorumor_memo"
   "ring|quorumor_wire"
-  "message|quorumor_services_crashes"
+  "message|quorumor_core"
   "introduction|quorumor_wire"
   "stream|quorumor_wire"
-  "payloads|quorumor_services_messages"
-  "records|quorumor_defense_proof|quorumor_services_events"
-  "models|quorumor_defense_quota|quorumor_defense_sampling|quorumor_defense_quorum|quorumor_services_sync"
-  "files|quorumor_cli_offline"
-  "state|quorumor_services_state"
-  "view_chain|quorumor_services_lease"
-  "federation|quorumor_services_federation|quorumor_services_succession|quorumor_sim_world"
-  "pending|quorumor_agent_handlers"
+  "payloads|quorumor_core"
+  "records|quorumor_core"
+  "models|quorumor_core"
+  "files|quorumor_cli"
+  "state|quorumor_core"
+  "view_chain|quorumor_core"
+  "federation|quorumor_world"
+  "pending|quorumor_agent"
   "serf|quorumor_agent"
-  "texts|quorumor_agent|quorumor_sim_run"
+  "texts|quorumor_agent|quorumor_sim"
   "admin|quorumor_cli"
   "dashboard|quorumor_cli"
-  "render|quorumor_cli_render"
-  "arguments|quorumor_command_line"
-  "decode|quorumor_cli_offline"
-  "tree|quorumor_sim_check|quorumor_sim_memo"
-  "views|quorumor_sim_check|quorumor_sim_memo"
-  "insider|quorumor_sim_check|quorumor_sim_memo"
-  "paths|quorumor_sim_check|quorumor_sim_memo"
-  "core|quorumor_sim_run|quorumor_sim_memo")
+  "render|quorumor_cli"
+  "arguments|quorumor_cli"
+  "decode|quorumor_cli"
+  "tree|quorumor_sim|quorumor_memo"
+  "views|quorumor_sim|quorumor_memo"
+  "insider|quorumor_sim|quorumor_memo"
+  "paths|quorumor_sim|quorumor_memo"
+  "core|quorumor_sim|quorumor_memo")
 
 set(fuzz_decoders envelope message introduction stream records files texts decode insider paths)
 
-add_library(quorumor_fuzz STATIC support/message_mutator.cpp support/stream_mutator.cpp)
-target_include_directories(quorumor_fuzz PUBLIC support ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(quorumor_fuzz PUBLIC quorumor_wire)
+quorumor_library(fuzz_support HOT SOURCES support/message_mutator.cpp support/stream_mutator.cpp LINKS quorumor_wire)
+target_include_directories(quorumor_fuzz_support PUBLIC support ${PROJECT_SOURCE_DIR}/tests)
 
+# These have no coverage counters.
 add_library(fuzz_replaying OBJECT support/replay_main.cpp)
 add_library(fuzz_engine OBJECT EXCLUDE_FROM_ALL support/engine.cpp)
-target_link_libraries(fuzz_replaying PUBLIC quorumor_fuzz)
-target_link_libraries(fuzz_engine PUBLIC quorumor_fuzz)
-set_target_properties(fuzz_replaying fuzz_engine PROPERTIES QUORUMOR_UNFUZZED ON)
+target_link_libraries(fuzz_replaying PRIVATE quorumor_fuzz_support quorumor_flags)
+target_link_libraries(fuzz_engine PRIVATE quorumor_fuzz_support quorumor_flags)
 # Without an engine the programs replay files: for coverage, where only what a target needs is built.
 set(fuzz_main fuzz_engine)
 if(NOT QUORUMOR_FUZZ_ENGINE)
   set(fuzz_main fuzz_replaying)
 endif()
 
-set(fuzz_objects "")
-set(fuzz_links "")
-foreach(target IN LISTS fuzz_targets)
-  string(REPLACE "|" ";" target "${target}")
-  list(POP_FRONT target name)
-  add_library(fuzz_${name}_object OBJECT ${name}.cpp)  # compiled once, for both programs
-  target_link_libraries(fuzz_${name}_object PUBLIC quorumor_fuzz ${target})
-  if(NOT QUORUMOR_FUZZ)  # replays take less time than optimising
-    quorumor_unoptimised(fuzz_${name}_object)
-  endif()
-  list(APPEND fuzz_objects fuzz_${name}_object)
-  list(APPEND fuzz_links ${target})
+set(fuzz_sources "")
+set(fuzz_links quorumor_fuzz_support)
+foreach(links IN LISTS fuzz_targets)
+  string(REPLACE "|" ";" links "${links}")
+  list(POP_FRONT links name)
+  list(APPEND fuzz_sources ${name}.cpp)
+  list(APPEND fuzz_links ${links})
   if(QUORUMOR_FUZZ)
     add_executable(fuzz_${name} EXCLUDE_FROM_ALL)
-    target_link_libraries(fuzz_${name} PRIVATE fuzz_${name}_object ${fuzz_main} ${QUORUMOR_FUZZ_ENGINE})
+    quorumor_compile(fuzz_${name} HOT SOURCES ${name}.cpp
+      LINKS ${fuzz_main} quorumor_fuzz_support ${links} ${QUORUMOR_FUZZ_ENGINE})
     if(QUORUMOR_SANITIZE AND NOT CMAKE_CXX_COMPILER MATCHES afl)
       # libFuzzer reads and clears all counters after each input, also those of code that nothing calls.
       target_link_options(fuzz_${name} PRIVATE -Wl,--gc-sections,-z,start-stop-gc)
     endif()
   endif()
   if(QUORUMOR_TESTS)
-    add_test(NAME fuzz_corpus_${name} COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    quorumor_command_test(fuzz_corpus_${name} COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   endif()
 endforeach()
 
@@ -81,35 +76,31 @@ if(QUORUMOR_FUZZ AND QUORUMOR_FUZZ_ENGINE STREQUAL -fsanitize=fuzzer AND NOT CMA
 endif()
 
 if(QUORUMOR_FUZZ)
-  find_package(CLI11 REQUIRED)
   add_library(fuzz_quick_cli11 OBJECT EXCLUDE_FROM_ALL support/quick_cli11.cpp)
-  set_target_properties(fuzz_quick_cli11 PROPERTIES QUORUMOR_UNFUZZED ON)
   target_link_libraries(fuzz_quick_cli11 PRIVATE quorumor_flags CLI11::CLI11)
   target_link_libraries(fuzz_arguments PRIVATE fuzz_quick_cli11)
 endif()
 
-add_executable(replay)
-target_link_libraries(replay PRIVATE fuzz_replaying ${fuzz_objects})
+quorumor_program(replay COLD SOURCES ${fuzz_sources} LINKS fuzz_replaying ${fuzz_links})
 if(QUORUMOR_TESTS)
+  add_dependencies(unit_tests replay)
   # Of the targets that note their decoders' reasons.
   list(TRANSFORM fuzz_decoders PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/corpus/)
-  add_test(NAME fuzz_reasons COMMAND replay --reasons ${fuzz_decoders})
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
-  add_test(NAME fuzz_campaign COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py)
-  set_tests_properties(fuzz_campaign PROPERTIES LABELS slow)
+  quorumor_command_test(fuzz_reasons COMMAND replay --reasons ${fuzz_decoders})
+  quorumor_command_test(fuzz_campaign LABELS slow COMMAND campaign_test.py)
 endif()
 
 # Writes the seeds; run from the repository's root: scripts/fuzz --seeds.
-quorumor_sources(seed_sources ${CMAKE_CURRENT_SOURCE_DIR}/seeds)
-add_executable(make_seeds EXCLUDE_FROM_ALL ${seed_sources})
-quorumor_unoptimised(make_seeds)
-target_link_libraries(make_seeds PRIVATE quorumor_fuzz ${fuzz_links})
+quorumor_program(make_seeds COLD SOURCES seeds LINKS ${fuzz_links})
+set_target_properties(make_seeds PROPERTIES EXCLUDE_FROM_ALL ON)
+
 # The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.
 if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE MATCHES address)
   add_executable(fuzz_inventory ${PROJECT_SOURCE_DIR}/examples/fuzz/inventory.cpp)
   target_include_directories(fuzz_inventory PRIVATE ${PROJECT_SOURCE_DIR}/include)
   target_compile_options(fuzz_inventory PRIVATE -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all)
   target_link_options(fuzz_inventory PRIVATE -fsanitize=fuzzer,address,undefined)
+  add_dependencies(unit_tests fuzz_inventory)
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/grown)
   add_test(NAME fuzz_example COMMAND fuzz_inventory -max_total_time=60 -artifact_prefix=${CMAKE_CURRENT_BINARY_DIR}/
                                      ${CMAKE_CURRENT_BINARY_DIR}/grown ${PROJECT_SOURCE_DIR}/examples/fuzz/seeds)

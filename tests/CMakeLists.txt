@@ -1,78 +1,115 @@
-# doctest, one program a room.
-#
-# scripts/test gives ctest two places a processor. What computes takes two of them (PROCESSORS 2); real agents mostly
-# wait, and take one.
-#
-# Labels choose the tests for scripts/test:
-#   e2e      real agents; runs against the optimised programs, and with sanitizers where it is defined for them
-#   release  runs only against the optimised programs
-#   slow     left out by --quick
-#   full     runs only with --full
-find_package(doctest REQUIRED)
-add_library(quorumor_test_main STATIC support/main.cpp support/vectors.cpp)
-target_include_directories(quorumor_test_main PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_compile_definitions(quorumor_test_main PRIVATE QUORUMOR_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-quorumor_unoptimised(quorumor_test_main)
-target_link_libraries(quorumor_test_main PUBLIC doctest::doctest quorumor_flags quorumor_base)
+# The unit tests, and the tests of the simulator. cmake/Tests.cmake explains the functions and labels.
+include(Tests)
 
-# Nodes and small clusters for tests of the protocol.
-add_library(quorumor_test_labs STATIC support/labs/detector_lab.cpp support/labs/fixture.cpp)
-set_target_properties(quorumor_test_labs PROPERTIES QUORUMOR_UNFUZZED ON)
-quorumor_together(quorumor_test_labs)
-target_link_libraries(quorumor_test_labs PUBLIC quorumor_test_main quorumor_sim_world)
+quorumor_library(test_main COLD SOURCES support/main.cpp support/vectors.cpp
+  LINKS doctest::doctest quorumor_memo)
+target_include_directories(quorumor_test_main PUBLIC .)
+target_compile_definitions(quorumor_test_main PUBLIC QUORUMOR_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+quorumor_library(test_labs HOT SOURCES support/labs
+  LINKS quorumor_test_main quorumor_world)
 
-# quorumor_test(<name> [SOURCES ...] LINKS ... [LABELS ...] [HOT] [MEMO] [COUNTS_MEMORY])
-# Without SOURCES: all source files of the folder.
-# HOT: it computes for long, in its own code or in what the compiler takes from headers. Others are not optimised, which
-# would take longer than they run; what they test is. It is `slow`.
-# MEMO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). Sanitizers make the
-# rest so slow that optimising pays there. It is `slow`.
-# COUNTS_MEMORY: it asks support/allocations.h.
-function(quorumor_test name)
-  cmake_parse_arguments(TEST "HOT;MEMO;COUNTS_MEMORY" "" "SOURCES;LINKS;LABELS" ${ARGN})
-  if(NOT TEST_SOURCES)
-    file(GLOB TEST_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-  endif()
-  if(TEST_MEMO)
-    list(APPEND TEST_SOURCES ${PROJECT_SOURCE_DIR}/tests/support/memo_on.cpp)
-    list(APPEND TEST_LINKS quorumor_sim_memo)
-    list(APPEND TEST_LABELS slow)
-  endif()
-  if(TEST_HOT)
-    list(APPEND TEST_LABELS slow)
-  endif()
-  if(TEST_COUNTS_MEMORY)
-    set(counter ${PROJECT_SOURCE_DIR}/tests/support/allocations.cpp)
-    set_source_files_properties(${counter} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-    list(APPEND TEST_SOURCES ${counter})
-  endif()
-  add_executable(test_${name} ${TEST_SOURCES})
-  set_target_properties(test_${name} PROPERTIES QUORUMOR_UNFUZZED ON)
-  quorumor_together(test_${name})
-  if(NOT TEST_HOT AND NOT (TEST_MEMO AND QUORUMOR_SANITIZE))
-    quorumor_unoptimised(test_${name})
-  endif()
-  target_link_libraries(test_${name} PRIVATE quorumor_test_main ${TEST_LINKS})
-  # What computes figures takes long, and says nothing to sanitizers that other cases do not.
-  if(QUORUMOR_SANITIZE)
-    set(left_out --test-suite-exclude=figures)
-  endif()
-  add_test(NAME ${name} COMMAND test_${name} --force-colors=false ${left_out})
-  set_tests_properties(${name} PROPERTIES LABELS "${TEST_LABELS}" TIMEOUT 900 PROCESSORS 2)
+quorumor_unit_test(base base/*.cpp)
+quorumor_unit_test(crypto crypto/*.cpp crypto/*/*.cpp)
+quorumor_unit_test(defense defense/*_test.cpp LABELS slow)
+quorumor_unit_test(pki pki/*.cpp LABELS slow)
+quorumor_test_program(basic LINKS quorumor_cli)
+
+# These count allocations, with an operator new that is not thread-safe.
+quorumor_unit_test(wire_frames wire/frames/*.cpp LABELS slow)
+quorumor_unit_test(wire_messages wire/messages/*.cpp)
+quorumor_unit_test(membership membership/*.cpp LABELS slow)
+quorumor_unit_test(membership_streams membership/streams/*.cpp FAST_CRYPTO)
+quorumor_unit_test(node_core node/core/*.cpp FAST_CRYPTO)
+quorumor_test_program(counting APART support/allocations.cpp LINKS quorumor_test_labs)
+
+foreach(folder detect intake paths spread state)
+  quorumor_unit_test(membership_${folder} membership/${folder}/*.cpp FAST_CRYPTO)
+endforeach()
+quorumor_unit_test(defense_sampling defense/sampling/*.cpp FAST_CRYPTO)
+quorumor_unit_test(scenarios scenarios/*.cpp)
+quorumor_test_program(membership LINKS quorumor_test_labs)
+
+quorumor_unit_test(services_view_agreement services/view_agreement/*.cpp)
+quorumor_unit_test(services_view_chain services/view_chain/*.cpp)
+# Each other folder is a test.
+file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/services services/*)
+list(REMOVE_ITEM folders example view_agreement view_chain)
+foreach(folder IN LISTS folders)
+  quorumor_unit_test(services_${folder} services/${folder}/*.cpp FAST_CRYPTO)
+endforeach()
+quorumor_test_program(services LINKS quorumor_test_labs quorumor_sim)
+
+quorumor_unit_test(node_api node/api/*.cpp)
+quorumor_unit_test(node_io node/io/*.cpp)
+quorumor_unit_test(node_io_store node/io/store/*.cpp LABELS slow)
+quorumor_unit_test(node_embed node/embed/events_test.cpp node/embed/node_facade_test.cpp)
+quorumor_unit_test(node_embed_admin node/embed/admin_socket_test.cpp)
+quorumor_unit_test(node_embed_data node/embed/data_test.cpp)
+quorumor_unit_test(node_embed_polled bindings/polled_test.cpp)
+quorumor_unit_test(agent agent/*.cpp)
+foreach(folder handlers health serf)
+  quorumor_unit_test(agent_${folder} agent/${folder}/*.cpp)
+endforeach()
+quorumor_unit_test(cli cli/*.cpp)
+quorumor_test_program(node LINKS quorumor_test_labs quorumor_embed quorumor_cli)
+
+quorumor_unit_test(sim sim/faults_test.cpp sim/formed_test.cpp sim/liar_test.cpp sim/network_model_test.cpp
+  sim/trace_test.cpp sim/world_test.cpp)
+quorumor_unit_test(sim_nat sim/nat_test.cpp)
+quorumor_unit_test(sim_falls sim/falls_test.cpp)
+quorumor_unit_test(sim_rounds sim/rounds_test.cpp)
+quorumor_unit_test(sim_sampling sim/peer_views_test.cpp LABELS slow)
+quorumor_unit_test(sim_scenario sim/scenario_file_test.cpp)
+quorumor_unit_test(sim_watch sim/block_test.cpp sim/broken*_test.cpp sim/honest_test.cpp sim/measure_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_adversary sim/*adversary_test.cpp sim/lying_seed_test.cpp sim/outsider_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_networks sim/networks_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_data sim/data*_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_views_zones sim/views_test.cpp sim/zones_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_operations sim/operations_test.cpp FAST_CRYPTO)
+quorumor_unit_test(sim_memo sim/memo_test.cpp LABELS slow)
+quorumor_unit_test(sim_embed sim/embed_test.cpp)
+quorumor_test_program(sim LINKS quorumor_sim quorumor_fuzz)
+
+# Values that another program computes again.
+quorumor_program(committee_table COLD SOURCES defense/committee_table.cpp LINKS quorumor_membership)
+quorumor_command_test(committees LABELS slow COMMAND defense/committee_check.py $<TARGET_FILE:committee_table>)
+quorumor_command_test(crypto_vectors COMMAND vectors/generate_crypto.py --check)
+quorumor_command_test(first_frame_vector COMMAND vectors/generate_first_frame.py --check)
+
+quorumor_command_test(tidy COMMAND tidy.py ${PROJECT_SOURCE_DIR})
+
+# The simulator as people call it.
+set(sim $<TARGET_FILE:quorumor-sim>)
+set(scripts ${PROJECT_SOURCE_DIR}/scripts/lib)
+add_dependencies(unit_tests committee_table quorumor-sim)
+quorumor_command_test(sim_cli COMPUTES LABELS slow COMMAND sim/cli_test.py ${sim})
+quorumor_command_test(sim_attack_book COMPUTES COMMAND ${scripts}/attacks.py check ${sim})
+quorumor_command_test(sim_swarm_small COMPUTES LABELS slow COMMAND ${sim} swarm --seeds 6)
+
+function(quorumor_sim_test name)
+  quorumor_command_test(sim_${name} COMPUTES TIMEOUT 1800 LABELS simulator ${ARGN})
 endfunction()
-
-# What the tests with the labels `e2e` and `release` run.
-add_custom_target(products)
-
-foreach(room base crypto wire membership defense services pki node bindings agent cli sim scenarios e2e compat)
-  add_subdirectory(${room})
+quorumor_sim_test(scenarios LABELS full COST 100 COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios)
+quorumor_sim_test(attacks COMMAND sim/scenarios.py ${sim} ${PROJECT_SOURCE_DIR}/sim/scenarios --defended-attacks)
+# A sample of scripts/siege. Without the defense, it must find members that are wrongly declared dead.
+foreach(protocol quorumor swim+lifeguard)
+  quorumor_sim_test(siege_${protocol} COMMAND ${scripts}/siege.py ${sim} --members 30 --periods 2600 --seconds 20
+    --protocol ${protocol} --anew --results ${CMAKE_CURRENT_BINARY_DIR}/siege-${protocol}.json victim-accuser)
 endforeach()
-foreach(folder e2e compat)
-  set_property(DIRECTORY ${folder} PROPERTY LABELS e2e)
+set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION "members, [1-9][0-9]* declared dead")
+quorumor_sim_test(swarm COST 45 COMMAND ${sim} swarm --seeds 200 --fast-crypto)
+quorumor_sim_test(swarm_views COMMAND ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
+quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 --fast-crypto)
+# Gateways that join after a succession have events to forward before they have its orders.
+quorumor_sim_test(swarm_new_gateways COMMAND ${sim} swarm --operations --first-seed 521566726 --seeds 1)
+
+foreach(folder services/example bindings e2e compat)
+  add_subdirectory(${folder})
 endforeach()
 
-get_property(compat_programs DIRECTORY compat PROPERTY BUILDSYSTEM_TARGETS)
-add_dependencies(products quorumor_installed example_registry example_leader c_cycles c_interface ${compat_programs})
-
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME tidy COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${PROJECT_SOURCE_DIR})
+file(GLOB_RECURSE forgotten CONFIGURE_DEPENDS *_test.cpp)
+get_property(compiled GLOBAL PROPERTY QUORUMOR_COMPILED)
+list(REMOVE_ITEM forgotten ${compiled})
+if(forgotten)
+  message(FATAL_ERROR "No test runs ${forgotten}. Add a quorumor_unit_test() to tests/CMakeLists.txt")
+endif()

@@ -1,4 +1,6 @@
 """The house rules as a test: who may include whom, sizes, purity of the core, names of machines. Limits only shrink."""
+import collections
+import graphlib
 import os
 import re
 import subprocess
@@ -7,12 +9,17 @@ import sys
 ROOT = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else os.path.join(os.path.dirname(__file__), ".."))
 FUNCTION_MAX, LINE_MAX = 70, 120
 
-LAYERS = re.search(r"quorumor_layers\((.*)\)", open(os.path.join(ROOT, "CMakeLists.txt")).read()).group(1).split()
+LAYERS = "base crypto wire membership defense services pki node bindings agent cli sim".split()  # lowest first
+# Lower layers that are forbidden too: the core touches no file, and the authority needs no protocol core.
+APART = {"node/core/": "pki/", "pki/": "membership/"}
+# Modules must not include each other in a cycle.
+MODULE = re.compile(r"(membership|defense|services)/.+/|(node|sim)/\w+/")
 PURE = ("base", "crypto", "wire", "membership", "defense", "services", "node/core", "sim")
 IMPURE = re.compile(r"(steady_clock|system_clock|high_resolution_clock)\b|random_device|std::rand\b|gettimeofday|"
                     r"clock_gettime|boost/asio|<fstream>|<thread>|std::uniform_|std::shuffle")
 IMPURE_ROOMS = ("sim/cli/",)  # files, processes, a progress bar: around the world, not in it
 problems = []
+modules_used = collections.defaultdict(set)
 
 
 def complain(path, line, text):
@@ -26,7 +33,6 @@ def files():
 
 
 def check_includes(path, lines):
-    """The build refuses an upward include by its full path. This finds those that get around it."""
     layer = path.split("/")[0]
     if layer not in LAYERS:
         return
@@ -35,11 +41,25 @@ def check_includes(path, lines):
         if not found:
             continue
         target = found.group(1)
-        if target == "quorumor.capnp.h":  # generated into a place of its own, reachable from wire/ only
+        if target == "quorumor.capnp.h":  # generated
             if layer != "wire":
                 complain(path, number, f"{layer} must not include the schema")
         elif ".." in target or target.startswith(".") or "/" not in target:
             complain(path, number, f'include "{target}" by its full path')
+        elif target.split("/")[0] in [*LAYERS[LAYERS.index(layer) + 1:], "tests", "fuzz"]:
+            complain(path, number, f'"{target}" is in a higher layer: declare an interface in {layer}/ instead')
+        elif any(path.startswith(user) and target.startswith(used) for user, used in APART.items()):
+            complain(path, number, f'"{target}" must stay out of {os.path.dirname(path)}/')
+        elif (user := MODULE.match(path)) and (used := MODULE.match(target)) and user[0] != used[0]:
+            modules_used[user[0]].add(used[0])
+
+
+def check_cycles():
+    try:
+        graphlib.TopologicalSorter(modules_used).prepare()
+    except graphlib.CycleError as error:
+        cycle = error.args[1][::-1]
+        complain(cycle[0], 0, f"a cycle of includes: {' -> '.join(cycle)}")
 
 
 def check_purity(path, lines):
@@ -115,6 +135,7 @@ def main():
             check_sizes(path, lines)
         if path.endswith(".h") and "#pragma once" not in text:
             complain(path, 1, "no #pragma once")
+    check_cycles()
     if checked < 50:
         complain(ROOT, 0, f"only {checked} source files found: this checked nothing")
     for p in problems:

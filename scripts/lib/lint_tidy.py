@@ -23,7 +23,8 @@ from typing import Callable
 
 SUFFIXES = (".cpp", ".h")
 COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-Ifuzz/support", "-isystem", "/usr/include/p11-kit-1",
-           "-isystem", "build/asan/wire/schema", "-DSPDLOG_FMT_EXTERNAL", "-Wno-pragma-once-outside-header"]
+           "-isystem", "build/asan/generated", "-DSPDLOG_FMT_EXTERNAL", '-DQUORUMOR_SOURCE_DIR="."',
+           "-Wno-pragma-once-outside-header"]
 COMPILE_ERROR = "[clang-diagnostic-error]"
 UNIT_LINES_MAX = 12_000
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "quorumor" / "lint"

@@ -19,7 +19,7 @@ EffectiveSettings resolved_alone(std::string_view text) {
 }
 
 std::string example_file() {
-  std::ifstream in(QUORUMOR_EXAMPLES "/agent.toml");
+  std::ifstream in(QUORUMOR_SOURCE_DIR "/examples/agent.toml");
   return {std::istreambuf_iterator<char>(in), {}};
 }
 

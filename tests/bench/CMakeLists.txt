@@ -1,19 +1,21 @@
 find_package(benchmark REQUIRED)
 find_package(doctest REQUIRED)
-quorumor_program(quorumor-bench SOURCES core_bench.cpp defense_bench.cpp ../support/labs/fixture.cpp main.cpp
-  views_bench.cpp wire_bench.cpp
-  LINKS quorumor_sim_world benchmark::benchmark)
-target_include_directories(quorumor-bench PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-quorumor_program(quorumor-datagrams SOURCES datagrams/main.cpp datagrams/worst.cpp ../support/labs/fixture.cpp LINKS quorumor_sim_world)
-target_include_directories(quorumor-datagrams PRIVATE ${PROJECT_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-quorumor_program(quorumor-scale SOURCES scale/main.cpp LINKS quorumor_sim_world quorumor_sim_memo)
-quorumor_program(quorumor-insider SOURCES insider/main.cpp LINKS quorumor_sim_world quorumor_node_io)
-quorumor_program(quorumor-syncs SOURCES syncs/main.cpp LINKS quorumor_sim_world doctest::doctest)
-target_include_directories(quorumor-syncs PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-quorumor_program(quorumor-crowd SOURCES crowd/crowd.cpp crowd/datagrams.cpp crowd/main.cpp crowd/session.cpp crowd/sockets.cpp
-  LINKS quorumor_node_io quorumor_pki)
-target_include_directories(quorumor-crowd PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-set_source_files_properties(crowd/sockets.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+add_custom_target(benchmarks)
+function(quorumor_bench name)
+  quorumor_program(quorumor-${name} HOT ${ARGN})
+  target_include_directories(quorumor-${name} PRIVATE .. .)
+  set_target_properties(quorumor-${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  add_dependencies(benchmarks quorumor-${name})
+endfunction()
+
+quorumor_bench(bench SOURCES core_bench.cpp defense_bench.cpp ../support/labs/fixture.cpp main.cpp views_bench.cpp wire_bench.cpp
+  LINKS quorumor_world benchmark::benchmark)
+quorumor_bench(datagrams SOURCES datagrams/main.cpp datagrams ../support/labs/fixture.cpp LINKS quorumor_world)
+quorumor_bench(scale SOURCES scale/main.cpp LINKS quorumor_world quorumor_memo)
+quorumor_bench(insider SOURCES insider/main.cpp LINKS quorumor_world quorumor_node)
+quorumor_bench(syncs SOURCES syncs/main.cpp LINKS quorumor_world doctest::doctest)
+quorumor_bench(crowd SOURCES crowd crowd/main.cpp APART crowd/sockets.cpp LINKS quorumor_cli)
 if(TARGET products)
   add_dependencies(products quorumor-crowd)
 endif()

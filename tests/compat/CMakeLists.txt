@@ -1,13 +1,11 @@
 # Released means kept: see README.md in this folder.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 if(QUORUMOR_SANITIZE)  # these tests need the programs as users run them
   return()
 endif()
 
 function(quorumor_compat_program name library)
-  add_executable(${name} ${ARGN})
-  quorumor_unoptimised(${name})
-  target_link_libraries(${name} PRIVATE ${library})
+  quorumor_program(${name} COLD SOURCES ${ARGN} LINKS ${library})
+  add_dependencies(products ${name})
 endfunction()
 
 quorumor_compat_program(compat_library_user quorumor::quorumor library_user.cpp)
@@ -15,17 +13,14 @@ set(embed_examples "")
 foreach(release ca616dc f2065456 16136ea5)
   quorumor_compat_program(compat_embed_${release} quorumor::quorumor ${release}/examples/embed/main.cxx)
   list(APPEND embed_examples $<TARGET_FILE:compat_embed_${release}>)
-  add_test(NAME compat_stored_${release}
-    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/stored_test.py ${release} $<TARGET_FILE:quorumor>)
+  quorumor_command_test(compat_stored_${release} LABELS e2e main COMMAND stored_test.py ${release} $<TARGET_FILE:quorumor>)
 endforeach()
 foreach(example leader registry)  # they must still compile and link
   quorumor_compat_program(compat_${example}_16136ea5 quorumor::quorumor 16136ea5/examples/${example}/main.cxx)
 endforeach()
-add_test(NAME compat_surface
-  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/surface_test.py $<TARGET_FILE:quorumor>
-          $<TARGET_FILE:quorumor-sim> ${CMAKE_CXX_COMPILER} $<TARGET_FILE:compat_library_user> ${embed_examples})
-set_tests_properties(compat_stored_ca616dc compat_stored_f2065456 compat_stored_16136ea5 compat_surface
-  PROPERTIES LABELS e2e TIMEOUT 600 COST 20)
+quorumor_command_test(compat_surface LABELS e2e main COST 20
+  COMMAND surface_test.py $<TARGET_FILE:quorumor> $<TARGET_FILE:quorumor-sim> ${CMAKE_CXX_COMPILER}
+    $<TARGET_FILE:compat_library_user> ${embed_examples})
 
 foreach(release f2065456 16136ea5)
   set(fuzz_examples ${CMAKE_CURRENT_SOURCE_DIR}/${release}/examples/fuzz)
@@ -33,6 +28,6 @@ foreach(release f2065456 16136ea5)
     list(POP_FRONT example name seed)
     set(program compat_fuzz_${name}_${release})
     quorumor_compat_program(${program} quorumor::fuzz ${fuzz_examples}/${name}.cxx replay_seed.cpp)
-    add_test(NAME ${program} COMMAND ${program} ${fuzz_examples}/${seed})
+    quorumor_command_test(${program} LABELS e2e main COMMAND ${program} ${fuzz_examples}/${seed})
   endforeach()
 endforeach()

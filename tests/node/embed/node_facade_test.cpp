@@ -304,7 +304,7 @@ TEST_CASE("what a program reads names the fields that it sets, not the flags of 
 }
 
 TEST_CASE("the header names every kind of notice, and none that does not exist") {
-  std::string text = test::slurp(QUORUMOR_NODE_HEADER);
+  std::string text = test::slurp(QUORUMOR_SOURCE_DIR "/include/quorumor/node.h");
   const std::size_t begin = text.find("// A change or a problem that this node reports");
   const std::size_t end = text.find("struct Notice {");
   REQUIRE(begin < end);

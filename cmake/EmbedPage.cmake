@@ -1,4 +1,4 @@
-# cmake -DFILES=<list> -DOUT=<file> -P embed.cmake
+# cmake -DFILES=<list> -DOUT=<file> -P EmbedPage.cmake
 # Writes the definition of assets() in assets.h.
 cmake_minimum_required(VERSION 3.25)
 set(type.html text/html)

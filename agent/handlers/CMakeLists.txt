@@ -1,1 +1,0 @@
-quorumor_room(agent/handlers COLD LINKS quorumor_node_io)

@@ -1,2 +1,0 @@
-# The agent's own health checks.
-quorumor_room(agent/health COLD LINKS quorumor_agent_handlers)

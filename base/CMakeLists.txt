@@ -1,1 +1,0 @@
-quorumor_room(base LINKS Boost::headers PRIVATE_LINKS Sodium::sodium)

@@ -1,2 +1,0 @@
-# Probes at others, and what follows from them.
-quorumor_room(membership/detect LINKS quorumor_membership_intake)

@@ -1,2 +1,0 @@
-# Rumors in.
-quorumor_room(membership/intake LINKS quorumor_membership_state)

@@ -1,1 +1,0 @@
-quorumor_room(node/embed COLD LINKS quorumor_node_api quorumor_node_enrolment)

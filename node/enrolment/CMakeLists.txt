@@ -1,1 +1,0 @@
-quorumor_room(node/enrolment COLD LINKS quorumor_node_api)

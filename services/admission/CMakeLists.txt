@@ -1,3 +1,0 @@
-# Admits the holders of invitations.
-quorumor_room(services/admission LINKS quorumor_membership_streams quorumor_services_revocation
-  quorumor_services_operations quorumor_services_admission_token)

@@ -1,4 +1,0 @@
-# Agreed views: one sequence of member lists.
-quorumor_room(services/views LINKS quorumor_services_crashes quorumor_services_events quorumor_services_views_chain
-  quorumor_services_views_agreement quorumor_services_operations PRIVATE_LINKS quorumor_defense_quorum
-  quorumor_services_succession_order)

@@ -1,1 +1,0 @@
-quorumor_room(sim/adversary LINKS quorumor_sim_cast)

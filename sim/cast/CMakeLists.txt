@@ -1,1 +1,0 @@
-quorumor_room(sim/cast LINKS quorumor_sim_world quorumor_sim_scenario)

@@ -1,1 +1,0 @@
-quorumor_room(sim/check LINKS quorumor_sim_cast)

@@ -1,1 +1,0 @@
-quorumor_room(sim/disk LINKS quorumor_node_core)

@@ -1,1 +1,0 @@
-quorumor_room(sim/heartbeat LINKS quorumor_sim_net)

@@ -1,1 +1,0 @@
-quorumor_room(sim/measure LINKS quorumor_sim_check quorumor_sim_scenario)

@@ -1,1 +1,0 @@
-quorumor_room(sim/net LINKS quorumor_crypto)

@@ -1,1 +1,0 @@
-quorumor_room(sim/rounds LINKS quorumor_crypto)

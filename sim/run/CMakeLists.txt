@@ -1,1 +1,0 @@
-quorumor_room(sim/run LINKS quorumor_sim_heartbeat quorumor_sim_adversary quorumor_sim_measure)

@@ -1,1 +1,0 @@
-quorumor_room(sim/sampling LINKS quorumor_defense_sampling)

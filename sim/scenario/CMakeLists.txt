@@ -1,2 +1,0 @@
-quorumor_room(sim/scenario COLD LINKS quorumor_sim_disk quorumor_sim_net quorumor_node_core quorumor_agent_toml
-  quorumor_node_io_store)

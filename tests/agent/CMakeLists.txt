@@ -1,8 +1,0 @@
-quorumor_test(agent LINKS quorumor_agent)
-target_compile_definitions(test_agent PRIVATE QUORUMOR_EXAMPLES="${PROJECT_SOURCE_DIR}/examples")
-if(MaxMindDB_FOUND)
-  target_compile_definitions(test_agent PRIVATE QUORUMOR_HAS_MAXMINDDB)
-endif()
-add_subdirectory(handlers)
-add_subdirectory(health)
-add_subdirectory(serf)

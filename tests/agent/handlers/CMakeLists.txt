@@ -1,1 +1,0 @@
-quorumor_test(agent_handlers LINKS quorumor_agent_handlers)

@@ -1,1 +1,0 @@
-quorumor_test(agent_health LINKS quorumor_agent)

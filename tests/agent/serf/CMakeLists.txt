@@ -1,1 +1,0 @@
-quorumor_test(agent_serf LINKS quorumor_agent_serf)

@@ -1,1 +1,0 @@
-quorumor_test(base LINKS quorumor_crypto)

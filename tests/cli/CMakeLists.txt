@@ -1,1 +1,0 @@
-quorumor_test(cli LINKS quorumor_cli)

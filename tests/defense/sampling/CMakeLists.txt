@@ -1,1 +1,0 @@
-quorumor_test(defense_sampling MEMO LINKS quorumor_test_labs)

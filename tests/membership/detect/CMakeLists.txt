@@ -1,1 +1,0 @@
-quorumor_test(membership_detect MEMO LINKS quorumor_test_labs)

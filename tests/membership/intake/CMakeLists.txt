@@ -1,1 +1,0 @@
-quorumor_test(membership_intake MEMO LINKS quorumor_test_labs)

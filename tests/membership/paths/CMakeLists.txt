@@ -1,1 +1,0 @@
-quorumor_test(membership_paths MEMO LINKS quorumor_test_labs)

@@ -1,1 +1,0 @@
-quorumor_test(membership_spread MEMO LINKS quorumor_test_labs)

@@ -1,1 +1,0 @@
-quorumor_test(membership_state MEMO HOT LINKS quorumor_test_labs)

@@ -1,1 +1,0 @@
-quorumor_test(membership_streams MEMO COUNTS_MEMORY LINKS quorumor_test_labs)

@@ -1,3 +1,0 @@
-foreach(folder api core embed io)
-  add_subdirectory(${folder})
-endforeach()

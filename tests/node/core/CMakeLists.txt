@@ -1,1 +1,0 @@
-quorumor_test(node_core MEMO COUNTS_MEMORY LINKS quorumor_test_labs)

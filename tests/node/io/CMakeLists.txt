@@ -1,2 +1,0 @@
-quorumor_test(node_io LINKS quorumor_node_io quorumor_test_labs)
-add_subdirectory(store)

@@ -1,1 +1,0 @@
-quorumor_test(node_io_store LINKS quorumor_node_io_store LABELS slow)

@@ -1,1 +1,0 @@
-quorumor_test(pki LINKS quorumor_pki LABELS slow)

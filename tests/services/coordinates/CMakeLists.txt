@@ -1,1 +1,0 @@
-quorumor_test(services_coordinates MEMO LINKS quorumor_test_labs)

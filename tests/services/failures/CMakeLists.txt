@@ -1,1 +1,0 @@
-quorumor_test(services_failures MEMO LINKS quorumor_test_labs)

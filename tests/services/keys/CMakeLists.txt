@@ -1,1 +1,0 @@
-quorumor_test(services_keys MEMO LINKS quorumor_test_labs quorumor_sim_cast)

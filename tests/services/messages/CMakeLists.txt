@@ -1,1 +1,0 @@
-quorumor_test(services_messages MEMO LINKS quorumor_test_labs)

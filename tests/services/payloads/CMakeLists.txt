@@ -1,1 +1,0 @@
-quorumor_test(services_payloads MEMO LINKS quorumor_test_labs)

@@ -1,1 +1,0 @@
-quorumor_test(services_state MEMO LINKS quorumor_test_labs)

@@ -1,1 +1,0 @@
-quorumor_test(services_view_agreement LINKS quorumor_services_views_agreement)

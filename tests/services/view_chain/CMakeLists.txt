@@ -1,1 +1,0 @@
-quorumor_test(services_view_chain LINKS quorumor_services_views_chain quorumor_services_succession_order)

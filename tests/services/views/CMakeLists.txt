@@ -1,1 +1,0 @@
-quorumor_test(services_views MEMO LINKS quorumor_test_labs)
