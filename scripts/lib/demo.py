@@ -235,7 +235,9 @@ def main():
     refusals()
     flood(names)
     names = evict(names)
-    simulate()
+    has_simulator = os.path.exists(SIMULATOR)
+    if has_simulator:
+        simulate()
     say("n2 leaves, politely")
     PLACE.run("leave", "--dir", PLACE.path("n2"))
     PLACE.agents["n2"].wait(timeout=15)
@@ -246,9 +248,12 @@ def main():
     binary = os.path.relpath(QUORUMOR)
     print(f"""Try next:
   {binary} dev --nodes 5      a cluster to play with; it prints the commands to talk to it
-  {os.path.relpath(SIMULATOR)} list   scenarios to run in virtual time; `swarm --seeds 20` draws its own
   {binary} --help             everything else
-  scripts/test                all tests""")
+  scripts/test                the tests""")
+    if has_simulator:
+        print(f"  {os.path.relpath(SIMULATOR)} list   scenarios to run in virtual time; `swarm --seeds 20` draws its own")
+    else:
+        print("scripts/test also builds the simulator. After that, this demo shows a simulated attack too.")
 
 
 try:
