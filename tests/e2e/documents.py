@@ -11,7 +11,7 @@ Each user page is run as one shell script in an empty directory. The rules:
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
 * docs/RECOVERY.md is run by runbook.py, section by section.
-* A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `at_five`).
+* A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `five`).
 
 After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
 waited for, and end with the page. Addresses are exchanged for free ports on loopback. Links, paths named in the
@@ -44,7 +44,7 @@ NOT_RUN = ["docs/FUZZING.md", "fuzz/README.md", "docs/ATTACKS.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
 PAGE_MAX, MANUAL_MAX = 12_500, 220_000  # bytes of hand-written pages
-SECONDS = 300  # for one page; all together take about 25 s on an idle machine
+SECONDS = 300  # for one page
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
 PRELUDE = r"""
@@ -268,16 +268,13 @@ class Documents(unittest.TestCase):
         run_page(self, "docs/MIGRATING_FROM_SERF.md", place.root)
 
     def test_pages_that_need_a_cluster(self):
-        for page in AT_FIVE:
+        # All clusters form first, so that they wait for their crashed members at the same time.
+        places = {page: self.five() for page in AT_FIVE + recipes()}
+        for page, place in places.items():
             with self.subTest(page):
-                self.at_five(page)
-                self.doCleanups()
-
-    def test_recipes(self):
-        for page in recipes():
-            with self.subTest(page):
-                self.at_five(page)
-                self.doCleanups()
+                wait(lambda: place.states("n1")["n5"]["state"] == "dead", 30)
+                run_page(self, page, place.root)
+            place.close()
 
     def test_every_page_with_commands_is_run(self):
         covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/MIGRATING_FROM_SERF.md", "model/README.md"]
@@ -295,16 +292,15 @@ class Documents(unittest.TestCase):
             done = subprocess.run([PROGRAM, "config", "check", file.name], capture_output=True, text=True, timeout=60)
             self.assertEqual(done.returncode, 0, f"{page}:{block.line}: {done.stderr}")
 
-    def at_five(self, page):
-        """At a cluster of five, whose first node is the page's NODEDIR, and whose last has crashed."""
+    def five(self):
+        """A cluster of five, whose first node is the page's NODEDIR, and whose last has crashed."""
         place = self.directory()
         place.cluster(5)
         place.agents["n5"].kill()
-        wait(lambda: place.states("n1")["n5"]["state"] == "dead", 30)
         os.symlink("n1", place.path("NODEDIR"))
         with open(place.path("passphrase.txt"), "w", encoding="ascii", opener=lambda f, flags: os.open(f, flags, 0o600)) as out:
             out.write("tundra-ANVIL-7731-mosaic-plinth-quorum\n")
-        run_page(self, page, place.root)
+        return place
 
     def test_the_runbook_has_a_test_for_each_section(self):
         text = read(RUNBOOK)
