@@ -41,8 +41,8 @@ FUZZ_TARGET(tree) {
   sim::World world(fuzz::kInsiderSeed, sim::kChainLinksShort);
   fuzz::form_paths_cluster(world);
   std::size_t sent = 0;
-  std::vector<std::size_t> delivered(world.size());
-  world.set_listener([&](const auto& r) { delivered[r.node] += r.event.kind == Event::Kind::user_event ? 1U : 0U; });
+  std::vector<std::size_t> deliveries(world.size());
+  world.set_listener([&](const auto& r) { deliveries[r.node] += r.event.kind == Event::Kind::user_event ? 1U : 0U; });
   for (const fuzz::Said& said : fuzz::read_said(input, kTreeMessagesMax)) {
     sent += world.broadcast(2 * (sent % 2), "e", "") ? 0U : 1U;
     for (std::size_t i = 0; i <= said.again % 16U; ++i) say_to_tree(world, said.plain);
@@ -51,8 +51,8 @@ FUZZ_TARGET(tree) {
       QUORUMOR_ASSERT(link.offers.size() <= Tree::kOffersMost && link.grafted.size() <= Tree::kOffersMost);
     }
   }
-  QUORUMOR_ASSERT(world.run_until([&] { return std::ranges::min(delivered) >= sent; }, 3s));
+  QUORUMOR_ASSERT(world.run_until([&] { return std::ranges::min(deliveries) >= sent; }, 3s));
   fuzz::run_aftermath(world, input, 3s);
-  QUORUMOR_ASSERT(std::ranges::max(delivered) == sent);
+  QUORUMOR_ASSERT(std::ranges::max(deliveries) == sent);
   fuzz::note_outcome(world.trace_hash());
 }

@@ -120,9 +120,9 @@ TEST_CASE("whoever restarts with its ring is not joined by a seed that has none,
 
 TEST_CASE("a seed whose own credential has expired is named as the one at fault, and others let the joiner in") {
   sim::World world(9);
-  constexpr std::int64_t kStart = 1'700'000'000 + 1000;
+  constexpr std::int64_t kWallStart = 1'700'000'000 + 1000;
   sim::NodeSpec bygone = spec("bygone");
-  bygone.not_after = wall_from_seconds(kStart + 1800);
+  bygone.not_after = wall_from_seconds(kWallStart + 1800);
   world.add(std::move(bygone));
   world.add(spec("good", {0}));
   world.start(0, true);
@@ -140,7 +140,7 @@ TEST_CASE("a seed whose own credential has expired is named as the one at fault,
   // Both times: 1'700'002'800 is when its credential ended, and the joiner's clock is two hours ahead.
   const std::string& reason = world.events().back().event.reason;
   CAPTURE(reason);
-  CHECK(reason.find(" to " + to_text(wall_from_seconds(kStart + 1800)) + ", ") != std::string::npos);
+  CHECK(reason.find(" to " + to_text(wall_from_seconds(kWallStart + 1800)) + ", ") != std::string::npos);
   CHECK(reason.find("this machine's clock says 2023-11-15T0") != std::string::npos);
   CHECK(world.count(Event::Kind::join_refused) == 0);
   world.join(joiner, {world.endpoint(1)});

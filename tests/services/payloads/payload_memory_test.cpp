@@ -62,13 +62,14 @@ TEST_CASE("a running download gives way only to a member that uses less") {
 
 TEST_CASE("endless announcements fill only the announcer's queue") {
   PayloadMemory memory(32 * kMiB);
-  constexpr std::uint32_t kOwn = PayloadMemory::kDownloadsMost;
-  for (std::uint32_t i = 0; i <= kOwn; ++i) CHECK(starts(memory, key_of(i, 1000), kHonest) == (i < kOwn));
+  constexpr std::uint32_t kOwnDownloads = PayloadMemory::kDownloadsMost;
+  for (std::uint32_t i = 0; i <= kOwnDownloads; ++i)
+    CHECK(starts(memory, key_of(i, 1000), kHonest) == (i < kOwnDownloads));
   for (std::uint32_t i = 100; i < 5000; ++i) starts(memory, key_of(i, 1000), kLiar);
   CHECK(memory.waiting() == PayloadMemory::kWaitingMost);
   memory.on_arrival(kBegin, key_of(0, 1000));
   memory.admit(kBegin);
-  CHECK(memory.is_resident(key_of(kOwn, 1000)));
+  CHECK(memory.is_resident(key_of(kOwnDownloads, 1000)));
 }
 
 TEST_CASE("a liar that announces another member's payload first does not delay it") {

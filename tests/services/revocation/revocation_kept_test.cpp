@@ -98,9 +98,10 @@ TEST_CASE("a revocation is on disk at once where an operator gives it, and soon 
 TEST_CASE("of a burst of revocations all are told, and the file is written once a second") {
   World world(18);
   form_cluster(world, 4);
-  constexpr std::size_t kMany = 300;
+  constexpr std::size_t kManyRevoked = 300;
   std::vector<ByteVector> records;
-  for (std::size_t i = 0; i < kMany; ++i) records.push_back(sim::sign_revocation(world, 3, {}, Serial{1'000 + i}));
+  for (std::size_t i = 0; i < kManyRevoked; ++i)
+    records.push_back(sim::sign_revocation(world, 3, {}, Serial{1'000 + i}));
   std::size_t writes = 0;
   world.crash(3);
   for (const ByteVector& record : records) {
@@ -114,12 +115,12 @@ TEST_CASE("of a burst of revocations all are told, and the file is written once 
     });
   }
   CHECK(writes <= 1);
-  CHECK(world.run_until([&] { return all_hold(world, kMany, 3); }, 60s));
+  CHECK(world.run_until([&] { return all_hold(world, kManyRevoked, 3); }, 60s));
   world.run_for(2s);
   for (World::Index i = 0; i < 3; ++i) world.crash(i);
   for (World::Index i = 0; i < 3; ++i) world.start(i);
-  CHECK(all_hold(world, kMany, 3));
-  CHECK(world.peek(1).verdicts().revoked_through(world.id(3)) == Serial{1'000 + kMany - 1});
+  CHECK(all_hold(world, kManyRevoked, 3));
+  CHECK(world.peek(1).verdicts().revoked_through(world.id(3)) == Serial{1'000 + kManyRevoked - 1});
 }
 
 TEST_CASE("restarts of everybody at once forget no revocation") {

@@ -5,8 +5,11 @@
 
 using namespace quorumor;
 using namespace quorumor::test;
+
+namespace {
 using Start = ViewsLab::Start;
 using Index = ViewsLab::Index;
+}  // namespace
 
 TEST_CASE("views: a bootstrap of 20 takes few views, and the founder leads") {
   ViewsLab lab(20, Start::bootstrap);
