@@ -95,10 +95,18 @@ function(quorumor_library name)
   quorumor_compile(quorumor_${name} ${ARGN})
 endfunction()
 
-# quorumor_program(<name> ...): a program in the current binary folder, with the arguments of quorumor_compile.
+# quorumor_program(<name> ... [FIRST <library>...]): a program in the current binary folder, with the arguments of
+# quorumor_compile.
+#
+# Of the copies of an inline function, the linker keeps the first. FIRST links HOT libraries whole, before the program's
+# own code, so that they do not call its COLD copies.
 function(quorumor_program name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" FIRST)
   add_executable(${name})
-  quorumor_compile(${name} ${ARGN})
+  quorumor_compile(${name} ${arg_UNPARSED_ARGUMENTS} LINKS ${arg_FIRST})
+  foreach(library IN LISTS arg_FIRST)
+    target_link_options(${name} PRIVATE -Wl,--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive)
+  endforeach()
   # spdlog's package names the shared libfmt, which the programs do not use.
   target_link_options(${name} PRIVATE LINKER:--as-needed)
   if(QUORUMOR_STATIC)

@@ -10,7 +10,7 @@
 #   main       with e2e: one of the product's main jobs, which the default depth runs
 #   full       runs only with --full
 find_package(doctest REQUIRED)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 REQUIRED COMPONENTS Interpreter GLOBAL)
 
 # What the stages build: the first for the labels e2e and simulator, the second for unit tests.
 add_custom_target(products)
@@ -41,14 +41,14 @@ function(quorumor_command_test name)
   endif()
 endfunction()
 
-# quorumor_unit_test(<name> <file pattern>... [FAST_CRYPTO] [LABELS <label>...] [COST <seconds>])
+# quorumor_unit_test(<name> <file pattern>... [FAST_CRYPTO] [LABELS <label>...])
 #
 # A test of the doctest cases in these files. The next quorumor_test_program() compiles them, and the target
 # test_<name> builds that program.
 #
 # FAST_CRYPTO: its simulated clusters compute each signature check and key exchange once (sim/memo/memo.h). It is slow.
 function(quorumor_unit_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "FAST_CRYPTO" "COST" "LABELS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "FAST_CRYPTO" "" "LABELS")
   file(GLOB files CONFIGURE_DEPENDS ${arg_UNPARSED_ARGUMENTS})
   if(NOT files)
     message(FATAL_ERROR "The test ${name} has no files")
@@ -65,7 +65,7 @@ function(quorumor_unit_test name)
   endif()
 
   add_custom_target(test_${name})
-  quorumor_command_test(${name} COMPUTES LABELS ${arg_LABELS} COST ${arg_COST}
+  quorumor_command_test(${name} COMPUTES LABELS ${arg_LABELS}
     COMMAND $<TARGET_PROPERTY:test_${name},PROGRAM> ${options})
   set_tests_properties(${name} PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 \\|")
   set(pending_tests ${pending_tests} ${name} PARENT_SCOPE)
@@ -73,7 +73,7 @@ function(quorumor_unit_test name)
 endfunction()
 
 # quorumor_test_program(<name> ...): the program <name>_tests, with the unit tests since the last such program. It takes
-# APART and LINKS as quorumor_compile() does.
+# APART, LINKS and FIRST as quorumor_program() does.
 function(quorumor_test_program name)
   quorumor_program(${name}_tests COLD SOURCES ${pending_files} ${ARGN})
   target_link_libraries(${name}_tests PRIVATE quorumor_test_main)

@@ -81,7 +81,7 @@ if(QUORUMOR_FUZZ)
   target_link_libraries(fuzz_arguments PRIVATE fuzz_quick_cli11)
 endif()
 
-quorumor_program(replay COLD SOURCES ${fuzz_sources} LINKS fuzz_replaying ${fuzz_links})
+quorumor_program(replay COLD SOURCES ${fuzz_sources} LINKS fuzz_replaying ${fuzz_links} FIRST ${cluster_libraries})
 if(QUORUMOR_TESTS)
   add_dependencies(unit_tests replay)
   # Of the targets that note their decoders' reasons.

@@ -12,7 +12,7 @@ quorumor_unit_test(base base/*.cpp)
 quorumor_unit_test(crypto crypto/*.cpp crypto/*/*.cpp)
 quorumor_unit_test(defense defense/*_test.cpp LABELS slow)
 quorumor_unit_test(pki pki/*.cpp LABELS slow)
-quorumor_test_program(basic LINKS quorumor_cli)
+quorumor_test_program(basic LINKS quorumor_cli FIRST quorumor_wire quorumor_membership)
 
 # These count allocations, with an operator new that is not thread-safe.
 quorumor_unit_test(wire_frames wire/frames/*.cpp LABELS slow)
@@ -20,14 +20,14 @@ quorumor_unit_test(wire_messages wire/messages/*.cpp)
 quorumor_unit_test(membership membership/*.cpp LABELS slow)
 quorumor_unit_test(membership_streams membership/streams/*.cpp FAST_CRYPTO)
 quorumor_unit_test(node_core node/core/*.cpp FAST_CRYPTO)
-quorumor_test_program(counting APART support/allocations.cpp LINKS quorumor_test_labs)
+quorumor_test_program(counting APART support/allocations.cpp LINKS quorumor_test_labs FIRST ${cluster_libraries})
 
 foreach(folder detect intake paths spread state)
   quorumor_unit_test(membership_${folder} membership/${folder}/*.cpp FAST_CRYPTO)
 endforeach()
 quorumor_unit_test(defense_sampling defense/sampling/*.cpp FAST_CRYPTO)
 quorumor_unit_test(scenarios scenarios/*.cpp)
-quorumor_test_program(membership LINKS quorumor_test_labs)
+quorumor_test_program(membership LINKS quorumor_test_labs FIRST ${cluster_libraries})
 
 quorumor_unit_test(services_view_agreement services/view_agreement/*.cpp)
 quorumor_unit_test(services_view_chain services/view_chain/*.cpp)
@@ -37,7 +37,7 @@ list(REMOVE_ITEM folders example view_agreement view_chain)
 foreach(folder IN LISTS folders)
   quorumor_unit_test(services_${folder} services/${folder}/*.cpp FAST_CRYPTO)
 endforeach()
-quorumor_test_program(services LINKS quorumor_test_labs quorumor_sim)
+quorumor_test_program(services LINKS quorumor_test_labs quorumor_sim FIRST ${cluster_libraries})
 
 quorumor_unit_test(node_api node/api/*.cpp)
 quorumor_unit_test(node_io node/io/*.cpp)
@@ -68,7 +68,10 @@ quorumor_unit_test(sim_views_zones sim/views_test.cpp sim/zones_test.cpp FAST_CR
 quorumor_unit_test(sim_operations sim/operations_test.cpp FAST_CRYPTO)
 quorumor_unit_test(sim_memo sim/memo_test.cpp LABELS slow)
 quorumor_unit_test(sim_embed sim/embed_test.cpp)
-quorumor_test_program(sim LINKS quorumor_sim quorumor_fuzz)
+quorumor_test_program(sim LINKS quorumor_fuzz FIRST ${cluster_libraries} quorumor_sim)
+
+# The longest start first.
+set_tests_properties(services_keys services_joining services_events membership_detect PROPERTIES COST 30)
 
 # Values that another program computes again.
 quorumor_program(committee_table COLD SOURCES defense/committee_table.cpp LINKS quorumor_membership)
@@ -97,7 +100,7 @@ foreach(protocol quorumor swim+lifeguard)
     --protocol ${protocol} --anew --results ${CMAKE_CURRENT_BINARY_DIR}/siege-${protocol}.json victim-accuser)
 endforeach()
 set_tests_properties(sim_siege_swim+lifeguard PROPERTIES PASS_REGULAR_EXPRESSION "members, [1-9][0-9]* declared dead")
-quorumor_sim_test(swarm COST 45 COMMAND ${sim} swarm --seeds 200 --fast-crypto)
+quorumor_sim_test(swarm COST 150 COMMAND ${sim} swarm --seeds 200 --fast-crypto)
 quorumor_sim_test(swarm_views COMMAND ${sim} swarm --views --nodes-most 8 --seeds 60 --fast-crypto)
 quorumor_sim_test(swarm_operations COMMAND ${sim} swarm --operations --seeds 60 --fast-crypto)
 # Gateways that join after a succession have events to forward before they have its orders.

@@ -37,7 +37,7 @@ def check_includes(path, lines):
     if layer not in LAYERS:
         return
     for number, line in enumerate(lines, 1):
-        found = re.match(r'\s*#include "([^"]+)"', line)
+        found = re.match(r'\s*#include "([^"]+)"', line) or re.match(rf"\s*#include <((?:{'|'.join(LAYERS)})/.+)>", line)
         if not found:
             continue
         target = found.group(1)

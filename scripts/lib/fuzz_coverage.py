@@ -8,7 +8,7 @@ import subprocess
 from fuzz_runs import ROOT, build, grown_folders
 
 FOLDER, MEASURED = "build/coverage", "fuzz/measured.txt"
-ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/)?[^/]*$|/schema/"
+ELSEWHERE = "-ignore-filename-regex=^/usr/|/tests/|/fuzz/(support/)?[^/]*$|/generated/"
 CORE_ROOMS = re.compile(r"(node/core|(?:membership|defense|services)/\w+|wire|crypto|base)/")
 
 
@@ -32,7 +32,6 @@ def exported(common, form):
 
 
 def source_of(path):
-    """The compiler reaches headers by links in the build's folder."""
     return os.path.relpath(os.path.realpath(path), os.path.realpath(ROOT))
 
 

@@ -30,7 +30,7 @@ class Bug:
 
 def build_with(bug):
     """Builds the target where the checkout has the bug. An overlay makes that: the checkout itself does not change, its
-    build stays valid, and so each bug compiles what it touches and no more."""
+    build stays valid, and so each bug compiles the unit that it touches and no more."""
     with tempfile.TemporaryDirectory(prefix="quorumor-trial-") as layers:
         for layer in ("changes", "work"):
             os.mkdir(f"{layers}/{layer}")

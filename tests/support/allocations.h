@@ -1,5 +1,5 @@
-// Counts what this program takes from operator new, for the promises about memory. A test program that uses this says
-// so in its CMakeLists.txt (quorumor_test: COUNTS_MEMORY).
+// Counts what this program takes from operator new, for the promises about memory. A test that uses this belongs to
+// the program `counting` of tests/CMakeLists.txt.
 #pragma once
 
 #include <cstddef>
