@@ -164,7 +164,7 @@ def main():
             run("cmake", "--build", folder / name)
         run(prefix / "bin" / "quorumor", "--version")
         check_cluster(folder / "embed" / "embed", prefix / "bin" / "quorumor", folder)
-        if shutil.which("clang++"):  # scripts/test installs it
+        if shutil.which("clang++"):  # scripts/test --ci installs it
             run("cmake", *tool, "-S", SOURCE / "examples" / "fuzz", "-B", folder / "fuzz", f"-DCMAKE_PREFIX_PATH={prefix}",
                 "-DCMAKE_CXX_COMPILER=clang++")
             run("cmake", "--build", folder / "fuzz")
