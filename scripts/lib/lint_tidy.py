@@ -23,7 +23,7 @@ from typing import Callable
 
 SUFFIXES = (".cpp", ".h")
 COMPILE = ["-xc++", "-std=c++20", "-I.", "-Iinclude", "-Itests", "-Ifuzz/support", "-isystem", "/usr/include/p11-kit-1",
-           "-isystem", "build/asan/generated", "-DSPDLOG_FMT_EXTERNAL", '-DQUORUMOR_SOURCE_DIR="."',
+           "-isystem", "build/lint", "-DSPDLOG_FMT_EXTERNAL", '-DQUORUMOR_SOURCE_DIR="."',
            "-Wno-pragma-once-outside-header"]
 COMPILE_ERROR = "[clang-diagnostic-error]"
 UNIT_LINES_MAX = 12_000
