@@ -80,6 +80,7 @@ quorumor_command_test(crypto_vectors COMMAND vectors/generate_crypto.py --check)
 quorumor_command_test(first_frame_vector COMMAND vectors/generate_first_frame.py --check)
 
 quorumor_command_test(tidy COMMAND tidy.py ${PROJECT_SOURCE_DIR})
+quorumor_command_test(stages COMMAND stages_test.py)
 
 # The simulator as people call it.
 set(sim $<TARGET_FILE:quorumor-sim>)

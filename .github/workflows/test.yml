@@ -1,18 +1,26 @@
-# Runs scripts/test on Debian 12. The container is privileged because the tests create network namespaces.
+# Runs each stage of `scripts/test --ci` as a job, and `scripts/test --full` every night, on Debian 12. The container is
+# privileged because the tests create network namespaces.
 name: test
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: ${{ fromJSON(github.event_name == 'schedule' && '["--full"]' ||
+          '["lint", "agents", "simulator", "unit", "more-agents", "tidy", "sanitized"]') }}
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 60 }}
     container:
       image: debian:12
       options: --privileged --init
@@ -28,6 +36,6 @@ jobs:
           path: |
             ~/.cache/ccache
             ~/.cache/quorumor
-          key: test-${{ github.sha }}
-          restore-keys: test-
-      - run: .ci/run
+          key: test-${{ matrix.stage }}-${{ github.sha }}
+          restore-keys: test-${{ matrix.stage }}-
+      - run: scripts/test ${{ matrix.stage }}
