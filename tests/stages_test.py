@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(ROOT / "scripts/lib"), str(ROOT / "tests/e2e")]
+sys.path[:0] = [str(ROOT / "scripts/lib"), str(ROOT / "tests/e2e/helpers")]
 import stages  # noqa: E402
 from agents import wait  # noqa: E402
 

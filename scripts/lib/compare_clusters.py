@@ -17,7 +17,7 @@ import threading
 import time
 from typing import Callable
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "e2e", "helpers"))
 from agents import AdminConnection, Place, describe  # noqa: E402
 from networks import Namespaces  # noqa: E402
 from serf_rpc import SerfRpc  # noqa: E402

@@ -54,7 +54,7 @@ FULL = [
           MORE_AGENTS_NEED, "release all"),
     Stage("new-seeds", "the swarms and real agents, with new seeds",
           [SWARM, f"{SWARM} --views --nodes-most 8", f"{SWARM} --operations",
-           f"tests/e2e/random_faults.py build/release/bin/quorumor --seed {SEED} --steps 100"],
+           f"tests/e2e/run random_faults build/release/bin/quorumor --seed {SEED} --steps 100"],
           build="release quorumor quorumor-sim"),
     # These scripts build for themselves, so they come after the last build above.
     Stage("analyzer", "clang-tidy with its analyzer, on all files", ["scripts/lint --only tidy"]),

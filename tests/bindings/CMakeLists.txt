@@ -12,8 +12,8 @@ endforeach()
 
 # quorumor_bindings_test(<name> <script> <its class of tests> [<option of quorumor_command_test>...])
 function(quorumor_bindings_test name script class)
-  quorumor_command_test(${name} LABELS e2e ${ARGN} COMMAND ${script} ${CMAKE_BINARY_DIR} ${class})
-  set_tests_properties(${name} PROPERTIES ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e)
+  quorumor_command_test(${name} LABELS e2e ${ARGN}
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/e2e/run ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_BINARY_DIR} ${class})
 endfunction()
 quorumor_bindings_test(c_cycles c_test.py Cycles)
 quorumor_bindings_test(c_interface c_test.py Interface LABELS main)

@@ -6,7 +6,7 @@ import socket
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "e2e"))
+sys.path.insert(0, str(HERE.parent / "e2e/helpers"))
 import agents  # noqa: E402
 
 wait = agents.wait

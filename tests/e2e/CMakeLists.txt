@@ -1,15 +1,16 @@
 # Real agents on loopback, at ports of their own, or in network namespaces. Several tests may run at a time.
 set(quorumor $<TARGET_FILE:quorumor>)
 set(scripts ${PROJECT_SOURCE_DIR}/scripts/lib)
+set(run ${CMAKE_CURRENT_SOURCE_DIR}/run)
 
 # quorumor_e2e(<name> [<option of quorumor_command_test>...] [SCRIPT <name>] [WITH <argument>...])
-# Runs `<name>.py QUORUMOR <argument>...`.
+# Runs `*/<name>.py QUORUMOR <argument>...`.
 function(quorumor_e2e name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "SCRIPT" "WITH")
   if(NOT arg_SCRIPT)
     set(arg_SCRIPT ${name})
   endif()
-  quorumor_command_test(e2e_${name} LABELS e2e ${arg_UNPARSED_ARGUMENTS} COMMAND ${arg_SCRIPT}.py ${quorumor} ${arg_WITH})
+  quorumor_command_test(e2e_${name} LABELS e2e ${arg_UNPARSED_ARGUMENTS} COMMAND ${run} ${arg_SCRIPT} ${quorumor} ${arg_WITH})
 endfunction()
 
 # These run most commands in little time, so they run under sanitizers too.
@@ -85,7 +86,7 @@ if(QUORUMOR_STATIC AND QUORUMOR_SHARED_SSL AND QUORUMOR_SHARED_CRYPTO)
   set_target_properties(quorumor_shared_tls PROPERTIES OUTPUT_NAME quorumor
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/shared-tls)
   add_dependencies(products quorumor_shared_tls)
-  quorumor_command_test(e2e_post_quantum LABELS e2e COMMAND post_quantum.py $<TARGET_FILE:quorumor_shared_tls>)
+  quorumor_command_test(e2e_post_quantum LABELS e2e COMMAND ${run} post_quantum $<TARGET_FILE:quorumor_shared_tls>)
 else()
   quorumor_e2e(post_quantum)
 endif()
@@ -148,7 +149,7 @@ quorumor_e2e(memory_returns COST 70)
 quorumor_e2e(packaged)
 quorumor_e2e(chart)
 quorumor_e2e(hardening LABELS main WITH --build-type=$<CONFIG>)
-quorumor_command_test(e2e_install_test LABELS e2e COST 90 COMMAND install_test.py ${CMAKE_BINARY_DIR})
+quorumor_command_test(e2e_install_test LABELS e2e COST 90 COMMAND ${run} install_test ${CMAKE_BINARY_DIR})
 set(consume ${PROJECT_SOURCE_DIR}/tests/packages/consume)
 quorumor_command_test(e2e_library_installed LABELS e2e COMMAND ${consume} installed ${CMAKE_BINARY_DIR})
 quorumor_command_test(e2e_library_fetched LABELS e2e full TIMEOUT 1800 COMMAND ${consume} fetched ${CMAKE_BINARY_DIR})
@@ -163,8 +164,8 @@ quorumor_command_test(docs_reference LABELS e2e main COMMAND ${scripts}/referenc
 quorumor_command_test(docs_results LABELS e2e main COMMAND ${scripts}/figures.py check)
 
 # The helpers of these tests and of scripts/compare
-quorumor_command_test(e2e_networks LABELS e2e COMMAND networks_test.py)
-quorumor_command_test(e2e_compare_test LABELS e2e COMMAND compare_test.py)
+quorumor_command_test(e2e_networks LABELS e2e COMMAND ${run} networks_test)
+quorumor_command_test(e2e_compare_test LABELS e2e COMMAND ${run} compare_test)
 
 # Size and load. Those with RUN_SERIAL measure what a machine gives.
 if(QUORUMOR_BENCH)

@@ -14,7 +14,7 @@ import time
 import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(SOURCE / "tests/e2e"))
+sys.path[:0] = [str(SOURCE / "tests/e2e" / folder) for folder in ("helpers", "packages")]
 from chart import CHART, ODD_VALUES  # noqa: E402
 from kube import Cluster, answers, logs, run, spawn, stop  # noqa: E402
 
@@ -105,7 +105,7 @@ class Compose(Case):
 class Templates(unittest.TestCase):
     def test_values(self):
         """scripts/test skips this file on a machine without helm."""
-        run(sys.executable, SOURCE / "tests/e2e/chart.py", PROGRAMS / "quorumor")
+        run(SOURCE / "tests/e2e/run", "chart", PROGRAMS / "quorumor")
 
 
 class Chart(Case):

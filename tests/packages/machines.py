@@ -1,4 +1,4 @@
-"""Machines with systemd as process 1, for the steps of tests/e2e/production.py.
+"""Machines with systemd as process 1, for the steps of tests/e2e/manual/production.py.
 
 Each has its own namespaces, cgroup and disk, so they need root, cgroup v2 and overlayfs. Their network has no way out.
 """
@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "e2e"))
+sys.path[:0] = [str(HERE.parent / "e2e" / folder) for folder in ("helpers", "manual")]
 from agents import wait  # noqa: E402
 from production import Machine  # noqa: E402
 from three_hosts import Host  # noqa: E402

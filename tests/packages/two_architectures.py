@@ -11,7 +11,7 @@ import pathlib
 import shlex
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e/helpers"))
 from agents import Place, end_well_on_signals, wait  # noqa: E402
 
 NAMES = ["native-1", "emulated-1", "native-2", "emulated-2"]

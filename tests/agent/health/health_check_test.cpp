@@ -1,4 +1,5 @@
-// The rule for rise and fall, addresses, and the [[health_check]] tables. tests/e2e/health_checks.py runs real checks.
+// The rule for rise and fall, addresses, and the [[health_check]] tables. tests/e2e/data/health_checks.py runs real
+// checks.
 #include "agent/health/check_address.h"
 #include "agent/health_check_settings.h"
 

@@ -1,5 +1,5 @@
 // A member with real credentials that floods one other member, as fast as one core allows: the load for
-// tests/e2e/floods.py.
+// tests/e2e/host/floods.py.
 //
 //   quorumor-insider NODEDIR BIND SEED VICTIM SECONDS
 //

@@ -6,7 +6,7 @@
 namespace quorumor {
 namespace {
 
-// tests/e2e/detector.py derives this bound, and waits for it with real agents.
+// tests/e2e/membership/detector.py derives this bound, and waits for it with real agents.
 TEST_CASE("two members that are cut off from three suspect all three within 50 periods") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);

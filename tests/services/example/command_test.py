@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/e2e"), str(ROOT / "scripts/lib")]
+sys.path += [str(ROOT / "tests/e2e/helpers"), str(ROOT / "scripts/lib")]
 
 import reference  # noqa: E402
 from agents import AdminConnection, Place, wait  # noqa: E402

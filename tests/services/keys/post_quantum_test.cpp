@@ -1,4 +1,4 @@
-// The feature post-quantum in the core (docs/protocol/post-quantum.md). tests/e2e/post_quantum.py tests real TLS.
+// The feature post-quantum in the core (docs/protocol/post-quantum.md). tests/e2e/keys/post_quantum.py tests real TLS.
 #include "sim/cast/inspect.h"
 #include "sim/cast/own_frames.h"
 #include "sim/world/authority.h"

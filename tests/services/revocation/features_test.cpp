@@ -1,5 +1,5 @@
-// Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/upgrade.py does the
-// same with the real old release.
+// Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/packages/upgrade.py
+// does the same with the real old release.
 #include "membership/parts/cluster_features.h"
 #include "sim/world/authority.h"
 #include "support/labs/stream_lab.h"

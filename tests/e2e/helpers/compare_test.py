@@ -1,0 +1,108 @@
+#!/usr/bin/env python3
+"""How scripts/compare treats timeouts and a missing etcd. The clusters are stand-ins without processes.
+
+    compare_test.py
+"""
+import contextlib
+import io
+import os
+import sys
+import time
+import unittest
+from unittest import mock
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "scripts", "lib"))
+import compare  # noqa: E402
+from compare_clusters import Cluster  # noqa: E402
+
+
+class Scripted(Cluster):
+    """Members report each change after `delay`, but the seed misses the (kind, member) pairs in `missed`."""
+
+    def __init__(self, system, delay, missed=()):
+        self.system, self.delay, self.missed = system, delay, missed
+        super().__init__(mock.MagicMock(), 4)
+        self.lines.said = {name: [] for name in self.names}
+
+    def needle(self, kind, about):
+        return f"{kind} {about};".encode()
+
+    def report(self, kind, about, readers):
+        for name in readers:
+            if name != "n1" or (kind, about) not in self.missed:
+                self.lines.said[name].append((time.monotonic() + self.delay, self.needle(kind, about)))
+
+    def form(self):
+        return 1.0
+
+    def launch(self, name):
+        self.lines.said[name] = []
+        self.report("alive", name, self.names)
+        for other in self.names:
+            self.report("alive", other, [name])
+
+    def leave(self, name):
+        self.report("left", name, self.names)
+
+    def kill(self, name):
+        self.report("failed", name, self.names)
+
+
+class Clock:
+    """Virtual time, so that a limit passes at once and a busy machine changes no figure."""
+
+    def __init__(self):
+        self.now = 1.0
+
+    def sleep(self, seconds):
+        self.now += seconds
+
+
+class Timeouts(unittest.TestCase):
+    def run_main(self, parts, serf=None, ours=None):
+        clock, out = Clock(), io.StringIO()
+        with (mock.patch.multiple(time, monotonic=lambda: clock.now, sleep=clock.sleep),
+              mock.patch.multiple(compare, Serf=lambda *_: serf, Quorumor=lambda *_: ours, Namespaces=mock.Mock(),
+                                  Watchdog=mock.Mock(), subprocess=mock.Mock()),
+              mock.patch.object(sys, "argv", ["compare.py", "quorumor", "10", "--only", parts]),
+              mock.patch.dict(os.environ, PATH=""),
+              contextlib.redirect_stdout(out), contextlib.redirect_stderr(io.StringIO())):
+            return compare.main(), out.getvalue().splitlines()
+
+    def test_a_row_that_times_out_names_the_system_and_the_run_goes_on(self):
+        code, lines = self.run_main("leave,kill", Scripted("serf", 2, [("left", "n3")]), Scripted("quorumor", 1))
+        self.assertIn("serf timed out in leave 2 of 10: 1 of 3 members did not report n3 as left within 20 s: n1",
+                      lines)
+        self.assertIn("| leave: the slowest member in any of 10, s | timed out | 1.00 | - |", lines)
+        self.assertIn("| leave: known to all, s, median of 10 | 2.00 | 1.00 | 0.50 |", lines)
+        self.assertIn("| killed process: failed at all others, s, median of 9 | 2.00 | 1.00 | 0.50 |", lines)
+        self.assertEqual(code, 1)
+
+    def test_rounds_that_time_out_count_in_the_median(self):
+        for misses, row, expected in ((4, "| 2.00 | 1.00 | 0.50 |", 0), (5, "| 2.00 | timed out | - |", 1)):
+            missed = [("failed", f"n{2 + i}") for i in range(misses)]
+            code, lines = self.run_main("kill", Scripted("serf", 2), Scripted("quorumor", 1, missed))
+            self.assertIn("| killed process: failed at all others, s, median of 9 " + row, lines)
+            self.assertEqual(sum(line.startswith("quorumor timed out in kill") for line in lines), misses)
+            self.assertEqual(code, expected)
+
+    def test_a_report_after_the_limit_does_not_count(self):
+        _, lines = self.run_main("kill", Scripted("serf", 2), Scripted("quorumor", compare.FAILURE_LIMIT + 1))
+        self.assertIn("| killed process: failed at all others, s, median of 9 | 2.00 | timed out | - |", lines)
+
+    def test_a_cluster_that_does_not_form_skips_only_the_rows_that_need_it(self):
+        ours = Scripted("quorumor", 1)
+        ours.form = mock.Mock(side_effect=TimeoutError("no answer"))
+        code, lines = self.run_main("kill,leader", Scripted("serf", 2), ours)
+        self.assertIn("quorumor timed out in the join: no answer", lines)
+        self.assertFalse([line for line in lines if line.startswith("| killed")])
+        self.assertTrue(lines[-1].startswith("leader: "))
+        self.assertEqual(code, 1)
+
+    def test_a_missing_etcd_skips_its_row(self):
+        self.assertEqual(self.run_main("leader"), (0, [
+            "leader: skipped, because etcd is not in PATH; install it with `scripts/prepare --with-etcd`"]))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+"""Invitations with real agents.
+
+    invitations.py PATH_TO_QUORUMOR [unittest's arguments]
+"""
+import http.client
+import json
+import os
+import pathlib
+import shutil
+import socket
+import sys
+import time
+import unittest
+
+from agents import Place, end_well_on_signals, free_port, wait
+
+PROGRAM = os.path.abspath(sys.argv.pop(1))
+KEYMASTERS = ["k1", "k2"]
+
+
+def probe(port, path):
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
+    try:
+        connection.request("GET", path)
+        return connection.getresponse().status
+    finally:
+        connection.close()
+
+
+class Invitations(unittest.TestCase):
+    def setUp(self):
+        p = self.p = Place(PROGRAM)
+        self.addCleanup(p.close)
+        p.authority()
+        for name in KEYMASTERS:
+            p.node(name, roles=["keymaster"])
+        pathlib.Path(p.path("k1.toml")).write_text('[bootstrap]\nepoch_interval_min = "1s"\n', encoding="ascii")
+        p.start("k1", bootstrap=True, more=["--config", p.path("k1.toml")])
+        p.start("k2", join=["k1"])
+        wait(lambda: p.all_alive(KEYMASTERS), 10)
+        self.file, self.order = p.path("invitation"), p.path("order")
+
+    def authority(self, *words):
+        return json.loads(self.p.run("authority", *words, "--authority", self.p.path("authority"), "--json"))
+
+    def invite(self, uses, *more, pattern="web-*"):
+        seeds = [word for name in KEYMASTERS for word in ("--introduce", self.p.address(name))]
+        return self.authority("invite", "--name", pattern, "--uses", str(uses), *seeds, "--out", self.file, *more)["id"]
+
+    def start(self, directory, name=None):
+        return self.p.start(directory, more=["--invitation", self.file, "--name", name or directory])
+
+    def join(self, *names):
+        for name in names:
+            self.start(name)
+        wait(lambda: self.p.all_alive_of([*KEYMASTERS, *names]), 15)
+
+    def refused(self, name, code, says):
+        self.assertEqual(self.start(name).wait(15), code, self.p.log(name))
+        self.assertIn(says, self.p.log(name).splitlines()[-1])
+
+    def listed(self):
+        return self.authority("invitations", "--from", self.p.path("k1"))["invitations"][-1]
+
+    def test_fifty_at_once(self):
+        invitation = self.invite(50)
+        names = [f"web-{i}" for i in range(50)]
+        begun = time.monotonic()
+        for name in names:
+            self.start(name)
+        wait(lambda: self.p.all_alive([*names, *KEYMASTERS]), 60)
+        print(f"all see all after {time.monotonic() - begun:.1f} s", flush=True)
+        self.refused("web-50", 1, "used up")
+        self.assertEqual((self.listed()["used"], self.listed()["state"]), (50, "used up"))
+
+        # Fifty admissions need two closures.
+        self.authority("close", invitation, "--from", self.p.path("k1"), "--out", self.order)
+        published = json.loads(self.p.run("close", self.order, "--json", "--dir", self.p.path("k2")))
+        self.assertEqual(published["evicted"], [])
+        self.assertTrue(self.p.all_alive([*names, *KEYMASTERS]))
+
+    def test_refusals(self):
+        self.invite(2, "--expires", "1s")
+        self.refused("db-1", 2, "name not allowed")
+        line = pathlib.Path(self.file).read_text(encoding="ascii").strip()
+        mistaken = self.p.call("agent", "--dir", self.p.path("web-9"), "--invitation", line)
+        self.assertEqual(mistaken.returncode, 2)
+        self.assertNotIn(line[10:40], mistaken.stderr)
+        time.sleep(2)
+        self.refused("web-1", 1, "expired")
+        self.invite(2, "--keymaster", "k2")
+        self.p.run("leave", "--dir", self.p.path("k2"))
+        self.p.agents["k2"].wait(10)
+        port = free_port()
+        self.p.start("web-2", more=["--invitation", self.file, "--name", "web-2", "--http", f"127.0.0.1:{port}"])
+        wait(lambda: "no keymaster alive" in self.p.log("web-2"), 15)
+        self.assertEqual([probe(port, path) for path in ("/healthz", "/readyz")], [200, 503])
+        self.p.start("k2", join=["k1"])
+        wait(lambda: self.p.all_alive_of(["k1", "web-2"]), 20)
+
+    def test_the_host_name_is_the_default_and_a_mailed_line_works(self):
+        self.invite(1, "--zone", "eu", "--days", "7", pattern="*")
+        line = pathlib.Path(self.file).read_text(encoding="ascii")
+        self.assertEqual(line.count("\n"), 1)
+        quoted = "".join("> " + line[at:at + 70].strip() + "\r\n" for at in range(0, len(line), 70))
+        pathlib.Path(self.file).write_text("Here it is:\r\n" + quoted, encoding="utf-8-sig")
+        self.p.start("host", more=["--invitation", self.file])
+        name = socket.gethostname().lower()
+        wait(lambda: name in self.p.states("k1"), 15)
+        self.assertEqual(self.p.states("k1")[name]["zone"], "eu")
+
+    def test_restarts_with_and_without_a_disk_then_renewal(self):
+        p = self.p
+        self.invite(6)
+        self.join("web-1", "web-2")
+        p.agents["web-1"].kill()
+        p.agents["web-1"].wait()
+        self.join("web-1")
+        self.assertEqual(self.listed()["used"], 2)
+
+        self.start("again", "web-2")
+        wait(lambda: "is in use" in p.log("again"), 10)
+        p.run("leave", "--dir", p.path("web-2"))
+        p.agents["web-2"].wait(10)
+        shutil.rmtree(p.path("web-2"))
+        wait(lambda: (p.ask("again", "status") or {}).get("joined"), 15)
+        wait(lambda: sum(m["name"] == "web-2" for m in p.ask("k1", "members")) == 2, 10)
+
+        revoke = ["revoke", "web-2", "--reason", "x", "--out", self.order]
+        self.assertEqual(p.call("authority", *revoke, "--authority", p.path("authority")).returncode, 2)
+        renewals = p.path("renewals")
+        self.authority("renew", "--all", "--days", "700", "--from", p.path("k1"), "--out", renewals)
+        p.run("renew", renewals, "--dir", p.path("k2"))
+        for name in ("web-1", "again"):
+            wait(lambda name=name: p.ask(name, "status")["credential"]["days_left"] > 600, 10)
+        self.assertEqual(sorted(self.listed()["members"]), ["web-1", "web-2"])
+
+        p.agents["web-1"].kill()
+        p.agents["web-1"].wait()
+        pathlib.Path(p.path("web-1"), "members").unlink(missing_ok=True)
+        del p.ports["web-1"]
+        self.join("web-1")
+
+    def test_close(self):
+        p = self.p
+        invitation = self.invite(8)
+        self.join("web-2")
+        self.authority("close", invitation, "--from", p.path("k1"), "--out", self.order)
+        self.join("web-1")
+        self.assertIn("evicts web-1", p.call("close", self.order, "--dir", p.path("k1")).stderr)
+        self.authority("close", invitation[:6], "--from", p.path("k1"), "--except", "web-2", "--out", self.order)
+        hesitant = p.call("close", self.order, "--dir", p.path("k1"))
+        self.assertEqual(hesitant.returncode, 1)
+        self.assertIn("evicts web-2", hesitant.stderr)
+        p.run("close", self.order, "--force", "--dir", p.path("k1"))
+        self.assertEqual(p.agents["web-2"].wait(15), 3)
+        self.refused("web-2", 3, "closed")
+        wait(lambda: p.states("k2")["web-2"]["state"] == "evicted", 10)
+        self.refused("web-3", 1, "closed")
+        self.assertTrue(p.all_alive_of([*KEYMASTERS, "web-1"]))
+        self.assertEqual((self.listed()["members"], self.listed()["state"]), (["web-1"], "closed"))
+
+    def test_evicting_a_keymaster_closes_its_share(self):
+        p = self.p
+        self.invite(4, "--keymaster", "k2")
+        self.join("web-1")
+        blind = p.call("authority", "revoke", "k2", "--reason", "x", "--authority", p.path("authority"), "--out",
+                       self.order)
+        self.assertEqual(blind.returncode, 2)
+        self.assertIn("--from", blind.stderr)
+        p.run("evict", "k2", "--reason", "stolen", "--keep", "--authority", p.path("authority"), "--dir", p.path("k1"))
+        self.assertEqual(p.agents["k2"].wait(30), 3)  # until it hears of the order, it signs void admissions
+        self.refused("web-2", 1, "closed")
+        self.assertTrue(p.all_alive_of(["k1", "web-1"]))
+
+    def test_a_name_of_253_characters(self):
+        name = ".".join(["a" * 63] * 3 + ["B" * 61])
+        p = self.p
+        p.run("node", "init", "--dir", p.path("long"))
+        self.authority("admit", "--name", name, "--dir", p.path("long"))
+        p.start("long", join=["k1"])
+        wait(lambda: p.states("k2").get(name.lower(), {}).get("state") == "alive", 10)
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    unittest.main()

@@ -1,0 +1,178 @@
+#!/usr/bin/env python3
+"""`quorumor init`, `authority renew` and `renew` with real agents.
+
+    renew_all.py PATH_TO_QUORUMOR [unittest's arguments]
+"""
+import json
+import os
+import pathlib
+import shlex
+import subprocess
+import sys
+import time
+import unittest
+
+from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
+
+PROGRAM = os.path.abspath(sys.argv.pop(1))
+TOLERANCE = 3600  # seconds for which an expired credential is still accepted
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.p = Place(PROGRAM)
+        self.addCleanup(self.p.close)
+        self.file = self.p.path("renewals")
+
+    def issue(self, *words):
+        return json.loads(self.p.run("authority", "renew", "--authority", self.p.path("authority"), "--out", self.file,
+                                     "--json", *words))
+
+    def refused(self, code, says, *words):
+        done = self.p.call(*words)
+        self.assertEqual(done.returncode, code, done.stderr)
+        self.assertIn(says, done.stderr)
+
+    def contents(self):
+        return {f: f.read_bytes() for f in pathlib.Path(self.p.root).rglob("*") if f.is_file()}
+
+
+class Expired(Case):
+    def expired_cluster(self):
+        p, names = self.p, [f"n{i}" for i in range(1, 21)]
+        p.authority()
+        begun = time.time()
+        for name in names:
+            p.node(name, roles=["keymaster"] if name == "n1" else [])
+        ends = int(time.time() + 8 + 3 * (time.time() - begun))  # a busy machine needs longer to form the cluster
+        for name in names:
+            p.run("authority", "admit", "--authority", p.path("authority"), "--renew", name, "--dir", p.path(name),
+                  "--not-after", str(ends - TOLERANCE), "--force")
+        self.start_all(names)
+        wait(lambda: p.all_alive(names), 20)
+        time.sleep(max(0, ends + 1 - time.time()))
+        checked = p.call("check", "--dir", p.path("n3")).stdout
+        self.assertRegex(checked, r"warning +renewal +the credential of n\d+ has exp")
+        return names
+
+    def start_all(self, names):
+        for name in names:
+            self.p.start(name, join=[] if name == "n1" else ["n1"], bootstrap=name == "n1")
+            wait(lambda: self.p.ask(name, "status"), 10)
+
+    def renew_and_time(self, names):
+        def is_renewed(name):
+            status = self.p.ask(name, "status")
+            return status["joined"] and status["earliest_expiry"]["credential"]["days_left"] >= 364
+
+        self.issue("--all")
+        begun = time.monotonic()
+        self.p.run("renew", "--dir", self.p.path("n7"), self.file)
+        wait(lambda: all(map(is_renewed, names)) and self.p.all_alive(names), 10)
+        print(f"whole after {time.monotonic() - begun:.1f} s", flush=True)
+        metrics = self.p.run("metrics", "--dir", self.p.path("n3")).splitlines()
+        earliest = next(int(line.split()[1]) for line in metrics if line.startswith("quorumor_earliest_expiry_seconds"))
+        self.assertGreater(earliest, time.time() + 364 * 86400)
+
+    def test_agents_that_kept_running(self):
+        self.renew_and_time(self.expired_cluster())
+
+    def test_agents_that_all_restarted(self):
+        names = self.expired_cluster()
+        for name in names:
+            self.p.agents[name].kill()
+            self.p.agents[name].wait()
+        self.start_all(names)
+        time.sleep(4)
+        self.assertFalse(any(self.p.ask(name, "status")["joined"] for name in names))
+        self.renew_and_time(names)
+
+
+class Commands(Case):
+    def test_a_stopped_node_takes_the_file_and_lets_an_expired_member_in(self):
+        p = self.p
+        p.authority()
+        p.node("n1", roles=["keymaster"], not_after=1_000_000_000)
+        p.node("n2", not_after=1_000_000_000)
+        p.node("n3")
+        p.run("authority", "revoke", "n3", "--authority", p.path("authority"), "--out", p.path("order"),
+              "--reason", "retired")
+        issued = self.issue("--all")
+        self.assertEqual([issued[k] for k in ("renewed", "revoked", "expired")], [["n1", "n2"], ["n3"], ["n1", "n2"]])
+        self.assertIn("No agent runs", p.run("node", "renew", "--dir", p.path("n1"), self.file))
+        text = p.run("authority", "renew", "n1", "--days", "30", "--authority", p.path("authority"), "--out", "-")
+        subprocess.run([PROGRAM, "renew", "--dir", p.path("n1"), "-"], input=text, text=True, check=True, timeout=60)
+        self.assertEqual(json.loads(p.run("node", "show", "--dir", p.path("n1"), "--json"))["roles"], ["keymaster"])
+        p.start("n1", bootstrap=True)
+        p.start("n2", join=["n1"])
+        wait(lambda: p.all_alive(["n1", "n2"]), 10)
+        self.assertEqual(p.ask("n2", "status")["earliest_expiry"]["member"], "n1")
+
+    def test_decode_lists_the_credentials(self):
+        self.p.authority()
+        self.p.node("n1")
+        self.p.node("n2")
+        self.issue("--all")
+        decoded = json.loads(self.p.run("decode", "--json", self.file))
+        self.assertEqual(sorted(one["name"] for one in decoded["credentials"]), ["n1", "n2"])
+
+    def test_mistakes_change_nothing(self):
+        p = self.p
+        p.authority()
+        p.authority("other", "other")
+        p.node("n1")
+        p.node("n2")
+        p.node("x1", authority="other")
+        self.issue("--all")
+        p.run("authority", "revoke", "n2", "--authority", p.path("authority"), "--out", p.path("order"),
+              "--reason", "retired")
+        pathlib.Path(p.path("cut")).write_bytes(pathlib.Path(self.file).read_bytes()[:-1])
+        before = self.contents()
+        renew = ["authority", "renew", "--authority", p.path("authority"), "--out"]
+        self.refused(2, "either --all or", *renew, self.file)
+        self.refused(2, "either --all or", *renew, self.file, "--all", "n1")
+        self.refused(1, "was revoked", *renew, self.file, "n1", "n2")
+        self.refused(1, "no node named 'n9'", *renew, self.file, "n9")
+        self.refused(1, "is not a file of renewals", *renew, p.path("order"), "--all")
+        self.refused(1, "another cluster", "renew", "--dir", p.path("x1"), self.file)
+        self.refused(1, "is damaged", "renew", "--dir", p.path("n1"), p.path("cut"))
+        self.assertEqual(self.contents(), before)
+
+
+class Init(Case):
+    def words(self, node="n1", authority="authority"):
+        return ["init", "--dir", self.p.path(node), "--authority", self.p.path(authority)]
+
+    def launch(self, name, line):
+        self.p.agents[name] = subprocess.Popen([PROGRAM, *shlex.split(line)[1:]], stderr=subprocess.DEVNULL,
+                                               cwd=self.p.root, preexec_fn=die_with_parent)
+
+    def test_the_printed_line_starts_a_cluster(self):
+        made = json.loads(self.p.run(*self.words(), "--name", "n1", "--address", f"127.0.0.1:{free_port()}", "--json"))
+        self.launch("n1", made["agent"])
+        wait(lambda: (self.p.ask("n1", "status") or {}).get("joined"), 10)
+        self.assertEqual(self.p.ask("n1", "status")["keymasters_alive"], 1)
+
+    def test_a_second_run_loses_nothing(self):
+        self.p.run(*self.words(), "--name", "n1")
+        self.p.authority("other", "other")
+        before = self.contents()
+        self.assertIn("Kept the cluster", self.p.run(*self.words()))
+        self.refused(1, "is the member 'n1'", *self.words(), "--name", "n2")
+        self.refused(1, "leave --label out", *self.words(), "--label", "x")
+        self.refused(1, "has members already", *self.words("n2"), "--name", "n2")
+        self.refused(1, "is not its authority", *self.words(authority="other"))
+        self.refused(1, "is not its authority", *self.words(authority="new"))
+        self.refused(2, "overlap", *self.words("n3", "n3/authority"))
+        self.refused(2, "not a valid name", *self.words("n3", "new"), "--name", "a b")
+        self.assertEqual(self.contents(), before)
+
+    def test_it_completes_an_interrupted_run(self):
+        self.p.run(*self.words(), "--name", "n1")
+        os.remove(self.p.path("n1/credential"))
+        self.assertTrue(json.loads(self.p.run(*self.words(), "--name", "n1", "--json"))["created"])
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    unittest.main()

@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""Runs the section "Run under systemd" of docs/DEPLOYMENT.md, with a network namespace and a shell for each machine.
+
+    production.py PATH_TO_QUORUMOR
+
+The test does what the page leaves to the reader: it copies files, presses Ctrl-C, and repeats steps for further
+machines. Then the fleet loses a durable machine, and an invited machine loses its disk.
+
+systemd does not run here, and there is only one user. `systemctl` starts the unit's ExecStart without the sandbox, and
+each machine has its /etc, /srv and /var in a directory of its own. tests/packages/systemd.py runs the same steps from
+the package, under systemd.
+"""
+import os
+import re
+import shutil
+import sys
+
+from agents import Place, end_well_on_signals, wait
+from documents import PRELUDE, blocks, read, same
+from networks import missing_for_namespaces
+from three_hosts import Host, Hosts
+
+SECTION = "Run under systemd"
+SYSTEMCTL = """
+systemctl() {
+  [ "$*" = "enable --now quorumor" ]
+  %s >> agent.log 2>&1 &
+}
+"""
+
+
+class Machine(Host):
+    LOG = "cat agent.log"
+
+    def __init__(self, network, place, name):
+        super().__init__(network, place, name)
+        Host.run(self, f"exec unshare --uts sh -c 'hostname {name} && exec bash'")
+        start = re.search(r"^ExecStart=/usr/local/bin/(.*)$", read("packaging/systemd/quorumor.service"), re.M).group(1)
+        self.run(PRELUDE + SYSTEMCTL % start + "install -d /etc/quorumor\ninstall -d -m 700 /var/lib/quorumor")
+
+    def here(self, text):
+        text = re.sub(r"sudo (-u quorumor )?|-o quorumor -g quorumor ", "", text)
+        return re.sub(r"""(?<=[ "])/(?=etc/|srv/|var/)""", self.directory + "/", text)
+
+    def run(self, commands):
+        return super().run(self.here(commands))
+
+    def write(self, file, text):
+        self.run(f"cat > {file} <<'END OF FILE'\n{text}END OF FILE")
+
+    def configure(self, text):
+        self.write("/etc/quorumor/agent.toml", text)
+
+    def succeeds(self, commands):
+        return self.run(f"if (set -o pipefail; {commands}) > /dev/null 2>&1; then echo yes; fi") == "yes\n"
+
+    def run_until_shown(self, block):
+        """A reader types slowly, so the block may be repeated while the machines still find each other."""
+        commands = "{ " + " && ".join(block.text.splitlines()) + "; } > printed 2>&1"
+        try:
+            wait(lambda: self.succeeds(commands) and same(block.shown, self.run("cat printed")), 120)
+        except AssertionError:
+            print(self.run(f"cat printed; {self.LOG}"))
+            raise
+
+    def crash(self):
+        self.run("kill -9 $!; wait $! || true")
+
+    def give(self, file, other):
+        shutil.move(os.path.join(self.directory, file), other.directory)
+
+
+class Page:
+    """The section's blocks, and the steps that a reader takes with them."""
+
+    def __init__(self, offline):
+        self.offline = offline
+        section = [b for b in blocks("docs/DEPLOYMENT.md") if b.section == SECTION and b.language in ("sh", "toml")]
+        self.durable, self.bootstrap, self.admit, self.start, self.invite, self.invited, self.join, self.check = section
+
+    def start_cluster(self, k1):
+        k1.configure(self.durable.text)
+        k1.run(self.bootstrap.text.rstrip() + " > agent.log 2>&1 &")
+        wait(lambda: k1.succeeds("grep 'joined the cluster' agent.log"), 60, "the first agent")
+        k1.run("kill -INT %+; wait $! || { echo exit code $?; cat agent.log; false; }")
+        k1.run("mv /srv/authority .")
+        k1.give("authority", self.offline)
+
+    def admit_durable(self, machine, name, sign=None):
+        """`sign` replaces the page's command at the authority."""
+        request, admit, install = self.admit.text.replace("k2", name).replace("\\\n", "").splitlines()
+        machine.configure(self.durable.text)
+        token = re.search(r"qreq2-\S+", machine.run(request)).group(0)
+        self.offline.run((sign or admit).replace("TOKEN", token))
+        self.offline.give(f"{name}.bundle", machine)
+        machine.run(install)
+
+    def join_invited(self, machine):
+        shutil.copy(os.path.join(self.offline.directory, "web.invitation"), machine.directory)
+        machine.configure(self.invited.text)
+        machine.run(self.join.text)
+
+    def deploy(self, durable, invited):
+        self.start_cluster(durable[0])
+        for machine in durable[1:]:
+            self.admit_durable(machine, machine.name)
+        for machine in durable:
+            machine.run(self.start.text)
+        self.offline.run(self.invite.text)
+        for machine in invited:
+            self.join_invited(machine)
+        for machine in reversed(durable + invited):
+            machine.run_until_shown(self.check)
+
+
+def run_section(k1, k2, k3, web1, web2, offline):
+    page = Page(offline)
+    page.deploy([k1, k2, k3], [web1, web2])
+    print("ok    the page's commands give three durable and two invited machines")
+
+    k1.crash()
+    web1.crash()
+    web1.run("rm -r var/lib/quorumor/*\n" + page.join.text)
+    wait(lambda: web1.succeeds("quorumor leader --role voter --dir /var/lib/quorumor | grep -w 'k[23]'"), 120)
+    print("ok    without k1, a machine with an empty disk is admitted and finds a new leader")
+
+
+def main():
+    why = missing_for_namespaces()
+    if why:
+        print(f"skip  this machine gives no network namespaces: {why}")
+        return
+    network = Hosts()
+    place = Place(os.path.abspath(sys.argv[1]))
+    machines = []
+    try:
+        for name in ("k1", "k2", "k3", "web-1", "web-2", "offline"):
+            machines.append(Machine(network, place, name))
+        run_section(*machines)
+    finally:
+        for machine in machines:
+            machine.close()
+        place.close()
+        network.close()
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    main()
