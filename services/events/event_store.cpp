@@ -55,6 +55,14 @@ std::string EventStore::origin_name(const NodeId& id) const {
   return s_.table.find_name(name) == nullptr ? std::string(name) : to_hex(id);
 }
 
+Bytes EventStore::credential_for(const NodeId& id, const Held& event) const noexcept {
+  const HeldCredential& stored = *origins_.at(id).credential;
+  const Member* const member = stored.credential.serial < event.serial ? s_.table.find(id) : nullptr;
+  if (member == nullptr) return stored.record;
+  const bool needs_renewal = member->credential->credential.serial < event.serial && member->renewal() != nullptr;
+  return needs_renewal ? member->renewal()->record : member->credential->record;
+}
+
 Event EventStore::notice_of(const EventKey& key) const {
   const Origin& from = origins_.at(key.origin);
   const Held& held = from.events.at(key.at);

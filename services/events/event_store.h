@@ -80,6 +80,9 @@ class EventStore {
   const Held* find(const EventKey& key) const noexcept;
   // The origin's name for the application: its id if another member holds the name. Requires: the origin is held.
   std::string origin_name(const NodeId& id) const;
+  // The origin's credential that covers the event's serial, as a signed record. It may be a renewal that is not in
+  // force here yet. Requires: the event is held.
+  Bytes credential_for(const NodeId& id, const Held& event) const noexcept;
   // The event as the application gets it. Requires: it is held.
   Event notice_of(const EventKey& key) const;
 

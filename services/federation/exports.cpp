@@ -69,7 +69,7 @@ void Federation::add_export(Export item) {
 }
 
 void Federation::add_record(Envelope& envelope, const EventKey& key, const EventStore::Held& held) const {
-  envelope.records.push_back({events_.store.origin(key.origin)->credential->record, held.record});
+  envelope.records.push_back({to_vector(events_.store.credential_for(key.origin, held)), held.record});
   envelope.payload = held.payload;
 }
 

@@ -1,6 +1,7 @@
 // Honest gateways between simulated pools.
 #include "services/federation/pool_lab.h"
 #include "support/labs/term_lab.h"
+#include "sim/world/authority.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -307,4 +308,19 @@ TEST_CASE("a gateway logs and counts an event whose payload it does not get agai
   lab.run(30s);
   CHECK(lab.a.count(0, "forwarded_dropped") == 1);
   CHECK(lab.notes.size() == 1);
+}
+
+TEST_CASE("an event that overtakes its sender's claim under a renewed credential reaches the other pool") {
+  PoolLab lab;
+  sim::World& world = lab.a.world;
+  const SignedCredential renewed = sim::next_credential(world, 3);
+  for (const Site::Index gateway : {0U, 1U}) sim::hand_out(world, gateway, renewed);
+  // The gateways hold the renewal, and the event arrives before the claim that puts it in force.
+  sim::with_core(world, 3, [&](auto& core) {
+    core.state.self->credential = HeldCredential(renewed.credential, join_record(renewed.content, renewed.signature));
+  });
+  REQUIRE_FALSE(world.broadcast(3, "deploy", "v2"));
+  lab.run(2s);
+  REQUIRE(lab.a.member(3, 0).renewal() != nullptr);
+  CHECK(lab.b.all_heard(1));
 }
