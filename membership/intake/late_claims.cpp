@@ -9,13 +9,11 @@ namespace quorumor {
 namespace {
 
 // How much of the origin's budget of refutations must be left for one more claim. The burst is smaller in a flood,
-// except for a claim that may prevent a false death. It is also smaller for a member that became alive too recently to
-// have made that many claims since.
+// except for a claim that may prevent a false death.
 std::uint32_t refutations_needed(const Quotas& quotas, Instant now, const Member& origin, bool is_doubted) {
   constexpr std::uint32_t kExtra = budgets::kRefutations.burst() - budgets::kRefutationsInFlood;
   const bool is_flood = quotas.floods(now, origin) || quotas.is_flooded(now);
-  const bool is_recent = now < origin.state_since + budgets::kRefutations.time_of(kExtra);
-  return (is_flood || is_recent) && !is_doubted ? 1 + kExtra : 1;
+  return is_flood && !is_doubted ? 1 + kExtra : 1;
 }
 
 }  // namespace

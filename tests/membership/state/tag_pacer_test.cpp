@@ -73,7 +73,7 @@ TEST_CASE("tags: rapid changes across quick restarts stay within the rate limits
   CHECK(lab.refusals() == 0);
 }
 
-TEST_CASE("tags: changes just before and after a restart stay within the smaller burst of a new neighbour") {
+TEST_CASE("tags: changes just before and after a restart stay within the limits of a new neighbour") {
   TagLab lab;
   lab.world.restart(0);
   lab.world.run_for(1s);
@@ -96,6 +96,27 @@ TEST_CASE("tags: a paused member accepts all claims that have queued up") {
   }
   lab.world.set_pause(0, false);
   CHECK(lab.world.run_until([&] { return lab.all_see("8"); }, 5s));
+  CHECK(lab.refusals() == 0);
+}
+
+TEST_CASE("tags: a paused member accepts the queued claims of two processes, and those that follow") {
+  TagLab lab;
+  lab.world.set_pause(0, true);
+  for (int i = 1; i <= 4; ++i) {
+    lab.set(std::to_string(i));
+    lab.world.run_for(400ms);
+  }
+  lab.world.leave(1);
+  lab.world.run_for(300ms);
+  lab.world.restart(1);
+  lab.world.run_for(500ms);
+  lab.set("5");
+  lab.world.run_for(1s);
+  lab.set("6");
+  lab.world.run_for(200ms);
+  lab.world.set_pause(0, false);
+  lab.set("7");
+  CHECK(lab.world.run_until([&] { return lab.all_see("7"); }, 5s));
   CHECK(lab.refusals() == 0);
 }
 
