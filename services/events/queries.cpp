@@ -129,6 +129,7 @@ bool Queries::take(const Member& from, const Message& answer, Bytes own_whole) {
   QueryNews news;
   news.ticket = query->ticket;
   news.member = reported_name(from);
+  news.id = from.id();
   news.status = status;
   news.payload = to_vector(answer.answer);
   news.is_truncated = answer.is_truncated && !answer.answer.empty();

@@ -48,6 +48,7 @@ struct QueryNews {
   bool is_truncated = false;  // this is only the beginning of the member's answer
   Payload large{};            // an answer of more than limits::kAnswer bytes; `payload` is empty then
   std::string pool{};         // of the member, if a gateway has forwarded the answer
+  NodeId id{};                // of a member of this pool; a name can pass to another member during a query
   // The end.
   std::size_t asked = 0;             // members, this node included
   std::vector<std::string> missing;  // the names of those that have not answered in time, sorted

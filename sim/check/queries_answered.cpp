@@ -37,7 +37,7 @@ class QueriesAnswered final : public Checker {
     Asked& asked = found->second;
     if (asked.has_ended) return report(stage, asked, asked.sent.from, "goes on after its end at");
     if (news.is_over) return end(stage, asked);
-    const auto member = answerer_of(stage, asked, news.member);
+    const auto member = answerer_of(stage, asked, news);
     if (!member || news.status != AnswerStatus::answered) return;
     const std::string whole = TestQuery{asked.sent.ticket, asked.sent.answer_size}.answer_of(*member);
     const std::string_view got = as_text(news.data());
@@ -74,10 +74,13 @@ class QueriesAnswered final : public Checker {
     return !asked.has_ended && stage.cast.is_reader(asker) && stage.world.boot(asker) == asked.boot;
   }
 
-  // An answer names a superseded member by its id.
-  static std::optional<World::Index> answerer_of(const Stage& stage, const Asked& asked, const std::string& name) {
+  // An answer names a superseded member by its id. A thief of the authority's key can give a member any name.
+  static std::optional<World::Index> answerer_of(const Stage& stage, const Asked& asked, const QueryNews& news) {
     for (const auto& [node, boot] : asked.heard) {
-      if (stage.world.credential(node).credential.name == name || to_hex(stage.world.id(node)) == name) return node;
+      if (stage.world.id(node) != news.id) continue;
+      const bool is_named =
+          news.member == stage.world.credential(node).credential.name || news.member == to_hex(news.id);
+      if (is_named || stage.cast[node].is_victim) return node;
     }
     return std::nullopt;
   }

@@ -1,7 +1,7 @@
 // Honest gateways between simulated pools.
 #include "services/federation/pool_lab.h"
-#include "support/labs/term_lab.h"
 #include "sim/world/authority.h"
+#include "support/labs/term_lab.h"
 
 using namespace quorumor;
 using namespace quorumor::test;

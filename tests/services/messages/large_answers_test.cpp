@@ -1,5 +1,6 @@
 // Answers to queries that do not fit in a datagram.
 #include "services/payloads/payload_lab.h"
+#include "sim/world/authority.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -77,6 +78,23 @@ TEST_CASE("an asker that wants large answers gets them, also its own") {
   CHECK(lab.swarm(1).views().at(0).member == "n0");
   lab.ask(0, limits::kLargePayload + 1);
   CHECK(lab.whole(limits::kLargePayload + 1) == 0);
+}
+
+TEST_CASE("an answer keeps its member's id when another member takes the name") {
+  AnswerLab lab(3);
+  Credential renamed = sim::next_credential(lab.world, 1).credential;
+  renamed.name = "n2";
+  lab.after_answer = [&](Site::Index node) {
+    if (node != 2) return;
+    lab.world.call_at(lab.world.now() + 20ms, [&] {
+      sim::install(lab.world, 1, issue_credential(lab.world.authority(), lab.world.cluster(), renamed));
+    });
+  };
+  lab.world.set_uplink(10'000'000);
+  lab.ask(0, 1'000'000);
+  REQUIRE(lab.member(2, 0).superseded);
+  CHECK(lab.whole(1'000'000) == 3);
+  for (const auto& [name, answer] : lab.answers) CHECK(lab.world.spec(lab.world.find(answer.id).value()).name == name);
 }
 
 TEST_CASE("more members than connections give large answers") {
