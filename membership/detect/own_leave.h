@@ -1,10 +1,12 @@
-// This node's own leave: its claim says that it leaves, and its process may end (Event::left) once three members, or
-// all, have acknowledged that claim, or leave_linger is over. Until then some members are pinged with the claim every
-// kPingAgain.
+// This node's own leave, in two steps. Each waits for the services (Service::delays_leave).
 //
-// Service::delays_leave holds up both steps. Before the claim, services hand over their data, because members close
-// their channels to a node that has left. That may take 60 % of leave_linger. After the claim, a service may delay the
-// end.
+//  1. The claim says that this node leaves. Before that, services hand over their data to *heirs*: random members that
+//     answer, of which one more is drawn every kHeirEvery. That may take 60 % of leave_linger. A service takes nothing
+//     new after this step, because it could not hand that over.
+//  2. The process may end (Event::left) once three members, or all, have acknowledged that claim, or leave_linger is
+//     over. Until then some members are pinged with the claim every kPingAgain.
+//
+// An attacker can still: confirm data that it drops, and so end the wait.
 #pragma once
 
 #include "membership/detect/probes.h"
@@ -15,7 +17,8 @@ namespace quorumor {
 class OwnLeave {
  public:
   static constexpr std::size_t kAcksEnough = 3;
-  static constexpr Duration kPingAgain = 100ms;
+  static constexpr std::size_t kHeirsMax = 8;
+  static constexpr Duration kPingAgain = 100ms, kHeirEvery = 200ms;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsAddresses, UsesSampler, ReadsTable,
                                 ReadsContacts, ReadsJoined, UsesLeaving, ReadsLive, ReadsServices, UsesOutputs>;
@@ -29,12 +32,17 @@ class OwnLeave {
   std::optional<Instant> next_deadline() const;
 
  private:
+  bool is_delayed(LeaveStep step) const noexcept;
+  void draw_heir();
+  void hand_over();
+
   Needs s_;
   SelfClaim& self_;
   Probes& probes_;
   std::optional<Instant> until_;     // nullopt: the leave has not begun, or is done
   std::optional<Instant> claim_by_;  // set until the claim says that this node leaves
-  Instant ping_at_;
+  Instant ping_at_, draw_at_;
+  boost::container::static_vector<NodeId, kHeirsMax> heirs_;  // oldest first
   boost::container::static_vector<NodeId, kAcksEnough> acked_;
 };
 

@@ -167,6 +167,9 @@ inline bool is_peer(const Needs<ReadsSelf, ReadsContacts>& own, const Member& m)
   return &m != own.self && m.is_live() && own.contacts[m].proven.has_value();
 }
 
+// True once this node's claim says that it leaves (membership/detect/own_leave.h).
+inline bool has_left(const Needs<ReadsSelf>& own) noexcept { return own.self->core->core.leaving; }
+
 // This node knows enough of its cluster at present, and to judge who is dead. Without a quorum nobody asks.
 inline bool knows_enough(const Needs<UsesPolicy, ReadsCensus>& own) noexcept {
   return !own.policy->probes_itself() || own.census.knows_enough();

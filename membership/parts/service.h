@@ -102,6 +102,13 @@ enum class MessageResult : std::uint8_t {
 
 enum class Reading : std::uint8_t { taken, paused };
 
+// The steps of this node's leave (membership/detect/own_leave.h).
+enum class LeaveStep : std::uint8_t {
+  claim,  // its claim says that it leaves; members then close their channels to it
+  end     // its process may end
+};
+using Heirs = std::span<const Member* const>;
+
 class Service {
  public:
   Service() = default;
@@ -155,14 +162,20 @@ class Service {
   // This node has entered a new term: nothing that the former authority or its keymasters have signed counts any more.
   // The members that do not stay are already erased, all connections are closed, and the keyring is empty.
   virtual void on_term(const Succession&) {}
-  // True while the process should keep running after its leave. It ends after leave_linger all the same.
-  virtual bool delays_leave() const noexcept { return false; }
   virtual void on_effect(const Effect&) {}
   virtual void on_timer() {}  // also called for the deadlines of others
   virtual std::optional<Instant> next_deadline() const { return std::nullopt; }
   virtual void on_call_end() {}  // the place to push a Persist that can wait
   // The result of a write of the declared file (node/core/reported_files.h).
   virtual void on_written(bool /*on_disk*/) {}
+
+  // --- this node's leave ---
+  // True while the step should wait, because no staying member has confirmed something that this node holds.
+  virtual bool delays_leave(LeaveStep) const noexcept { return false; }
+  // Offers that to these members, of which the last is the newest. Repeated while the service delays the claim.
+  virtual void hand_over(Heirs) {}
+  // The step is taken now. The service reports what is still unconfirmed.
+  virtual void on_leave_step(LeaveStep) {}
 };
 
 inline void keep_earlier(std::optional<Instant>& best, std::optional<Instant> candidate) noexcept {

@@ -12,7 +12,8 @@ inline constexpr ServiceCounter kEventCounters[] = {
     {"events_too_old", "User events older than the exact record of deliveries."},
     {"events_over_quota", "User events dropped by their sender's rate limit."},
     {"events_without_payload", "User events that ended undelivered, because their large payload had not arrived."},
-    {"events_not_handed_over", "User events of this node that no other member had confirmed when it left."},
+    {"events_not_handed_over",
+     "User events of this node, or of members that are gone, that no other member had confirmed when it left."},
     {"events_wanted", "Requests for missed user events."},
     {"events_recovered", "User events delivered after they had been asked for."},
 };

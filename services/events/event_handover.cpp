@@ -11,37 +11,44 @@ void EventHandover::on_ack(std::uint8_t summary) {
   confirmed_before_ = matches ? s_.wall_now() - 2 * EventStore::kSkew - EventStore::kSlot : WallTime{};
 }
 
-void EventHandover::on_stream_ended(const StreamEnded& ended) {
-  if (again_at_ && ended.succeeded && !ended.inbound && ended.purpose != StreamPurpose::probe) is_over_ = true;
+bool EventHandover::stays(const NodeId& id) const noexcept {
+  const Member* const member = s_.table.find(id);
+  return member != nullptr && member != s_.self && member->is_live() && !member->is_failed();
 }
 
-// Without another live member, the events wait in the snapshot for the next start.
+void EventHandover::on_added(const EventHeader& event) {
+  confirmed_before_ = std::min(confirmed_before_, event.at);
+  if (!stays(event.origin)) is_syncing_ = has_synced_ = false;
+}
+
+// A peer that has left takes no events, and says so in the sync.
+void EventHandover::on_stream_ended(const StreamEnded& ended) {
+  const bool is_own_sync = ended.succeeded && !ended.inbound && ended.purpose != StreamPurpose::probe;
+  if (is_syncing_ && is_own_sync && stays(ended.peer)) has_synced_ = true;
+}
+
+// Without another live member, the node's own events wait in the snapshot for the next start.
 std::size_t EventHandover::unconfirmed() const noexcept {
-  const EventStore::Origin* const own = s_.leaving && !is_over_ && s_.live > 1 ? store_.origin(s_.id()) : nullptr;
-  if (own == nullptr) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(own->events, [this](const auto& entry) {
+  if (has_synced_ || s_.live < 2) return 0;
+  const auto is_unconfirmed = [this](const auto& entry) {
     const EventStore::Held& event = entry.second;
     return event.policy != EventPolicy::question && event.at >= confirmed_before_ && event.ends > s_.wall_now();
-  }));
+  };
+  std::size_t count = 0;
+  for (const auto& [id, origin] : store_.all()) {
+    if (!stays(id)) count += static_cast<std::size_t>(std::ranges::count_if(origin.events, is_unconfirmed));
+  }
+  return count;
 }
 
-bool EventHandover::delays_leave() const noexcept { return unconfirmed() > 0 && !s_.self->core->core.leaving; }
-
-void EventHandover::on_timer() {
-  if (!delays_leave() || (again_at_ && s_.now < *again_at_)) return;
-  again_at_ = s_.now + kAgain;
-  const auto fits = [this](const Member& m) { return &m != s_.self && m.is_live() && !m.is_failed(); };
-  if (const Member* const peer = s_.sampler.draw_one(s_.table.all(), fits)) s_.effects.post(SyncWished{peer->id()});
+void EventHandover::hand_over(Heirs heirs) {
+  if (heirs.empty()) return;
+  is_syncing_ = true;
+  s_.effects.post(SyncWished{heirs.back()->id()});
 }
 
-std::optional<Instant> EventHandover::next_deadline() const {
-  return delays_leave() ? std::optional(again_at_.value_or(s_.now)) : std::nullopt;
-}
-
-void EventHandover::on_call_end() {
-  if (!s_.leaving || !s_.self->core->core.leaving) return;
+void EventHandover::report() {
   const std::size_t count = unconfirmed();
-  is_over_ = true;
   if (count == 0) return;
   counters_["events_not_handed_over"] += count;
   s_.event(Event::Kind::undeliverable, *s_.self,

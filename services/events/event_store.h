@@ -76,6 +76,7 @@ class EventStore {
   // origin's events if the credential has another key than the one that verified them.
   Origin* open(const Shared<HeldCredential>& credential);
   const Origin* origin(const NodeId& id) const noexcept;
+  const std::map<NodeId, Origin>& all() const noexcept { return origins_; }
   // Pointers are valid until the next non-const call.
   const Held* find(const EventKey& key) const noexcept;
   // The origin's name for the application: its id if another member holds the name. Requires: the origin is held.

@@ -208,6 +208,10 @@ void Events::on_effect(const Effect& effect) {
   }
 }
 
+void Events::on_leave_step(LeaveStep step) {
+  if (step == LeaveStep::claim) handover_.report();
+}
+
 void Events::on_timer() {
   store.on_timer();
   deliveries.on_timer();
@@ -215,14 +219,12 @@ void Events::on_timer() {
   large.on_timer();
   quorum.on_timer();
   order.on_timer();
-  handover_.on_timer();
   if (has_restored_own_ && s_.joined) resume_own();
 }
 
 std::optional<Instant> Events::next_deadline() const {
   if (has_restored_own_ && s_.joined) return s_.now;
   std::optional<Instant> earliest = gaps.next_deadline();
-  keep_earlier(earliest, handover_.next_deadline());
   keep_earlier(earliest, large.next_deadline());
   keep_earlier(earliest, quorum.next_deadline());
   keep_earlier(earliest, order.next_deadline());
@@ -237,6 +239,7 @@ IntakeResult Events::on_rumor(RumorOffer& offer) {
   if (rumor.payload.size() != event.payload_size) return IntakeResult::refused;
   if (event.is_large && !decode_manifest(rumor.payload)) return IntakeResult::refused;
 
+  if (has_left(s_)) return IntakeResult::known;  // this node could not hand it over
   // Members of protocol 1 would refuse it, and blame this node for forwarding it. A sync brings it after the switch.
   const bool is_new_kind = event.is_large || event_needs_protocol_2(event.name);
   if (is_new_kind && !has_all(cluster_features(s_), kProtocol2)) return IntakeResult::known;
@@ -371,6 +374,7 @@ void Events::apply(const EventHeader& event, const Signer& signer, Member* origi
   entry.backlog.take(s_.now, backlog);
   entry.kept_until = std::max(entry.kept_until, entry.backlog.ready_at(backlog, backlog.burst()));
   store.add(entry, event, rumor);
+  handover_.on_added(event);
   if (is_delivered(event)) {
     const auto verdict = deliveries.judge(event.origin, key_in_store(event).at);
     if (verdict == Deliveries::Verdict::too_old) ++counters_["events_too_old"];
@@ -389,7 +393,7 @@ void Events::deliver(const EventHeader& event, Member* origin) {
   if (is_current(event, origin)) gaps.on_taken(*origin, event.sequence);
   // The process that asked no longer waits for answers.
   if (!is_current(event, origin) && event.policy == EventPolicy::question) return;
-  hand_over(store.notice_of(key_in_store(event)));
+  release(store.notice_of(key_in_store(event)));
 }
 
 // Gives the notice all payloads that it depends on. False if one is missing: on_payload follows then.
@@ -406,7 +410,7 @@ void Events::keep_payload(const EventKey& key) {
 }
 
 // A statement counts while its payload is on its way. The quorum's delivery waits for that.
-void Events::hand_over(Event notice) {
+void Events::release(Event notice) {
   const bool is_statement = notice.needs_quorum;
   if (!gather(notice) && !is_statement) return order.await({notice.id, {notice.generation, notice.sequence}});
   if (order.add(std::move(notice)) && !is_statement) ++counters_["events_delivered"];
@@ -421,7 +425,7 @@ void Events::on_payload(const EventKey& key) {
     return keep_payload(key);
   }
   Event notice = store.notice_of(key);
-  if (!is_statement) return hand_over(std::move(notice));
+  if (!is_statement) return release(std::move(notice));
   if (large.complete(notice)) quorum.on_payload(key);
 }
 

@@ -79,8 +79,11 @@ class Events final : public Service {
   bool needs_all_members() const noexcept override;  // while this node holds an event of its own
   void on_ring() override { quorum.on_ring(); }
   void on_effect(const Effect& effect) override;
-  bool delays_leave() const noexcept override { return handover_.delays_leave(); }
-  void on_call_end() override { handover_.on_call_end(); }
+  bool delays_leave(LeaveStep step) const noexcept override {
+    return step == LeaveStep::claim && handover_.unconfirmed() > 0;
+  }
+  void hand_over(Heirs heirs) override { handover_.hand_over(heirs); }
+  void on_leave_step(LeaveStep step) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -114,7 +117,7 @@ class Events final : public Service {
   bool gather(Event& notice);
   void keep_payload(const EventKey& key);
   void resume_own();
-  void hand_over(Event notice);
+  void release(Event notice);
   IntakeResult admit_forgotten(const EventHeader& event, RumorOffer& offer);
   IntakeResult judge(const EventHeader& event, const Signer& signer, const Member* origin, const Rumor& rumor,
                      bool is_by_origin);

@@ -282,8 +282,8 @@ void Leases::advance_leave() {
 }
 
 // The voters act only on the claim that announces the leave, so that claim is not delayed.
-bool Leases::delays_leave() const noexcept {
-  return s_.self->core->core.leaving && std::ranges::any_of(scopes_, &Scope::owes_release);
+bool Leases::delays_leave(LeaveStep step) const noexcept {
+  return step == LeaveStep::end && std::ranges::any_of(scopes_, &Scope::owes_release);
 }
 
 // --- hooks ---

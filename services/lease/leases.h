@@ -37,7 +37,7 @@ class Leases final : public Service {
   Fallible<api::Lease> status(const Among& among) const;
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
-  bool delays_leave() const noexcept override;
+  bool delays_leave(LeaveStep step) const noexcept override;
   void on_start() override { started_at_ = s_.now; }
   void on_call_end() override;
   std::optional<Instant> next_deadline() const override { return due_; }

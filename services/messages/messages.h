@@ -60,7 +60,7 @@ class Messages final : public Service {
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override { return wake_at_; }
-  bool delays_leave() const noexcept override { return !open_.empty(); }
+  bool delays_leave(LeaveStep) const noexcept override { return !open_.empty(); }
   void on_call_end() override;
 
  private:

@@ -28,7 +28,7 @@ void PayloadSwarm::request_from_all() {
 
 bool PayloadSwarm::request_one(const Member& member, Peer& peer, const PayloadKey& key, Holding& holding) {
   const auto partner = holding.partners.find(member.id());
-  if (partner == holding.partners.end()) return false;
+  if (partner == holding.partners.end() || (has_left(s_) && !key.sender)) return false;
   ChunkSet wanted = partner->second.offered - holding.content.chunks() - holding.reserved;
   peer.is_far = !zones_.is_near(member);
   peer.round_trip = zones_.crossing_time(member);
@@ -93,6 +93,7 @@ void PayloadSwarm::on_response(const Member& from, const PayloadMessage& message
   unreserve(request);
   Holding* const holding = holding_of(request.key);
   if (holding == nullptr || !memory_.is_resident(request.key)) return request_from(from);
+  if (has_left(s_) && !request.key.sender) return;  // this node could not hand it over
 
   const bool is_good =
       is_chunk && (s_.without.chunk_proofs || holding->content.verify(message.index, message.bytes, message.proof));

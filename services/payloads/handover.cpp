@@ -2,8 +2,7 @@
 // last holder would take them along: the sender just after an event, or any member in a quick rolling restart.
 //
 // Only offers that arrive during the leave count, because a peer may have restarted or evicted the payload since an
-// earlier one. An attacker can still: claim all chunks, and so end the wait.
-#include "membership/parts/sampler.h"
+// earlier one.
 #include "services/payloads/swarm.h"
 
 #include <algorithm>
@@ -15,30 +14,26 @@ bool PayloadSwarm::needs_handover(const PayloadKey& key, const Holding& holding)
   return s_.leaving && !key.sender && !holding.is_handed_over && holding.content.is_complete();
 }
 
-// Members close their channels to a node once its claim says that it leaves.
-bool PayloadSwarm::delays_leave() const noexcept {
-  if (!s_.leaving || s_.self->core->core.leaving || s_.live < 2) return false;
+bool PayloadSwarm::delays_leave(LeaveStep step) const noexcept {
+  if (step != LeaveStep::claim || s_.live < 2) return false;
   return std::ranges::any_of(holdings_, [this](const auto& held) { return needs_handover(held.first, held.second); });
 }
 
-void PayloadSwarm::hand_over() {
-  const bool is_first = hand_over_at_ == Instant{};
-  hand_over_at_ = s_.now + kHandoverPause;
-  const auto ask = [this](const Member& member) {
+// The neighbours are connected, and have most payloads already.
+void PayloadSwarm::hand_over(Heirs heirs) {
+  const auto ask = [this](const Member* member) {
     for (auto& [key, holding] : holdings_) {
-      if (needs_handover(key, holding) && !partner_of(holding, member.id()).is_banned) tell(key, holding, member);
+      if (needs_handover(key, holding) && !partner_of(holding, member->id()).is_banned) tell(key, holding, *member);
     }
   };
   const auto neighbours = broadcast_.chosen();
-  for (const Member* const member : neighbours) ask(*member);
-  if (is_first && !neighbours.empty()) return;
-  const auto fits = [&](const Member& m) { return is_peer(s_, m) && std::ranges::count(neighbours, &m) == 0; };
-  if (const Member* const stranger = s_.sampler.draw_one(s_.table.all(), fits)) ask(*stranger);
+  std::ranges::for_each(neighbours, ask);
+  if (!heirs.empty() && std::ranges::count(neighbours, heirs.back()) == 0) ask(heirs.back());
 }
 
 // The last member of a cluster reports only its own payloads that never reached another member.
-void PayloadSwarm::on_call_end() {
-  if (!s_.leaving || !s_.self->core->core.leaving || std::exchange(has_reported_leave_, true)) return;
+void PayloadSwarm::on_leave_step(LeaveStep step) {
+  if (step != LeaveStep::claim) return;
   const auto is_lost = [this](const auto& held) {
     const auto& [key, holding] = held;
     const bool is_unsent = holding.is_own && holding.uploaded != holding.content.chunks();

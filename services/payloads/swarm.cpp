@@ -362,7 +362,6 @@ void PayloadSwarm::on_timer() {
   if (s_.now >= check_routes_at_) check_routes();
   if (has_new_sources_) follow_memory();
   if (std::exchange(has_freed_chunks_, false)) request_from_all();
-  if (s_.now >= hand_over_at_ && delays_leave()) hand_over();
   if (retry_at_ && s_.now >= *retry_at_) {
     retry_at_.reset();
     for (const auto& [key, holding] : wanted_) {
@@ -385,7 +384,6 @@ std::optional<Instant> PayloadSwarm::next_deadline() const {
   std::optional<Instant> next = tell_at_;
   keep_earlier(next, retry_at_);
   if (!memory_.empty()) keep_earlier(next, sweep_at_);
-  if (delays_leave()) keep_earlier(next, std::max(hand_over_at_, s_.now));
   for (const auto& [id, peer] : peers_) {
     if (!peer.requests.empty()) keep_earlier(next, std::max(check_routes_at_, s_.now));
     keep_earlier(next, timeout_at(peer));

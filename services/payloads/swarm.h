@@ -55,7 +55,6 @@ class PayloadSwarm final : public Payloads {
   static constexpr Duration kRetryBatch = 50ms;    // between passes over the downloads
   static constexpr Duration kRouteCheckPause = 250ms;
   static constexpr Duration kSilenceMin = 2s, kSilenceMax = 60s;
-  static constexpr Duration kHandoverPause = 200ms;
   static constexpr Duration kRedialAfter = 100ms;
   static constexpr std::size_t kEarlyMost = 64;
   static constexpr std::size_t kPartnersKept = 64;  // of one payload; only connected peers exceed it
@@ -101,8 +100,9 @@ class PayloadSwarm final : public Payloads {
   void on_member(const Member& member) override;
   // An event outlives its origin's entry in the table, so newcomers still need its payload.
   void on_erase(const Member& member) override { memory_.end_leases(member.id(), true); }
-  bool delays_leave() const noexcept override;
-  void on_call_end() override;
+  bool delays_leave(LeaveStep step) const noexcept override;
+  void hand_over(Heirs heirs) override;
+  void on_leave_step(LeaveStep step) override;
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
@@ -187,7 +187,6 @@ class PayloadSwarm final : public Payloads {
 
   // handover.cpp
   bool needs_handover(const PayloadKey& key, const Holding& holding) const noexcept;
-  void hand_over();
 
   // reconnect.cpp
   bool note_addresses(const Member& member, Peer& peer) const;
@@ -236,9 +235,8 @@ class PayloadSwarm final : public Payloads {
   std::map<Zones::Id, NodeId> sources_;  // one for each zone at most
   std::vector<Listener> listeners_;
   std::vector<std::pair<PayloadKey, Payload>> completed_;  // the listeners have not been told yet
-  Instant sweep_at_, told_at_, check_routes_at_, hand_over_at_;
+  Instant sweep_at_, told_at_, check_routes_at_;
   bool has_new_sources_ = false;  // waiting downloads may be able to start
-  bool has_reported_leave_ = false;
   std::optional<Instant> tell_at_, retry_at_;
   bool has_freed_chunks_ = false;  // chunks may be requested that could not be before
 };

@@ -133,9 +133,14 @@ void MemberStates::publish() {
   checks_.touch(s_.id());
 }
 
-void MemberStates::on_call_end() {
-  handover_.on_call_end();
-  checks_.on_call_end();
+void MemberStates::on_call_end() { checks_.on_call_end(); }
+
+void MemberStates::hand_over(Heirs heirs) {
+  for (const Member* const heir : heirs) handover_.offer(*heir);
+}
+
+void MemberStates::on_leave_step(LeaveStep step) {
+  if (step == LeaveStep::claim) handover_.report();
 }
 
 // --- heads ---
@@ -334,7 +339,6 @@ void MemberStates::on_timer() {
   pulls_.on_timer();
   repair_.on_timer();
   departed_.on_timer();
-  handover_.on_timer();
   checks_.on_timer();
 }
 
@@ -343,7 +347,6 @@ std::optional<Instant> MemberStates::next_deadline() const {
   keep_earlier(earliest, pulls_.next_deadline());
   keep_earlier(earliest, repair_.next_deadline());
   keep_earlier(earliest, departed_.next_deadline());
-  keep_earlier(earliest, handover_.next_deadline());
   return earliest;
 }
 

@@ -56,7 +56,11 @@ class MemberStates final : public Service {
   void on_channel_room(const Member& peer) override { server_.resume(peer); }
   void on_channel_closed(const NodeId& peer) override;
   void on_start() override;
-  bool delays_leave() const noexcept override { return handover_.delays_leave(); }
+  bool delays_leave(LeaveStep step) const noexcept override {
+    return step == LeaveStep::claim && handover_.is_unconfirmed();
+  }
+  void hand_over(Heirs heirs) override;
+  void on_leave_step(LeaveStep step) override;
   void on_call_end() override;
   void on_effect(const Effect& effect) override;
   void on_timer() override;

@@ -1,6 +1,5 @@
 #include "services/state/state_handover.h"
 
-#include "membership/parts/sampler.h"
 #include "membership/streams/channels.h"
 
 #include <algorithm>
@@ -61,24 +60,11 @@ bool StateHandover::is_unconfirmed() const noexcept {
   return has_others;
 }
 
-void StateHandover::on_call_end() {
-  if (!s_.leaving || !s_.self->core->core.leaving || std::exchange(has_left_, true) || !is_unconfirmed()) return;
+void StateHandover::report() {
+  if (!is_unconfirmed()) return;
   ++counters_["state_not_handed_over"];
   s_.event(Event::Kind::undeliverable, *s_.self,
            "this node leaves with a state that no staying member has confirmed; start it again to publish that state");
-}
-
-void StateHandover::on_timer() {
-  if (s_.now < ask_at_ || !delays_leave()) return;
-  ask_at_ = s_.now + kAskEvery;
-  if (s_.now >= widen_at_ && asked_.size() < kAskedMax) {
-    widen_at_ = s_.now + kWidenEvery;
-    const auto fits = [this](const Member& m) { return stays(m) && std::ranges::count(asked_, m.id()) == 0; };
-    if (const Member* const drawn = s_.sampler.draw_one(s_.table.all(), fits)) asked_.push_back(drawn->id());
-  }
-  for (const NodeId& id : asked_) {
-    if (const Member* const peer = s_.table.find(id)) offer(*peer);
-  }
 }
 
 }  // namespace quorumor

@@ -50,11 +50,8 @@ bool ViewLeave::is_needed(const Situation& situation) const {
 bool ViewLeave::is_relieved() const { return is_retiring_ && has_begun() && !is_listed_voter() && !lacks_answers(); }
 
 // Named voters keep their vote by design.
-void ViewLeave::warn_if_still_voter(const Situation& situation) {
-  if (has_warned_ || !s_.leaving || view_->voting == Voting::named || !is_listed_voter() || s_.table.size() == 1)
-    return;
-  if (is_needed(situation) && s_.now + 2 * view_timeout(s_.config) < *began_at_ + s_.config.leave_linger) return;
-  has_warned_ = true;
+void ViewLeave::warn_if_still_voter() {
+  if (view_->voting == Voting::named || !is_listed_voter() || s_.table.size() == 1) return;
   s_.event(kViewAlarm, *s_.self,
            "this node could not hand over its vote, and is still a voter of view " + to_string(view_->number) +
                "; the views may need it, so start it again with its directory");
@@ -65,10 +62,9 @@ std::optional<Instant> ViewLeave::advance(const Situation& situation) {
   if (!is_going()) return std::nullopt;
   const bool is_first = !has_begun();
   if (is_first) {
-    began_at_ = s_.now;
+    has_begun_ = true;
     on_view();
   }
-  warn_if_still_voter(situation);
   if (!is_needed(situation) && !(is_first && view_->voting == Voting::named)) return std::nullopt;
   if (s_.now >= ask_at_) {
     ask_at_ = s_.now + view_timeout(s_.config);

@@ -28,7 +28,7 @@ class ViewLeave {
 
   void retire() noexcept { is_retiring_ = true; }
   bool is_going() const noexcept { return s_.leaving || is_retiring_; }
-  bool has_begun() const noexcept { return began_at_.has_value(); }
+  bool has_begun() const noexcept { return has_begun_; }
   void on_view();
   void on_reply(const Member& sender, const ViewNumber& held, const ViewMessage::Reply& reply);
   // Sends the checks that are due, and returns the time of the next.
@@ -37,17 +37,16 @@ class ViewLeave {
   bool is_needed(const Situation& situation) const;
   // A retiring node has lost its vote, and the others no longer need it.
   bool is_relieved() const;
+  void warn_if_still_voter();
 
  private:
   bool is_listed_voter() const;
   bool lacks_answers() const;
-  void warn_if_still_voter(const Situation& situation);
 
   Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsTable, ReadsLeaving, UsesOutputs> s_;
   const ViewPtr& view_;
   ViewOutbox& outbox_;
-  bool is_retiring_ = false, was_voter_ = false, has_warned_ = false;
-  std::optional<Instant> began_at_;
+  bool is_retiring_ = false, has_begun_ = false, was_voter_ = false;
   Instant ask_at_;
   std::set<NodeId> answered_;  // voters that hold a view without this node
 };

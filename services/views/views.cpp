@@ -304,8 +304,12 @@ void Views::advance_readiness() {
 }
 
 // The voters act only on the claim that announces the leave, so the views must not delay that claim.
-bool Views::delays_leave() const noexcept {
-  return s_.self->core->core.leaving && view() && !log_.is_orphaned() && leave_.is_needed(situation());
+bool Views::delays_leave(LeaveStep step) const noexcept {
+  return step == LeaveStep::end && view() && !log_.is_orphaned() && leave_.is_needed(situation());
+}
+
+void Views::on_leave_step(LeaveStep step) {
+  if (step == LeaveStep::end && view() && !log_.is_orphaned()) leave_.warn_if_still_voter();
 }
 
 // --- a new view ---

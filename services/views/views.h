@@ -76,7 +76,8 @@ class Views final : public Service {
   // view.
   void recover_first_view(const Succession& succession);
   void on_gap() override { evidence_.on_gap(); }
-  bool delays_leave() const noexcept override;
+  bool delays_leave(LeaveStep step) const noexcept override;
+  void on_leave_step(LeaveStep step) override;
   void on_call_end() override;
   void on_written(bool on_disk) override;
   std::optional<Instant> next_deadline() const override { return due_; }

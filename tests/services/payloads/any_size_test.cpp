@@ -142,11 +142,39 @@ TEST_CASE("two holders that leave together do not confirm each other's payload")
   lab.world.leave(0);
   lab.world.leave(1);
   lab.world.run_for(1s);
-  CHECK(lab.swarm(1).delays_leave());  // the last offer that it sent before its leave may have released the other
+  CHECK(lab.swarm(1).delays_leave(
+      LeaveStep::claim));  // the last offer that it sent before its leave may have released the other
   lab.world.set_pause(2, false);
   CHECK(lab.gets(2, 1, 2s));
   CHECK(lab.world.run_until([&] { return lab.world.count(Event::Kind::left) == 2; }, 4s));
   CHECK(lab.losses() == 0);
+}
+
+TEST_CASE("a node that has announced its leave takes nothing that it could not hand over") {
+  SizeLab lab(3);
+  lab.world.set_uplink(10'000'000);
+  lab.world.set_reachable([](Site::Index from, Site::Index to) { return from + to != 2; });
+  lab.send_event(0, 200'000);
+  REQUIRE(lab.world.run_until([&] { return lab.count(1, "chunks_received") > 0; }, 1s));
+  lab.world.set_loss(1, 0, sim::World::kAll);  // so the sender does not hear of the leave
+  lab.world.set_loss(1, 2, sim::World::kAll);
+  lab.world.leave(1);
+  lab.send_event(0, 10);
+  lab.world.run_for(2s);
+  CHECK(lab.delivered(1).empty());
+}
+
+TEST_CASE("a leaver hands over the events of an origin that is gone") {
+  SizeLab lab(3);
+  lab.world.set_reachable([](Site::Index from, Site::Index to) { return from != 2 && to != 2; });
+  lab.send_event(0, 10);
+  lab.stop(0);
+  REQUIRE(lab.delivered(1) == lab.sent);
+  REQUIRE(lab.member(2, 1).is_live());
+  lab.world.set_reachable([](Site::Index, Site::Index) { return true; });
+  lab.world.set_loss(1, 2, sim::World::kAll);  // only a stream can bring it
+  lab.world.leave(1);
+  CHECK(lab.gets(2, 1, 1s));
 }
 
 TEST_CASE("a node refutes accusations while it hands over") {
@@ -159,7 +187,7 @@ TEST_CASE("a node refutes accusations while it hands over") {
   REQUIRE(lab.world.run_until([&] { return lab.total(&Counters::accusations_signed) > 0; }, 10s));
   lab.world.set_pause(0, false);
   CHECK(lab.world.run_until([&] { return lab.state(0).counters.refutations > 0; }, 2s));
-  CHECK(lab.swarm(0).delays_leave());
+  CHECK(lab.swarm(0).delays_leave(LeaveStep::claim));
 }
 
 TEST_CASE("a handover that takes too long is reported, and the leave is still announced") {
