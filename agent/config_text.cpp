@@ -52,7 +52,7 @@ constexpr const char* kHandlerExample =
     "# timeout = \"30s\"\n";
 
 constexpr const char* kHealthChecksDoc =
-    "Checks of the services on this machine, a [[health_check]] for each, 16 at most (docs/HEALTH.md). `quorumor "
+    "Checks of the services on this machine, a [[health_check]] for each, 16 at most (docs/guide/health.md). `quorumor "
     "members --healthy NAME` selects by their results on any member. A check has a `name`, and one of `http` (a URL), "
     "`tcp` (HOST:PORT), `command` and `shell`. It passes after `rise` good runs in a row, and fails after `fall` bad "
     "ones. `interval` and `timeout` take 100ms to 1h. SIGHUP applies changes.";
@@ -67,9 +67,9 @@ constexpr const char* kHealthCheckExample =
     "# fall = 3\n";
 
 constexpr const char* kPoolsDoc =
-    "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/SITES.md). A pool has a name, and "
-    "takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings above "
-    "the tables apply to every pool; dir, bind, advertise, join, invitation, root, serf_rpc, read_only_dir and "
+    "Membership in several clusters at once, a [[pool]] for each, 8 at most (docs/guide/sites.md). A pool has a name, "
+    "and takes any setting of a node, also in [pool.tags], [pool.events], [pool.keys] and [pool.bootstrap]. Settings "
+    "above the tables apply to every pool; dir, bind, advertise, join, invitation, root, serf_rpc, read_only_dir and "
     "[[health_check]] apply only to the first.";
 constexpr const char* kPoolsExample =
     "#\n"

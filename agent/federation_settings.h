@@ -1,4 +1,4 @@
-// The [[forward]] and [[accept]] tables of the configuration file (docs/SITES.md). Flags cannot set them.
+// The [[forward]] and [[accept]] tables of the configuration file (docs/guide/sites.md). Flags cannot set them.
 #pragma once
 
 #include "agent/config_file.h"

@@ -56,9 +56,9 @@ constexpr Setting kAgentSettings[] = {
     {"", "name", &AgentSettings::name,
      "The name under which an invitation admits this node. \"\" for the host name, in lower case."},
     {"", kRootSetting, &AgentSettings::root,
-     "The root whose orders may replace this cluster's authority (docs/ROOT.md). It overrides a root that the node has "
-     "learnt. Under a shared secret, only this setting gives a node a root. \"\" for the root that the authority "
-     "names."},
+     "The root whose orders may replace this cluster's authority (docs/guide/root.md). It overrides a root that the "
+     "node has learnt. Under a shared secret, only this setting gives a node a root. \"\" for the root that the "
+     "authority names."},
     {"", kNetworks, &AgentSettings::networks,
      "Ranges of addresses whose machines share a fate, such as one range for each of your sites. When this node "
      "contacts several members at once, it spreads them over these ranges, as it does over zones and networks. In a "

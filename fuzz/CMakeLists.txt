@@ -94,7 +94,7 @@ endif()
 quorumor_program(make_seeds COLD SOURCES seeds LINKS ${fuzz_links})
 set_target_properties(make_seeds PROPERTIES EXCLUDE_FROM_ALL ON)
 
-# The example of docs/FUZZING.md: the bug in an application's parser must be found, within a minute.
+# The example of docs/development/fuzzing.md: the bug in an application's parser must be found, within a minute.
 if(QUORUMOR_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND QUORUMOR_SANITIZE MATCHES address)
   add_executable(fuzz_inventory ${PROJECT_SOURCE_DIR}/examples/fuzz/inventory.cpp)
   target_include_directories(fuzz_inventory PRIVATE ${PROJECT_SOURCE_DIR}/include)

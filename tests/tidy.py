@@ -92,7 +92,7 @@ def check_sizes(path, lines):
 def check_words(path, text):
     for number, line in enumerate(text.split("\n"), 1):
         if re.search(r"\b(TODO|FIXME|XXX|HACK)\b", line) and not path.endswith("tidy.py"):
-            complain(path, number, "unfinished business: finish it, or write it down in docs/LIMITS.md")
+            complain(path, number, "unfinished business: finish it, or write it down in docs/reference/limits.md")
         if re.search(r"(^|[\s\"'(=])/(home|root|Users|work)/", line) and not path.endswith("tidy.py"):
             complain(path, number, "a path of one machine")
 

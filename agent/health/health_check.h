@@ -1,4 +1,5 @@
-// A [[health_check]] of the agent's configuration, and the rule that turns its runs into a status (docs/HEALTH.md).
+// A [[health_check]] of the agent's configuration, and the rule that turns its runs into a status
+// (docs/guide/health.md).
 #pragma once
 
 #include "base/time.h"

@@ -1,5 +1,5 @@
 // The port of --serf-rpc: Serf's RPC protocol over TCP, for the `serf` command and Serf's client libraries
-// (docs/MIGRATING_FROM_SERF.md). Everything runs on the loop's thread.
+// (docs/guide/serf.md). Everything runs on the loop's thread.
 //
 // If all places are taken, a new connection replaces the oldest that is not admitted, so strangers cannot take the
 // place of a client with the key. An attacker can still: read the key on the path, because Serf's protocol has no

@@ -152,7 +152,7 @@ void add_render_command(CLI::App& app, Chosen& chosen) {
   c->add_flag("--show-template", o->show, "Print the template itself, to adapt it")->excludes(out);
   c->footer(
       "Example: quorumor render nginx --healthy web --port 8080 --out web.conf --exec 'nginx -s reload' --dir n1\n"
-      "The file stays as it is while the agent is away, starting or leaving. See docs/RENDER.md.");
+      "The file stays as it is while the agent is away, starting or leaving. See docs/reference/templates.md.");
   run_with(c, o, chosen, render::run);
 }
 

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/MONITORING.md explains how Prometheus gets the metrics.
+# Alert rules for Prometheus. docs/guide/monitoring.md explains how Prometheus gets the metrics.
 # `promtool test rules docs/monitoring/alerts_test.yml` tests them.
 groups:
   - name: quorumor

@@ -3,7 +3,7 @@
 //   embed NODEDIR HOST:PORT --bootstrap            the first node of a new cluster
 //   embed NODEDIR HOST:PORT --join HOST:PORT       any other
 //
-// NODEDIR comes from `quorumor node init` and `quorumor node install` (docs/ADMISSION.md).
+// NODEDIR comes from `quorumor node init` and `quorumor node install` (docs/guide/members.md).
 #include <quorumor/node.h>
 
 #include <iostream>

@@ -1,6 +1,6 @@
 // A load balancer that follows the cluster: members say in the tag `weight` how much work they take, and any member can
 // ask where a request goes. It has a bug on purpose, which no single payload shows: when a member is gone, the sum of
-// weights still includes that member. docs/FUZZING.md shows how a fuzzer finds it.
+// weights still includes that member. docs/development/fuzzing.md shows how a fuzzer finds it.
 #include "quorumor/fuzz.h"
 
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // An application's events: each member tells which packages it has. This parser has a bug on purpose: it believes the
-// lengths that the payload states. docs/FUZZING.md shows how a fuzzer finds it in a second.
+// lengths that the payload states. docs/development/fuzzing.md shows how a fuzzer finds it in a second.
 #include "quorumor/fuzz.h"
 
 #include <map>

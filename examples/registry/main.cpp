@@ -5,7 +5,7 @@
 //   registry NODEDIR HOST:PORT --join HOST:PORT
 //
 // `--serve NAME=COMMAND` offers a shell command, which gets each job on standard input. Any member can send it jobs.
-// NODEDIR comes from `quorumor node init` and `quorumor node install` (docs/ADMISSION.md). Type these commands:
+// NODEDIR comes from `quorumor node init` and `quorumor node install` (docs/guide/members.md). Type these commands:
 //
 //   list SERVICE        prints the instances, least loaded first
 //   run SERVICE FILE    sends the file as a job; the result is written to FILE.out

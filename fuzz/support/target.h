@@ -3,7 +3,7 @@
 //   FUZZ_TARGET(message) { decode(input); }        // in fuzz/message.cpp; `input` is what a stranger or a liar sent
 //
 // Each target is linked into a libFuzzer program of its own (engine.cpp), and all of them into the program `replay`,
-// which runs the corpora as ordinary tests (replay_main.cpp). docs/FUZZING.md says how to add one.
+// which runs the corpora as ordinary tests (replay_main.cpp). docs/development/fuzzing.md says how to add one.
 #pragma once
 
 #include "base/assert.h"

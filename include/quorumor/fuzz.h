@@ -1,6 +1,7 @@
 // Fuzzes what your program makes of other members. A member that was taken over can sign any payload, tag or answer,
 // and can come and go at any moment. There are two harnesses: QUORUMOR_FUZZ_EVENTS for a parser of payloads, and
-// QUORUMOR_FUZZ_CLUSTER (below) for a program with state. docs/FUZZING.md has an example of each. The first:
+// QUORUMOR_FUZZ_CLUSTER (below) for a program with state. docs/development/fuzzing.md has an example of each. The
+// first:
 //
 //   #include "quorumor/fuzz.h"
 //   void on_event(const quorumor::UserEvent& event) { ... }         // yours, or a call of it

@@ -421,7 +421,7 @@ class Node {
   // Tells the other members that this node leaves, and waits for `timeout` at most. Returns true once enough of them
   // know. Must not be called from a callback.
   virtual bool leave(std::chrono::milliseconds timeout = std::chrono::seconds{6}) = 0;
-  // Sends an event to every member: a name as in docs/INPUT.md that does not begin with "quorumor.", a
+  // Sends an event to every member: a name as in docs/reference/input.md that does not begin with "quorumor.", a
   // payload of at most 16 MiB, and for how long members may pass the event on (1 ms to 1 h). More than 512 bytes need
   // protocol-2. Throws Error if this node cannot send the event. Called from a callback, it sends the event after the
   // callback has returned.

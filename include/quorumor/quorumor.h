@@ -1,5 +1,5 @@
 // quorumor for C, and for every language that can call C. Link with `pkg-config --cflags --libs quorumor-c`.
-// docs/C.md has an example. quorumor/node.h describes the same operations in more detail.
+// docs/library/c.md has an example. quorumor/node.h describes the same operations in more detail.
 //
 // Errors. A function that can fail returns a status, and quorumor_last_error has the reason. A pointer result is then
 // NULL. No exception crosses this interface. Pointer arguments must not be NULL unless stated otherwise.

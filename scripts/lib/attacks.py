@@ -1,4 +1,4 @@
-"""docs/ATTACKS.md: every attack that the simulator knows, with and without the defense.
+"""docs/reference/attacks.md: every attack that the simulator knows, with and without the defense.
 
   attacks.py take RAW      takes what quorumor-sim wrote (RAW/NAME.json, RAW/behaviours.txt) into
                            docs/figures/attacks.json, then draws. Attacks that RAW does not have keep their figures
@@ -27,7 +27,7 @@ from figures import DATA, ROOT, rounded, show
 
 SCENARIOS = os.path.join(ROOT, "sim", "scenarios", "attacks")
 FIGURES = os.path.join(DATA, "attacks.json")
-PAGE = os.path.join(ROOT, "docs", "ATTACKS.md")
+PAGE = os.path.join(ROOT, "docs", "reference", "attacks.md")
 PLAIN, OURS = "swim+lifeguard", "quorumor"
 ALWAYS = ["false_deaths", "suspect_share", "messages_sent"]  # what each attack is measured by, whatever it is after
 
@@ -217,7 +217,7 @@ def section(name, scenario, data):
         rows.append(f"| {label(figure)} | {values[0]} | {values[1]} | {test} |")
     runs, lasts = arms.get(OURS, {}).get("runs", 0), re.sub(r"(?<=\d)(?=[a-z])", " ", scenario["duration"])
     how = (f"`quorumor-sim run attacks/{name}`: {scenario['cluster']['nodes']} members, {runs} run{'s' * (runs != 1)} of "
-           f"{lasts} ([scenario](../sim/scenarios/attacks/{name}.toml)).")
+           f"{lasts} ([scenario](../../sim/scenarios/attacks/{name}.toml)).")
     return "\n".join([f"### {name}\n", wrapped(scenario["description"]), verdict(arms), *rows, "",
                       wrapped(against(name, scenario, data)), "", how, ""])
 
@@ -226,7 +226,7 @@ def against(name, scenario, data):
     """What is meant to stop it; a mixture names the attacks that it is made of."""
     used = list(dict.fromkeys(a["behaviour"] for a in scenario["adversary"]))
     if not used:  # its scenario has the action `leak`
-        return "Defense: the root's [succession](protocol/succession.md)."
+        return "Defense: the root's [succession](../protocol/succession.md)."
     if used == [name] and name in data["behaviours"]:
         return f"Defense: {data['behaviours'][name]['against']}."
     alone = {b: f"[{b}](#{b})" if os.path.exists(os.path.join(SCENARIOS, b + ".toml")) else
@@ -308,8 +308,8 @@ def check(program):
     with open(PAGE, encoding="utf-8") as file:
         text = file.read()
     if text != page(dict(data, behaviours=now)):
-        problems.append("docs/ATTACKS.md is out of date; run scripts/reference")
-    print("\n".join(problems) or f"{len(known)} attacks, {len(now)} behaviours: all in docs/ATTACKS.md")
+        problems.append("docs/reference/attacks.md is out of date; run scripts/reference")
+    print("\n".join(problems) or f"{len(known)} attacks, {len(now)} behaviours: all in docs/reference/attacks.md")
     return 1 if problems or len(now) < 30 else 0
 
 

@@ -1,4 +1,4 @@
-"""Builds and runs the fuzz targets. See docs/FUZZING.md.
+"""Builds and runs the fuzz targets. See docs/development/fuzzing.md.
 
   scripts/fuzz --list                          the targets, and what each reads
   scripts/fuzz message files --seconds 600     these two, ten minutes each
@@ -61,7 +61,7 @@ def prepare(options):
 
 def read_arguments():
     parser = argparse.ArgumentParser(prog="scripts/fuzz", description="Fuzzes this project's decoders, files and core.",
-                                     epilog="docs/FUZZING.md is an introduction.")
+                                     epilog="docs/development/fuzzing.md is an introduction.")
     parser.add_argument("target", nargs="*", help="what to fuzz; --list shows all")
     parser.add_argument("--all", action="store_true", help="every target")
     parser.add_argument("--seconds", type=int, default=60, help="CPU seconds for each target (default: 60)")

@@ -130,7 +130,7 @@ def commands(programs: Path) -> str:
 # --- configuration ---
 
 def configuration(programs: Path) -> str:
-    parts = ["[Configure an agent](../CONFIGURATION.md) is an introduction. `quorumor config example` prints these "
+    parts = ["[Configure an agent](agent.md) is an introduction. `quorumor config example` prints these "
              "settings as a file. Values are the defaults of the `lan` preset, or examples where there is no default."]
     rows: list[Row] = []
 
@@ -235,10 +235,10 @@ def http_api(node: Path) -> str:
         table(["Route", "Description"], [[f"`{method} {path}`", text] for method, path, text in routes]),
         "## Response fields",
         "Fields ending in `_ms` are durations in milliseconds. Most counters in the status are also "
-        "[metrics](metrics.md) of the same name. [Concepts](../CONCEPTS.md) explains the terms.",
+        "[metrics](metrics.md) of the same name. [Concepts](../guide/concepts.md) explains the terms.",
         table(["Route", "Fields"], [[f"`{path}`", fields(shape)] for path, shape in shapes.items()]),
         "## Notices",
-        "These are the values of `event` in `/v1/events`. `quorumor events`, [handlers](../EVENTS.md) and the "
+        "These are the values of `event` in `/v1/events`. `quorumor events`, [handlers](../guide/events.md) and the "
         "library's `Notice::kind` use the same names.",
         notices(node)])
 
@@ -246,7 +246,7 @@ def http_api(node: Path) -> str:
 def metrics(node: Path) -> str:
     text = get(node, "/v1/metrics")
     parts = ["`quorumor metrics` and `GET /v1/metrics` print these in Prometheus's text format. "
-             "[Monitoring](../MONITORING.md) explains how to collect them, and which ones to watch."]
+             "[Monitoring](../guide/monitoring.md) explains how to collect them, and which ones to watch."]
     for kind in ("gauge", "counter"):
         rows = []
         for name, about in re.findall(rf"(?m)^# HELP (\w+) ?(.*)\n# TYPE \1 {kind}$", text):
@@ -263,7 +263,8 @@ def metrics(node: Path) -> str:
 
 def scenarios(programs: Path) -> str:
     simulator = programs / "quorumor-sim"
-    parts = ["[Simulate a cluster](../SIMULATOR.md) is an introduction. Durations and shares are strings, such as "
+    parts = ["[Simulate a cluster](../development/simulator.md) is an introduction. Durations and shares are "
+             "strings, such as "
              '`"500ms"` and `"5%"`.']
     for block in output(simulator, "keys").strip().split("\n\n"):
         title, *lines = block.split("\n")
@@ -301,7 +302,7 @@ def decisions() -> str:
         number, _, title = path.read_text().partition("\n")[0].removeprefix("# ").partition(". ")
         rows.append([f"[{number}]({path.name})", title])
     return page("Design decisions", "the titles in docs/adr", [
-        "Each architecture decision record (ADR) gives the reason for one decision. The [protocol](../PROTOCOL.md) "
+        "Each architecture decision record (ADR) gives the reason for one decision. The [protocol](../protocol/README.md) "
         "describes the current behavior.", table(["ADR", "Decision"], rows)])
 
 

@@ -259,8 +259,8 @@ bool Operator::may_restore(Index machine) const {
   return others > 0;
 }
 
-// As docs/RECOVERY.md says: without protocol 3 invitations are closed first, and `votes` is not restored, unless `wipe`
-// says so.
+// As docs/guide/recovery.md says: without protocol 3 invitations are closed first, and `votes` is not restored, unless
+// `wipe` says so.
 void Operator::restore(const Action& action) {
   for (const Index i : choose(action)) {
     const auto backup = backups_.find(i);

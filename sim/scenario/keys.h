@@ -1,5 +1,5 @@
 // Every key of a scenario: its table, what it takes, what it does. The parser, `quorumor-sim keys` and the test that
-// compares docs/SIMULATOR.md with it all read this one table, so that no key is read but not documented.
+// compares docs/development/simulator.md with it all read this one table, so that no key is read but not documented.
 #pragma once
 
 #include "sim/scenario/values.h"

@@ -50,7 +50,7 @@ class Example(support.Case):
         run("cmake", "--build", place.path("build"))
         flags = run("pkg-config", "--cflags", "--libs", "quorumor-c", env=environment).split()
         run("cc", "-Wall", "-Werror", "-xc", "-", *flags, "-o", place.path("page"),
-            input=support.first_block("C.md", "c"))
+            input=support.first_block("library/c.md", "c"))
 
         place.admit("c")
         roster = Path(place.path("roster"))

@@ -36,7 +36,7 @@ class Module(support.Case):
         run("go", "vet", ".", cwd=example, env=environment)
         run("go", "build", "-o", place.path("balancer"), ".", cwd=example, env=environment)
         page = Path(place.path("page.go"))
-        page.write_text(support.first_block("GO.md", "go"))
+        page.write_text(support.first_block("library/go.md", "go"))
         run("go", "vet", page, cwd=example, env=environment)
         self.check_example(place, environment["LD_LIBRARY_PATH"])
 

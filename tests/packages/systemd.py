@@ -3,7 +3,7 @@
 
     systemd.py BASE_SYSTEM DEB [STEP...]
 
-It first deploys three durable machines and an invited one as docs/DEPLOYMENT.md says. Each step in STEPS then starts
+It first deploys three durable machines and an invited one as docs/guide/deploy.md says. Each step in STEPS then starts
 from a healthy cluster and leaves one.
 """
 import os
@@ -65,7 +65,7 @@ class Fleet:
         self.all.append(machine)
         machine.boot()
         shutil.copy(self.package, machine.directory)
-        machine.run(block("DEPLOYMENT", "sh", "apt-get install"))
+        machine.run(block("guide/deploy", "sh", "apt-get install"))
         assert (show(machine, "ActiveState"), show(machine, "UnitFileState")) == ("inactive", "disabled")
         return machine
 
@@ -156,7 +156,7 @@ class Fleet:
         backend.write("/etc/nginx/conf.d/test.conf", "server { listen 8080; return 200 'served\\n'; }\n")
         backend.configure(self.page.durable.text + block("recipes/load-balancer", "toml", "health_check"))
         backend.run("systemctl enable --now nginx; systemctl reload quorumor")
-        web.configure(self.page.invited.text + block("RENDER", "toml", "read_only_dir"))
+        web.configure(self.page.invited.text + block("reference/templates", "toml", "read_only_dir"))
         web.run("systemctl restart quorumor; systemctl enable --now nginx")
         for recipe in ("load-balancer", "dns", "prometheus"):
             web.run(block(f"recipes/{recipe}", "sh", "systemctl enable"))
@@ -229,14 +229,14 @@ class Fleet:
             self.is_healthy()
 
     def replacement(self):
-        """k2 is lost, and a new machine takes its name by docs/ADMISSION.md, "Replace a machine"."""
+        """k2 is lost, and a new machine takes its name by docs/guide/members.md, "Replace a machine"."""
         k1, old, _ = self.durable
         offline = self.page.offline
         old.crash()
         new = self.durable[1] = self.install("k2-new")
         k1.run("cp /var/lib/quorumor/members .")
         k1.give("members", offline)
-        commands = block("ADMISSION", "sh", "--replace").replace("\\\n", "").replace("n2", "k2")
+        commands = block("guide/members", "sh", "--replace").replace("\\\n", "").replace("n2", "k2")
         sign, revoke, rotate = commands.splitlines()
         sign = sign.replace("NODEDIR", "members").replace("HOST:PORT", f"{k1.address}:7947")
         self.page.admit_durable(new, "k2", sign)

@@ -1,6 +1,6 @@
 // What the worst datagram of each kind costs a member of a large cluster: quorumor-datagrams [MEMBERS [EPOCHS]].
 // Three kinds of senders: one without a credential (with or without an epoch's key), an authenticated member that says
-// what nobody has signed, and members that sign what they say. The table is in docs/THREAT_MODEL.md.
+// what nobody has signed, and members that sign what they say. The table is in docs/guide/security.md.
 //
 // A row's figure is the median over its datagrams of the time of the call, signatures, answers and all that follows in
 // the same call included. Each is fresh: whatever the node remembers of the last one does not help.

@@ -10,7 +10,7 @@ Each user page is run as one shell script in an empty directory. The rules:
 * `<!-- saved as FILE -->` before a block: it is saved as that file.
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
-* docs/RECOVERY.md is run by runbook.py, section by section.
+* docs/guide/recovery.md is run by runbook.py, section by section.
 * A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `five`).
 
 After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
@@ -33,14 +33,14 @@ from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
 PROGRAM = ""
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", "..", ".."))
-RUNBOOK = "docs/RECOVERY.md"
-ALONE = ["README.md", "docs/GETTING_STARTED.md", "docs/CONFIGURATION.md", "docs/SIMULATOR.md", "sim/README.md",
-         "docs/SITES.md", "docs/VIEWS.md", "docs/recipes/one-job.md"]
-AT_FIVE = ["docs/ADMISSION.md", "docs/DATA.md", "docs/INVITATIONS.md", "docs/ROOT.md",
-           "docs/DEPLOYMENT.md", "docs/KEYS.md", "docs/EVENTS.md", "docs/MONITORING.md",
-           "docs/TROUBLESHOOTING.md", "docs/HEALTH.md", "docs/RENDER.md", "docs/reference/http-api.md"]
+RUNBOOK = "docs/guide/recovery.md"
+ALONE = ["README.md", "docs/guide/getting-started.md", "docs/reference/agent.md", "docs/development/simulator.md", "sim/README.md",
+         "docs/guide/sites.md", "docs/guide/leader.md", "docs/recipes/one-job.md"]
+AT_FIVE = ["docs/guide/members.md", "docs/guide/data.md", "docs/guide/invitations.md", "docs/guide/root.md",
+           "docs/guide/deploy.md", "docs/guide/keys.md", "docs/guide/events.md", "docs/guide/monitoring.md",
+           "docs/guide/troubleshooting.md", "docs/guide/health.md", "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
-NOT_RUN = ["docs/FUZZING.md", "fuzz/README.md", "docs/ATTACKS.md"]
+NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
 PAGE_MAX, MANUAL_MAX = 12_500, 220_000  # bytes of hand-written pages
@@ -265,7 +265,7 @@ class Documents(unittest.TestCase):
         place.cluster(3)
         os.symlink("n1", place.path("NODEDIR"))
         wait(lambda: all(m["answers"] != "none" for n, m in place.states("n1").items() if n != "n1"), 20)
-        run_page(self, "docs/MIGRATING_FROM_SERF.md", place.root)
+        run_page(self, "docs/guide/serf.md", place.root)
 
     def test_pages_that_need_a_cluster(self):
         # All clusters form first, so that they wait for their crashed members at the same time.
@@ -277,14 +277,14 @@ class Documents(unittest.TestCase):
             place.close()
 
     def test_every_page_with_commands_is_run(self):
-        covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/MIGRATING_FROM_SERF.md", "model/README.md"]
+        covered = ALONE + AT_FIVE + recipes() + NOT_RUN + [RUNBOOK, "docs/guide/serf.md", "model/README.md"]
         self.assertEqual([p for p in pages() if p not in covered and not is_decision(p)
                           and any(b.kind == "run" for b in blocks(p))], [])
 
     def test_configuration_examples_are_valid(self):
         root = self.directory().root
         examples = [(p, b) for p in pages() for b in blocks(p) if b.language == "toml"
-                    and p not in ("docs/SIMULATOR.md", "sim/README.md") and not is_decision(p)]
+                    and p not in ("docs/development/simulator.md", "sim/README.md") and not is_decision(p)]
         self.assertGreater(len(examples), 5)
         for page, block in examples:
             with open(os.path.join(root, "example.toml"), "w", encoding="utf-8") as file:
@@ -365,12 +365,12 @@ class Documents(unittest.TestCase):
                 if not os.path.exists(os.path.join(ROOT, to)) or anchor and anchor not in anchors(to):
                     broken.append(f"{page}: {target}")
         self.assertEqual(broken, [])
-        listed = {to for page, to in linked if page in ("README.md", "docs/PROTOCOL.md", "docs/adr/README.md")}
+        listed = {to for page, to in linked if page in ("README.md", "docs/protocol/README.md", "docs/adr/README.md")}
         self.assertEqual([p for p in pages() if p.startswith("docs/") and p not in listed], [], "no index links to these")
 
     def test_pages_that_the_sources_cite_exist(self):
         """In comments, help texts and messages: paths under docs/, ADR numbers, and sections of the protocol."""
-        sections = set(re.findall(r"^\| (\d+) \|", read("docs/PROTOCOL.md"), re.M))
+        sections = set(re.findall(r"^\| (\d+) \|", read("docs/protocol/README.md"), re.M))
         broken, cited = [], 0
         for name in sorted(self.files()):
             if re.match(r"fuzz/corpus/|tests/compat/\w+/", name) or name.endswith(".patch"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the section "Run under systemd" of docs/DEPLOYMENT.md, with a network namespace and a shell for each machine.
+"""Runs the section "Run under systemd" of docs/guide/deploy.md, with a network namespace and a shell for each machine.
 
     production.py PATH_TO_QUORUMOR
 
@@ -75,7 +75,7 @@ class Page:
 
     def __init__(self, offline):
         self.offline = offline
-        section = [b for b in blocks("docs/DEPLOYMENT.md") if b.section == SECTION and b.language in ("sh", "toml")]
+        section = [b for b in blocks("docs/guide/deploy.md") if b.section == SECTION and b.language in ("sh", "toml")]
         self.durable, self.bootstrap, self.admit, self.start, self.invite, self.invited, self.join, self.check = section
 
     def start_cluster(self, k1):

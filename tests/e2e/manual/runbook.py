@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/RECOVERY.md and the rotation of docs/KEYS.md, command by command, against real agents.
+"""docs/guide/recovery.md and the rotation of docs/guide/keys.md, command by command, against real agents.
 
     runbook.py PATH_TO_QUORUMOR
 
@@ -20,7 +20,7 @@ from agents import Place, end_well_on_signals, wait
 from documents import read, same
 
 PROGRAM = ""
-PAGES = ["docs/RECOVERY.md", "docs/KEYS.md"]
+PAGES = ["docs/guide/recovery.md", "docs/guide/keys.md"]
 
 
 def shown_blocks(section):

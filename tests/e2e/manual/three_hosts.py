@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""The section "Three hosts" of docs/GETTING_STARTED.md, word for word: on three hosts, each a network namespace with a directory and a shell of its own.
+"""The section "Three hosts" of docs/guide/getting-started.md, word for word: on three hosts, each a network namespace
+with a directory and a shell of its own.
 
     three_hosts.py PATH_TO_QUORUMOR
 
@@ -16,7 +17,7 @@ from agents import Place, end_well_on_signals
 from documents import PRELUDE, blocks, same
 from networks import Namespaces, missing_for_namespaces
 
-SECTION = "Three hosts"
+PAGE, SECTION = "docs/guide/getting-started.md", "Three hosts"
 END = "=== done"
 
 
@@ -58,7 +59,7 @@ class Host:
 
 def run_section(hosts):
     first = hosts[0]
-    start, join, look = (b for b in blocks("docs/GETTING_STARTED.md") if b.section == SECTION and b.language == "sh")
+    start, join, look = (b for b in blocks(PAGE) if b.section == SECTION and b.language == "sh")
     first.run(start.text)
     for number, host in enumerate(hosts[1:], 2):
         def here(text, number=number):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Replaces machines of every kind with the three commands of docs/ADMISSION.md, "Replace a machine".
+"""Replaces machines of every kind with the three commands of docs/guide/members.md, "Replace a machine".
 
     replace_machine.py PATH_TO_QUORUMOR [unittest's arguments]
 """
@@ -14,7 +14,7 @@ import unittest
 from agents import Place, end_well_on_signals, wait
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs" / "ADMISSION.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/guide/members.md"
 REVOKED = 3
 
 

@@ -216,7 +216,7 @@ class Dev(Case):
 class Guide(Case):
     def test_the_guide_runs(self):
         documents.PROGRAM = PROGRAM
-        documents.run_page(self, "docs/SITES.md", self.p.root)
+        documents.run_page(self, "docs/guide/sites.md", self.p.root)
 
 
 class Views(Case):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Installs a built tree into an empty prefix and uses it as a stranger would: finds the package, builds examples/embed
 against it, and runs two embedded nodes on loopback until each has seen the other alive and one has left. Then it
-fuzzes examples/fuzz/balancer.cpp, as docs/FUZZING.md says.
+fuzzes examples/fuzz/balancer.cpp, as docs/development/fuzzing.md says.
 
 Usage: install_test.py BUILD_DIRECTORY
 Exits with 0 if all of that worked; else it says what did not.
@@ -94,8 +94,8 @@ def check_headers(prefix):
 
 
 def check_page(quorumor, node):
-    """The commands in docs/LIBRARY.md that ask an embedded node."""
-    page = "docs/LIBRARY.md"
+    """The commands in docs/library/cpp.md that ask an embedded node."""
+    page = "docs/library/cpp.md"
     (block,) = [b for b in documents.blocks(page) if b.kind == "not run" and "examples/embed" in b.about]
     printed = run("sh", "-ec", block.text.replace("/var/lib/myapp/quorumor", str(node)),
                   env=dict(os.environ, PATH=f"{quorumor.parent}:{os.environ['PATH']}"))

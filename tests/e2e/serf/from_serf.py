@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What docs/MIGRATING_FROM_SERF.md promises to people who come from Serf.
+"""What docs/guide/serf.md promises to people who come from Serf.
 
     from_serf.py PATH_TO_QUORUMOR
 
@@ -24,7 +24,7 @@ import time
 from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
 from documents import read
 
-PAGE = "docs/MIGRATING_FROM_SERF.md"
+PAGE = "docs/guide/serf.md"
 NAMES = ("n1", "n2", "n3", "n4")
 SCRIPT = r"""#!/bin/sh
 to=OUT/$SERF_EVENT$SERF_USER_EVENT$SERF_QUERY_NAME
