@@ -275,7 +275,7 @@ std::string Setting::takes() const {
   const auto words = words_of(key_);
   if (!words.empty()) return listed(words);
   const auto* cluster = std::get_if<Cluster>(&member_);
-  if (cluster == nullptr && key_ == "passphrase_credential") return "a name";
+  if (cluster == nullptr && (key_ == "name" || key_ == "passphrase_credential")) return "a name";
   if (cluster == nullptr) return key_ == "advertise" || key_ == kHttp || key_ == kSerfRpc ? "an address" : "a path";
   if (*cluster == Cluster::beta) return "a fraction from 0 to 0.333333, with at most 6 decimals";
   if (*cluster == Cluster::protocol) return "1, 2 or 3";

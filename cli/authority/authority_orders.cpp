@@ -160,12 +160,12 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c = group->add_subcommand("enable", "Sign an order that switches on features for the whole cluster");
   o = std::make_shared<VerdictOptions>();
   c->add_option("FEATURE", o->features,
-                "The features to switch on: protocol-2; after that event-rate-200, event-rate-1000 or event-rate-2000, "
-                "which allow all members together that many events a second; the highest rate counts; post-quantum, "
-                "which needs OpenSSL 3.5 on every member")
+                "The features to switch on: protocol-2; protocol-3, which includes protocol-2; post-quantum, which "
+                "needs OpenSSL 3.5 on every member; event-rate-200, event-rate-1000 or event-rate-2000. A rate needs "
+                "protocol-2, and allows all members together that many events a second. The highest rate counts")
       ->required();
   add_places(c, *o);
-  c->footer("Example:\n  quorumor authority enable protocol-2 --authority ~/authority --out protocol-2.order");
+  c->footer("Example:\n  quorumor authority enable protocol-3 --authority ~/authority --out protocol-3.order");
   run_with(c, o, chosen, sign_enable);
 }
 
