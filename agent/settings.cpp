@@ -56,7 +56,7 @@ constexpr Setting kAgentSettings[] = {
     {"", "name", &AgentSettings::name,
      "The name under which an invitation admits this node. \"\" for the host name, in lower case."},
     {"", kRootSetting, &AgentSettings::root,
-     "The root whose orders may replace this cluster's authority (docs/guide/root.md). It overrides a root that the "
+     "The root whose orders may replace this cluster's authority (docs/guide/keys.md). It overrides a root that the "
      "node has learnt. Under a shared secret, only this setting gives a node a root. \"\" for the root that the "
      "authority names."},
     {"", kNetworks, &AgentSettings::networks,

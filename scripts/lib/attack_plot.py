@@ -1,4 +1,4 @@
-"""The plot of docs/reference/attacks.md: a small panel for each attack, with what honest members think of one another."""
+"""The plot of docs/reference/attacks.md: a panel for each attack, with what honest members think of one another."""
 from figures import COLOURS, escape
 
 COLUMNS, SAMPLES = 3, 60

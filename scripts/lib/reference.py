@@ -130,7 +130,7 @@ def commands(programs: Path) -> str:
 # --- configuration ---
 
 def configuration(programs: Path) -> str:
-    parts = ["[Configure an agent](agent.md) is an introduction. `quorumor config example` prints these "
+    parts = ["[The agent](agent.md) is an introduction. `quorumor config example` prints these "
              "settings as a file. Values are the defaults of the `lan` preset, or examples where there is no default."]
     rows: list[Row] = []
 

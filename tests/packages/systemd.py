@@ -156,7 +156,7 @@ class Fleet:
         backend.write("/etc/nginx/conf.d/test.conf", "server { listen 8080; return 200 'served\\n'; }\n")
         backend.configure(self.page.durable.text + block("recipes/load-balancer", "toml", "health_check"))
         backend.run("systemctl enable --now nginx; systemctl reload quorumor")
-        web.configure(self.page.invited.text + block("reference/templates", "toml", "read_only_dir"))
+        web.configure(self.page.invited.text + block("guide/health", "toml", "read_only_dir"))
         web.run("systemctl restart quorumor; systemctl enable --now nginx")
         for recipe in ("load-balancer", "dns", "prometheus"):
             web.run(block(f"recipes/{recipe}", "sh", "systemctl enable"))

@@ -16,7 +16,7 @@ from agents import Place, free_port, wait
 
 PROGRAM = ""
 ROOT = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", ".."))
-REVOKED, CLONED = 3, 4  # exit codes that RestartPreventExitStatus= names in docs/guide/deploy.md
+REVOKED, CLONED = 3, 4  # exit codes that RestartPreventExitStatus= names in docs/reference/agent.md
 
 
 class Supervised(unittest.TestCase):

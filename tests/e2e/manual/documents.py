@@ -10,7 +10,7 @@ Each user page is run as one shell script in an empty directory. The rules:
 * `<!-- saved as FILE -->` before a block: it is saved as that file.
 * `<!-- not run: REASON -->` before an `sh` block: it is not run. Its commands are still checked, as are all commands in
   units and in the running text of every page: the program, its subcommand and each option exist.
-* docs/guide/recovery.md is run by runbook.py, section by section.
+* docs/guide/recovery.md is run by runbook.py, section by section. So are blocks whose REASON names that script.
 * A page in docs/recipes/ needs no entry here. Unless it is in ALONE, it runs at a cluster of five (see `five`).
 
 After a block that starts agents (`&`) the test waits until these see one another. Other background commands are not
@@ -33,17 +33,28 @@ from agents import Place, die_with_parent, end_well_on_signals, free_port, wait
 PROGRAM = ""
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.abspath(os.path.join(HERE, "..", "..", ".."))
+
+
+def guides(*names):
+    return [f"docs/guide/{name}.md" for name in names]
+
+
 RUNBOOK = "docs/guide/recovery.md"
-ALONE = ["README.md", "docs/guide/getting-started.md", "docs/reference/agent.md", "docs/development/simulator.md", "sim/README.md",
-         "docs/guide/sites.md", "docs/guide/leader.md", "docs/recipes/one-job.md"]
-AT_FIVE = ["docs/guide/members.md", "docs/guide/data.md", "docs/guide/invitations.md", "docs/guide/root.md",
-           "docs/guide/deploy.md", "docs/guide/keys.md", "docs/guide/events.md", "docs/guide/monitoring.md",
-           "docs/guide/troubleshooting.md", "docs/guide/health.md", "docs/reference/templates.md", "docs/reference/http-api.md"]
+ALONE = ["README.md", *guides("getting-started", "sites", "leader"), "docs/reference/agent.md",
+         "docs/development/simulator.md", "sim/README.md", "docs/recipes/one-job.md"]
+AT_FIVE = [*guides("members", "keys", "data", "events", "monitoring", "troubleshooting", "health", "older-clusters"),
+           "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
-PAGE_MAX, MANUAL_MAX = 12_500, 220_000  # bytes of hand-written pages
+# What a reader needs to evaluate, deploy and operate a cluster.
+BEFORE_PRODUCTION = ["README.md", *guides("getting-started", "concepts", "security", "deploy", "containers", "networks",
+                                          "members", "keys", "monitoring", "routine", "recovery")]
+PAGE_BYTES_MAX = 12_500
+BEFORE_PRODUCTION_WORDS_MAX = 8_000
+GUIDE_WORDS_MAX = 20_000  # all hand-written pages in docs/, except the next
+REFERENCE_WORDS_MAX = 53_915  # the hand-written pages in docs/reference/ and docs/protocol/
 SECONDS = 300  # for one page
 
 # Agents end with the shell that started them, however that ends; `settle N` waits until N agents see one another.
@@ -303,14 +314,12 @@ class Documents(unittest.TestCase):
         return place
 
     def test_the_runbook_has_a_test_for_each_section(self):
-        text = read(RUNBOOK)
         with open(os.path.join(HERE, "runbook.py"), encoding="utf-8") as file:
             tests = file.read()
-        sections = [s.split("\n")[0] for s in re.split(r"^## ", text, flags=re.M)[1:] if "```sh" in s]
+        sections = {b.section for p in pages() for b in blocks(p)
+                    if b.language == "sh" and (p == RUNBOOK or "runbook.py" in (b.about or ""))}
         self.assertGreater(len(sections), 5)
-        # These need two clusters of one authority; keys.py runs their commands.
-        missing = [s for s in sections if f'"{s}"' not in tests and s != "Two nodes were bootstrapped"]
-        self.assertEqual(missing, [])
+        self.assertEqual([s for s in sections if f'"{s}"' not in tests], [])
 
     def test_commands_exist(self):
         known, wrong, checked = Help(), [], 0
@@ -386,11 +395,16 @@ class Documents(unittest.TestCase):
         self.assertEqual(broken, [])
 
     def test_sizes(self):
-        """Generated pages and ADRs have no limit. The protocol's and the folders' pages are not in the total."""
-        sizes = {p: len(read(p).encode()) for p in pages() if not is_decision(p) and not read(p).startswith("<!-- Generated")}
-        self.assertEqual({p: size for p, size in sizes.items() if size > PAGE_MAX}, {})
-        manual = [p for p in sizes if not p.lower().startswith("docs/protocol") and p not in FOLDER_PAGES]
-        self.assertLessEqual(sum(sizes[p] for p in manual), MANUAL_MAX)
+        """Generated pages and ADRs have no limit. Words are counted as by `wc -w`, with commands and table bars."""
+        texts = {p: read(p) for p in pages() if not is_decision(p) and not read(p).startswith("<!-- Generated")}
+        self.assertEqual([p for p, text in texts.items() if len(text.encode()) > PAGE_BYTES_MAX], [])
+        reference = [p for p in texts if p.startswith(("docs/reference/", "docs/protocol/"))]
+        others = [p for p in texts if p.startswith("docs/") and p not in reference]
+        for name, group, words_max in (("before production", BEFORE_PRODUCTION, BEFORE_PRODUCTION_WORDS_MAX),
+                                       ("guides and recipes", others, GUIDE_WORDS_MAX),
+                                       ("reference and protocol", reference, REFERENCE_WORDS_MAX)):
+            with self.subTest(name):
+                self.assertLessEqual(sum(len(texts[p].split()) for p in group), words_max)
 
 
 if __name__ == "__main__":

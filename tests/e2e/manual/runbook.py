@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/guide/recovery.md and the rotation of docs/guide/keys.md, command by command, against real agents.
+"""docs/guide/recovery.md and the other guides' procedures for keys, command by command, against real agents.
 
     runbook.py PATH_TO_QUORUMOR
 
@@ -17,10 +17,10 @@ import sys
 import unittest
 
 from agents import Place, end_well_on_signals, wait
-from documents import read, same
+from documents import guides, read, same
 
 PROGRAM = ""
-PAGES = ["docs/guide/recovery.md", "docs/guide/keys.md"]
+PAGES = guides("recovery", "keys", "rotation-problems", "older-clusters")
 
 
 def shown_blocks(section):
@@ -98,15 +98,15 @@ class Runbook(unittest.TestCase):
 
     def test_rotating(self):
         names = self.form(3)
-        self.assertEqual(self.run_all("Rotate the cluster key", self.places()), 3)
-        wait(lambda: all(self.newest(n) == 3 for n in names), 5)
+        self.assertEqual(self.run_all("Rotate the cluster key", self.places()), 2)
+        wait(lambda: all(self.newest(n) == 2 for n in names), 5)
 
     def test_a_stolen_node_in_one_step(self):
         names = self.form(5)
         self.settle()
-        evict = commands("A stolen node")[0]
+        evict = commands("A stolen node")[-1]
         self.assertEqual(evict[1], "evict")
-        self.expect_shown(shown_blocks("A stolen node")[0][1], self.place.run(*self.fill(evict, self.places())), self.places())
+        self.expect_shown(shown_blocks("A stolen node")[-1][1], self.place.run(*self.fill(evict, self.places())), self.places())
         wait(lambda: all(self.place.states(n)["n5"]["state"] == "evicted" for n in names[:4]), 2)
         wait(lambda: all(self.newest(n) == 2 for n in names[:4]), 5)
 
@@ -199,17 +199,26 @@ class Runbook(unittest.TestCase):
     def test_a_lost_authority_key_with_a_backup(self):
         names = self.form(3)[:2]
         p, places = self.place, self.sealed_places()
-        prepared, restored = blocks(self.LOST)[:2]
-        self.run_block(prepared, places)
+        restored = blocks(self.LOST)[0]
+        self.run_all("Back up the authority", places)
         p.run("authority", "revoke", "n3", "--reason", "lost", "--authority", p.path("authority"), "--out", p.path("o"))
         p.run("revoke", p.path("o"), "--dir", p.path("n1"))
         wait(lambda: p.states("n1")["n3"]["state"] == "evicted", 5)
-        wait(lambda: os.path.exists(p.path("n1") + "/verdicts"), 5)
+        wait(lambda: os.path.exists(p.path("n1") + "/verdicts") and p.has_stored_members("n1", 1), 30)
         shutil.rmtree(p.path("authority"))
         self.run_block(restored, places)
         done = p.call("authority", "admit", "--authority", p.path("authority-restored"), "--renew", "n3", "--out", p.path("c"))
         self.assertEqual(done.returncode, 1, done)  # its revocation came after the backup
         self.assertIn("--pardon", done.stderr)
+
+        # An offline authority learns the same from copies of two files.
+        offline = {**places, "authority-restored": p.path("offline")}
+        self.run_block(restored[:1], offline)
+        for file in ("members", "verdicts"):
+            self.run_block(restored[1:], {**offline, "NODEDIR": shutil.copy(p.path(f"n1/{file}"), p.root)})
+        done = p.call("authority", "admit", "--authority", p.path("offline"), "--renew", "n3", "--out", p.path("c"))
+        self.assertIn("--pardon", done.stderr)
+
         p.run("authority", "admit", "--authority", p.path("authority-restored"), "--renew", "n2", "--out", p.path("b"))
         p.run("node", "renew", "--dir", p.path("n2"), p.path("b"))
         wait(lambda: p.all_alive(names), 20)
@@ -220,7 +229,7 @@ class Runbook(unittest.TestCase):
         p.run("node", "init", "--dir", p.path("n4"))
         token = json.loads(p.run("node", "show", "--dir", p.path("n4"), "--json"))["request"]
         places = self.sealed_places(**{"NODEDIR-4": p.path("n4"), "NODEDIR-2": p.path("n2"), "TOKEN": token})
-        prepared, taken_over = blocks(self.LOST)[0], blocks(self.LOST)[2]
+        prepared, taken_over = blocks("Standby authorities")
         self.run_block(prepared, places)
         cluster = p.ask("n1", "status")["cluster"]
         before = {n: p.ask(n, "status")["serial"] for n in names}
@@ -276,10 +285,10 @@ class Runbook(unittest.TestCase):
         p = self.place
         wait(lambda: all((p.ask(name, "term") or {}).get("number") == 2 for name in names) and p.all_alive(names), 40)
 
-    def test_a_lost_authority_key_with_neither(self):
+    def test_a_lost_authority_key_with_a_root(self):
         names, places = self.form_with_root()
         shutil.rmtree(self.place.path("authority"))
-        self.run_block(blocks(self.LOST)[3] + blocks("A leaked authority key")[0][1:], places)
+        self.run_block(blocks(self.LOST)[1] + blocks("Replace the authority")[0][1:], places)
         self.expect_term_2(names)
 
     def test_a_leaked_authority_key(self):
