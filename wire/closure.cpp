@@ -1,7 +1,7 @@
 #include "wire/closure.h"
 
 #include "base/assert.h"
-#include "base/codec.h"
+#include "base/layout.h"
 
 #include <algorithm>
 #include <functional>
@@ -10,6 +10,7 @@ namespace quorumor {
 namespace {
 
 constexpr std::uint8_t kClosureVersion = 2;
+constexpr std::size_t kClosureHead = kClosureContentMax - kClosureKeptMax * sizeof(AdmissionDigest);  // with the count
 
 }  // namespace
 
@@ -25,34 +26,15 @@ bool is_valid(const Closure& c) noexcept {
 
 ByteVector encode_closure(const Closure& c) {
   QUORUMOR_ASSERT(is_valid(c));
-  ByteArray<kClosureContentMax> buffer{};
-  Writer out(buffer);
-  out.u8(kClosureVersion);
-  out.raw(c.invitation);
-  out.u16(c.first);
-  out.u16(c.end);
-  out.i64(unix_millis(c.at));
-  out.u8(static_cast<std::uint8_t>(c.kept.size()));
-  for (const AdmissionDigest& digest : c.kept) out.raw(digest);
-  return to_vector(out.finish());
+  return write_layout<kClosureContentMax>(kClosureVersion, c);
 }
 
 Result<Closure, RecordError> decode_closure(Bytes content) {
-  Reader in(content);
-  const std::uint8_t version = in.u8();
+  if (content.size() < kClosureHead || content.front() != std::byte{kClosureVersion}) return RecordError::malformed;
+  const auto count = std::to_integer<std::size_t>(content[kClosureHead - 1]);
+  if (content.size() != kClosureHead + count * sizeof(AdmissionDigest)) return RecordError::malformed;
   Closure out;
-  out.invitation = in.array<32>();
-  out.first = in.u16();
-  out.end = in.u16();
-  const std::int64_t at = in.i64();
-  const std::size_t count = in.u8();
-  if (in.failed() || version != kClosureVersion || in.left() != count * sizeof(AdmissionDigest)) {
-    return RecordError::malformed;
-  }
-  if (at < 0 || at > unix_millis(kRecordTimeMax)) return RecordError::bad_value;
-  out.at = wall_from_millis(at);
-  for (std::size_t i = 0; i < count; ++i) out.kept.push_back(in.array<16>());
-  if (!is_valid(out)) return RecordError::bad_value;
+  if (read_layout(content, kClosureVersion, out) != LayoutFit::exact || !is_valid(out)) return RecordError::bad_value;
   return out;
 }
 

@@ -33,6 +33,13 @@ struct Closure {
   }
   bool voids(const Admitted& admitted) const noexcept;
   friend bool operator==(const Closure&, const Closure&) = default;
+  static void layout(auto& c, auto& field) {
+    field("invitation", c.invitation);
+    field("first", c.first);
+    field("end", c.end);
+    field("at", c.at);
+    field("kept", c.kept, kClosureKeptMax);
+  }
 };
 
 bool is_valid(const Closure& closure) noexcept;

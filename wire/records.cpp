@@ -1,6 +1,7 @@
 #include "wire/records.h"
 
 #include "base/assert.h"
+#include "base/layout.h"
 #include "crypto/identity/invitation.h"
 #include "wire/event_names.h"
 #include "wire/fields.h"
@@ -13,11 +14,25 @@ namespace {
 
 bool is_valid_time(WallTime at) noexcept { return at >= WallTime{} && at <= kRecordTimeMax; }
 
-// What every encoder ends with: a valid value always fits, so anything else is our own mistake.
-ByteVector finish(const Writer& out) {
-  QUORUMOR_ASSERT(!out.failed());
-  return to_vector(out.finish());
+template <std::size_t SizeMax>
+ByteVector encode_valid(const auto& record, std::uint8_t version = kRecordVersion) {
+  QUORUMOR_ASSERT(is_valid(record));
+  return write_layout<SizeMax>(version, record);
 }
+
+template <class Record>
+Result<Record, RecordError> decode_valid(Bytes content) {
+  Record record;
+  const LayoutFit fit = read_layout(content, kRecordVersion, record);
+  if (fit == LayoutFit::malformed) return RecordError::malformed;
+  if (fit == LayoutFit::bad_value || !is_valid(record)) return RecordError::bad_value;
+  return record;
+}
+
+// An event header whose name still lies in the content, so that a malformed one allocates nothing.
+struct EventInPlace : EventHeader {
+  std::string_view name;
+};
 
 }  // namespace
 
@@ -40,52 +55,9 @@ bool is_valid(const Accusation& a) noexcept {
   return true;
 }
 
-ByteVector encode_accusation(const Accusation& a) {
-  QUORUMOR_ASSERT(is_valid(a));
-  ByteArray<kAccusationContentMax> buffer;
-  Writer out(buffer);
-  out.u8(kRecordVersion);
-  out.raw(a.accuser);
-  out.u64(a.serial.value);
-  out.u64(a.generation.value);
-  out.u8(static_cast<std::uint8_t>(a.epochs.size()));
-  for (const Epoch epoch : a.epochs) out.u64(epoch.value);
-  out.u8(static_cast<std::uint8_t>(a.subjects.size()));
-  for (const AccusedSubject& subject : a.subjects) {
-    out.raw(subject.id);
-    out.u64(subject.generation.value);
-    out.u64(subject.incarnation.value);
-  }
-  return finish(out);
-}
+ByteVector encode_accusation(const Accusation& a) { return encode_valid<kAccusationContentMax>(a); }
 
-Result<Accusation, RecordError> decode_accusation(Bytes content) {
-  Reader in(content);
-  Accusation a;
-  const std::uint8_t version = in.u8();
-  a.accuser = in.array<16>();
-  a.serial.value = in.u64();
-  a.generation.value = in.u64();
-  const std::size_t epochs = in.u8();
-  if (in.failed()) return RecordError::malformed;
-  if (version != kRecordVersion || epochs > limits::kAccusationEpochs) return RecordError::bad_value;
-  a.epochs.reserve(epochs);
-  for (std::size_t i = 0; i < epochs; ++i) a.epochs.push_back(Epoch{in.u64()});
-  const std::size_t subjects = in.u8();
-  if (in.failed()) return RecordError::malformed;
-  if (subjects > limits::kAccusedSubjects) return RecordError::bad_value;
-  a.subjects.reserve(subjects);
-  for (std::size_t i = 0; i < subjects; ++i) {
-    AccusedSubject subject;
-    subject.id = in.array<16>();
-    subject.generation.value = in.u64();
-    subject.incarnation.value = in.u64();
-    a.subjects.push_back(subject);
-  }
-  if (!in.finish()) return RecordError::malformed;
-  if (!is_valid(a)) return RecordError::bad_value;
-  return a;
-}
+Result<Accusation, RecordError> decode_accusation(Bytes content) { return decode_valid<Accusation>(content); }
 
 // --- what the authority signs ----------------------------------------------------------------------------------
 
@@ -96,57 +68,15 @@ bool is_valid_reason(std::string_view text) noexcept {
 
 bool is_valid(const Revocation& r) noexcept { return is_valid_time(r.at) && is_valid_reason(r.reason); }
 
-ByteVector encode_revocation(const Revocation& r) {
-  QUORUMOR_ASSERT(is_valid(r));
-  ByteArray<kRevocationContentMax> buffer;
-  Writer out(buffer);
-  out.u8(kRecordVersion);
-  out.raw(r.id);
-  out.u64(r.serial.value);
-  out.i64(unix_millis(r.at));
-  out.bytes8(as_bytes(r.reason));
-  return finish(out);
-}
+ByteVector encode_revocation(const Revocation& r) { return encode_valid<kRevocationContentMax>(r); }
 
-Result<Revocation, RecordError> decode_revocation(Bytes content) {
-  Reader in(content);
-  Revocation r;
-  const std::uint8_t version = in.u8();
-  r.id = in.array<16>();
-  r.serial.value = in.u64();
-  r.at = wall_from_millis(in.i64());
-  const Bytes reason = in.bytes8();
-  if (!in.finish()) return RecordError::malformed;
-  if (version != kRecordVersion) return RecordError::bad_value;
-  r.reason = as_text(reason);  // at most 255 bytes
-  if (!is_valid(r)) return RecordError::bad_value;
-  return r;
-}
+Result<Revocation, RecordError> decode_revocation(Bytes content) { return decode_valid<Revocation>(content); }
 
 bool is_valid(const ForceLeave& f) noexcept { return is_valid_time(f.at); }
 
-ByteVector encode_force_leave(const ForceLeave& f) {
-  QUORUMOR_ASSERT(is_valid(f));
-  ByteArray<kForceLeaveContent> buffer;
-  Writer out(buffer);
-  out.u8(kRecordVersion);
-  out.raw(f.id);
-  out.u64(f.generation.value);
-  out.i64(unix_millis(f.at));
-  return finish(out);
-}
+ByteVector encode_force_leave(const ForceLeave& f) { return encode_valid<kForceLeaveContent>(f); }
 
-Result<ForceLeave, RecordError> decode_force_leave(Bytes content) {
-  Reader in(content);
-  ForceLeave f;
-  const std::uint8_t version = in.u8();
-  f.id = in.array<16>();
-  f.generation.value = in.u64();
-  f.at = wall_from_millis(in.i64());
-  if (!in.finish()) return RecordError::malformed;
-  if (version != kRecordVersion || !is_valid(f)) return RecordError::bad_value;
-  return f;
-}
+Result<ForceLeave, RecordError> decode_force_leave(Bytes content) { return decode_valid<ForceLeave>(content); }
 
 // --- feature order ---------------------------------------------------------------------------------------------
 
@@ -159,27 +89,14 @@ bool is_valid(const FeatureOrder& o) noexcept {
   return o.features != 0 && is_valid_time(o.at) && skipped_fields(o).has_value();
 }
 
-ByteVector encode_feature_order(const FeatureOrder& o) {
-  QUORUMOR_ASSERT(is_valid(o));
-  ByteArray<kFeatureOrderContentMax> buffer;
-  Writer out(buffer);
-  out.u8(kRecordVersion);
-  out.u32(o.features);
-  out.i64(unix_millis(o.at));
-  out.raw(o.fields);
-  return finish(out);
-}
+ByteVector encode_feature_order(const FeatureOrder& o) { return encode_valid<kFeatureOrderContentMax>(o); }
 
 Result<FeatureOrder, RecordError> decode_feature_order(Bytes content) {
   if (!content_size(RumorKind::features).contains(content.size())) return RecordError::malformed;
-  Reader in(content);
   FeatureOrder o;
-  const std::uint8_t version = in.u8();
-  o.features = in.u32();
-  o.at = wall_from_millis(in.i64());
-  o.fields = to_vector(in.raw(in.left()));
+  const LayoutFit fit = read_layout(content, kRecordVersion, o);
   if (!skipped_fields(o)) return RecordError::malformed;
-  if (version != kRecordVersion || !is_valid(o)) return RecordError::bad_value;
+  if (fit != LayoutFit::exact || !is_valid(o)) return RecordError::bad_value;
   return o;
 }
 
@@ -195,43 +112,18 @@ bool is_valid(const EventHeader& e) noexcept {
 }
 
 ByteVector encode_event(const EventHeader& e) {
-  QUORUMOR_ASSERT(is_valid(e));
-  ByteArray<kEventContentMax> buffer;
-  Writer out(buffer);
-  out.u8(e.is_large ? kLargeEventVersion : kRecordVersion);
-  out.raw(e.origin);
-  out.u64(e.serial.value);
-  out.u64(e.generation.value);
-  out.u64(e.sequence.value);
-  out.i64(unix_millis(e.at));
-  out.u32(static_cast<std::uint32_t>(e.ttl.count()));
-  out.u8(static_cast<std::uint8_t>(e.policy));
-  out.bytes8(as_bytes(e.name));
-  out.u16(e.payload_size);
-  out.raw(e.payload_digest);
-  return finish(out);
+  return encode_valid<kEventContentMax>(e, e.is_large ? kLargeEventVersion : kRecordVersion);
 }
 
 Result<EventHeader, RecordError> decode_event(Bytes content) {
-  Reader in(content);
-  EventHeader e;
-  const std::uint8_t version = in.u8();
-  e.origin = in.array<16>();
-  e.serial.value = in.u64();
-  e.generation.value = in.u64();
-  e.sequence.value = in.u64();
-  e.at = wall_from_millis(in.i64());
-  e.ttl = std::chrono::milliseconds{in.u32()};
-  e.policy = static_cast<EventPolicy>(in.u8());
-  const Bytes name = in.bytes8();
-  e.payload_size = in.u16();
-  e.payload_digest = in.array<32>();
-  if (!in.finish()) return RecordError::malformed;
-  e.is_large = version == kLargeEventVersion;
-  if (version != kRecordVersion && !e.is_large) return RecordError::bad_value;
-  e.name = as_text(name);  // at most 255 bytes
+  EventInPlace read;
+  EventHeader& e = read;
+  e.is_large = !content.empty() && content.front() == std::byte{kLargeEventVersion};
+  const LayoutFit fit = read_layout(content, e.is_large ? kLargeEventVersion : kRecordVersion, read);
+  if (fit != LayoutFit::exact) return fit == LayoutFit::malformed ? RecordError::malformed : RecordError::bad_value;
+  e.name = read.name;  // at most 255 bytes
   if (!is_valid(e)) return RecordError::bad_value;
-  return e;
+  return std::move(e);
 }
 
 // --- proof -----------------------------------------------------------------------------------------------------
@@ -264,7 +156,8 @@ ByteVector encode_proof(const Proof& p) {
   out.bytes16(p.first);
   out.bytes16(p.second);
   out.bytes16(p.credential);
-  return finish(out);
+  QUORUMOR_ASSERT(!out.failed());
+  return to_vector(out.finish());
 }
 
 Result<Proof, RecordError> decode_proof(Bytes content) {

@@ -1,5 +1,5 @@
 // The other signed contents that rumors carry. Each names its signer and the credential serial that it is
-// signed under; layouts are little-endian and exact (base/codec.h), ranges are checked here, signatures are not.
+// signed under; layouts are little-endian and exact (base/layout.h), ranges are checked here, signatures are not.
 //
 // Accusation   version u8 = 1 | accuser 16 | serial u64 | generation u64 | epoch count u8 (1..4) | epoch u64 ...
 //              (ascending, distinct) | subject count u8 (1..24) | {id 16 | generation u64 | incarnation u64} ...
@@ -125,6 +125,11 @@ struct AccusedSubject {
   Generation generation;
   Incarnation incarnation;
   friend auto operator<=>(const AccusedSubject&, const AccusedSubject&) = default;
+  static void layout(auto& s, auto& field) {
+    field("id", s.id);
+    field("generation", s.generation);
+    field("incarnation", s.incarnation);
+  }
 };
 
 struct Accusation {
@@ -134,6 +139,13 @@ struct Accusation {
   std::vector<Epoch> epochs;
   std::vector<AccusedSubject> subjects;
   friend bool operator==(const Accusation&, const Accusation&) = default;
+  static void layout(auto& a, auto& field) {
+    field("accuser", a.accuser);
+    field("serial", a.serial);
+    field("generation", a.generation);
+    field("epochs", a.epochs, limits::kAccusationEpochs);
+    field("subjects", a.subjects, limits::kAccusedSubjects);
+  }
 };
 
 struct Revocation {
@@ -142,6 +154,12 @@ struct Revocation {
   WallTime at;
   std::string reason;
   friend bool operator==(const Revocation&, const Revocation&) = default;
+  static void layout(auto& r, auto& field) {
+    field("id", r.id);
+    field("serial", r.serial);
+    field("at", r.at);
+    field("reason", r.reason);
+  }
 };
 
 struct ForceLeave {
@@ -149,6 +167,11 @@ struct ForceLeave {
   Generation generation;
   WallTime at;
   friend bool operator==(const ForceLeave&, const ForceLeave&) = default;
+  static void layout(auto& f, auto& field) {
+    field("id", f.id);
+    field("generation", f.generation);
+    field("at", f.at);
+  }
 };
 
 // Switches features on for the whole cluster. Orders add up: none switches a feature off.
@@ -157,6 +180,11 @@ struct FeatureOrder {
   WallTime at;
   ByteVector fields{};  // encoded
   friend bool operator==(const FeatureOrder&, const FeatureOrder&) = default;
+  static void layout(auto& o, auto& field) {
+    field("features", o.features);
+    field("at", o.at);
+    field("unknown_fields", o.fields);
+  }
 };
 // The number of the order's fields, none of which this release knows. Empty if they are not valid.
 std::optional<std::size_t> skipped_fields(const FeatureOrder& o) noexcept;
@@ -180,6 +208,19 @@ struct EventHeader {
   Digest payload_digest{};
   bool is_large = false;  // the payload is a manifest (manifest.h); never of a query
   friend bool operator==(const EventHeader&, const EventHeader&) = default;
+  static void layout(auto& e, auto& field) {
+    field("origin", e.origin);
+    field("serial", e.serial);
+    field("generation", e.generation);
+    field("sequence", e.sequence);
+    field("at", e.at);
+    field("ttl_ms", e.ttl);
+    field("policy", e.policy);
+    field("name", e.name);
+    field.implied("large", e.is_large);
+    field("payload_size", e.payload_size);
+    field("payload_digest", e.payload_digest);
+  }
 };
 
 struct Proof {

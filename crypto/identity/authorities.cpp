@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
-#include "base/codec.h"
+#include "base/layout.h"
 
 namespace quorumor {
 namespace {
@@ -16,24 +16,12 @@ bool has_valid_time(const Endorsement& e) noexcept { return e.at >= WallTime{} &
 
 ByteVector encode_endorsement(const Endorsement& endorsement) {
   QUORUMOR_ASSERT(has_valid_time(endorsement));
-  ByteArray<kEndorsementContent> buffer;
-  Writer w(buffer);
-  w.u8(kEndorsementVersion);
-  w.raw(endorsement.key);
-  w.i64(unix_millis(endorsement.at));
-  QUORUMOR_ASSERT(!w.failed());
-  return to_vector(w.finish());
+  return write_layout<kEndorsementContent>(kEndorsementVersion, endorsement);
 }
 
 std::optional<Endorsement> decode_endorsement(Bytes content) noexcept {
-  Reader r(content);
-  const std::uint8_t version = r.u8();
   Endorsement out;
-  out.key = r.array<32>();
-  const std::int64_t at = r.i64();
-  if (!r.finish() || version != kEndorsementVersion || at < 0 || at > unix_millis(kEndorsementTimeMax))
-    return std::nullopt;
-  out.at = wall_from_millis(at);
+  if (read_layout(content, kEndorsementVersion, out) != LayoutFit::exact || !has_valid_time(out)) return std::nullopt;
   return out;
 }
 

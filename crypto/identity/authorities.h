@@ -41,6 +41,10 @@ struct Endorsement {
   PublicKey key{};
   WallTime at;
   friend bool operator==(const Endorsement&, const Endorsement&) = default;
+  static void layout(auto& e, auto& field) {
+    field("key", e.key);
+    field("at", e.at);
+  }
 };
 
 // Requires: a time in the range.
