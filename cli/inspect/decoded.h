@@ -8,6 +8,7 @@
 #include "crypto/keys/keyring.h"
 #include "wire/message.h"
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
 #include <optional>
@@ -38,10 +39,23 @@ std::string_view file_format_name(Bytes file) noexcept;
 // True if these are a file that holds a secret key and little else: it is not shown at all.
 bool is_secret_file(Bytes bytes) noexcept;
 
+// A whole record, with its signature if its kind has one. Hex if it does not decode; null if it is too short.
+boost::json::value record_value(RumorKind kind, Bytes record);
+
 // For people: a line for each value, deeper ones indented.
 std::string decoded_text(const boost::json::object& decoded);
 const char* rumor_name(RumorKind kind) noexcept;
 // Text as it is if it is printable ASCII, else "hex:...".
 std::string text_or_hex(Bytes bytes);
+boost::json::array feature_list(Features features);
+
+boost::json::array json_list(const auto& items, const auto& show) {
+  boost::json::array out;
+  for (const auto& item : items) out.emplace_back(show(item));
+  return out;
+}
+boost::json::array hex_list(const auto& items) {
+  return json_list(items, [](Bytes item) { return to_hex(item); });
+}
 
 }  // namespace quorumor

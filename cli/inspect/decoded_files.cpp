@@ -42,21 +42,20 @@ ClusterId cluster_named_in(Bytes bytes) {
   return r.array<32>();
 }
 
-json::value record_value(RumorKind kind, Bytes record) {
-  if (is_signed(kind) && !is_signed_record(record)) return nullptr;
-  auto fields = decoded_record(kind, is_signed(kind) ? content_of(record) : record);
-  return fields ? json::value(std::move(*fields)) : json::value(json::string(to_hex(record)));
+// The first fields of a file that carries its own authority.
+json::object issued_fields(const char* format, const auto& file) {
+  json::object out{{"format", format},
+                   {"label", file.label},
+                   {"cluster", to_hex(file.cluster())},
+                   {"authority", to_hex(file.authority)}};
+  add_chain_fields(out, file.endorsements);
+  return out;
 }
 
 std::optional<json::object> decoded_bundle(Bytes bytes) {
   const auto bundle = decode_bundle(bytes);
   if (!bundle) return std::nullopt;
-  json::object out;
-  out["format"] = "bundle";
-  out["label"] = bundle.value().label;
-  out["cluster"] = to_hex(bundle.value().cluster());
-  out["authority"] = to_hex(bundle.value().authority);
-  add_chain_fields(out, bundle.value().endorsements);
+  json::object out = issued_fields("bundle", bundle.value());
   out["credential"] = *decoded_record(RumorKind::credential, bundle.value().credential.content);
   const Introducers told = bundle.value().told();
   if (!told.empty()) out["introducers"] = json::array(told.addresses.begin(), told.addresses.end());
@@ -67,23 +66,16 @@ std::optional<json::object> decoded_bundle(Bytes bytes) {
 std::optional<json::object> decoded_token(Bytes bytes) {
   const auto request = find_request_token(bytes);
   if (!request) return std::nullopt;
-  json::object out;
-  out["format"] = "request token";
-  out["identity_key"] = to_hex(request.value().key);
-  out["tip_of_draws"] = request.value().tip ? to_hex(*request.value().tip) : "none";
-  return out;
+  return json::object{{"format", "request token"},
+                      {"identity_key", to_hex(request.value().key)},
+                      {"tip_of_draws", request.value().tip ? to_hex(*request.value().tip) : "none"}};
 }
 
 std::optional<json::object> decoded_invitation(Bytes bytes) {
   const auto record = from_token_line(kInvitationPrefix, bytes, kInvitationTokenMax, "FILE");
   const auto token = record ? decode_invitation(record.value().view()) : std::nullopt;
   if (!token) return std::nullopt;
-  json::object out;
-  out["format"] = "invitation";
-  out["label"] = token->label;
-  out["cluster"] = to_hex(token->cluster());
-  out["authority"] = to_hex(token->authority);
-  add_chain_fields(out, token->endorsements);
+  json::object out = issued_fields("invitation", *token);
   out["id"] = to_hex(invitation_id(token->key.public_key()));
   out["key"] = "present, not shown";
   out["grants"] = token->grants.size();
@@ -95,12 +87,7 @@ std::optional<json::object> decoded_invitation(Bytes bytes) {
 std::optional<json::object> decoded_order(Bytes bytes) {
   const auto order = decode_record(bytes, "FILE");
   if (!order) return std::nullopt;
-  json::object out;
-  out["format"] = "order of an authority";
-  out["label"] = order.value().label;
-  out["cluster"] = to_hex(order.value().cluster());
-  out["authority"] = to_hex(order.value().authority);
-  add_chain_fields(out, order.value().endorsements);
+  json::object out = issued_fields("order of an authority", order.value());
   out[rumor_name(order.value().kind())] = *decoded_record(order.value().kind(), order.value().content);
   return out;
 }
@@ -119,33 +106,27 @@ json::array entries_json(const std::vector<Keyring::Entry>& entries) {
 std::optional<json::object> decoded_ring(Bytes bytes) {
   const auto ring = Keyring::deserialize(cluster_named_in(bytes), bytes);
   if (!ring) return std::nullopt;
-  json::object out;
-  out["format"] = "ring";
-  out["cluster"] = to_hex(ring.value().cluster());
-  out["retired_through"] = std::to_string(ring.value().retired_floor().value);
-  out["epochs"] = entries_json(ring.value().entries());
-  out["retired"] = entries_json(ring.value().retired());
-  out["links"] = ring.value().remembered().size();
-  return out;
+  return json::object{{"format", "ring"},
+                      {"cluster", to_hex(ring.value().cluster())},
+                      {"retired_through", std::to_string(ring.value().retired_floor().value)},
+                      {"epochs", entries_json(ring.value().entries())},
+                      {"retired", entries_json(ring.value().retired())},
+                      {"links", ring.value().remembered().size()}};
 }
 
 json::object snapshot_json(const ClusterId& cluster, const Snapshot& held) {
-  json::object out;
-  out["format"] = "snapshot";
-  out["cluster"] = to_hex(cluster);
-  out["live_peak"] = held.live_peak;
-  out["heard_peak"] = held.heard_peak;
-  json::array anchors;
-  for (const NodeId& id : held.anchors) anchors.emplace_back(to_hex(id));
-  out["anchors"] = std::move(anchors);
-  out["event_windows"] = held.events ? held.events->delivered.size() : held.windows.size();
+  json::object out{{"format", "snapshot"},
+                   {"cluster", to_hex(cluster)},
+                   {"live_peak", held.live_peak},
+                   {"heard_peak", held.heard_peak},
+                   {"anchors", hex_list(held.anchors)},
+                   {"event_windows", held.events ? held.events->delivered.size() : held.windows.size()}};
   json::array members;
   for (const SnapshotRecord& member : held.members) {
     if (is_floor_record(member)) continue;
-    json::object one;
-    one["credential"] = record_value(RumorKind::credential, member.credential);
-    one["core"] = record_value(RumorKind::core, member.core);
-    one["body"] = record_value(RumorKind::body, member.body);
+    json::object one{{"credential", record_value(RumorKind::credential, member.credential)},
+                     {"core", record_value(RumorKind::core, member.core)},
+                     {"body", record_value(RumorKind::body, member.body)}};
     if (member.gone) one[to_string(member.gone->state)] = to_text(member.gone->since);
     members.push_back(std::move(one));
   }
@@ -169,29 +150,24 @@ std::optional<json::object> decoded_snapshot(Bytes bytes) {
   return snapshot_json(cluster_named_in(bytes), snapshot.value());
 }
 
+json::object verdict_fields(const VerdictRecord& verdict) {
+  json::object out;
+  out[rumor_name(verdict.kind)] = record_value(verdict.kind, verdict.record);
+  return out;
+}
+
 std::optional<json::object> decoded_verdicts(Bytes bytes) {
   const auto verdicts = decode_verdicts(cluster_named_in(bytes), bytes);
   if (!verdicts) return std::nullopt;
-  json::object out;
-  out["format"] = "verdicts";
-  out["cluster"] = to_hex(cluster_named_in(bytes));
-  json::array records;
-  for (const VerdictRecord& verdict : verdicts.value()) {
-    json::object one;
-    one[rumor_name(verdict.kind)] = record_value(verdict.kind, verdict.record);
-    records.push_back(std::move(one));
-  }
-  out["records"] = std::move(records);
-  return out;
+  return json::object{{"format", "verdicts"},
+                      {"cluster", to_hex(cluster_named_in(bytes))},
+                      {"records", json_list(verdicts.value(), verdict_fields)}};
 }
 
 std::optional<json::object> decoded_generation(Bytes bytes) {
   const auto generation = decode_generation(bytes);
   if (!generation) return std::nullopt;
-  json::object out;
-  out["format"] = "generation";
-  out["generation"] = std::to_string(generation->value);
-  return out;
+  return json::object{{"format", "generation"}, {"generation", std::to_string(generation->value)}};
 }
 
 std::optional<json::object> decoded_state(Bytes bytes) {
@@ -203,47 +179,40 @@ std::optional<json::object> decoded_state(Bytes bytes) {
     one["value"] = entry->value ? json::value(json::string(text_or_hex(bytes_of(entry->value)))) : json::value();
     keys.push_back(std::move(one));
   }
-  json::object out;
-  out["format"] = "member state";
-  out["cluster"] = to_hex(cluster_named_in(bytes));
-  out["keys"] = std::move(keys);
-  return out;
+  return json::object{{"format", "member state"},
+                      {"cluster", to_hex(cluster_named_in(bytes))},
+                      {"keys", std::move(keys)}};
+}
+
+json::object accuser_fields(const Certificate::Accuser& accuser) {
+  return {{"credential", record_value(RumorKind::credential, accuser.credential)},
+          {"core", record_value(RumorKind::core, accuser.core)},
+          {"accusation", record_value(RumorKind::accusation, accuser.accusation)}};
 }
 
 json::object death_json(const Certificate::Death& death) {
-  json::object out;
-  out["announcement"] = record_value(RumorKind::announcement, death.announcement);
-  out["keymaster"] = record_value(RumorKind::credential, death.keymaster);
-  out["members"] = death.members;
-  out["suspected"] = to_text(death.suspected);
-  out["probed"] = to_text(death.probed);
-  json::array observers, accusers;
-  for (const Certificate::Ranked& ranked : death.ranked) {
-    observers.push_back(json::string(to_hex(ranked.id) + (ranked.out_of_reach ? ", out of reach" : "")));
-  }
-  for (const Certificate::Accuser& accuser : death.accusers) {
-    json::object one;
-    one["credential"] = record_value(RumorKind::credential, accuser.credential);
-    one["core"] = record_value(RumorKind::core, accuser.core);
-    one["accusation"] = record_value(RumorKind::accusation, accuser.accusation);
-    accusers.push_back(std::move(one));
-  }
-  out["observers"] = std::move(observers);
-  out["accusers"] = std::move(accusers);
-  return out;
+  const auto observer = [](const auto& ranked) {
+    return to_hex(ranked.id) + (ranked.out_of_reach ? ", out of reach" : "");
+  };
+  return json::object{{"announcement", record_value(RumorKind::announcement, death.announcement)},
+                      {"keymaster", record_value(RumorKind::credential, death.keymaster)},
+                      {"members", death.members},
+                      {"suspected", to_text(death.suspected)},
+                      {"probed", to_text(death.probed)},
+                      {"observers", json_list(death.ranked, observer)},
+                      {"accusers", json_list(death.accusers, accuser_fields)}};
 }
 
 std::optional<json::object> decoded_certificate(Bytes bytes) {
   const auto file = decode_certificate(bytes);
   if (!file) return std::nullopt;
   const Certificate& c = file->certificate;
-  json::object out;
-  out["format"] = "certificate";
-  out["cluster"] = to_hex(c.cluster);
-  out["verdict"] = to_string(c.verdict);
-  out["at"] = to_text(c.at);
-  out["credential"] = record_value(RumorKind::credential, c.credential);
-  out["core"] = record_value(RumorKind::core, c.core);
+  json::object out{{"format", "certificate"},
+                   {"cluster", to_hex(c.cluster)},
+                   {"verdict", to_string(c.verdict)},
+                   {"at", to_text(c.at)},
+                   {"credential", record_value(RumorKind::credential, c.credential)},
+                   {"core", record_value(RumorKind::core, c.core)}};
   add_chain_fields(out, c.endorsements);
   if (c.death) out["death"] = death_json(*c.death);
   if (!c.record.empty()) out["record"] = record_value(kind_of(c.verdict), c.record);
@@ -254,10 +223,9 @@ std::optional<json::object> decoded_certificate(Bytes bytes) {
 std::optional<json::object> decoded_root_order(Bytes bytes) {
   const auto order = decode_root_order(bytes);
   if (!order) return std::nullopt;
-  json::object out;
-  out["format"] = "order that names the root";
-  out["label"] = order->label;
-  out["cluster"] = to_hex(order->authorities.cluster());
+  json::object out{{"format", "order that names the root"},
+                   {"label", order->label},
+                   {"cluster", to_hex(order->authorities.cluster())}};
   add_chain_fields(out, order->authorities.chain());
   return out;
 }
@@ -267,11 +235,9 @@ std::optional<json::object> decoded_renewals(Bytes bytes) {
   if (!list) return std::nullopt;
   json::array credentials;
   for (const Bytes record : list->credentials) credentials.push_back(record_value(RumorKind::credential, record));
-  json::object out;
-  out["format"] = "renewals";
-  out["cluster"] = to_hex(list->cluster);
-  out["credentials"] = std::move(credentials);
-  return out;
+  return json::object{{"format", "renewals"},
+                      {"cluster", to_hex(list->cluster)},
+                      {"credentials", std::move(credentials)}};
 }
 
 struct FileFormat {

@@ -75,31 +75,14 @@ json::object rumor_json(const Rumor& rumor) {
   return out;
 }
 
-template <class Rumors>
-json::array rumors_json(const Rumors& rumors) {
-  json::array out;
-  for (const Rumor& rumor : rumors) out.push_back(rumor_json(rumor));
-  return out;
-}
-
 json::object belief_json(const Belief& belief) {
-  json::object out;
-  out["state"] = to_string(belief.state);
-  out["generation"] = std::to_string(belief.generation.value);
-  out["incarnation"] = std::to_string(belief.incarnation.value);
-  return out;
+  return json::object{{"state", to_string(belief.state)},
+                      {"generation", std::to_string(belief.generation.value)},
+                      {"incarnation", std::to_string(belief.incarnation.value)}};
 }
 
-json::array wants_json(const Message& m) {
-  json::array out;
-  for (const WantItem& item : m.wants) {
-    json::object want;
-    want["rumor"] = rumor_name(item.kind);
-    want["id"] = to_hex(item.id);
-    want["coordinate"] = std::to_string(item.coordinate);
-    out.push_back(std::move(want));
-  }
-  return out;
+json::object want_json(const WantItem& item) {
+  return {{"rumor", rumor_name(item.kind)}, {"id", to_hex(item.id)}, {"coordinate", std::to_string(item.coordinate)}};
 }
 
 void add_own_fields(json::object& out, const Message& m) {
@@ -114,7 +97,7 @@ void add_own_fields(json::object& out, const Message& m) {
       out["generation"] = std::to_string(m.generation.value);
       out["incarnation"] = std::to_string(m.incarnation.value);
       break;
-    case MessageKind::want: out["wants"] = wants_json(m); break;
+    case MessageKind::want: out["wants"] = json_list(m.wants, want_json); break;
     case MessageKind::epoch_key: out["key"] = kNotShown; [[fallthrough]];
     case MessageKind::epoch_key_request: out["epoch"] = std::to_string(m.epoch.value); break;
     case MessageKind::answer:
@@ -148,14 +131,12 @@ json::object message_json(const Message& m) {
   out["belief"] = belief_json(m.belief);
   out["next_event"] = m.next_event;
   if (m.event_summary != 0) out["event_summary"] = m.event_summary;
-  out["rumors"] = rumors_json(m.rumors);
+  out["rumors"] = json_list(m.rumors, rumor_json);
   return out;
 }
 
 json::object ring_view_json(const RingView& ring) {
-  json::object out;
-  out["floor"] = std::to_string(ring.floor.value);
-  out["provisional"] = ring.provisional;
+  json::object out{{"floor", std::to_string(ring.floor.value)}, {"provisional", ring.provisional}};
   json::array entries;
   for (const RingEntryView& entry : ring.entries) {
     json::object one = rumor_json({RumorKind::announcement, entry.announcement, {}});
@@ -179,7 +160,7 @@ json::object stream_message_json(const StreamMessage& m) {
   }
   if (m.kind == StreamKind::ring) out["ring"] = ring_view_json(m.ring);
   if (m.kind == StreamKind::belief) out["belief"] = belief_json(m.belief);
-  if (m.kind == StreamKind::rumors) out["rumors"] = rumors_json(m.rumors);
+  if (m.kind == StreamKind::rumors) out["rumors"] = json_list(m.rumors, rumor_json);
   if (m.kind == StreamKind::tree) {
     out["branches"] = m.tree.branches.size();
     out["members"] = m.tree.ids.size();
@@ -217,9 +198,7 @@ void add_introduction(json::object& out, Bytes frame, const Keyring::Entry& epoc
 // One frame, taken off `rest`; without keys nobody can tell where an introduction ends.
 json::object take_frame(Bytes& rest, const FrameHead& head, const DatagramKeys* keys) {
   Bytes frame = std::exchange(rest, {});
-  json::object out;
-  out["frame"] = head.type == kLongType ? "introduction" : "short";
-  out["epoch_tag"] = to_hex(head.tag);
+  json::object out{{"frame", head.type == kLongType ? "introduction" : "short"}, {"epoch_tag", to_hex(head.tag)}};
   const Keyring::Entry* epoch = keys == nullptr ? nullptr : keys->ring.find_tag(head.tag);
   if (epoch == nullptr) {
     out["bytes"] = frame.size();
@@ -282,16 +261,11 @@ std::optional<json::object> decoded_stream(Bytes stream) {
     messages.push_back(stream_message_json(message));
   }
   if (messages.empty()) return std::nullopt;
-  json::object out;
-  out["format"] = "stream";
-  out["messages"] = std::move(messages);
-  return out;
+  return json::object{{"format", "stream"}, {"messages", std::move(messages)}};
 }
 
 std::optional<json::object> decoded_datagram(Bytes datagram, const DatagramKeys* keys) {
-  json::object out;
-  out["format"] = "datagram";
-  out["bytes"] = datagram.size();
+  json::object out{{"format", "datagram"}, {"bytes", datagram.size()}};
   json::array frames;
   while (!datagram.empty()) {
     const auto head = parse_head(datagram);

@@ -3,6 +3,8 @@
 #include "cli/inspect/decoded_terms.h"
 #include "defense/proof/equivocation.h"
 #include "pki/times.h"
+#include "wire/admission_records.h"
+#include "wire/closure.h"
 
 #include <boost/json/array.hpp>
 
@@ -20,12 +22,49 @@ std::string number(const T& strong) {
   return std::to_string(strong.value);
 }
 
-json::object decoded_fields(const Credential& c) {
+// Shows the fields that a record's layout lists (base/layout.h).
+struct ShownFields {
   json::object out;
-  out["id"] = to_hex(c.id);
-  out["name"] = c.name;
-  out["zone"] = c.zone;
-  out["roles"] = json::array(c.roles.begin(), c.roles.end());
+
+  void operator()(const char* name, const auto& value) { out[name] = shown(value); }
+  void operator()(const char* name, const auto& list, std::size_t) {
+    out[name] = json_list(list, [](const auto& item) { return shown(item); });
+  }
+  void operator()(const char*, EventPolicy policy) {
+    out["quorum"] = policy == EventPolicy::corroborated;
+    out["query"] = policy == EventPolicy::question;
+  }
+  void implied(const char* name, bool is_set) {
+    if (is_set) out[name] = true;
+  }
+
+  static std::uint32_t shown(std::uint32_t value) { return value; }
+  static std::string shown(WallTime time) { return to_text(time); }
+  static std::int64_t shown(std::chrono::milliseconds span) { return span.count(); }
+  static std::string shown(const std::string& text) { return text; }
+  static std::string shown(Bytes bytes) { return to_hex(bytes); }
+  template <class Tag>
+  static std::string shown(Strong<Tag> strong) {
+    return number(strong);
+  }
+  static json::object shown(const AccusedSubject& subject) { return of(subject); }
+
+  template <class Record>
+  static json::object of(const Record& record) {
+    ShownFields fields;
+    Record::layout(record, fields);
+    return std::move(fields.out);
+  }
+};
+
+// For each record that has no function of its own below.
+json::object decoded_fields(const auto& record) { return ShownFields::of(record); }
+
+json::object decoded_fields(const Credential& c) {
+  json::object out{{"id", to_hex(c.id)},
+                   {"name", c.name},
+                   {"zone", c.zone},
+                   {"roles", json::array(c.roles.begin(), c.roles.end())}};
   if (c.draws) out["tip_of_draws"] = to_hex(c.draws->tip);
   out["identity_key"] = to_hex(c.identity);
   out["serial"] = number(c.serial);
@@ -35,12 +74,11 @@ json::object decoded_fields(const Credential& c) {
 }
 
 json::object decoded_fields(const Core& c) {
-  json::object out;
-  out["id"] = to_hex(c.id);
-  out["serial"] = number(c.at.serial);
-  out["generation"] = number(c.at.generation);
-  out["incarnation"] = number(c.at.incarnation);
-  out["session_key"] = to_hex(c.session_key);
+  json::object out{{"id", to_hex(c.id)},
+                   {"serial", number(c.at.serial)},
+                   {"generation", number(c.at.generation)},
+                   {"incarnation", number(c.at.incarnation)},
+                   {"session_key", to_hex(c.session_key)}};
   if (c.key_number != 0) out["key_number"] = std::to_string(c.key_number);
   out["leaving"] = c.leaving;
   out["next_event"] = number(c.next_event);
@@ -48,19 +86,11 @@ json::object decoded_fields(const Core& c) {
   return out;
 }
 
-json::array feature_list(Features features) {
-  const std::vector<std::string> names = feature_names(features);
-  return json::array(names.begin(), names.end());
-}
-
 json::object decoded_fields(const Body& b) {
-  json::object out;
-  out["id"] = to_hex(b.id);
-  out["protocol"] = std::to_string(b.protocol_min) + " to " + std::to_string(b.protocol_max);
-  json::array endpoints;
-  for (const Endpoint& e : b.endpoints) endpoints.push_back(json::string(e.to_string()));
-  out["endpoints"] = std::move(endpoints);
-  out["metadata"] = text_or_hex(b.metadata);
+  json::object out{{"id", to_hex(b.id)},
+                   {"protocol", std::to_string(b.protocol_min) + " to " + std::to_string(b.protocol_max)},
+                   {"endpoints", json_list(b.endpoints, [](const Endpoint& e) { return e.to_string(); })},
+                   {"metadata", text_or_hex(b.metadata)}};
   if (b.fields.empty()) return out;
   const BodyFields fields = decode_body_fields(b.fields).value_or(BodyFields{});
   out["features"] = feature_list(fields.features);
@@ -70,35 +100,14 @@ json::object decoded_fields(const Body& b) {
   return out;
 }
 
-json::object decoded_fields(const Accusation& a) {
-  json::object out;
-  out["accuser"] = to_hex(a.accuser);
-  out["serial"] = number(a.serial);
-  out["generation"] = number(a.generation);
-  json::array epochs, subjects;
-  for (const Epoch epoch : a.epochs) epochs.push_back(json::string(number(epoch)));
-  for (const AccusedSubject& s : a.subjects) {
-    json::object subject;
-    subject["id"] = to_hex(s.id);
-    subject["generation"] = number(s.generation);
-    subject["incarnation"] = number(s.incarnation);
-    subjects.push_back(std::move(subject));
-  }
-  out["epochs"] = std::move(epochs);
-  out["subjects"] = std::move(subjects);
-  return out;
-}
-
 json::object decoded_fields(const AnnouncementHead& a) {
-  json::object out;
-  out["kind"] = a.kind == AnnouncementKind::begin ? "begin" : "retire";
-  out["epoch"] = number(a.epoch);
-  out["signer"] = to_hex(a.signer);
-  out["signer_serial"] = number(a.signer_serial);
-  out["generation"] = number(a.generation);
-  out["signed_at"] = to_text(a.signed_at);
-  out["link_of_draws"] = to_hex(a.link);
-  return out;
+  return json::object{{"kind", a.kind == AnnouncementKind::begin ? "begin" : "retire"},
+                      {"epoch", number(a.epoch)},
+                      {"signer", to_hex(a.signer)},
+                      {"signer_serial", number(a.signer_serial)},
+                      {"generation", number(a.generation)},
+                      {"signed_at", to_text(a.signed_at)},
+                      {"link_of_draws", to_hex(a.link)}};
 }
 
 json::object decoded_fields(const Announcement& a) {
@@ -113,68 +122,19 @@ json::object decoded_fields(const Announcement& a) {
   out["epsilon"] = "1e-" + std::to_string(a.parameters.epsilon_exponent);
   out["min_interval_s"] = a.parameters.min_interval_s;
   if (a.parameters.features != 0) out["features"] = feature_list(a.parameters.features);
-  json::array revocations;
-  for (const Digest& digest : a.revocations) revocations.push_back(json::string(to_hex(digest)));
-  out["revocations"] = std::move(revocations);
-  return out;
-}
-
-json::object decoded_fields(const Revocation& r) {
-  json::object out;
-  out["id"] = to_hex(r.id);
-  out["serial"] = number(r.serial);
-  out["at"] = to_text(r.at);
-  out["reason"] = r.reason;
-  return out;
-}
-
-json::object decoded_fields(const ForceLeave& f) {
-  json::object out;
-  out["id"] = to_hex(f.id);
-  out["generation"] = number(f.generation);
-  out["at"] = to_text(f.at);
+  out["revocations"] = hex_list(a.revocations);
   return out;
 }
 
 json::object decoded_fields(const FeatureOrder& o) {
-  json::object out;
+  json::object out = ShownFields::of(o);
   out["features"] = feature_list(o.features);
-  out["at"] = to_text(o.at);
   out["unknown_fields"] = skipped_fields(o).value_or(0);
   return out;
 }
 
-json::object decoded_fields(const EventHeader& e) {
-  json::object out;
-  out["origin"] = to_hex(e.origin);
-  out["serial"] = number(e.serial);
-  out["generation"] = number(e.generation);
-  out["sequence"] = number(e.sequence);
-  out["at"] = to_text(e.at);
-  out["ttl_ms"] = e.ttl.count();
-  out["quorum"] = e.policy == EventPolicy::corroborated;
-  out["query"] = e.policy == EventPolicy::question;
-  out["name"] = e.name;
-  if (e.is_large) out["large"] = true;
-  out["payload_size"] = e.payload_size;
-  out["payload_digest"] = to_hex(e.payload_digest);
-  return out;
-}
-
-json::object decoded_fields(const Endorsement& e) {
-  json::object out;
-  out["key"] = to_hex(e.key);
-  out["at"] = to_text(e.at);
-  return out;
-}
-
-json::value content_or_hex(RumorKind kind, Bytes record) {
-  auto decoded = decoded_record(kind, content_of(record));
-  return decoded ? json::value(std::move(*decoded)) : json::value(json::string(to_hex(record)));
-}
-
 json::value story_json(const Proof& p, Bytes record) {
-  if (p.kind != RumorKind::announcement) return content_or_hex(p.kind, record);
+  if (p.kind != RumorKind::announcement) return record_value(p.kind, record);
   const auto statement = decode_statement(content_of(record));
   return statement ? json::value(decoded_fields(statement.value())) : json::value(json::string(to_hex(record)));
 }
@@ -187,8 +147,20 @@ json::object decoded_fields(const Proof& p) {
                                  : "nobody: it shows nothing that an honest member does not sign";
   out["one"] = story_json(p, p.first);
   if (!p.second.empty()) out["other"] = story_json(p, p.second);
-  out["credential"] = content_or_hex(RumorKind::credential, p.credential);
+  out["credential"] = record_value(RumorKind::credential, p.credential);
   return out;
+}
+
+json::object decoded_fields(const AdmissionRecord& a) {
+  return {{"invitation", to_hex(a.admitted.invitation)},
+          {"keymaster", to_hex(a.admitted.keymaster)},
+          {"number", a.admitted.number},
+          {"digest", to_hex(a.admitted.digest)},
+          {"credential", decoded_fields(a.credential)}};
+}
+
+json::object decoded_fields(const Repeat& r) {
+  return {{"one", decoded_fields(r[0])}, {"other", decoded_fields(r[1])}};
 }
 
 template <class Decoded>
@@ -204,6 +176,13 @@ std::optional<json::object> decoded_term(Bytes content) {
   return term_fields(*term);
 }
 
+// The decoders of admissions take the signature too.
+std::optional<json::object> decoded_whole_record(RumorKind kind, Bytes record) {
+  if (kind == kLatestAdmissionRumor) return fields_if(decode_admission_record(record));
+  if (kind == kRepeatRumor) return fields_if(decode_repeat(record));
+  return decoded_record(kind, is_signed(kind) ? content_of(record) : record);
+}
+
 constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "core",         "body",
                                                               "accusation",  "announcement", "revocation",
                                                               "force-leave", "proof",        "event",
@@ -213,6 +192,9 @@ constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "co
 
 const char* rumor_name(RumorKind kind) noexcept {
   if (kind == kTermRumor) return "term";
+  if (kind == kClosureRumor) return "closure";
+  if (kind == kRepeatRumor) return "repeat";
+  if (kind == kLatestAdmissionRumor) return "latest-admission";
   return is_valid(kind) && !is_service_kind(kind) ? kRumorNames[static_cast<std::size_t>(kind) - 1] : "unknown";
 }
 
@@ -222,8 +204,20 @@ std::string text_or_hex(Bytes bytes) {
   return is_text ? std::string(as_text(bytes)) : "hex:" + to_hex(bytes);
 }
 
+json::array feature_list(Features features) {
+  const std::vector<std::string> names = feature_names(features);
+  return json::array(names.begin(), names.end());
+}
+
+json::value record_value(RumorKind kind, Bytes record) {
+  if (is_signed(kind) && !is_signed_record(record)) return nullptr;
+  auto fields = decoded_whole_record(kind, record);
+  return fields ? json::value(std::move(*fields)) : json::value(json::string(to_hex(record)));
+}
+
 std::optional<json::object> decoded_record(RumorKind kind, Bytes content) {
   if (kind == kTermRumor) return decoded_term(content);
+  if (kind == kClosureRumor) return fields_if(decode_closure(content));
   switch (kind) {
     case RumorKind::credential: return fields_if(decode_credential(content));
     case RumorKind::core: return fields_if(decode_core(content));
@@ -249,19 +243,15 @@ std::optional<json::object> decoded_rumor(Bytes record) {
       if (has_signature && !(is_signed(kind) && is_signed_record(record))) continue;
       auto fields = decoded_record(kind, has_signature ? content_of(record) : record);
       if (!fields) continue;
-      json::object reading;
-      reading["format"] = rumor_name(kind);
-      reading["signature"] = has_signature ? "present, not verified" : "none";
+      json::object reading{{"format", rumor_name(kind)},
+                           {"signature", has_signature ? "present, not verified" : "none"}};
       for (auto& field : *fields) reading[field.key()] = std::move(field.value());
       readings.push_back(std::move(reading));
     }
   }
   if (readings.empty()) return std::nullopt;
   if (readings.size() == 1) return std::move(readings.front().get_object());
-  json::object out;
-  out["format"] = "one of several rumors";
-  out["readings"] = std::move(readings);
-  return out;
+  return json::object{{"format", "one of several rumors"}, {"readings", std::move(readings)}};
 }
 
 }  // namespace quorumor

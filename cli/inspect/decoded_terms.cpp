@@ -1,9 +1,9 @@
 #include "cli/inspect/decoded_terms.h"
 
+#include "cli/inspect/decoded.h"
 #include "cli/inspect/decoded_views.h"
 #include "pki/times.h"
 #include "services/succession/order/succession.h"
-#include "wire/features.h"
 
 #include <boost/json/array.hpp>
 
@@ -27,15 +27,12 @@ json::object succession_order_fields(const SuccessionOrder& order, const Root& s
 }  // namespace
 
 json::object term_fields(const Term& term) {
-  const std::vector<std::string> features = feature_names(term.features);
-  json::array keys;
-  for (const PublicKey& key : term.root.keys) keys.emplace_back(to_hex(key));
   return {{"number", term.number},
           {"authority", to_hex(term.authority)},
-          {"features", json::array(features.begin(), features.end())},
+          {"features", feature_list(term.features)},
           {"root", to_hex(term.root.fingerprint())},
           {"root_threshold", term.root.threshold},
-          {"root_keys", std::move(keys)}};
+          {"root_keys", hex_list(term.root.keys)}};
 }
 
 void add_chain_fields(json::object& out, std::span<const ByteVector> chain) {

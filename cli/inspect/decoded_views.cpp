@@ -1,6 +1,7 @@
 #include "cli/inspect/decoded_views.h"
 
 #include "base/codec.h"
+#include "cli/inspect/decoded.h"
 #include "cli/inspect/decoded_terms.h"
 #include "pki/era_order.h"
 #include "services/views/view_log.h"
@@ -44,13 +45,10 @@ json::object view_step_fields(const ViewNumber& number, const ViewStep& step) {
     out["change"] = "damaged";
     return out;
   }
-  json::array added, removed;
-  for (const ViewMember& member : change->added) added.push_back(view_member_fields(member));
-  for (const ViewRemoval& removal : change->removed) {
-    removed.push_back(json::object{{"id", to_hex(removal.id)}, {"reason", to_string(removal.reason)}});
-  }
-  out["added"] = std::move(added);
-  out["removed"] = std::move(removed);
+  out["added"] = json_list(change->added, view_member_fields);
+  out["removed"] = json_list(change->removed, [](const ViewRemoval& removal) {
+    return json::object{{"id", to_hex(removal.id)}, {"reason", to_string(removal.reason)}};
+  });
   return out;
 }
 

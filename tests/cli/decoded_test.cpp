@@ -3,9 +3,12 @@
 
 #include "../../fuzz/support/envelope_keys.h"
 #include "crypto/identity/request.h"
+#include "crypto/primitives/container.h"
 #include "defense/certificate/certificate.h"
 #include "membership/table/snapshot.h"
 #include "node/io/store/helpers.h"
+#include "pki/authority_record.h"
+#include "services/revocation/verdict_file.h"
 #include "services/state/state_wire.h"
 #include "support/term_cast.h"
 #include "wire/messages/message_samples.h"
@@ -203,4 +206,40 @@ TEST_CASE("decode: the messages and rumors of services are named") {
   CHECK(decoded->at("service") == "state");
   CHECK(decoded->at("rumors").at(0).at("rumor") == "state");
   CHECK(decoded->at("rumors").at(0).at("version") == "7");
+}
+
+TEST_CASE("decode: closures, repeats and latest admissions are named, with their fields") {
+  const SigningKey authority = test::named_key("authority"), invitation = test::named_key("invitation");
+  const SigningKey keymaster = test::named_key("keymaster");
+  const WallTime at = wall_from_seconds(1'700'000'000);
+  const AuthorityRecord order =
+      sign_record(authority, "prod", Closure{invitation.public_key(), 0, 9, at, {AdmissionDigest{}}});
+  const boost::json::object shown = decoded_file(encode_record(order)).value();
+  CHECK(boost::json::serialize(shown.at("closure").at("end")) == "9");
+  CHECK(shown.at("closure").at("kept").as_array().size() == 1);
+
+  const ClusterId cluster = order.cluster();
+  const ByteVector grant =
+      sign_grant(authority, cluster, {invitation.public_key(), keymaster.public_key(), at, 1h, 0, 9, "*", ""});
+  const auto admit = [&](const std::string& name) {
+    const ByteVector application =
+        sign_application(invitation, cluster, grant, test::named_key(name).public_key(), name);
+    return decode_admission_record(sign_admission(keymaster, cluster, application, 3, at)).value();
+  };
+  const std::vector<VerdictRecord> verdicts{{kClosureRumor, order.rumor()},
+                                            {kRepeatRumor, encode_repeat(admit("a"), admit("b")).value()},
+                                            {kLatestAdmissionRumor, admit("a").record}};
+  ByteVector file(4096);
+  ContainerWriter w(file, "QVERD1");
+  w.raw(cluster);
+  w.u32(3);
+  for (const VerdictRecord& verdict : verdicts) {
+    w.u8(static_cast<std::uint8_t>(verdict.kind));
+    w.bytes16(verdict.record);
+  }
+  file.resize(w.close("quorumor verdicts"));
+  const boost::json::array records = decoded_file(file).value().at("records").as_array();
+  CHECK(records.at(0).at("closure") == shown.at("closure"));
+  CHECK(boost::json::serialize(records.at(1).at("repeat").at("other").at("number")) == "3");
+  CHECK(records.at(2).at("latest-admission").at("credential").at("name") == "a");
 }
