@@ -77,6 +77,13 @@ Revocation make_revocation(const NodeId& id, const LedgerEntry* entry, const std
   return out;
 }
 
+// The first step of a handover. Without a handover, there is nothing to finish.
+template <class T>
+Fallible<Finish> prepare_handover(const Handover<T>& hand_over, const T& what) {
+  if (hand_over) return hand_over(what);
+  return Finish([]() -> Fallible<void> { return success(); });
+}
+
 }  // namespace
 
 Fallible<AuthorityDirectory> AuthorityDirectory::create(const fs::path& path, const std::string& label,
@@ -338,15 +345,12 @@ Fallible<void> AuthorityDirectory::record(const Ledger& before, const Ledger& af
   }
   // The authority may repeat a revocation that it has learnt, which changes nothing in the ledger.
   if (own && revoked != nullptr) own->put(*revoked);
-  Finish finish;
-  if (hand_over) {
-    BOOST_OUTCOME_TRY(finish, hand_over(what));
-  }
+  BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, what));
   if (own != own_before) {
     BOOST_OUTCOME_TRYV(write_own_ledger(path_, own));
   }
   const auto written = is_news ? write_ledger(after) : Fallible<void>(success());
-  auto finished = written && finish ? finish() : written;
+  auto finished = written ? finish() : written;
   if (!finished && own != own_before) {
     if (const auto undone = write_own_ledger(path_, own_before); !undone) {
       finished = fail(finished.error().message + "; " + undone.error().message);
@@ -549,14 +553,9 @@ Fallible<EraOrder> AuthorityDirectory::start_views(const EraRequest& request, co
   ViewPtr view = first_view(era, request.beta_ppm, seed, std::move(members), request.voting, request.lease);
   if (!view) return fail("a view has 1 to " + std::to_string(kViewMembersMax) + " members");
   const EraOrder order{sign(key, features), sign_view_order(key, cluster(), std::move(view))};
-  Finish finish;
-  if (hand_over) {
-    BOOST_OUTCOME_TRY(finish, hand_over(order));
-  }
+  BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, order));
   BOOST_OUTCOME_TRYV(write_file_atomically(path_ / kEra, as_bytes(std::to_string(era)), Privacy::secret));
-  if (finish) {
-    BOOST_OUTCOME_TRYV(finish());
-  }
+  BOOST_OUTCOME_TRYV(finish());
   return order;
 }
 
@@ -584,12 +583,9 @@ Fallible<RootOrder> AuthorityDirectory::name_root(const Root& named, const Signi
     QUORUMOR_ASSERT(fit == Authorities::Fit::news);
   }
   const RootOrder order{label(), then.authorities};
-  Finish finish;
-  if (hand_over) {
-    BOOST_OUTCOME_TRY(finish, hand_over(order));
-  }
+  BOOST_OUTCOME_TRY(const Finish finish, prepare_handover(hand_over, order));
   BOOST_OUTCOME_TRYV(write_description(then));
-  const auto finished = finish ? finish() : Fallible<void>(success());
+  const auto finished = finish();
   if (finished) return order;
   if (const auto undone = write_description(before.own_); !undone) {
     return fail(finished.error().message + "; the authority still records the root (" + undone.error().message +
