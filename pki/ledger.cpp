@@ -5,6 +5,7 @@
 #include "pki/authority_key.h"
 #include "pki/stored_json.h"
 #include "pki/times.h"
+#include "services/operations/described.h"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -23,15 +24,7 @@ constexpr std::string_view kLedgerFormat = "quorumor-ledger-1";
 constexpr std::size_t kCheckBytes = 8;
 
 json::object to_json(const LedgerEntry& entry) {
-  json::object out;
-  out["id"] = to_hex(entry.id);
-  out["name"] = entry.name;
-  out["zone"] = entry.zone;
-  out["roles"] = json::array(entry.roles.begin(), entry.roles.end());
-  out["key"] = to_hex(entry.identity);
-  out["serial"] = std::to_string(entry.serial.value);
-  out["not_before"] = to_text(entry.not_before);
-  out["not_after"] = to_text(entry.not_after);
+  json::object out = entry_fields(entry);
   if (entry.draws) {
     out["first_draw"] = std::to_string(entry.draws->first.value);
     out["draw_tip"] = to_hex(entry.draws->tip);
@@ -74,26 +67,17 @@ bool take(const json::object& object, std::string_view key, T& out, Parse parse)
   return value.has_value();
 }
 
-bool take_roles(const json::object& object, std::vector<std::string>& out) {
-  const json::value* roles = object.if_contains("roles");
-  if (roles == nullptr || !roles->is_array()) return false;
-  for (const json::value& role : roles->get_array()) {
-    if (!role.is_string()) return false;
-    out.emplace_back(role.get_string());
-  }
-  return true;
-}
-
 // Nothing unless the line is to the byte what line_of writes: then no field is missing, double, odd or
 // altered.
 std::optional<LedgerEntry> parse_entry(std::string_view line) {
   const auto object = parse_stored_object(line);
   if (!object) return std::nullopt;
   LedgerEntry out;
+  const json::value* const roles = object->if_contains("roles");
   const auto same = [](const std::string& text) { return std::optional<std::string>(text); };
   const auto number = parse_unsigned<std::uint64_t>;
   const bool has_all = take(*object, "id", out.id, array_from_hex<16>) && take(*object, "name", out.name, same) &&
-                       take(*object, "zone", out.zone, same) && take_roles(*object, out.roles) &&
+                       take(*object, "zone", out.zone, same) && roles != nullptr && api::read_json(*roles, out.roles) &&
                        take(*object, "key", out.identity, array_from_hex<32>) &&
                        take(*object, "serial", out.serial.value, number) &&
                        take(*object, "not_before", out.not_before, parse_rfc3339) &&
@@ -183,6 +167,19 @@ Failure damaged(const std::string& file, std::size_t line, const std::string& wh
 }
 
 }  // namespace
+
+json::object entry_fields(const LedgerEntry& entry) {
+  json::object out;
+  out["id"] = to_hex(entry.id);
+  out["name"] = entry.name;
+  out["zone"] = entry.zone;
+  out["roles"] = json::array(entry.roles.begin(), entry.roles.end());
+  out["key"] = to_hex(entry.identity);
+  out["serial"] = std::to_string(entry.serial.value);
+  out["not_before"] = to_text(entry.not_before);
+  out["not_after"] = to_text(entry.not_after);
+  return out;
+}
 
 const LedgerEntry* Ledger::find_name(std::string_view name) const noexcept {
   return find_by(entries_, &LedgerEntry::name, name);

@@ -22,6 +22,8 @@
 #include "pki/invitations/ledger_invitation.h"
 #include "wire/records.h"
 
+#include <boost/json/object.hpp>
+
 #include <map>
 #include <optional>
 #include <string>
@@ -33,6 +35,8 @@ namespace quorumor {
 // A member's last issued credential. The ledger stores exactly the fields of a credential, so it uses the same type.
 // It has the draws of every node, which may become a keymaster later.
 using LedgerEntry = Credential;
+// The fields of an entry's line from "id" to "not_after". Commands show the same.
+boost::json::object entry_fields(const LedgerEntry& entry);
 
 // Four times as many as a cluster's snapshot holds, to leave room for members that left.
 inline constexpr std::size_t kLedgerEntriesMax = 65536;

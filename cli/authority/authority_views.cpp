@@ -26,15 +26,7 @@ const char* validity_of(const Ledger& ledger, const LedgerEntry& e, WallTime now
 }
 
 json::object member_json(const Ledger& ledger, const LedgerEntry& e, WallTime now) {
-  json::object out;
-  out["id"] = to_hex(e.id);
-  out["name"] = e.name;
-  out["zone"] = e.zone;
-  out["roles"] = to_array(e.roles);
-  out["key"] = to_hex(e.identity);
-  out["serial"] = std::to_string(e.serial.value);
-  out["not_before"] = to_text(e.not_before);
-  out["not_after"] = to_text(e.not_after);
+  json::object out = entry_fields(e);
   out["validity"] = validity_of(ledger, e, now);
   return out;
 }
