@@ -291,7 +291,7 @@ Fallible<int> admit(const AdmitOptions& o) {
 void add_authority_admission(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("admit", "Admit a node, renew its credential, or give its name to a new machine");
   const auto o = std::make_shared<AdmitOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   c->add_option("--name", o->name, "The node's name, unique in the cluster")->transform(typed_member);
   c->add_option("--renew", o->renew, "Renew this name's (or id's) credential: same id and key, a higher serial")
       ->transform(typed_member);
@@ -321,8 +321,7 @@ void add_authority_admission(CLI::App* group, Chosen& chosen) {
   add_path(c, "--dir", o->dir, "The node's directory on this machine, to install the credential in");
   c->add_option("--request", o->request, "The token that `quorumor node init` printed elsewhere ('-': standard input)");
   add_carried_out(c, o->out, "With --request or --renew: where to write the bundle for the node");
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Examples:\n"
       "  quorumor authority admit --authority ~/authority --name n1 --role keymaster --dir "

@@ -145,7 +145,7 @@ void add_init(CLI::App* group, Chosen& chosen) {
 void add_backup_and_restore(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("backup", "Write key, label and ledger into one file");
   auto o = std::make_shared<AuthorityOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--out", o->out, "The file to make, mode 0600")->required();
   c->footer("Example:\n  quorumor authority backup --authority ~/authority --out authority-2026-07-01.backup");
   run_with(c, o, chosen, back_up);

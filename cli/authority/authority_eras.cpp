@@ -127,7 +127,7 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
   const auto o = std::make_shared<EraOptions>();
   c->add_option("NAME", o->members, "The members of the first view, the leader first; others are added as usual")
       ->transform(typed_member);
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
   add_path(c, "--from", o->from,
            "A running node's directory, for its era, its beta, who votes and, without NAME, its live members");
@@ -143,8 +143,7 @@ void add_authority_eras(CLI::App* group, Chosen& chosen) {
       ->excludes(voters);
   c->add_option("--era", o->era, "The least era to use; a standby or a restored authority needs it without --from")
       ->check(whole_number());
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Without --from or --voters, all members vote in the new era, even if the cluster has named voters now.\n"
       "Members that are cut off continue the old era until the order reaches them.\n"

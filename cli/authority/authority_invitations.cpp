@@ -165,7 +165,7 @@ void add_invite(CLI::App* group, Chosen& chosen) {
   auto* c =
       group->add_subcommand("invite", "Write an invitation, with which new nodes join while the authority is offline");
   const auto o = std::make_shared<InviteOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   c->add_option("--name", o->pattern, "The names that it admits; * stands for any characters (*)");
   c->add_option("--uses", o->uses, "How many nodes it admits, 1 to 4096 (1)");
   add_duration(c, "--expires", o->expires, "How long it admits nodes (24h)", 1s, 24h * 3650);
@@ -177,8 +177,7 @@ void add_invite(CLI::App* group, Chosen& chosen) {
       ->transform(typed_member);
   c->add_option("--members", o->members, "The cluster's current size, as for `admit`");
   add_path(c, "--out", o->out, "Where to write the invitation, one secret line ('-': standard output)")->required();
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Example:\n  quorumor authority invite --authority ~/authority --name 'web-*' --uses 20 --expires 1h "
       "--introduce 10.0.0.1:7947 --out web.invitation");
@@ -251,7 +250,7 @@ void add_authority_invitations(CLI::App* group, Chosen& chosen) {
 
   auto* c = group->add_subcommand("invitations", "List the invitations and their use");
   auto o = std::make_shared<CloseOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--from", o->from, kFrom);
   c->footer("Example:\n  quorumor authority invitations --authority ~/authority --from /var/lib/quorumor");
   run_with(c, o, chosen, list_invitations);
@@ -259,15 +258,14 @@ void add_authority_invitations(CLI::App* group, Chosen& chosen) {
   c = group->add_subcommand("close", "Sign an order that closes an invitation");
   o = std::make_shared<CloseOptions>();
   c->add_option("ID", o->invitation, "The invitation's id, or its beginning")->required()->transform(typed_member);
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--from", o->from, kFrom);
   c->add_option("--except", o->voiding.members, "A member of this invitation to evict; may repeat")
       ->transform(typed_member);
   c->add_flag("--keep-none", o->voiding.all, "Evict all members of this invitation that were not renewed");
   add_void_unknown(c, o->voiding.unknown);
   add_carried_out(c, o->out, "Where to write the signed order")->required();
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Example:\n  quorumor authority close 3fa9c04d --authority ~/authority --from /var/lib/quorumor --out closed");
   run_with(c, o, chosen, write_closure);

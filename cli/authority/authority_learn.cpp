@@ -235,7 +235,7 @@ Fallible<Learned> learn_from(const AuthorityDirectory& authority, const std::str
 void add_authority_learn(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("learn", "Import a node's admissions and revocations into the ledger");
   const auto o = std::make_shared<LearnOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--from", o->from, "A node's directory, or a copy of its file `members` or `verdicts`")->required();
   c->footer(
       "Run this after a restore, to recover decisions made since the backup.\n"

@@ -110,10 +110,9 @@ void add_member(CLI::App* c, VerdictOptions& o) {
 }
 
 void add_places(CLI::App* c, VerdictOptions& o) {
-  add_path(c, "--authority", o.authority, "The authority's directory")->required();
+  add_authority_path(c, o.authority);
   add_carried_out(c, o.out, "Where to write the signed order")->required();
-  add_path(c, "--passphrase-file", o.passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o.passphrase_file);
 }
 
 }  // namespace

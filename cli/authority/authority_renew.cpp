@@ -110,12 +110,11 @@ void add_authority_renewal(CLI::App* group, Chosen& chosen) {
   c->add_option("NAME", o->members, "Renew only these members (names or ids)");
   c->add_flag("--all", o->all, "Renew every member in the ledger that is not revoked");
   c->add_flag("--skip-expired", o->skip_expired, "With --all: leave out members whose credential has expired");
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--from", o->from, "First learn the members from a node's directory, or a copy of its file `members`");
   c->add_option("--days", o->days, "Valid for this many days from now (365)");
   add_carried_out(c, o->out, "Where to write the renewals")->required();
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "Example:\n"
       "  quorumor authority renew --authority ~/authority --all --from /var/lib/quorumor --out renewals\n"

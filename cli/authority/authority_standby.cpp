@@ -76,10 +76,9 @@ Fallible<int> endorse(const StandbyOptions& o) {
 void add_authority_standby(CLI::App* group, Chosen& chosen) {
   auto* c = group->add_subcommand("endorse", "Make or refresh a standby authority, in case this one is lost");
   const auto o = std::make_shared<StandbyOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--out", o->out, "Directory to make; or a standby of this authority, to refresh its ledger")->required();
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   add_key_uri(c, "--out-key", o->out_key, "the standby's key");
   add_path(
       c, "--out-passphrase-file", o->out_passphrase_file,

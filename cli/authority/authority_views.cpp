@@ -136,7 +136,7 @@ template <class Run>
 void add_view(CLI::App* group, Chosen& chosen, const char* name, const char* help, Run run) {
   auto* c = group->add_subcommand(name, help);
   const auto o = std::make_shared<ViewOptions>();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   run_with(c, o, chosen, run);
 }
 

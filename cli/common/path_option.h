@@ -20,4 +20,13 @@ inline CLI::Option* add_node_directory(CLI::App* command, std::string& into, con
   return add_path(command, "--dir", into, help)->envname(kDirectoryVariable);
 }
 
+inline void add_authority_path(CLI::App* command, std::string& into) {
+  add_path(command, "--authority", into, "The authority's directory")->required();
+}
+
+inline void add_key_passphrase(CLI::App* command, std::string& into) {
+  add_path(command, "--passphrase-file", into,
+           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+}
+
 }  // namespace quorumor

@@ -285,7 +285,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
                          "Revoke a member and rotate the key (needs the authority and a keymaster on one machine)");
   const auto o = add(c, chosen, evict);
   c->add_option("NAME", o->member, "The member's name, or its id")->transform(typed_member)->required();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,

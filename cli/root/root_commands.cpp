@@ -90,8 +90,7 @@ void add_root_signing(CLI::App* group, Chosen& chosen) {
   o = std::make_shared<RootSignOptions>();
   add_path(c, "FILE", o->file, kOrder)->required();
   add_path(c, "--key", o->key, "The root key's file, or its PKCS#11 URI")->required();
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->add_option("--digest", o->digest,
                 "Sign only the order with this digest, from the proposer (default: ask on a terminal)");
   add_path(c, "--out", o->out, "Where to write the signed order ('-': standard output; default: FILE itself)");

@@ -131,12 +131,11 @@ void add_authority_root(CLI::App* group, Chosen& chosen) {
   const auto o = std::make_shared<RootNamingOptions>();
   c->add_option("KEY", o->keys, "The root's 1 to 7 public keys, or their files")->required();
   c->add_option("--threshold", o->threshold, "How many of them must sign")->required();
-  add_path(c, "--authority", o->authority, "The authority's directory")->required();
+  add_authority_path(c, o->authority);
   add_path(c, "--dir", o->dir, "A running node's directory on this machine, to publish the order at once");
   add_carried_out(c, o->out, "Without --dir: where to write the signed order");
   add_root_timeout(c, *o);
-  add_path(c, "--passphrase-file", o->passphrase_file,
-           "File with the passphrase of a sealed key, or its token's PIN ('-': standard input)");
+  add_key_passphrase(c, o->passphrase_file);
   c->footer(
       "The cluster needs protocol-3. Only the root itself can name another root later.\n"
       "Example:\n  quorumor authority root --threshold 2 alice.pub bob.pub carol.pub --authority ~/authority --dir "
