@@ -9,6 +9,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/commands.h"
 #include "cli/common/path_option.h"
+#include "cli/common/run_with.h"
 #include "cli/common/table.h"
 #include "node/io/clock.h"
 #include "node/io/runtime/boot.h"
@@ -186,7 +187,10 @@ void look_at_network(const AgentSettings& settings, std::vector<CheckResult>& fi
   if (const auto doubt = judge_advertise(reports, advertised)) findings.push_back(*doubt);
 }
 
-Fallible<int> examine(const DoctorOptions& o, const AgentSettings& settings) {
+Fallible<int> examine(const DoctorOptions& o) {
+  const auto loaded = load_agent(o.flags);
+  if (!loaded) return report_all(loaded.error());
+  const AgentSettings& settings = loaded.value().settings;
   const WallTime now = Clock::wall_now();
   std::vector<CheckResult> findings;
   if (settings.dir.empty()) {
@@ -209,18 +213,10 @@ void add_doctor_command(CLI::App& app, Chosen& chosen) {
   auto o = std::make_shared<DoctorOptions>();
   add_path(c, "--config", o->flags.config, "The agent's configuration file");
   add_agent_flags(c, o->flags);
-  c->add_flag("--json", o->json, "Print JSON");
   c->footer(
       "Give the flags that you will start the agent with. Tests TCP, UDP, NAT and the MTU against each seed, with this "
       "node's credential. Nothing is changed, and the node does not join. A warning does not change the exit code.");
-  c->callback([o, &chosen] {
-    chosen = [o] {
-      const auto loaded = load_agent(o->flags);
-      if (!loaded) return report_all(loaded.error());
-      const Fallible<int> done = examine(*o, loaded.value().settings);
-      return done ? done.value() : report(done.error());
-    };
-  });
+  run_with(c, o, chosen, examine);
 }
 
 }  // namespace quorumor

@@ -188,8 +188,7 @@ Fallible<int> evict(const KeyOptions& o) {
   if (!o.force) {
     BOOST_OUTCOME_TRYV(check_voters_remain(o.dir, {&id, 1}, VoteEnding::at_once));
   }
-  BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase({o.passphrase_file, {}}));
-  BOOST_OUTCOME_TRY(const auto key, authority.key(passphrase));
+  BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   std::optional<Failure> doubt;
   const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
