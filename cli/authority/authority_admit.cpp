@@ -23,7 +23,6 @@ namespace {
 namespace json = boost::json;
 
 constexpr int kDaysDefault = 365;
-constexpr int kDaysMax = 36'500;
 
 struct AdmitOptions {
   CarriedOut out;
@@ -51,7 +50,7 @@ struct Issue {
 Fallible<WallTime> expiry(const AdmitOptions& o, WallTime now) {
   if (o.not_after && o.has_days) return misuse("--days and --not-after exclude each other; give one of them");
   if (o.not_after) return *o.not_after;
-  if (o.days < 1 || o.days > kDaysMax) return misuse("--days takes 1 to " + std::to_string(kDaysMax));
+  BOOST_OUTCOME_TRYV(check_days(o.days));
   return wall_from_seconds(unix_seconds(now)) + std::chrono::hours{24} * o.days;
 }
 

@@ -1,6 +1,7 @@
 // `quorumor authority invite`, `invitations` and `close`.
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
+#include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
@@ -56,7 +57,7 @@ Fallible<int> invite(const InviteOptions& o) {
   for (const std::string& address : o.introducers) {
     BOOST_OUTCOME_TRYV(parse_seed(address, "--introduce"));
   }
-  if (o.days < 1 || o.days > 36'500) return misuse("--days takes 1 to 36500");
+  BOOST_OUTCOME_TRYV(check_days(o.days));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const std::int64_t now = unix_seconds(wall_now());

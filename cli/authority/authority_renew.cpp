@@ -1,6 +1,7 @@
 // `quorumor authority renew`: newer credentials for many members, in one file that any node takes.
 #include "cli/authority/authority_commands.h"
 #include "cli/common/answer.h"
+#include "cli/common/number_option.h"
 #include "cli/common/path_option.h"
 #include "cli/common/value_options.h"
 #include "pki/files/system_rng.h"
@@ -50,7 +51,7 @@ std::vector<std::string> first_renewals(const Ledger& before, std::vector<std::s
 Fallible<int> renew_credentials(const RenewOptions& o) {
   if (o.all != o.members.empty()) return misuse("give either --all or the names of members");
   if (o.skip_expired && !o.all) return misuse("--skip-expired goes with --all");
-  if (o.days < 1 || o.days > 36'500) return misuse("--days takes 1 to 36500");
+  BOOST_OUTCOME_TRYV(check_days(o.days));
   BOOST_OUTCOME_TRYV(check_renewals_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));

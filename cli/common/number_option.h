@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/duration_text.h"
+#include "base/failure.h"
 #include "cli/common/cli11.h"
 
 #include <algorithm>
@@ -29,6 +30,12 @@ inline CLI::Validator duration_between(Duration least, Duration most) {
                (read ? "" : "; it " + duration_problem(text));
       },
       "", "duration");
+}
+
+// --days of a credential.
+inline Fallible<void> check_days(std::int64_t days) {
+  if (days < 1 || days > 36'500) return misuse("--days takes 1 to 36500");
+  return success();
 }
 
 }  // namespace quorumor

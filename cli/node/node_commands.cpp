@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "cli/common/answer.h"
+#include "cli/common/number_option.h"
 #include "cli/common/weak_passphrase.h"
 #include "cli/node/own_request.h"
 #include "crypto/identity/record.h"
@@ -77,8 +78,6 @@ void warn_of_validity(const Credential& c, WallTime now) {
   }
 }
 
-constexpr int kDaysMost = 36'500;
-
 // What the directory holds already: nothing, or an identity and perhaps a credential.
 struct Present {
   std::optional<SigningKey> identity;
@@ -123,7 +122,7 @@ int keep_after_succession(const NodeDirOptions& o, const Bundle& bundle) {
 
 // `quorumor node init --shared-secret-file`: makes an identity unless the directory has one, and admits it.
 Fallible<int> init_by_secret(const NodeDirOptions& o) {
-  if (o.days < 1 || o.days > kDaysMost) return misuse("--days takes 1 to " + std::to_string(kDaysMost));
+  BOOST_OUTCOME_TRYV(check_days(o.days));
   if (!o.identity_pem.empty()) return misuse("--identity-pem and --shared-secret-file exclude each other");
   BOOST_OUTCOME_TRY(const auto passphrase, read_passphrase(o.passphrase));
   BOOST_OUTCOME_TRY(Present before, look_into(o.dir, passphrase));
