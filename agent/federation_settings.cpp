@@ -91,10 +91,10 @@ FederationTable::Read name_into(std::string& out, bool is_label = false) {
 
 FederationTable::Read patterns_into(std::vector<std::string>& out) {
   return [&out](const TomlValue& value) -> std::string {
-    if (value.kind != TomlValue::Kind::text && value.kind != TomlValue::Kind::texts) {
+    if (!value.is_list()) {
       return R"(takes a name or an array of names, such as ["deploy", "ops.*"])";
     }
-    out = value.kind == TomlValue::Kind::text ? std::vector{value.text} : value.texts;
+    out = value.list();
     for (std::string& pattern : out) pattern = std::string(trim(pattern));
     const auto checked = check_event_rules({out, {}});
     return checked ? "" : checked.error().message;
@@ -146,12 +146,6 @@ void read_accept(FederationTable& table, std::vector<AcceptSetting>& all) {
   all.push_back(std::move(out));
 }
 
-std::string patterns_text(const std::vector<std::string>& patterns) {
-  std::vector<std::string> texts;
-  std::transform(patterns.begin(), patterns.end(), std::back_inserter(texts), toml_quote);
-  return "[" + comma_list(texts) + "]";
-}
-
 }  // namespace
 
 void read_federation(const std::vector<GivenSetting>& file, AgentSettings& out, Problems& problems) {
@@ -178,7 +172,7 @@ std::string federation_text(const AgentSettings& settings) {
   std::string out;
   for (const ForwardRule& one : settings.forwards) {
     out += "\n[[forward]]\nfrom = " + toml_quote(one.from) + "\nto = " + toml_quote(one.to) +
-           "\nevents = " + patterns_text(one.events) + "\nqueries = " + patterns_text(one.queries) + "\n";
+           "\nevents = " + toml_array(one.events) + "\nqueries = " + toml_array(one.queries) + "\n";
   }
   for (const AcceptSetting& one : settings.accepted) {
     out += "\n[[accept]]\nname = " + toml_quote(one.name) + "\nlabel = " + toml_quote(one.label) +

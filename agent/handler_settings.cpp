@@ -13,18 +13,6 @@ namespace {
 using Kind = TomlValue::Kind;
 constexpr const char* kShell = "/bin/sh";
 
-std::vector<std::string> texts_of(const TomlValue& value) {
-  return value.kind == Kind::text ? std::vector<std::string>{value.text} : value.texts;
-}
-
-bool is_text_or_texts(const TomlValue& value) { return value.kind == Kind::text || value.kind == Kind::texts; }
-
-std::string array_text(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + toml_quote(text);
-  return "[" + out + "]";
-}
-
 std::optional<std::string> read_timeout(const TomlValue& value, Duration& out) {
   const auto read = value.kind == Kind::text ? parse_duration(value.text) : std::nullopt;
   if (!read || *read < Handler::kTimeoutMin || *read > Handler::kTimeoutMax) {
@@ -46,24 +34,19 @@ std::optional<std::string> program_problem(const std::string& program) {
 
 std::optional<std::string> read_command(const TomlEntry& entry, std::vector<std::string>& command) {
   const bool is_shell = entry.key == "shell";
-  if (is_shell ? entry.value.kind != Kind::text : !is_text_or_texts(entry.value)) {
+  if (is_shell ? entry.value.kind != Kind::text : !entry.value.is_list()) {
     return is_shell ? "takes a line for /bin/sh" : "takes a program, or an array of the program and its arguments";
   }
-  command = texts_of(entry.value);
+  command = entry.value.list();
   if (command.empty() || command.front().empty()) return "is empty; name a program";
   if (is_shell) command = {kShell, "-c", entry.value.text};
   return program_problem(command.front());
 }
 
-std::string command_line_text(const std::vector<std::string>& command) {
-  return "command = " + array_text(command) + "\n";
-}
-
 std::optional<std::string> HandlerReader::set_on(Handler& handler, const TomlValue& value) {
-  if (!is_text_or_texts(value))
-    return "takes an event or an array of events, such as [\"member-failed\", \"user:deploy\"]";
+  if (!value.is_list()) return "takes an event or an array of events, such as [\"member-failed\", \"user:deploy\"]";
   handler.on.clear();
-  for (const std::string& text : texts_of(value)) {
+  for (const std::string& text : value.list()) {
     for (std::size_t from = 0, end = 0; from <= text.size(); from = end + 1) {  // Serf lists events with commas
       end = std::min(text.find(',', from), text.size());
       const std::string word = text.substr(from, end - from);
@@ -80,7 +63,7 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
   if (entry.key == "on") return set_on(handler, entry.value);
   if (entry.key == "timeout") return read_timeout(entry.value, handler.timeout);
   if (entry.key == "pool") {
-    for (const std::string& text : texts_of(entry.value)) handler.pools.push_back(word_from(text));
+    for (const std::string& text : entry.value.list()) handler.pools.push_back(word_from(text));
     if (handler.pools.empty()) return "takes the name of a pool, an array of names, or \"*\" for all pools";
     return std::nullopt;
   }
@@ -125,9 +108,9 @@ std::string handlers_text(const std::vector<Handler>& handlers) {
   for (const Handler& handler : handlers) {
     std::vector<std::string> on;
     for (const Trigger& trigger : handler.on) on.push_back(trigger.text());
-    out += "\n[[handler]]\non = " + array_text(on) + "\n" + command_line_text(handler.command) +
-           "timeout = " + toml_quote(to_text(handler.timeout)) + "\n";
-    if (!handler.pools.empty()) out += "pool = " + array_text(handler.pools) + "\n";
+    out += "\n[[handler]]\non = " + toml_array(on) + "\ncommand = " + toml_array(handler.command) +
+           "\ntimeout = " + toml_quote(to_text(handler.timeout)) + "\n";
+    if (!handler.pools.empty()) out += "pool = " + toml_array(handler.pools) + "\n";
   }
   return out;
 }

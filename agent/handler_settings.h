@@ -42,8 +42,6 @@ class HandlerReader {
 
 // Reads the key `command` or `shell` into `command`, or returns what is wrong.
 std::optional<std::string> read_command(const TomlEntry& entry, std::vector<std::string>& command);
-// The line `command = [...]`.
-std::string command_line_text(const std::vector<std::string>& command);
 // As TOML tables, which read back to the same handlers.
 std::string handlers_text(const std::vector<Handler>& handlers);
 // The part of examples/agent.toml about handlers: all of it comments.

@@ -115,7 +115,7 @@ std::string health_checks_text(const std::vector<HealthCheck>& checks) {
   for (const HealthCheck& check : checks) {
     const CheckTarget& target = check.target;
     out += "\n[[health_check]]\nname = " + toml_quote(check.name) + "\n";
-    if (!target.command.empty()) out += command_line_text(target.command);
+    if (!target.command.empty()) out += "command = " + toml_array(target.command) + "\n";
     if (!target.tcp.empty()) out += "tcp = " + toml_quote(target.tcp) + "\n";
     if (!target.http.empty()) out += "http = " + toml_quote(target.http) + "\n";
     out += "interval = " + toml_quote(to_text(check.interval)) + "\ntimeout = " + toml_quote(to_text(check.timeout)) +

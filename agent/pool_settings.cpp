@@ -141,7 +141,7 @@ void check_pool_references(const std::vector<GivenSetting>& file, const std::vec
     const bool is_of_handler = e.table == kHandlerTable && e.key == "pool";
     const bool is_of_forward = e.table == "forward" && (e.key == "from" || e.key == "to");
     if (e.element == 0 || (!is_of_handler && !is_of_forward)) continue;
-    for (const std::string& text : e.value.kind == TomlValue::Kind::text ? std::vector{e.value.text} : e.value.texts) {
+    for (const std::string& text : e.value.list()) {
       const std::string name = word_from(text);
       if ((is_of_handler && name == "*") || std::find(names.begin(), names.end(), name) != names.end()) continue;
       problems.push_back(given.at_value() + e.table + "." + e.key + ": " + no_such_pool(name, names));

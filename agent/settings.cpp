@@ -285,17 +285,15 @@ std::string Setting::takes() const {
 }
 
 Problem Setting::set_core(const ConfigKey& key, Config& out, const TomlValue& value) const {
+  if (value.kind != kind() && !(kind() == Kind::text && value.kind == Kind::number)) return mistyped(value);
   std::int64_t number = 0;
   if (key.is_flag()) {
-    if (value.kind != Kind::flag) return mistyped(value);
     number = value.flag ? 1 : 0;
   } else if (key.is_duration()) {
-    if (value.kind != Kind::text && value.kind != Kind::number) return mistyped(value);
     Duration duration{};
     if (auto problem = read_duration(value, duration)) return *problem + "; allowed: " + key.range();
     number = duration.count();
   } else {
-    if (value.kind != Kind::number) return mistyped(value);
     const auto whole = whole_number(value.text);
     if (!whole) return quoted(value.text) + " is not a whole number from " + key.range();
     number = *whole;
@@ -306,8 +304,7 @@ Problem Setting::set_core(const ConfigKey& key, Config& out, const TomlValue& va
 }
 
 Problem Setting::set_address(AgentSettings& out, const TomlValue& value, const std::string& what) const {
-  std::vector<std::string> given = value.texts;
-  if (value.kind == Kind::text) given = {value.text};
+  std::vector<std::string> given = value.list();
   if (given.empty() && key_ == "bind") {
     return what + ": is empty; name an address, or leave the key out";
   }
@@ -327,8 +324,7 @@ Problem Setting::set_address(AgentSettings& out, const TomlValue& value, const s
 }
 
 Problem Setting::set_networks(AgentSettings& out, const TomlValue& value) const {
-  std::vector<std::string> given = value.texts;
-  if (value.kind == Kind::text) given = {value.text};
+  std::vector<std::string> given = value.list();
   if (given.size() > Groups::kRangesMost) {
     return "too many ranges; at most " + std::to_string(Groups::kRangesMost) + " are used";
   }
@@ -341,8 +337,7 @@ Problem Setting::set_networks(AgentSettings& out, const TomlValue& value) const 
 }
 
 Problem Setting::set_patterns(AgentSettings& out, const TomlValue& value) const {
-  std::vector<std::string> given = value.texts;
-  if (value.kind == Kind::text) given = {value.text};
+  std::vector<std::string> given = value.list();
   if (const auto checked = check_event_rules({given, {}}); !checked) return checked.error().message;
   out.*std::get<std::vector<std::string> AgentSettings::*>(member_) = std::move(given);
   return std::nullopt;
@@ -372,10 +367,8 @@ Problem Setting::set_word(AgentSettings& out, const TomlValue& value) const {
 
 Problem Setting::set_cluster(ClusterParameters& out, const TomlValue& value, const std::string& what) const {
   const Cluster member = std::get<Cluster>(member_);
-  const bool is_number = member == Cluster::beta || member == Cluster::epsilon || member == Cluster::protocol;
   const bool is_unitless = member == Cluster::epoch_interval_min && value.kind == Kind::number;
-  const Kind kind = is_number ? Kind::number : is_switch(member) ? Kind::flag : Kind::text;
-  if (value.kind != kind && !is_unitless) return what + ": " + *mistyped(value);
+  if (value.kind != kind() && !is_unitless) return what + ": " + *mistyped(value);
   if (member == Cluster::defense) out.defense = value.flag;
   if (member == Cluster::path_attacker) out.path_attacker = value.flag;
   if (member == Cluster::views) out.features = (out.features & ~kViews) | (value.flag ? kViews : 0);
@@ -442,12 +435,9 @@ std::optional<std::string> Setting::text(const AgentSettings& settings) const {
     const std::string& value = settings.*(*text);
     return value.empty() && !may_be_empty(table_, key_) ? std::nullopt : std::optional(toml_quote(value));
   }
-  std::string out;
-  for (const std::string& value : settings.*std::get<std::vector<std::string> AgentSettings::*>(member_)) {
-    out += (out.empty() ? "[" : ", ") + toml_quote(value);
-  }
-  if (out.empty()) return table_ == kEvents || key_ == kNetworks ? std::optional<std::string>("[]") : std::nullopt;
-  return out + "]";
+  const auto& list = settings.*std::get<std::vector<std::string> AgentSettings::*>(member_);
+  if (list.empty() && table_ != kEvents && key_ != kNetworks) return std::nullopt;
+  return toml_array(list);
 }
 
 std::span<const Setting> all_settings() {

@@ -221,4 +221,10 @@ std::string toml_quote(std::string_view text) {
   return out + "\"";
 }
 
+std::string toml_array(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) out += (out.empty() ? "" : ", ") + toml_quote(text);
+  return "[" + out + "]";
+}
+
 }  // namespace quorumor

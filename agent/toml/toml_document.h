@@ -18,6 +18,10 @@ struct TomlValue {
   std::string text;
   bool flag = false;
   std::vector<std::string> texts;
+
+  // A single string stands for an array of one.
+  bool is_list() const noexcept { return kind == Kind::text || kind == Kind::texts; }
+  std::vector<std::string> list() const { return kind == Kind::text ? std::vector<std::string>{text} : texts; }
 };
 
 struct TomlEntry {
@@ -40,5 +44,6 @@ struct TomlProblem {
 Result<std::vector<TomlEntry>, TomlProblem> parse_toml(std::string_view text, std::string_view nested = {});
 // The text as a TOML string, with quotes.
 std::string toml_quote(std::string_view text);
+std::string toml_array(const std::vector<std::string>& texts);
 
 }  // namespace quorumor
