@@ -42,10 +42,6 @@ Problems bounded(const Problems& found) {
   return all;
 }
 
-std::string place(const std::string& file, unsigned line, unsigned column) {
-  return file + ":" + std::to_string(line) + ":" + std::to_string(column);
-}
-
 std::string full_name(std::string_view table, std::string_view key) {
   return (table.empty() ? "" : std::string(table) + ".") + std::string(key);
 }
@@ -67,7 +63,7 @@ std::string what_of(const GivenSetting& given) {
   const TomlEntry& e = given.entry;
   if (!given.variable.empty()) return given.variable;
   if (given.file.empty()) return flag_name(e.key);
-  return place(given.file, e.line, e.value_column) + ": " + full_name(e.table, e.key);
+  return given.at_value() + full_name(e.table, e.key);
 }
 
 std::string origin_of(const GivenSetting& given) {
@@ -114,7 +110,7 @@ std::string unknown(const TomlEntry& e) {
 // [tags] has whatever keys the operator likes.
 void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
   const TomlEntry& e = given.entry;
-  const std::string where = (given.file.empty() ? what_of(given) : place(given.file, e.line, e.value_column)) + ": ";
+  const std::string where = given.file.empty() ? what_of(given) + ": " : given.at_value();
   if (e.value.kind != Kind::text) {
     problems.push_back(where + "tags." + e.key + ": takes text; put the value in quotes");
   } else if (const auto checked = check_tag(e.key, e.value.text); !checked) {
@@ -128,13 +124,11 @@ void set_tag(const GivenSetting& given, Tags& out, Problems& problems) {
 // Sets what was given, remembers where from, collects what is wrong and the names of what could not be set.
 void apply(const std::vector<GivenSetting>& all, EffectiveSettings& out, Problems& problems,
            std::vector<std::string>& unset) {
-  HandlerReader handlers([&all](const TomlEntry& e,
-                                unsigned column) { return place(all.front().file, e.line, column); },
-                         problems);
+  HandlerReader handlers(problems);
   for (const GivenSetting& given : all) {
     const TomlEntry& e = given.entry;
     if (e.element != 0 && (e.table == kHandlerTable || e.key == kHandlerTable)) {
-      handlers.add(e);
+      handlers.add(given);
       continue;
     }
     if (array_of(e) == kForwardTable || array_of(e) == kAcceptTable || array_of(e) == kHealthCheckTable) continue;
@@ -146,7 +140,7 @@ void apply(const std::vector<GivenSetting>& all, EffectiveSettings& out, Problem
     }
     const Setting* setting = find_setting(e.table, e.key);
     if (setting == nullptr) {
-      problems.push_back(place(given.file, e.line, e.key_column) + ": " + unknown(e));
+      problems.push_back(given.at_key() + unknown(e));
       continue;
     }
     if (auto problem = setting->set(out.settings, e.value, what_of(given))) {
@@ -276,7 +270,7 @@ Result<std::vector<GivenSetting>, Problems> parse_config(std::string_view text, 
                       "`quorumor config from-serf` converts Serf's files"};
     }
     const TomlProblem& p = parsed.error();
-    return Problems{place(name, p.line, p.column) + ": " + p.message};
+    return Problems{name + ":" + std::to_string(p.line) + ":" + std::to_string(p.column) + ": " + p.message};
   }
   std::vector<GivenSetting> out;
   for (const TomlEntry& entry : parsed.value()) out.push_back({name, entry});

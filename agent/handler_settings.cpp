@@ -76,14 +76,15 @@ std::optional<std::string> HandlerReader::set(Table& table, const TomlEntry& ent
          (near ? "; did you mean '" + *near + "'?" : std::string("; a handler has on, command (or shell) and timeout"));
 }
 
-void HandlerReader::add(const TomlEntry& entry) {
+void HandlerReader::add(const GivenSetting& given) {
+  const TomlEntry& entry = given.entry;
   if (tables_.size() < entry.element) tables_.resize(entry.element);
   Table& table = tables_[entry.element - 1];
-  if (table.place.empty()) table.place = place_(entry, entry.key_column);
+  if (table.place.empty()) table.place = given.at_key();
   if (entry.table.empty()) return;  // an empty table
   if (const auto problem = set(table, entry)) {
     table.is_wrong = true;
-    problems_.push_back(place_(entry, entry.value_column) + ": handler." + entry.key + ": " + *problem);
+    problems_.push_back(given.at_value() + "handler." + entry.key + ": " + *problem);
   }
 }
 
@@ -92,12 +93,12 @@ std::vector<Handler> HandlerReader::finish() {
   for (Table& table : tables_) {
     const std::string missing = table.handler.on.empty() ? "on, its events" : "command, the program to run";
     if (!table.is_wrong && (table.handler.on.empty() || table.handler.command.empty())) {
-      problems_.push_back(table.place + ": this handler lacks " + missing);
+      problems_.push_back(table.place + "this handler lacks " + missing);
     }
     out.push_back(std::move(table.handler));
   }
   if (out.size() > Handler::kMost) {
-    problems_.push_back(tables_[Handler::kMost].place + ": there are " + std::to_string(out.size()) +
+    problems_.push_back(tables_[Handler::kMost].place + "there are " + std::to_string(out.size()) +
                         " handlers; an agent has " + std::to_string(Handler::kMost) + " at most");
   }
   return out;

@@ -2,10 +2,8 @@
 // happens (agent/handlers/handler.h). Flags cannot set them.
 #pragma once
 
-#include "agent/handlers/handler.h"
-#include "agent/toml/toml_document.h"
+#include "agent/config_file.h"
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,12 +15,9 @@ inline constexpr std::string_view kHandlerTable = "handler";
 // Reads the tables entry by entry. Problems are complete lines.
 class HandlerReader {
  public:
-  // `place` names a column of the entry's line: "agent.toml:7:3".
-  using Place = std::function<std::string(const TomlEntry& entry, unsigned column)>;
-
-  HandlerReader(Place place, std::vector<std::string>& problems) : place_(std::move(place)), problems_(problems) {}
+  explicit HandlerReader(Problems& problems) : problems_(problems) {}
   // Requires: an entry of a [[handler]] table (an empty one too), in the order of the file.
-  void add(const TomlEntry& entry);
+  void add(const GivenSetting& given);
   // Complains of what is missing.
   std::vector<Handler> finish();
 
@@ -35,8 +30,7 @@ class HandlerReader {
   std::optional<std::string> set(Table& table, const TomlEntry& entry);
   std::optional<std::string> set_on(Handler& handler, const TomlValue& value);
 
-  Place place_;
-  std::vector<std::string>& problems_;
+  Problems& problems_;
   std::vector<Table> tables_;  // by element
 };
 
