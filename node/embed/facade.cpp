@@ -101,10 +101,7 @@ class Facade final : public Node {
 
   void send(const std::string& member, const std::string& name, const std::string& payload,
             std::chrono::milliseconds timeout) override {
-    if (host_->is_in_callback()) {
-      throw Error(std::string("a callback cannot wait for an acknowledgment; use send_async, or send from ") +
-                  host_->outside_callbacks());
-    }
+    refuse_in_callback("an acknowledgment; use send_async, or send");
     const auto outcome = std::make_shared<Awaited>();
     start_message({member, name, share(payload, "a message's"), timeout}, sink_into(outcome));
     wait_for_end(*outcome);
@@ -153,9 +150,7 @@ class Facade final : public Node {
   }
 
   Answers query(const std::string& name, const std::string& payload, const QueryOptions& options) override {
-    if (host_->is_in_callback()) {
-      throw Error(std::string("a callback cannot wait for a query's answers; ask from ") + host_->outside_callbacks());
-    }
+    refuse_in_callback("a query's answers; ask");
     struct Collected {
       std::vector<QueryNews> news;  // converted by the caller, so that the node's thread copies no large answer
       std::atomic<bool> is_over = false;
@@ -232,9 +227,7 @@ class Facade final : public Node {
 
   LeaseInfo ask_lease(const AmongOptions& among) override {
     host_->check_process();
-    if (host_->is_in_callback()) {
-      throw Error(std::string("a callback cannot wait for a lease; ask from ") + host_->outside_callbacks());
-    }
+    refuse_in_callback("a lease; ask");
     const Duration asked_at = host_->boot_time();
     const auto holder = leases_.holder_for(among, asked_at);
     const auto outcome = std::make_shared<Awaited>();
@@ -265,9 +258,7 @@ class Facade final : public Node {
   }
 
   std::uint64_t rotate_key(std::chrono::milliseconds timeout) override {
-    if (host_->is_in_callback()) {
-      throw Error(std::string("a callback cannot wait for a rotation; rotate from ") + host_->outside_callbacks());
-    }
+    refuse_in_callback("a rotation; rotate");
     Epoch epoch;
     submit([&]() -> Fallible<void> {
       if (const auto problem = rotation_problem(driver_.core().credential())) return fail(*problem);
@@ -291,10 +282,7 @@ class Facade final : public Node {
 
   void succeed(const std::string& order) override {
     host_->check_process();
-    if (host_->is_in_callback()) {
-      throw Error(std::string("a callback cannot wait for a new term; give the order from ") +
-                  host_->outside_callbacks());
-    }
+    refuse_in_callback("a new term; give the order");
     const auto file = from_carried(as_bytes(order), kSuccessionBytesMax, "the order");
     if (!file) throw UsageError(file.error().message);
     if (!Succession::decode(file.value())) {
@@ -319,6 +307,12 @@ class Facade final : public Node {
 
   static constexpr Duration kDiskWait = 60s;  // as for a command (HttpLimits::disk)
   static constexpr Duration kHoldersPause = 50ms;
+
+  // `advice` names what the call waits for, and what to do instead.
+  void refuse_in_callback(const std::string& advice) const {
+    if (!host_->is_in_callback()) return;
+    throw Error("a callback cannot wait for " + advice + " from " + host_->outside_callbacks());
+  }
 
   std::shared_ptr<Mailbox> mailbox() const {
     host_->check_process();
