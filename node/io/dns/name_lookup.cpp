@@ -51,22 +51,6 @@ Fallible<void> start_library() {
   return success();
 }
 
-std::optional<Endpoint> endpoint_of(const ares_addrinfo_node& node, std::uint16_t port) noexcept {
-  if (node.ai_family == AF_INET) {
-    sockaddr_in from{};
-    std::memcpy(&from, node.ai_addr, sizeof from);
-    std::uint8_t b[4];
-    std::memcpy(b, &from.sin_addr, sizeof b);
-    return Endpoint::v4(b[0], b[1], b[2], b[3], port);
-  }
-  if (node.ai_family != AF_INET6) return std::nullopt;
-  sockaddr_in6 from{};
-  std::memcpy(&from, node.ai_addr, sizeof from);
-  ByteArray<16> raw{};
-  std::memcpy(raw.data(), &from.sin6_addr, raw.size());
-  return Endpoint::v6(raw, port);
-}
-
 }  // namespace
 
 struct NameLookup::Query : std::enable_shared_from_this<NameLookup::Query> {
@@ -190,7 +174,7 @@ void NameLookup::Query::on_answer(void* asked, int status, int, ares_addrinfo* l
   Target& target = *static_cast<Target*>(asked);
   Query& query = *target.query;
   for (const auto* at = list != nullptr ? list->nodes : nullptr; at != nullptr; at = at->ai_next) {
-    const auto one = endpoint_of(*at, target.host.port);
+    const auto one = resolved_endpoint(at->ai_family, at->ai_addr, target.host.port);
     target.has_address = target.has_address || one;
     if (one && std::find(query.found_.begin(), query.found_.end(), *one) == query.found_.end()) {
       query.found_.push_back(*one);

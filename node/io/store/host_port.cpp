@@ -17,21 +17,6 @@ struct FreeInfo {
   void operator()(addrinfo* list) const noexcept { freeaddrinfo(list); }
 };
 
-Endpoint from_info(const addrinfo& info, std::uint16_t port) noexcept {
-  ByteArray<16> raw{};
-  if (info.ai_family == AF_INET) {
-    sockaddr_in address{};
-    std::memcpy(&address, info.ai_addr, sizeof address);
-    std::memcpy(raw.data(), &address.sin_addr, 4);
-    const auto byte = [&raw](std::size_t i) { return static_cast<std::uint8_t>(raw[i]); };
-    return Endpoint::v4(byte(0), byte(1), byte(2), byte(3), port);
-  }
-  sockaddr_in6 address{};
-  std::memcpy(&address, info.ai_addr, sizeof address);
-  std::memcpy(raw.data(), &address.sin6_addr, raw.size());
-  return Endpoint::v6(raw, port);
-}
-
 constexpr std::string_view kDigits = "0123456789";
 
 bool is_made_of(std::string_view text, std::string_view characters) {
@@ -125,6 +110,22 @@ bool is_numeric(const HostPort& name) noexcept {
   return inet_pton(AF_INET, name.host.c_str(), &v4) == 1 || inet_pton(AF_INET6, name.host.c_str(), &v6) == 1;
 }
 
+std::optional<Endpoint> resolved_endpoint(int family, const sockaddr* from, std::uint16_t port) noexcept {
+  if (family == AF_INET) {
+    sockaddr_in address{};
+    std::memcpy(&address, from, sizeof address);
+    std::uint8_t b[4];
+    std::memcpy(b, &address.sin_addr, sizeof b);
+    return Endpoint::v4(b[0], b[1], b[2], b[3], port);
+  }
+  if (family != AF_INET6) return std::nullopt;
+  sockaddr_in6 address{};
+  std::memcpy(&address, from, sizeof address);
+  ByteArray<16> raw{};
+  std::memcpy(raw.data(), &address.sin6_addr, raw.size());
+  return Endpoint::v6(raw, port);
+}
+
 Fallible<std::vector<Endpoint>> resolve(const HostPort& name) {
   if (name.is_service()) return fail("'" + name.host + "' names a service; only addresses to join by may do that");
   addrinfo hints{};
@@ -136,9 +137,8 @@ Fallible<std::vector<Endpoint>> resolve(const HostPort& name) {
   const std::unique_ptr<addrinfo, FreeInfo> list{error == 0 ? raw : nullptr};
   std::vector<Endpoint> out;
   for (const addrinfo* at = list.get(); at != nullptr; at = at->ai_next) {
-    if (at->ai_family != AF_INET && at->ai_family != AF_INET6) continue;
-    const Endpoint one = from_info(*at, name.port);
-    if (std::find(out.begin(), out.end(), one) == out.end()) out.push_back(one);
+    const auto one = resolved_endpoint(at->ai_family, at->ai_addr, name.port);
+    if (one && std::find(out.begin(), out.end(), *one) == out.end()) out.push_back(*one);
   }
   if (out.empty()) {
     const char* why = error != 0 ? gai_strerror(error) : "it has no address";

@@ -7,6 +7,8 @@
 #include "base/endpoint.h"
 #include "base/failure.h"
 
+#include <sys/socket.h>
+
 #include <optional>
 #include <vector>
 
@@ -33,5 +35,7 @@ Fallible<HostPort> parse_seed(const std::string& text, const std::string& what);
 Fallible<std::vector<Endpoint>> resolve(const HostPort& name);
 // Numeric hosts are resolved at once, without a lookup.
 bool is_numeric(const HostPort& name) noexcept;
+// Converts one answer of a resolver. Empty unless `family` is AF_INET or AF_INET6.
+std::optional<Endpoint> resolved_endpoint(int family, const sockaddr* from, std::uint16_t port) noexcept;
 
 }  // namespace quorumor
