@@ -1,9 +1,7 @@
 #include "services/views/operations.h"
 
 #include "base/beta_text.h"
-#include "base/names.h"
 #include "services/operations/route_of.h"
-#include "services/views/chain/ownership.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/view_reports.h"
 #include "services/views/views.h"
@@ -12,14 +10,6 @@
 
 namespace quorumor {
 namespace {
-
-Among among_of(const auto& request) { return {request.role.value_or(""), request.zone.value_or("")}; }
-
-Fallible<void> check_among(const auto& request) {
-  if (request.role && !is_valid_name(*request.role)) return misuse("role is not a valid name");
-  if (request.zone && !is_valid_name(*request.zone)) return misuse("zone is not a valid name");
-  return success();
-}
 
 // 0 if the text is no number.
 std::size_t replicas_of(const GetOwners& request) {

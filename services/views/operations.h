@@ -1,12 +1,23 @@
 // The operations of agreed views.
 #pragma once
 
+#include "base/names.h"
 #include "services/operations/interface.h"
+#include "services/views/chain/ownership.h"
 #include "services/views/view_notices.h"
 #include "services/views/view_objects.h"
 #include "services/views/view_status.h"
 
 namespace quorumor {
+
+// For a request with the optional fields `role` and `zone`.
+Among among_of(const auto& request) { return {request.role.value_or(""), request.zone.value_or("")}; }
+
+Fallible<void> check_among(const auto& request) {
+  if (request.role && !is_valid_name(*request.role)) return misuse("role is not a valid name");
+  if (request.zone && !is_valid_name(*request.zone)) return misuse("zone is not a valid name");
+  return success();
+}
 
 struct ReadViewStatus {
   using Result = ViewStatus;
