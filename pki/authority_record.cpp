@@ -7,6 +7,7 @@
 #include "pki/files/file.h"
 #include "pki/handover.h"
 #include "pki/succession/root_order.h"
+#include "wire/verdict_kinds.h"
 
 namespace quorumor {
 namespace {
@@ -14,11 +15,7 @@ namespace {
 constexpr std::string_view kMagic = "QRECD1";
 constexpr std::string_view kMagicEndorsed = "QRECD2";
 
-SignDomain domain_of(RumorKind kind) noexcept {
-  if (kind == RumorKind::features) return SignDomain::features;
-  if (kind == kClosureRumor) return SignDomain::closure;
-  return kind == RumorKind::revocation ? SignDomain::revocation : SignDomain::force_leave;
-}
+SignDomain domain_of(RumorKind order) noexcept { return *find_verdict(order)->domain; }
 
 ByteVector encode_content(const OrderContent& what) {
   if (const auto* revocation = std::get_if<Revocation>(&what)) return encode_revocation(*revocation);

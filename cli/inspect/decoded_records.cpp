@@ -5,6 +5,7 @@
 #include "pki/times.h"
 #include "wire/admission_records.h"
 #include "wire/closure.h"
+#include "wire/verdict_kinds.h"
 
 #include <boost/json/array.hpp>
 
@@ -183,19 +184,19 @@ std::optional<json::object> decoded_whole_record(RumorKind kind, Bytes record) {
   return decoded_record(kind, is_signed(kind) ? content_of(record) : record);
 }
 
-constexpr std::array<const char*, kRumorKinds> kRumorNames = {"credential",  "core",         "body",
-                                                              "accusation",  "announcement", "revocation",
-                                                              "force-leave", "proof",        "event",
-                                                              "endorsement", "feature-order"};
-
 }  // namespace
 
 const char* rumor_name(RumorKind kind) noexcept {
-  if (kind == kTermRumor) return "term";
-  if (kind == kClosureRumor) return "closure";
-  if (kind == kRepeatRumor) return "repeat";
-  if (kind == kLatestAdmissionRumor) return "latest-admission";
-  return is_valid(kind) && !is_service_kind(kind) ? kRumorNames[static_cast<std::size_t>(kind) - 1] : "unknown";
+  if (const VerdictKind* const verdict = find_verdict(kind)) return verdict->name;
+  switch (kind) {
+    case RumorKind::credential: return "credential";
+    case RumorKind::core: return "core";
+    case RumorKind::body: return "body";
+    case RumorKind::accusation: return "accusation";
+    case RumorKind::announcement: return "announcement";
+    case RumorKind::event: return "event";
+    default: return "unknown";
+  }
 }
 
 std::string text_or_hex(Bytes bytes) {

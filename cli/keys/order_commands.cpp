@@ -14,6 +14,7 @@
 #include "pki/era_order.h"
 #include "pki/files/carried.h"
 #include "services/views/operations.h"
+#include "wire/verdict_kinds.h"
 
 #include <algorithm>
 #include <set>
@@ -27,19 +28,6 @@ struct OrderOptions {
   std::string dir, file;
   bool json = false, force = false;
 };
-
-struct OrderWords {
-  const char* noun;
-  const char* command;    // that signs the order under `quorumor authority`, and that publishes it
-  const char* arguments;  // of the command that signs it
-};
-
-OrderWords words_of(RumorKind kind) noexcept {
-  if (kind == RumorKind::features) return {"a feature order", "enable", "FEATURE"};
-  if (kind == kClosureRumor) return {"the closure of an invitation", "close", "ID --from NODEDIR"};
-  if (kind == RumorKind::revocation) return {"a revocation", "revoke", "NAME --reason TEXT"};
-  return {"a forced leave", "force-leave", "NAME --generation N"};
-}
 
 Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord& record) {
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
@@ -57,12 +45,12 @@ Fallible<void> check_order_cluster(const OrderOptions& o, const AuthorityRecord&
 Fallible<AuthorityRecord> read_order(const OrderOptions& o, RumorKind wanted) {
   std::error_code ignored;
   if (!is_stream_place(o.file) && !std::filesystem::is_regular_file(o.file, ignored)) {  // a member's name, mostly
-    return fail("there is no file " + o.file + "; give the order that `quorumor authority " + words_of(wanted).command +
-                " " + words_of(wanted).arguments + " --out FILE` wrote");
+    return fail("there is no file " + o.file + "; give the order that `quorumor authority " +
+                find_verdict(wanted)->command + " " + find_verdict(wanted)->arguments + " --out FILE` wrote");
   }
   BOOST_OUTCOME_TRY(const auto record, read_record(o.file));
   if (record.kind() != wanted) {
-    const OrderWords given = words_of(record.kind());
+    const VerdictKind& given = *find_verdict(record.kind());
     return fail(o.file + " is " + given.noun + "; run `quorumor " + given.command + " " + shell_word(o.file) + "`");
   }
   BOOST_OUTCOME_TRYV(check_order_cluster(o, record));

@@ -1,8 +1,7 @@
 #include "membership/spread/rumor_queue.h"
 
 #include "base/assert.h"
-#include "wire/admission_records.h"
-#include "wire/closure.h"
+#include "wire/verdict_kinds.h"
 
 #include <algorithm>
 #include <limits>
@@ -19,8 +18,8 @@ constexpr std::uint64_t kNewest = std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t kWaitingPassedMax = 16;
 
 constexpr bool is_said_by_subject(RumorKind kind) noexcept {
-  return kind != RumorKind::accusation && kind != RumorKind::revocation && kind != RumorKind::force_leave &&
-         kind != RumorKind::endorsement && kind != RumorKind::features && kind != kClosureRumor;
+  const VerdictKind* const verdict = find_verdict(kind);
+  return kind != RumorKind::accusation && (verdict == nullptr || !verdict->domain);
 }
 
 static_assert(2 * limits::kPlain <= RumorQueue::kCreditMax, "a rumor must be affordable beside the greatest reserve");
@@ -29,19 +28,14 @@ static_assert(2 * limits::kPlain <= RumorQueue::kCreditMax, "a rumor must be aff
 
 RumorQueue::Class RumorQueue::class_of(RumorKind kind, Purpose purpose) noexcept {
   switch (kind) {
-    case RumorKind::proof:
-    case RumorKind::revocation:
-    case RumorKind::force_leave:
-    case RumorKind::endorsement:
-    case RumorKind::features:
     case RumorKind::announcement: return Class::orders;
     case RumorKind::accusation: return Class::accusations;
     case RumorKind::core: return purpose == Purpose::refutation ? Class::accusations : Class::claims;
     case RumorKind::credential:
     case RumorKind::body: return Class::claims;
     case RumorKind::event: return Class::events;
+    default: return urgency(kind, purpose) > 0 ? Class::orders : Class::events;
   }
-  return kind == kClosureRumor || kind == kRepeatRumor ? Class::orders : Class::events;
 }
 
 // What only one party can say, and says once, gives way last. Next what decides states, the defense before the charge;
@@ -55,13 +49,10 @@ std::size_t RumorQueue::urgency(RumorKind kind, Purpose purpose) noexcept {
     case RumorKind::core: return purpose == Purpose::refutation ? 5 : 3;
     case RumorKind::accusation: return 4;
     case RumorKind::announcement: return 6;
-    case RumorKind::force_leave: return 7;
-    case RumorKind::revocation:
-    case RumorKind::endorsement:
-    case RumorKind::features:
-    case RumorKind::proof: return 8;
+    default: break;
   }
-  return kind == kClosureRumor || kind == kRepeatRumor ? 8 : 0;
+  const VerdictKind* const verdict = find_verdict(kind);
+  return verdict != nullptr ? verdict->urgency : 0;
 }
 
 // Any order will do that keeps the rumors about one subject together. By words: byte by byte shows in profiles.

@@ -56,33 +56,19 @@ void AdmissionVerdicts::on_ring() {
   if (s_.verdicts.size() != before) revocations_.note_change();
 }
 
-void AdmissionVerdicts::restore(const Rumor& rumor) {
-  if (rumor.kind == kClosureRumor) {
-    if (const auto decoded = decode_closure(rumor.content())) hold_closure(decoded.value(), rumor);
-  } else if (rumor.kind == kRepeatRumor) {
-    if (const auto decoded = decode_repeat(rumor.record)) hold_repeat(*decoded, rumor);
-  } else if (rumor.kind == kLatestAdmissionRumor) {
-    if (const auto decoded = decode_admission_record(rumor.record)) hold_latest(*decoded);
-  }
-}
-
 IntakeResult AdmissionVerdicts::take(const Rumor& rumor) {
   if (rumor.kind == kRepeatRumor) return repeat(rumor);
   if (rumor.kind == kLatestAdmissionRumor) return latest_admission(rumor);
   return rumor.kind == kClosureRumor ? closure(rumor) : IntakeResult::refused;
 }
 
-std::optional<FurtherVerdicts::Order> AdmissionVerdicts::order_of(Bytes record) const {
+std::optional<Result<RumorKey, VerdictError>> AdmissionVerdicts::key_of_order(Bytes record) const {
   if (!is_signed_record(record)) return std::nullopt;
   const auto decoded = decode_closure(content_of(record));
   if (!decoded) return std::nullopt;
-  Order order{closure_key({kClosureRumor, record, {}}), SignDomain::closure, std::nullopt};
-  if (admits_protocol_1(s_)) {
-    order.error = VerdictError::needs_protocol_2;
-  } else if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) {
-    order.error = VerdictError::own;
-  }
-  return order;
+  if (admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
+  if (decoded.value().voids(s_.self->credential->whole().admitted.value_or(Admitted{}))) return VerdictError::own;
+  return closure_key({kClosureRumor, record, {}});
 }
 
 void AdmissionVerdicts::bind(Member& member) {
@@ -102,21 +88,19 @@ std::optional<IntakeResult> AdmissionVerdicts::screen(const Proof& proof) const 
   return is_against_twin(proof) ? std::optional(IntakeResult::refused) : std::nullopt;
 }
 
-IntakeResult AdmissionVerdicts::hold_closure(const Closure& closure, const Rumor& rumor) {
-  const Verdicts::Fit fit = s_.verdicts.judge(closure);
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return revocations_.refuse_as_full();
-  const IntakeResult checked = revocations_.check(SignDomain::closure, rumor);
-  if (checked == IntakeResult::accepted) s_.verdicts.add(closure, to_vector(rumor.record));
-  return checked;
+// A record from the disk may come before the order that has switched its feature on.
+bool AdmissionVerdicts::lacks(Features feature) const noexcept {
+  return !revocations_.is_restoring() && (feature == kProtocol2 ? admits_protocol_1(s_) : lacks_protocol_3(s_));
 }
 
 IntakeResult AdmissionVerdicts::closure(const Rumor& rumor) {
   const auto decoded = decode_closure(rumor.content());
-  if (!decoded || admits_protocol_1(s_)) return IntakeResult::refused;
-  if (const auto held = hold_closure(decoded.value(), rumor); held != IntakeResult::accepted) return held;
-  revocations_.note_change();
-  s_.queue.push(closure_key(rumor), rumor);
+  if (!decoded || lacks(kProtocol2)) return IntakeResult::refused;
+  const IntakeResult result = revocations_.admit(s_.verdicts.judge(decoded.value()), rumor);
+  if (result != IntakeResult::accepted) return result;
+  s_.verdicts.add(decoded.value(), to_vector(rumor.record));
+  if (revocations_.is_restoring()) return result;
+  revocations_.spread(closure_key(rumor), rumor);
   for (Member* const member : s_.table.all()) {
     if (!member->credential->credential.is_invited) continue;
     revocations_.bind(*member);
@@ -125,28 +109,22 @@ IntakeResult AdmissionVerdicts::closure(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-IntakeResult AdmissionVerdicts::hold_repeat(const Repeat& repeat, const Rumor& rumor) {
-  const Verdicts::Fit fit = s_.verdicts.judge_repeat(repeat[0].credential.id);
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return revocations_.refuse_as_full();
-  const IntakeResult checked =
-      note_check(s_.counters, is_genuine(s_.authorities, repeat[0]) && is_genuine(s_.authorities, repeat[1]));
-  if (checked != IntakeResult::accepted) return checked;
-  s_.verdicts.add_repeat(repeat[0].credential.id, repeat[0].admitted, to_vector(rumor.record));
-  ++counters_["admissions_repeated"];
-  return checked;
-}
-
 IntakeResult AdmissionVerdicts::repeat(const Rumor& rumor) {
   const auto decoded = decode_repeat(rumor.record);
-  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
+  if (!decoded || lacks(kProtocol3)) return IntakeResult::refused;
   const Admitted& admitted = decoded->front().admitted;
   const bool was_open = s_.verdicts.repeat_under(grant_of(decoded->front().record)).empty() &&
                         s_.verdicts.closure_over(admitted.invitation, admitted.number).record.empty();
-  if (const auto held = hold_repeat(*decoded, rumor); held != IntakeResult::accepted) return held;
   const NodeId& id = decoded->front().credential.id;
-  revocations_.note_change();
-  s_.queue.push({kRepeatRumor, {}, id}, rumor);
+  const IntakeResult result = revocations_.admit(s_.verdicts.judge_repeat(id), [&] {
+    return note_check(s_.counters,
+                      is_genuine(s_.authorities, (*decoded)[0]) && is_genuine(s_.authorities, (*decoded)[1]));
+  });
+  if (result != IntakeResult::accepted) return result;
+  s_.verdicts.add_repeat(id, admitted, to_vector(rumor.record));
+  ++counters_["admissions_repeated"];
+  if (revocations_.is_restoring()) return result;
+  revocations_.spread({kRepeatRumor, {}, id}, rumor);
   Member* const member = s_.table.find(id);
   if (member != nullptr) revocations_.bind(*member);
   // A joiner is told of repeats that were settled long ago, and a liar can repeat every number of its share.
@@ -160,22 +138,18 @@ IntakeResult AdmissionVerdicts::repeat(const Rumor& rumor) {
   return IntakeResult::accepted;
 }
 
-IntakeResult AdmissionVerdicts::hold_latest(const AdmissionRecord& admission) {
-  const WallTime expired = s_.wall_now() - kClockTolerance;
-  const Verdicts::Fit fit = s_.verdicts.judge_latest(admission.admitted);
-  if (fit == Verdicts::Fit::known || admission.credential.not_after < expired) return IntakeResult::known;
-  s_.verdicts.expire_latest(expired);
-  if (fit == Verdicts::Fit::full) return revocations_.refuse_as_full();
-  const IntakeResult checked = note_check(s_.counters, is_genuine(s_.authorities, admission));
-  if (checked != IntakeResult::accepted) return checked;
-  s_.verdicts.add_latest(admission.admitted, admission.credential.not_after, admission.record);
-  return checked;
-}
-
 IntakeResult AdmissionVerdicts::latest_admission(const Rumor& rumor) {
   const auto decoded = decode_admission_record(rumor.record);
-  if (!decoded || lacks_protocol_3(s_)) return IntakeResult::refused;
-  if (const auto held = hold_latest(*decoded); held != IntakeResult::accepted) return held;
+  if (!decoded || lacks(kProtocol3)) return IntakeResult::refused;
+  const WallTime expired = s_.wall_now() - kClockTolerance;
+  const Verdicts::Fit fit = s_.verdicts.judge_latest(decoded->admitted);
+  if (fit == Verdicts::Fit::known || decoded->credential.not_after < expired) return IntakeResult::known;
+  s_.verdicts.expire_latest(expired);
+  const IntakeResult result =
+      revocations_.admit(fit, [&] { return note_check(s_.counters, is_genuine(s_.authorities, *decoded)); });
+  if (result != IntakeResult::accepted) return result;
+  s_.verdicts.add_latest(decoded->admitted, decoded->credential.not_after, decoded->record);
+  if (revocations_.is_restoring()) return result;
   revocations_.note_change();
   RumorKey key = announcement_key(hash("quorumor grant", {decoded->admitted.invitation, decoded->admitted.keymaster}));
   key.kind = kLatestAdmissionRumor;

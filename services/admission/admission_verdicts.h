@@ -34,17 +34,14 @@ class AdmissionVerdicts final : public Service, private FurtherVerdicts {
   using Needs = quorumor::Needs<ReadsClock, ReadsAuthorities, ReadsSelf, ReadsRing, UsesTable, UsesVerdicts, UsesQueue,
                                 UsesCounters, ReadsJoined, UsesOutputs>;
 
-  void restore(const Rumor& rumor) override;
-  std::optional<Order> order_of(Bytes record) const override;
+  std::optional<Result<RumorKey, VerdictError>> key_of_order(Bytes record) const override;
   void bind(Member& member) override;
   std::optional<IntakeResult> screen(const Proof& proof) const override;
 
   IntakeResult closure(const Rumor& rumor);
-  IntakeResult hold_closure(const Closure& closure, const Rumor& rumor);
   IntakeResult repeat(const Rumor& rumor);
-  IntakeResult hold_repeat(const Repeat& repeat, const Rumor& rumor);
   IntakeResult latest_admission(const Rumor& rumor);
-  IntakeResult hold_latest(const AdmissionRecord& admission);
+  bool lacks(Features feature) const noexcept;
   bool is_replaced_by_alarm(const Proof& proof) const;
   bool is_against_twin(const Proof& proof) const;
 

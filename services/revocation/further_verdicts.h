@@ -13,18 +13,11 @@ namespace quorumor {
 
 class FurtherVerdicts {
  public:
-  struct Order {
-    RumorKey key;
-    SignDomain domain{};
-    std::optional<VerdictError> error;  // why this node cannot publish it
-  };
-
-  // Verifies and holds a record from disk. It runs before any member is restored.
-  virtual void restore(const Rumor& rumor) = 0;
   // Verifies, holds, applies and spreads a record. Refuses other kinds.
   virtual IntakeResult take(const Rumor& rumor) = 0;
-  // Operators publish these orders like revocations. Empty if the record is not one of them. Checks no signature.
-  virtual std::optional<Order> order_of(Bytes record) const = 0;
+  // Operators publish these orders like revocations. Returns the order's key, or why this node cannot publish it. Empty
+  // if the record is not one of them. Checks no signature.
+  virtual std::optional<Result<RumorKey, VerdictError>> key_of_order(Bytes record) const = 0;
   // Notes what these verdicts say about the member's credential.
   virtual void bind(Member& member) = 0;
   // The result for a proof that must not evict. Empty for any other proof. Checks no signature.

@@ -7,6 +7,7 @@
 #include "membership/table/renewal.h"
 #include "services/revocation/eviction.h"
 #include "wire/event_names.h"
+#include "wire/verdict_kinds.h"
 
 namespace quorumor {
 
@@ -58,27 +59,15 @@ void Revocations::restore(const std::vector<VerdictRecord>& records) {
     const auto decoded = decode_endorsement(content_of(record));
     if (decoded) tell_of(*decoded, {RumorKind::endorsement, record, {}});
   }
+  is_restoring_ = true;
   for (const VerdictRecord& r : records) {
-    const Rumor rumor{r.kind, r.record, {}};
-    if (r.kind == RumorKind::endorsement || r.kind == kTermRumor) continue;
-    if (r.kind == RumorKind::revocation) {
-      const auto decoded = decode_revocation(rumor.content());
-      const Digest digest = revocation_digest(rumor.content());
-      if (!decoded || s_.verdicts.judge(decoded.value(), digest) != Verdicts::Fit::news) continue;
-      if (check(SignDomain::revocation, rumor) != IntakeResult::accepted) continue;
-      s_.verdicts.add(decoded.value(), digest, r.record);
-    } else if (r.kind == RumorKind::proof) {
+    if (r.kind == RumorKind::proof) {
       restore_proof(r.record);
-    } else if (r.kind == RumorKind::features) {
-      if (const auto decoded = decode_feature_order(rumor.content())) hold_feature_order(decoded.value(), rumor);
-    } else if (r.kind == RumorKind::force_leave) {
-      const auto decoded = decode_force_leave(rumor.content());
-      if (!decoded || s_.verdicts.judge(decoded.value()) != Verdicts::Fit::news) continue;
-      if (check(SignDomain::force_leave, rumor) == IntakeResult::accepted) s_.verdicts.add(decoded.value(), r.record);
-    } else {
-      further_->restore(rumor);
+    } else if (r.kind != RumorKind::endorsement && r.kind != kTermRumor) {
+      take({r.kind, r.record, {}});
     }
   }
+  is_restoring_ = false;
 }
 
 void Revocations::restore_proof(const ByteVector& record) {
@@ -127,70 +116,72 @@ IntakeResult Revocations::refuse_as_full() noexcept {
   return IntakeResult::refused;
 }
 
-IntakeResult Revocations::check(SignDomain domain, const Rumor& rumor) {
-  return note_check(s_.counters, s_.authorities.verify(domain, rumor.content(), rumor.signature()));
+IntakeResult Revocations::check(const Rumor& order) {
+  const SignDomain domain = *find_verdict(order.kind)->domain;
+  return note_check(s_.counters, s_.authorities.verify(domain, order.content(), order.signature()));
+}
+
+IntakeResult Revocations::admit(Verdicts::Fit fit, FunctionRef<IntakeResult()> verify) {
+  if (fit == Verdicts::Fit::known) return IntakeResult::known;
+  return fit == Verdicts::Fit::full ? refuse_as_full() : verify();
+}
+
+IntakeResult Revocations::admit(Verdicts::Fit fit, const Rumor& rumor) {
+  return admit(fit, [&] { return check(rumor); });
+}
+
+void Revocations::spread(const RumorKey& key, const Rumor& rumor) {
+  file_.mark_changed();
+  s_.queue.push(key, rumor);
+}
+
+void Revocations::apply_to(const NodeId& id) {
+  Member* const member = s_.table.find(id);
+  if (member == nullptr) return;
+  bind(*member);
+  apply(*member);
 }
 
 IntakeResult Revocations::revocation(const Rumor& rumor) {
   const auto decoded = decode_revocation(rumor.content());
   if (!decoded) return IntakeResult::refused;
   const Digest digest = revocation_digest(rumor.content());
-  const Verdicts::Fit fit = s_.verdicts.judge(decoded.value(), digest);
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return refuse_as_full();
-  if (const auto checked = check(SignDomain::revocation, rumor); checked != IntakeResult::accepted) return checked;
-
-  const NodeId id = decoded.value().id;
+  const IntakeResult result = admit(s_.verdicts.judge(decoded.value(), digest), rumor);
+  if (result != IntakeResult::accepted) return result;
   s_.verdicts.add(decoded.value(), digest, to_vector(rumor.record));
+  if (is_restoring_) return result;
   s_.effects.post(RevocationHeld{});
-  file_.mark_changed();
-  if (Member* member = s_.table.find(id)) {
-    bind(*member);
-    apply(*member);
-  }
-  s_.queue.push(key_of(decoded.value(), digest), rumor);
-  return IntakeResult::accepted;
+  apply_to(decoded.value().id);
+  spread(key_of(decoded.value(), digest), rumor);
+  return result;
 }
 
 IntakeResult Revocations::force_leave(const Rumor& rumor) {
   const auto decoded = decode_force_leave(rumor.content());
   if (!decoded) return IntakeResult::refused;
-  const Verdicts::Fit fit = s_.verdicts.judge(decoded.value());
-  if (fit == Verdicts::Fit::known) return IntakeResult::known;
-  if (fit == Verdicts::Fit::full) return refuse_as_full();
-  if (const auto checked = check(SignDomain::force_leave, rumor); checked != IntakeResult::accepted) return checked;
-
-  const NodeId id = decoded.value().id;
+  const IntakeResult result = admit(s_.verdicts.judge(decoded.value()), rumor);
+  if (result != IntakeResult::accepted) return result;
   s_.verdicts.add(decoded.value(), to_vector(rumor.record));
-  file_.mark_changed();
-  s_.queue.push({RumorKind::force_leave, id, {}}, rumor);
-  if (Member* member = s_.table.find(id)) {
-    bind(*member);
-    apply(*member);
-  }
-  return IntakeResult::accepted;
-}
-
-IntakeResult Revocations::hold_feature_order(const FeatureOrder& order, const Rumor& rumor) {
-  if (s_.verdicts.judge(order) == Verdicts::Fit::known) return IntakeResult::known;
-  const IntakeResult checked = check(SignDomain::features, rumor);
-  if (checked != IntakeResult::accepted) return checked;
-  s_.verdicts.add(order, to_vector(rumor.record));
-  // This process cannot take part in the cluster any more. The driver tells the operator.
-  if (!has_all(s_.software.features(), order.features)) s_.silent = true;
-  return checked;
+  if (is_restoring_) return result;
+  spread({RumorKind::force_leave, decoded.value().id, {}}, rumor);
+  apply_to(decoded.value().id);
+  return result;
 }
 
 IntakeResult Revocations::feature_order(const Rumor& rumor) {
   const auto decoded = decode_feature_order(rumor.content());
   if (!decoded) return IntakeResult::refused;
-  if (const auto held = hold_feature_order(decoded.value(), rumor); held != IntakeResult::accepted) return held;
+  const IntakeResult result = admit(s_.verdicts.judge(decoded.value()), rumor);
+  if (result != IntakeResult::accepted) return result;
+  s_.verdicts.add(decoded.value(), to_vector(rumor.record));
+  // This process cannot take part in the cluster any more. The driver tells the operator.
+  if (!has_all(s_.software.features(), decoded.value().features)) s_.silent = true;
+  if (is_restoring_) return result;
   s_.counters.unknown_fields += skipped_fields(decoded.value()).value_or(0);
-  file_.mark_changed();
-  s_.queue.push(key_of(decoded.value()), rumor);
+  spread(key_of(decoded.value()), rumor);
   s_.effects.post(FeatureOrdered{});
   self_.adapt();
-  return IntakeResult::accepted;
+  return result;
 }
 
 // Cheapest first: contents that do not contradict each other cost no signature check. But an announcement's link is
@@ -212,13 +203,9 @@ IntakeResult Revocations::proof(const Rumor& rumor) {
   if (is_hashed && !conviction_of(decoded.value())) return IntakeResult::forged;
 
   s_.verdicts.add(*conviction, to_vector(rumor.record));
-  file_.mark_changed();
-  if (Member* member = s_.table.find(conviction->id)) {
-    bind(*member);
-    apply(*member);
-  }
+  apply_to(conviction->id);
   s_.effects.post(RevocationHeld{});  // once all credentials of that key are out
-  s_.queue.push({RumorKind::proof, conviction->id, {}}, rumor);
+  spread({RumorKind::proof, conviction->id, {}}, rumor);
   return IntakeResult::accepted;
 }
 
@@ -239,8 +226,7 @@ IntakeResult Revocations::copy(const Proof& proof, const Rumor& rumor) {
   if (const auto checked = check(proof, key); checked != IntakeResult::accepted) return checked;
   used.take(s_.now, rate);
   s_.verdicts.add(*copied, to_vector(rumor.record));
-  file_.mark_changed();
-  s_.queue.push({RumorKind::proof, copied->id, {}}, rumor);
+  spread({RumorKind::proof, copied->id, {}}, rumor);
   if (member == nullptr) return IntakeResult::accepted;
   const bool is_present = member->core && member->core->core.at.generation <= copied->generation;
   // A joiner is told of many that are long over.
@@ -313,44 +299,39 @@ void Revocations::on_want(const WantItem& item, FunctionRef<void(const Rumor&)> 
   add(of_id.record.empty() ? s_.verdicts.revocation_by_digest(item.id) : of_id);
 }
 
-std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
-  if (s_.silent) return VerdictError::ending;
-  if (const auto order = kind == RumorKind::revocation ? further_->order_of(record) : std::nullopt) {
-    return order->error ? order->error : publish({order->key.kind, record, {}}, order->key, order->domain);
-  }
+Result<RumorKey, VerdictError> Revocations::key_of_order(RumorKind kind, Bytes record) const {
+  if (const auto key = kind == RumorKind::revocation ? further_->key_of_order(record) : std::nullopt) return *key;
   if (!is_record_size(kind, record.size())) return VerdictError::malformed;
-  const Rumor rumor{kind, record, {}};
-  NodeId about{};
-  RumorKey key{kind, {}, {}};
-  SignDomain domain = SignDomain::revocation;
-  if (kind == RumorKind::revocation) {
-    const auto decoded = decode_revocation(rumor.content());
-    if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
-    about = decoded.value().id;
-    key = key_of(decoded.value(), revocation_digest(rumor.content()));
-  } else if (kind == RumorKind::features) {
-    const auto decoded = decode_feature_order(rumor.content());
+  const Bytes content = content_of(record);
+  if (kind == RumorKind::features) {
+    const auto decoded = decode_feature_order(content);
     if (!decoded || !has_all(s_.software.features(), decoded.value().features)) return VerdictError::malformed;
     // Members state further features only once protocol 2 is on. Until then such an order would cut all of them off.
     if (!is_protocol(decoded.value().features) && admits_protocol_1(s_)) return VerdictError::needs_protocol_2;
-    key = key_of(decoded.value());
-    domain = SignDomain::features;
-  } else {
-    domain = SignDomain::force_leave;
-    const auto decoded = decode_force_leave(rumor.content());
-    if (!decoded || decoded.value().generation == Generation{}) return VerdictError::malformed;
-    about = key.about = decoded.value().id;
+    return key_of(decoded.value());
   }
-  if (about == s_.id()) return VerdictError::own;
-  return publish(rumor, key, domain);
+  if (kind == RumorKind::revocation) {
+    const auto decoded = decode_revocation(content);
+    if (!decoded || decoded.value().serial == Serial{}) return VerdictError::malformed;
+    if (decoded.value().id == s_.id()) return VerdictError::own;
+    return key_of(decoded.value(), revocation_digest(content));
+  }
+  const auto decoded = decode_force_leave(content);
+  if (!decoded || decoded.value().generation == Generation{}) return VerdictError::malformed;
+  if (decoded.value().id == s_.id()) return VerdictError::own;
+  return RumorKey{kind, decoded.value().id, {}};
 }
 
-std::optional<VerdictError> Revocations::publish(const Rumor& rumor, const RumorKey& key, SignDomain domain) {
+std::optional<VerdictError> Revocations::command(RumorKind kind, Bytes record) {
+  if (s_.silent) return VerdictError::ending;
+  const auto key = key_of_order(kind, record);
+  if (!key) return key.error();
+  const Rumor rumor{key.value().kind, record, {}};
   switch (take(rumor)) {
     case IntakeResult::accepted: ++s_.counters.rumors_accepted; return std::nullopt;
     case IntakeResult::known:
-      if (check(domain, rumor) != IntakeResult::accepted) return VerdictError::wrong_signature;
-      s_.queue.push(key, rumor);
+      if (check(rumor) != IntakeResult::accepted) return VerdictError::wrong_signature;
+      s_.queue.push(key.value(), rumor);
       return std::nullopt;
     case IntakeResult::forged:
     case IntakeResult::orphaned:

@@ -92,9 +92,14 @@ class Revocations final : public Service {
   // --- for FurtherVerdicts ---
   // Call it once, while the services are constructed.
   void extend(FurtherVerdicts& further) noexcept { further_ = &further; }
-  // Checks the authority's signature, and counts the check.
-  IntakeResult check(SignDomain domain, const Rumor& rumor);
-  IntakeResult refuse_as_full() noexcept;
+  // `accepted` if the record is news that fits, and `verify` accepts it. Without `verify`, the authority must have
+  // signed it.
+  IntakeResult admit(Verdicts::Fit fit, FunctionRef<IntakeResult()> verify);
+  IntakeResult admit(Verdicts::Fit fit, const Rumor& rumor);
+  // True while `take` gets the records of the disk. It then only verifies and holds them.
+  bool is_restoring() const noexcept { return is_restoring_; }
+  // For a record that was added: stores it and passes it on.
+  void spread(const RumorKey& key, const Rumor& rumor);
   void note_change() noexcept { file_.mark_changed(); }
   // `bind` turns the verdicts on the member's id into evidence about it, and `apply` changes its state accordingly.
   void bind(Member& member);
@@ -122,12 +127,14 @@ class Revocations final : public Service {
   IntakeResult endorsement(const Rumor& rumor);
   void tell_of(const Endorsement& endorsement, const Rumor& rumor);
   IntakeResult feature_order(const Rumor& rumor);
-  IntakeResult hold_feature_order(const FeatureOrder& order, const Rumor& rumor);
   IntakeResult proof(const Rumor& rumor);
   IntakeResult copy(const Proof& proof, const Rumor& rumor);
   IntakeResult check(const Proof& proof, const PublicKey& key);
   void restore_proof(const ByteVector& record);
-  std::optional<VerdictError> publish(const Rumor& rumor, const RumorKey& key, SignDomain domain);
+  IntakeResult check(const Rumor& order);
+  IntakeResult refuse_as_full() noexcept;
+  Result<RumorKey, VerdictError> key_of_order(RumorKind kind, Bytes record) const;
+  void apply_to(const NodeId& id);
   void apply_to_self();
 
   Needs s_;
@@ -140,6 +147,7 @@ class Revocations final : public Service {
   Gcra copies_of_unknown_;
   // The whole file is written each time, and records arrive in bursts. The next sync restores what a crash loses.
   DurableFile file_{s_, Persist::What::verdicts, {.is_awaited = false, .pause = 1s}};
+  bool is_restoring_ = false;
   bool full_ = false;  // the last take was refused for lack of room
 };
 

@@ -3,17 +3,12 @@
 #include "base/assert.h"
 
 #include "crypto/primitives/container.h"
+#include "wire/verdict_kinds.h"
 
 namespace quorumor {
 namespace {
 
 constexpr std::string_view kVerdictMagic = "QVERD1", kVerdictDomain = "quorumor verdicts";
-
-bool is_verdict(RumorKind kind) noexcept {
-  return kind == RumorKind::revocation || kind == RumorKind::force_leave || kind == RumorKind::endorsement ||
-         kind == RumorKind::proof || kind == RumorKind::features || kind == kClosureRumor || kind == kRepeatRumor ||
-         kind == kLatestAdmissionRumor || kind == kTermRumor;
-}
 
 }  // namespace
 
@@ -51,7 +46,7 @@ Result<std::vector<VerdictRecord>, VerdictFileError> decode_verdicts(const Clust
   for (std::size_t i = 0; i < count && !r.failed(); ++i) {
     const auto kind = static_cast<RumorKind>(r.u8());
     const Bytes record = r.bytes16();
-    if (!is_verdict(kind)) return VerdictFileError::damaged;
+    if (find_verdict(kind) == nullptr) return VerdictFileError::damaged;
     if (!is_record_size(kind, record.size())) return VerdictFileError::damaged;
     out.push_back({kind, to_vector(record)});
   }

@@ -2,10 +2,9 @@
 // is separate from the snapshot, because losing a snapshot only costs speed, while losing this file would readmit
 // revoked members: a damaged file is an error.
 //
-// Layout: "QVERD1" | cluster id 32 | record count u32 | {kind u8: 6 revocation, 7 force-leave, 8 proof, 10 endorsement,
-// 11 feature order, 72 closure, 75 latest admission, 76 repeat | record bytes16} ... | BLAKE2b-256 of all before.
-// Endorsements come first, each after the endorsement of its signer; a file without endorsements has the same format as
-// before they were introduced. Integers are little-endian.
+// Layout: "QVERD1" | cluster id 32 | record count u32 | {kind u8 (wire/verdict_kinds.h) | record bytes16} ... |
+// BLAKE2b-256 of all before. Endorsements come first, each after the endorsement of its signer; a file without
+// endorsements has the same format as before they were introduced. Integers are little-endian.
 #pragma once
 
 #include "base/result.h"

@@ -1,0 +1,43 @@
+// The kinds of verdicts: records that every member holds, stores in its file `verdicts`, and spreads before all news.
+// Checking, storing, gossip, publishing and `quorumor decode` read this table. A new kind needs a row here, a place in
+// membership/table/verdicts.h, and its consequences in the service that owns it.
+#pragma once
+
+#include "wire/admission_records.h"
+#include "wire/closure.h"
+
+#include <algorithm>
+
+namespace quorumor {
+
+struct VerdictKind {
+  RumorKind kind;
+  const char* name;
+  std::optional<SignDomain> domain = {};  // of the authority's signature; empty: the record is checked in another way
+  std::uint8_t urgency = 8;               // in a full gossip queue (RumorQueue::urgency); 0: as that of an event
+  // Only for an order, which an operator publishes:
+  const char* noun = nullptr;
+  const char* command = nullptr;    // that signs it under `quorumor authority`, and that publishes it
+  const char* arguments = nullptr;  // of the command that signs it
+};
+
+inline constexpr VerdictKind kVerdictKinds[] = {
+    {RumorKind::revocation, "revocation", SignDomain::revocation, 8, "a revocation", "revoke", "NAME --reason TEXT"},
+    {RumorKind::force_leave, "force-leave", SignDomain::force_leave, 7, "a forced leave", "force-leave",
+     "NAME --generation N"},
+    {RumorKind::features, "feature-order", SignDomain::features, 8, "a feature order", "enable", "FEATURE"},
+    {kClosureRumor, "closure", SignDomain::closure, 8, "the closure of an invitation", "close", "ID --from NODEDIR"},
+    {RumorKind::endorsement, "endorsement", SignDomain::endorsement},
+    {RumorKind::proof, "proof"},
+    {kRepeatRumor, "repeat"},
+    {kLatestAdmissionRumor, "latest-admission", {}, 0},
+    {kTermRumor, "term", {}, 0},
+};
+
+// nullptr if the kind is no verdict.
+constexpr const VerdictKind* find_verdict(RumorKind kind) noexcept {
+  const auto* const found = std::ranges::find(kVerdictKinds, kind, &VerdictKind::kind);
+  return found != std::end(kVerdictKinds) ? found : nullptr;
+}
+
+}  // namespace quorumor
