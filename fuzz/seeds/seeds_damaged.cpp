@@ -9,6 +9,7 @@
 #include "node/io/store/generation_file.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
+#include "services/keys/commands.h"
 #include "services/revocation/verdict_file.h"
 #include "sim/world/formed.h"
 #include "wrong.h"
@@ -102,7 +103,7 @@ void make_rings() {
   };
   const auto rotate = [&] {
     world.run_for(3s);
-    world.act(0, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+    world.act(0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
     world.run_for(1s);
   };
   save_ring("ring_of_one");
@@ -110,7 +111,7 @@ void make_rings() {
   rotate();
   save_ring("ring_of_three");
   make_rings_from(world.cluster(), to_vector(world.disk(0).file(Persist::What::ring)));
-  world.act(0, [&](NodeCore& core) { return core.retire(world.now(), Epoch{2}).value(); });
+  world.act(0, [&](NodeCore& core) { return core.call(world.now(), Retire{Epoch{2}}).value(); });
   world.run_for(10s);
   save_ring("ring_retired");
 }

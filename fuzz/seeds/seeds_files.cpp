@@ -11,6 +11,7 @@
 #include "pki/files/seed_file.h"
 #include "pki/ledger.h"
 #include "seeds.h"
+#include "services/keys/commands.h"
 #include "sim/adversary/adversary.h"
 #include "sim/scenario/keys.h"
 #include "sim/world/authority.h"
@@ -48,7 +49,7 @@ void make_files_of_a_cluster() {
   world.set_parameters(parameters);
   sim::start_formed(world, 3, Config::local());
   world.run_for(2s);
-  world.act(0, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+  world.act(0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
   world.run_for(1s);
   QUORUMOR_ASSERT(!sim::revoke(world, 2, 0, "stolen"));
   world.run_for(2s);

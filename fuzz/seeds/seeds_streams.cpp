@@ -3,6 +3,7 @@
 
 #include "insider.h"
 #include "seeds.h"
+#include "services/keys/commands.h"
 #include "signing.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
@@ -135,7 +136,7 @@ void make_syncs() {
   save_talk("strangers", Way::dialling, Purpose::sync, [](Rehearsal& r) { r.meet_strangers(3); });
   save_talk("forgot", Way::dialled_to_sync, Purpose::sync, [](Rehearsal& r) { r.forget(2); });
   save_talk("news", Way::dialling, Purpose::sync, [](Rehearsal& r) {
-    r.world.act(kInsider, [&](NodeCore& core) { return core.rotate(r.world.now()).value(); });
+    r.world.act(kInsider, [&](NodeCore& core) { return core.call(r.world.now(), Rotate{}).value(); });
     r.world.broadcast(kInsider, "deploy", "payload");
   });
   // Then the listener knows so many that it describes branches by the digests below them.

@@ -4,7 +4,13 @@
 
 #include "core_script.h"
 #include "defense/certificate/check.h"
+#include "membership/state/forget_member.h"
 #include "node/core/explanation.h"
+#include "services/events/commands.h"
+#include "services/joining/commands.h"
+#include "services/keys/commands.h"
+#include "services/keys/keymaster/keymaster.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 
 #include <cstdio>
@@ -31,8 +37,8 @@ class Command {
       case Do::ask: return ask();
       case Do::tag: return tag();
       case Do::force_leave: return explain(sim::force_leave(world_, other_, at_));
-      case Do::forget: return order([&](NodeCore& c) { return c.forget(now, world_.spec(other_).name); });
-      case Do::sync: return order([&](NodeCore& c) { return c.sync(now, world_.id(other_), stream); });
+      case Do::forget: return order([&](NodeCore& c) { return c.call(now, ForgetMember{world_.spec(other_).name}); });
+      case Do::sync: return order([&](NodeCore& c) { return c.call(now, BeginSync{world_.id(other_), stream}); });
       case Do::resume: return resume();
       case Do::endorse: return endorse();
       case Do::retune: return retune();
@@ -64,7 +70,7 @@ class Command {
     const unsigned how = query.payload.empty() ? 0 : std::to_integer<unsigned>(query.payload.front());
     const auto say = [&](AnswerStatus status, const ByteVector& payload) {
       if (!takes_commands(world, node)) return;
-      world.act(node, [&](NodeCore& core) { return core.answer(world.now(), query, status, payload); });
+      world.act(node, [&](NodeCore& core) { return core.call(world.now(), AnswerQuery{query, status, payload}); });
     };
     say(how % 3 == 0 ? AnswerStatus::received : AnswerStatus::working, {});
     if (how % 3 == 1) say(AnswerStatus::answered, ByteVector(4 * how));
@@ -85,7 +91,7 @@ class Command {
     if (bit(0)) question.of.names = {world_.spec(other_).name};
     if (bit(1)) question.of.tags = {{"role", {"", "x"}}};
     question.of.wants_acks = !bit(2);
-    sim::bring(world_, at_, [&](NodeCore& core) { return core.ask(world_.now(), question); });
+    sim::bring(world_, at_, [&](NodeCore& core) { return core.call(world_.now(), AskQuery{question}); });
   }
   void tag() {
     const auto tags = encode_tags({{"role", std::string(2U * step_.how, 'x')}});
@@ -99,7 +105,7 @@ class Command {
     const ByteArray<32> seed{std::byte{step_.how}};
     const Endorsement standby{SigningKey::from_seed(seed).public_key(), wall_from_seconds(1'700'000'000)};
     const std::array records{sign_endorsement(world_.authority(), world_.cluster(), standby)};
-    order([&](NodeCore& core) { return core.endorse(world_.now(), records); });
+    order([&](NodeCore& core) { return core.call(world_.now(), Endorse{records}); });
   }
   // A rotation that changes the cluster's parameters.
   void retune() {
@@ -108,19 +114,19 @@ class Command {
     if (bit(2)) options.beta_ppm = 22'000U * (step_.who / 16U);  // up to a third
     if (bit(3)) options.min_interval_s = step_.how / 16U;
     if (bit(4)) options.path_attacker = bit(5);
-    world_.act(at_, [&](NodeCore& core) { return core.write_again(world_.now()); });
-    order([&](NodeCore& core) { return core.rotate(world_.now(), options); });
+    world_.act(at_, [&](NodeCore& core) { return core.call(world_.now(), WriteAgain{}); });
+    order([&](NodeCore& core) { return core.call(world_.now(), Rotate{options}); });
   }
   void dial() {
     const std::array seeds{bit(0) ? Endpoint::v4(203, 0, 113, step_.how, 7947) : world_.endpoint(other_)};
     world_.act(at_, [&](NodeCore& core) {
-      return bit(1) ? core.join_by_names(world_.now(), seeds, seeds) : core.join(world_.now(), seeds);
+      return bit(1) ? core.call(world_.now(), SetNamedSeeds{seeds, seeds}) : core.call(world_.now(), AddSeeds{seeds});
     });
   }
   void adopt() {
-    const KeysView keys = world_.peek(at_).keys();
+    const KeysView keys = world_.peek(at_).read(ReadKeys{});
     const std::uint64_t chain = keys.foreign.empty() ? keys.chain + step_.how : keys.foreign.front().name;
-    order([&](NodeCore& core) { return core.adopt_chain(world_.now(), chain); });
+    order([&](NodeCore& core) { return core.call(world_.now(), AdoptChain{chain}); });
   }
   void burst() {
     for (unsigned n = 0; n <= step_.how / 4U; ++n) world_.broadcast(at_, "burst", "x", bit(0) ? 300ms : 60s);
@@ -136,10 +142,10 @@ class Command {
   void inspect() const {
     const NodeCore& core = world_.peek(at_);
     const Instant now = world_.now();
-    for (const EpochView& epoch : core.keys().epochs) core.laggards(epoch.epoch, 2);
+    for (const EpochView& epoch : core.read(ReadKeys{}).epochs) core.read(ReadLaggards{epoch.epoch, 2});
     core.for_each_peer(now, [](const PeerView&) {});
-    core.for_each_reached_seed([](const Endpoint&, std::string_view) {});
-    explain(core.check_keymaster());
+    core.read(ReadReachedSeeds{});
+    explain(core.services().get<Keymaster>().check());
     core.for_each_member([&](const MemberView& member) {
       QUORUMOR_ASSERT(member.state == MemberState::unknown || core.explain(now, member.name));
       const ByteVector file = core.certify(member.id);

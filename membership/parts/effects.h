@@ -1,6 +1,6 @@
 // Effects: facts that one machine has found and that other machines must act on. The machine posts an effect and
 // continues. At the end of each call, and of each machine's turn at a timer, the core passes the effects to the
-// machines concerned (node/core/effects.cpp is the only place that defines which).
+// machines concerned (node/core/effects.cpp).
 //
 // The oldest effect goes first. Effects that it causes go to the end of the queue and are handled within the same call,
 // as are effects of a change of the ring.

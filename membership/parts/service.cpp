@@ -23,6 +23,12 @@ Service& Services::find(const ServiceDeclaration& declaration) const noexcept {
   return *found->service;
 }
 
+void* Services::find_machine(const char* tag) const noexcept {
+  const auto found = std::ranges::find(machines_, tag, &std::pair<const char*, void*>::first);
+  QUORUMOR_ASSERT(found != machines_.end());
+  return found->second;
+}
+
 Service* Services::owner_of(RumorKind kind) const noexcept {
   for (const auto& [declaration, service] : entries_) {
     if (std::ranges::count(declaration->rumors, kind) != 0) return service;

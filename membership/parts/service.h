@@ -201,10 +201,19 @@ class Services {
   void tell(Hook hook, Arguments&&... arguments) const {
     for (const Entry& entry : entries_) (entry.service->*hook)(arguments...);
   }
-  // Requires: the service has been added.
+  // A machine of the core (node/core/impl.h), which commands may then get like a service.
+  template <class Machine>
+  void add_machine(Machine& machine) {
+    machines_.emplace_back(&kTagOf<Machine>, &machine);
+  }
+  // Requires: the service or machine has been added.
   template <class Implementation>
   Implementation& get() const noexcept {
-    return static_cast<Implementation&>(find(Implementation::kDeclaration));
+    if constexpr (std::is_base_of_v<Service, Implementation>) {
+      return static_cast<Implementation&>(find(Implementation::kDeclaration));
+    } else {
+      return *static_cast<Implementation*>(find_machine(&kTagOf<Implementation>));
+    }
   }
 
   // Requires: the core is constructed.
@@ -226,11 +235,15 @@ class Services {
     Service* service;
   };
   Service& find(const ServiceDeclaration& declaration) const noexcept;
+  template <class Machine>
+  static inline char kTagOf = 0;  // its address names the type
+  void* find_machine(const char* tag) const noexcept;
   const Receiver* receiver_of(MessageKind kind) const noexcept;
 
   const Quotas* quotas_;
   std::vector<Entry> entries_;
   std::vector<Receiver> receivers_;
+  std::vector<std::pair<const char*, void*>> machines_;
   Channels* channels_ = nullptr;
   Probes* probes_ = nullptr;
 };

@@ -45,6 +45,7 @@ class Reaper {
 
   explicit Reaper(const Needs& needs) : s_(needs) {}
 
+  const Needs& state() const noexcept { return s_; }
   // Once a period; other machines' deadlines cause the calls.
   void on_timer();
   // The digest of this peer is not this node's. True if it is now: the peer omits members that are gone here as well.

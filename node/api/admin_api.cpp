@@ -2,6 +2,7 @@
 
 #include "base/names.h"
 #include "base/text.h"
+#include "membership/state/forget_member.h"
 #include "node/api/admin_command.h"
 #include "node/api/data_routes.h"
 #include "node/api/feature_check.h"
@@ -13,6 +14,8 @@
 #include "node/core/services.h"
 #include "node/io/runtime/member_presence.h"
 #include "node/io/store/first_release.h"
+#include "services/joining/commands.h"
+#include "services/revocation/commands.h"
 #include "services/state/operations.h"
 #include "wire/event_names.h"
 
@@ -175,7 +178,7 @@ Reply peers(const Context& c) {
 }
 
 Reply status(const Context& c) { return ok(status_json(c.admin.view())); }
-Reply syncs(const Context& c) { return ok(syncs_json(c.core.syncs(), c.runtime.now())); }
+Reply syncs(const Context& c) { return ok(syncs_json(c.core.read(ReadSyncs{}), c.runtime.now())); }
 Reply keys(const Context& c) { return ok(keys_json(keys_report(c.core, c.runtime.wall_now()))); }
 
 AdminAnswer follow(const LineRing& lines, Since since) {
@@ -215,14 +218,12 @@ Reply audit(const Context& c, const std::string& member) {
 Reply start_sync(const Context& c, const std::string& member) {
   BOOST_OUTCOME_TRY(const Explanation e, explain(c, member));
   StreamId stream = 0;
-  const auto begin = [&](NodeCore& core, Instant now) { return core.sync(now, e.id, stream); };
-  BOOST_OUTCOME_TRYV(c.runtime.command("no sync has begun", begin));
+  BOOST_OUTCOME_TRYV(c.runtime.command("no sync has begun", BeginSync{e.id, stream}));
   return AdminAnswer{202, api::json_text(api::SyncBegun{api::U64(stream)})};
 }
 
 Reply forget(const Context& c, const std::string& member) {
-  const auto remove = [&](NodeCore& core, Instant now) { return core.forget(now, member); };
-  return accept_if(c.runtime.command("it is forgotten until this node restarts", remove), 200);
+  return accept_if(c.runtime.command("it is forgotten until this node restarts", ForgetMember{member}), 200);
 }
 
 Reply join(const Context& c, const std::vector<std::string>& endpoints) {
@@ -253,12 +254,10 @@ Reply change_tags(const Context& c, const TagChanges& changes) {
 }
 
 // The endorsements come first, because the order's signature may need them. They stay if the order is refused.
-template <auto Obey>
+template <RumorKind Kind>
 Reply publish(const Context& c, const AuthorityOrder& order) {
-  const auto endorse = [&](NodeCore& core, Instant now) { return core.endorse(now, order.endorsements); };
-  const auto obey = [&](NodeCore& core, Instant now) { return (core.*Obey)(now, order.record); };
-  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, endorse));
-  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, obey));
+  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, Endorse{order.endorsements}));
+  BOOST_OUTCOME_TRYV(c.runtime.command(kInForce, PublishOrder{Kind, order.record}));
   return when_done(c, [&](Runtime::Completion done) { c.runtime.when_verdicts_stored(std::move(done)); });
 }
 
@@ -271,46 +270,18 @@ Reply enable(const Context& c, const EnableOrder& given) {
   if (!given.is_forced) {
     BOOST_OUTCOME_TRYV(check_members_support(c.core, record));
   }
-  return publish<&NodeCore::enable>(c, given.order);
-}
-
-Fallible<void> check_keymaster_role(const Context& c) {
-  if (c.core.check_keymaster() != KeysError::not_keymaster) return success();
-  std::string kept;  // --role replaces all roles
-  const Credential own = c.runtime.credential();
-  for (const std::string& role : own.roles) kept += " --role " + role;
-  return fail(
-      "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
-      " `quorumor authority admit --renew " +
-      own.name + " --role keymaster --out FILE" + kept + "`");
-}
-
-// First repeats a failed write that the announcement would wait for: the operator may just have freed the disk.
-template <class Make>
-Fallible<void> announce(const Context& c, const char* without_disk, const Make& make) {
-  using Written = Result<std::span<const Output>, KeysError>;
-  const auto write_again = [](NodeCore& core, Instant now) -> Written { return core.write_again(now); };
-  BOOST_OUTCOME_TRYV(c.runtime.command(without_disk, write_again));
-  return c.runtime.command(without_disk, make);
+  return publish<RumorKind::features>(c, given.order);
 }
 
 Reply rotate(const Context& c, const RotateOptions& options) {
-  BOOST_OUTCOME_TRYV(check_keymaster_role(c));
-  if (const auto problem = rotation_problem(c.runtime.credential())) return fail(*problem);
-  const auto begin = [&](NodeCore& core, Instant now) { return core.rotate(now, options); };
-  BOOST_OUTCOME_TRYV(announce(c, "no epoch has begun", begin));
-  return AdminAnswer{202, rotated_json(c.core.stats().epoch)};
+  BOOST_OUTCOME_TRY(const Epoch epoch, c.runtime.rotate(options));
+  return AdminAnswer{202, rotated_json(epoch)};
 }
 
-Reply retire(const Context& c, Epoch through) {
-  BOOST_OUTCOME_TRYV(check_keymaster_role(c));
-  const auto begin = [&](NodeCore& core, Instant now) { return core.retire(now, through); };
-  return accept_if(announce(c, "no epoch retires", begin));
-}
+Reply retire(const Context& c, Epoch through) { return accept_if(c.runtime.retire(through)); }
 
 Reply adopt(const Context& c, std::uint64_t chain) {
-  const auto seek = [&](NodeCore& core, Instant now) { return core.adopt_chain(now, chain); };
-  return accept_if(c.runtime.command("this node keeps its chain", seek));
+  return accept_if(c.runtime.command("this node keeps its chain", AdoptChain{chain}));
 }
 
 Reply list_commands(const Context& c);
@@ -419,10 +390,10 @@ const std::vector<AdminCommand>& commands() {
       {"POST", "/v1/leave", parse_empty, leave, "Leaves the cluster and stops the agent. No body."},
       {"POST", "/v1/tags", parse_tag_changes, change_tags,
        R"(Changes this node's tags. Body: `{"set": {"role": "web"}, "delete": ["old"]}`. Both keys are optional.)"},
-      {"POST", "/v1/revoke", parse_order, publish<&NodeCore::revoke>,
+      {"POST", "/v1/revoke", parse_order, publish<RumorKind::revocation>,
        R"(Publishes a revocation. Body: `{"record": "HEX"}`, plus `"endorsements": ["HEX"]` if a standby authority )"
        R"(signed it.)"},
-      {"POST", "/v1/force-leave", parse_order, publish<&NodeCore::force_leave>,
+      {"POST", "/v1/force-leave", parse_order, publish<RumorKind::force_leave>,
        "Publishes a forced leave. Same body as `/v1/revoke`."},
       {"POST", "/v1/enable", parse_enable, enable,
        "Publishes a feature order. Same body as `/v1/revoke`. Answers 409 and names the live members that are too old, "

@@ -1,6 +1,7 @@
 #include "node/api/data_routes.h"
 
 #include "services/operations/request_text.h"
+#include "services/payloads/payloads.h"
 #include "wire/event_names.h"
 
 #include <set>
@@ -21,8 +22,9 @@ Fallible<std::string> name_parameter(const UrlQuery& query) {
 // The core holds equal payloads once, so it may hold an earlier copy of this one.
 std::optional<Manifest> manifest_of(const NodeCore& core, const Payload& payload) {
   if (payload->size() <= limits::kEventPayload) return std::nullopt;
-  for (const PayloadView& view : core.payloads()) {
-    const Payload held = view.manifest.size == payload->size() ? core.payload(view.manifest.root) : nullptr;
+  for (const PayloadView& view : core.services().get<Payloads>().views()) {
+    const Payload held =
+        view.manifest.size == payload->size() ? core.services().get<Payloads>().find(view.manifest.root) : nullptr;
     if (held && (held == payload || *held == *payload)) return view.manifest;
   }
   return std::nullopt;
@@ -86,7 +88,7 @@ Reply list_payloads(const Context& c) {
     return api::HeldPayload{
         to_hex(view.manifest.root), view.manifest.size, view.member, view.is_own, view.held, view.uploaded};
   };
-  return AdminAnswer{200, api::json_text(api::list_of(c.core.payloads(), convert))};
+  return AdminAnswer{200, api::json_text(api::list_of(c.core.services().get<Payloads>().views(), convert))};
 }
 
 Fallible<Digest> parse_root(const Input& in) {
@@ -99,7 +101,7 @@ Fallible<Digest> parse_root(const Input& in) {
 }
 
 Reply get_payload(const Context& c, const Digest& root) {
-  if (Payload payload = c.core.payload(root)) return raw_answer(std::move(payload));
+  if (Payload payload = c.core.services().get<Payloads>().find(root)) return raw_answer(std::move(payload));
   return admin_error(404, "this node does not hold all of that payload; it may have expired or been evicted");
 }
 

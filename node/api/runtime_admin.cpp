@@ -7,6 +7,8 @@
 #include "node/io/store/first_release.h"
 #include "node/io/tls/hybrid.h"
 #include "quorumor/version.h"
+#include "services/payloads/payloads.h"
+#include "services/renewal/commands.h"
 
 #include <unistd.h>
 
@@ -83,7 +85,7 @@ void RuntimeAdmin::watch(const std::shared_ptr<LineQueue>& lines, RouteContext::
 }
 
 std::vector<Gauge> RuntimeAdmin::gauges() const {
-  const std::vector<PayloadView> payloads = runtime_.core().payloads();
+  const std::vector<PayloadView> payloads = runtime_.core().services().get<Payloads>().views();
   std::size_t held = 0;
   for (const PayloadView& payload : payloads) held += payload.held;
   std::vector<Gauge> out{{"payloads", "Large payloads that this node holds or fetches.", payloads.size()},
@@ -126,7 +128,7 @@ StatusView RuntimeAdmin::view() const {
   out.uptime = runtime_.now().time_since_epoch();
   out.now = runtime_.wall_now();
   out.not_after = credential.not_after;
-  out.earliest_expiry = runtime_.core().earliest_expiry();
+  out.earliest_expiry = runtime_.core().read(ReadEarliestExpiry{});
   out.standbys = core.authorities().endorsed();
   out.has_hybrid_tls = has_hybrid_tls();
   out.openssl = openssl_release();

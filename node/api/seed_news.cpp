@@ -1,4 +1,5 @@
 #include "node/api/seed_news.h"
+#include "services/joining/commands.h"
 
 #include <algorithm>
 
@@ -26,8 +27,7 @@ MembersAt living_members(const NodeCore& core) {
     }
   });
   if (!is_joined) return out;
-  core.for_each_reached_seed(
-      [&out](const Endpoint& at, std::string_view name) { out.emplace(at, MemberAt{std::string(name)}); });
+  for (const auto& [at, name] : core.read(ReadReachedSeeds{})) out.emplace(at, MemberAt{std::string(name)});
   return out;
 }
 

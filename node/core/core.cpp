@@ -7,7 +7,6 @@
 #include "node/core/impl.h"
 #include "services/joining/own_clock.h"
 #include "services/keys/foreign_chains.h"
-#include "services/keys/keymaster/keys_view.h"
 #include "services/keys/provisional.h"
 #include "services/views/operations.h"
 #include "services/views/views.h"
@@ -164,6 +163,7 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
+  Impl::each(i, [&i](auto& machine) { i.state.services.add_machine(machine); });
   i.events.gate.rules = std::move(event_rules);
   i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
@@ -345,21 +345,6 @@ std::span<const Output> NodeCore::bootstrap(Instant now, const ClusterParameters
   return i.end();
 }
 
-std::span<const Output> NodeCore::join(Instant now, std::span<const Endpoint> endpoints) {
-  impl_->begin(now);
-  impl_->joiner.add_seeds(endpoints, false);
-  impl_->joiner.on_timer();
-  return impl_->end();
-}
-
-std::span<const Output> NodeCore::join_by_names(Instant now, std::span<const Endpoint> endpoints,
-                                                std::span<const Endpoint> news) {
-  impl_->begin(now);
-  impl_->joiner.set_named_seeds(endpoints, news);
-  impl_->joiner.on_timer();
-  return impl_->end();
-}
-
 std::span<const Output> NodeCore::tell_members(Instant now, std::uint32_t members, WallTime told_at) {
   impl_->begin(now);
   impl_->state.members_told = members;
@@ -377,158 +362,8 @@ std::span<const Output> NodeCore::leave(Instant now) {
   return impl_->end();
 }
 
-Result<std::span<const Output>, KeysError> NodeCore::rotate(Instant now, const RotateOptions& options) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = i.keymaster.rotate(options)) return *error;
-  return i.end();
-}
-
-std::span<const Output> NodeCore::write_again(Instant now) {
-  impl_->begin(now);
-  impl_->self.write_again();
-  return impl_->end();
-}
-
-Result<std::span<const Output>, KeysError> NodeCore::retire(Instant now, Epoch through) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = i.keymaster.retire(through)) return *error;
-  return i.end();
-}
-
-Result<std::span<const Output>, KeysError> NodeCore::adopt_chain(Instant now, std::uint64_t name) {
-  Impl& i = *impl_;
-  i.begin(now);
-  const Keyring::Entry* own = i.state.ring.newest_with_key();
-  if (i.state.leaving || i.state.silent) return KeysError::ending;
-  if (!i.state.joined) return KeysError::not_joined;
-  if (own == nullptr) return KeysError::no_ring;
-  if (ForeignChains::name_of(own->announcement.digest()) == name) return KeysError::own_chain;
-  if (i.state.foreign.adopt(name, now) == nullptr) return KeysError::unknown_chain;
-  i.joiner.seek_chain();
-  return i.end();
-}
-
-Result<std::span<const Output>, BroadcastError> NodeCore::broadcast(Instant now, std::string_view name, Bytes payload,
-                                                                    std::chrono::milliseconds ttl, EventPolicy policy) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = i.events.check(name, payload.size(), ttl, policy)) return *error;
-  i.events.broadcast(name, payload, ttl, policy);
-  return i.end();
-}
-
-Result<std::span<const Output>, BroadcastError> NodeCore::broadcast_payload(Instant now, std::string_view name,
-                                                                            const Payload& payload,
-                                                                            std::chrono::milliseconds ttl,
-                                                                            EventPolicy policy, std::string_view zone) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = check_broadcast(name, bytes_of(payload).size(), ttl, policy, zone)) return *error;
-  i.events.broadcast_payload(name, payload, ttl, policy, zone);
-  return i.end();
-}
-
-std::optional<BroadcastError> NodeCore::check_broadcast(std::string_view name, std::size_t payload,
-                                                        std::chrono::milliseconds ttl, EventPolicy policy,
-                                                        std::string_view zone) const {
-  return impl_->events.check(name, payload, ttl, policy, zone);
-}
-
-Result<std::span<const Output>, BroadcastError> NodeCore::ask(Instant now, const Question& question) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = i.queries.ask(question)) return *error;
-  return i.end();
-}
-
-std::span<const Output> NodeCore::answer(Instant now, const Event& query, AnswerStatus status, Bytes payload) {
-  impl_->begin(now);
-  impl_->queries.answer(query, status, payload);
-  return impl_->end();
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::Impl::bring(Instant now, RumorKind kind, Bytes record) {
-  begin(now);
-  if (const auto error = revocations.command(kind, record)) return *error;
-  return settle_order();
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::Impl::settle_order() {
-  // Who brought it may go now: it must not be lost if this process ends before it has told anybody.
-  revocations.persist(true);
-  return end();
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::revoke(Instant now, Bytes record) {
-  return impl_->bring(now, RumorKind::revocation, record);
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::force_leave(Instant now, Bytes record) {
-  return impl_->bring(now, RumorKind::force_leave, record);
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::enable(Instant now, Bytes record) {
-  return impl_->bring(now, RumorKind::features, record);
-}
-
-Result<std::span<const Output>, VerdictError> NodeCore::endorse(Instant now, std::span<const ByteVector> records) {
-  impl_->begin(now);
-  if (const auto error = impl_->revocations.endorse(records)) return *error;
-  return impl_->settle_order();
-}
-
-Result<std::span<const Output>, RenewError> NodeCore::renew(Instant now, const SignedCredential& credential) {
-  Impl& i = *impl_;
-  i.begin(now);
-  if (const auto error = i.renewal.by_order(credential)) return *error;
-  return i.end();
-}
-
-std::span<const Output> NodeCore::take_renewals(Instant now, std::span<const Bytes> credentials) {
-  impl_->begin(now);
-  impl_->state.services.get<Renewals>().take_verified(credentials);
-  return impl_->end();
-}
-
-Result<std::span<const Output>, NotForgotten> NodeCore::forget(Instant now, std::string_view name) {
-  Impl& i = *impl_;
-  i.begin(now);
-  NotForgotten why{std::string(name)};
-  std::vector<NodeId> gone;
-  for (Member* const m : i.state.table.all()) {
-    if (m->credential->credential.name != name && to_hex(m->id()) != name) continue;
-    if (m != i.state.self && !m->is_live()) {
-      gone.push_back(m->id());
-    } else {
-      why.state = m->state;
-      why.is_self = m == i.state.self;
-    }
-  }
-  if (gone.empty()) return why;
-  for (const NodeId& id : gone) {
-    if (Member* const m = i.state.table.find(id)) i.forget(*m);  // a former holder may have gone with the holder
-  }
-  return i.end();
-}
-
-Result<std::span<const Output>, NoSync> NodeCore::sync(Instant now, const NodeId& member, StreamId& stream) {
-  Impl& i = *impl_;
-  i.begin(now);
-  const Member* const peer = i.state.table.find(member);
-  if (i.state.leaving || i.state.silent) return NoSync::ending;
-  if (!i.state.joined) return NoSync::not_joined;
-  if (peer == nullptr) return NoSync::unknown;
-  if (peer == i.state.self) return NoSync::itself;
-  if (is_revoked(*peer)) return NoSync::evicted;
-  const auto endpoint = dial_address_of(i.state, *peer);
-  if (!endpoint) return NoSync::no_address;
-  const auto begun = i.sessions.begin(*endpoint, SyncCause::command);
-  if (!begun) return NoSync::busy;
-  stream = *begun;
-  return i.end();
-}
+void NodeCore::begin_call(Instant now) { impl_->begin(now); }
+std::span<const Output> NodeCore::end_call() { return impl_->end(); }
 
 Fallible<std::span<const Output>> NodeCore::call(Instant now, const AnyOperation& operation, Ticket ticket) {
   impl_->begin(now);
@@ -540,26 +375,6 @@ Fallible<std::span<const Output>> NodeCore::call(Instant now, const AnyOperation
 }
 
 const Services& NodeCore::services() const noexcept { return impl_->state.services; }
-
-const char* to_string(NoSync why) noexcept {
-  switch (why) {
-    case NoSync::ending: return "this node is leaving, or its credential no longer holds";
-    case NoSync::not_joined: return "this node has not joined a cluster yet";
-    case NoSync::itself: return "a node does not sync with itself; name another member";
-    case NoSync::unknown: return "this node no longer knows that member";
-    case NoSync::evicted: return "that member is evicted: nobody syncs with it";
-    case NoSync::no_address: return "this node has no address of that member yet; try again in some seconds";
-    case NoSync::busy: return "a connection to that member is under way, or this node has too many; try again";
-  }
-  return "?";
-}
-
-std::string to_string(const NotForgotten& why) {
-  if (why.is_self) return why.name + " is this node itself";
-  if (why.state == MemberState::unknown) return "there is no member '" + why.name + "'";
-  return why.name + " is " + to_string(why.state) +
-         ": only members that are dead, unreachable, evicted or have left can be forgotten";
-}
 
 bool NodeCore::set_metadata(Instant now, Bytes metadata) {
   if (metadata.size() > limits::kMetadata) return false;
@@ -616,22 +431,6 @@ Stats NodeCore::stats() const {
   return out;
 }
 
-EarliestExpiry NodeCore::earliest_expiry() const {
-  const Member* first = impl_->state.self;
-  WallTime earliest = impl_->courier.expiry_of(*first);
-  for (const Member* const m : impl_->state.table.all()) {
-    if (m->state == MemberState::left || m->state == MemberState::evicted || is_revoked(*m)) continue;
-    if (const WallTime at = impl_->courier.expiry_of(*m); at < earliest) {
-      first = m;
-      earliest = at;
-    }
-  }
-  return {std::string(first->credential->credential.name), earliest};
-}
-
-const EventRules& NodeCore::event_rules() const noexcept { return impl_->events.gate.rules; }
-std::uint64_t NodeCore::events_refused() const noexcept { return impl_->events.gate.refused(); }
-
 void NodeCore::for_each_member(const std::function<void(const MemberView&)>& visit) const {
   for (const auto& m : impl_->state.table.all()) {  // self was inserted first
     MemberView v;
@@ -680,13 +479,6 @@ void NodeCore::for_each_member(const std::function<void(const MemberView&)>& vis
   }
 }
 
-void NodeCore::for_each_reached_seed(const std::function<void(const Endpoint&, std::string_view)>& visit) const {
-  impl_->joiner.for_each_reached_seed([&](const Endpoint& at, const NodeId& by) {
-    const Member* const member = impl_->state.table.find(by);
-    if (member != nullptr && member->is_live()) visit(at, member->credential->credential.name);
-  });
-}
-
 void NodeCore::for_each_peer(Instant now, const std::function<void(const PeerView&)>& visit) const {
   const NodeParts& s = impl_->state;
   PeerView v;
@@ -704,8 +496,6 @@ void NodeCore::for_each_peer(Instant now, const std::function<void(const PeerVie
   }
 }
 
-const std::deque<SyncReport>& NodeCore::syncs() const noexcept { return impl_->sessions.log().all(); }
-
 std::optional<Explanation> NodeCore::explain(Instant now, std::string_view name) const {
   return quorumor::explain(impl_->state, impl_->transitions, impl_->probes, name, now);
 }
@@ -714,10 +504,6 @@ ByteVector NodeCore::certify(const NodeId& id) const {
   const Member* const member = impl_->state.table.find(id);
   return member != nullptr ? quorumor::certify(impl_->state, impl_->transitions, *member) : ByteVector{};
 }
-
-std::optional<KeysError> NodeCore::check_keymaster() const { return impl_->keymaster.check(); }
-KeysView NodeCore::keys() const { return view_keys(impl_->state, impl_->epochs, impl_->keymaster); }
-Laggards NodeCore::laggards(Epoch epoch, std::size_t most) const { return laggards_of(impl_->state, epoch, most); }
 
 NodeId NodeCore::id() const noexcept { return impl_->state.id(); }
 Credential NodeCore::credential() const { return impl_->state.self->credential->whole(); }

@@ -1,4 +1,5 @@
-// Dispatches each effect that a machine has posted (membership/parts/effects.h) to the machines that act on it.
+// Dispatches each effect that a machine has posted (membership/parts/effects.h): first to the membership protocol, then
+// to the other machines and the services, through their hooks.
 #include "node/core/impl.h"
 
 namespace quorumor {
@@ -13,36 +14,24 @@ struct Consequences {
 
   void operator()(const StreamEnded& e) const {
     if (e.succeeded) i.intake.on_stream_over(e.peer);
-    const bool may_have_taught = !e.inbound || !i.state.joined;
-    if (e.purpose != StreamPurpose::probe) i.joiner.on_ended(e);
-    if (e.purpose != StreamPurpose::probe && e.succeeded && may_have_taught) i.second_look.on_synced(e.peer);
+    CoreAccess::Impl::each(i, [&e](auto& m) {
+      if constexpr (requires { m.on_sync_ended(e); }) {
+        if (e.purpose != StreamPurpose::probe) m.on_sync_ended(e);
+      }
+    });
     if (e.succeeded) i.probes.on_stream_answer(e.peer);
-    if (e.shows_other_keys) i.joiner.on_other_keys(e.peer);
-    if (e.needs_ring) i.joiner.bring_ring(e.peer);
     // A node that restarted without a list would take itself for the whole cluster, and its own word for a quorum.
     const bool has_grown = i.writer.head.live_peak < std::min(i.state.policy->basis(), Census::kLeast);
     if (e.succeeded && has_grown) i.snapshot_at = std::min(i.snapshot_at, i.state.now + 1s);
   }
 
-  void operator()(const OtherAuthority& e) const { i.term_courier.on_other_authority(e.at); }
-  void operator()(const SyncWished& e) const {
-    e.by_its_word ? i.joiner.bring_ring(e.peer) : i.joiner.sync_with(e.peer);
-  }
-  void operator()(const ProbeResult& e) const {
-    i.watch.on_result(e);
-    if (e.answered) i.courier.on_news_of(e.target);
-    if (!e.answered && e.over && !e.by_stream) i.term_courier.on_unanswered(e.target);
-  }
+  void operator()(const ProbeResult& e) const { i.watch.on_result(e); }
   void operator()(const MemberAccused& e) const { i.watch.on_accused(e.subject); }
   void operator()(const LastProbeDue& e) const { i.watch.on_last_probe_due(e.subject); }
   void operator()(const RecordHeld& e) const {
     i.frames.on_held(e);
     if (e.kind == RumorKind::core) i.watch.on_claim(e.id);
-    if (e.kind == RumorKind::credential && e.id == i.state.id()) {
-      i.transitions.names().on_credential(*i.state.self);
-      i.joiner.on_renewed();
-    }
-    i.courier.on_news_of(e.id);
+    if (e.kind == RumorKind::credential && e.id == i.state.id()) i.transitions.names().on_credential(*i.state.self);
   }
   void operator()(const DigestConfirmed& e) const { i.transitions.on_digest_confirmed(e.member); }
   void operator()(const BodyChanged& e) const {
@@ -65,9 +54,15 @@ struct Consequences {
 }  // namespace
 
 void NodeCore::Impl::settle() {
+  const auto dispatch = [this](const auto& effect) {
+    Consequences{*this}(effect);
+    each(*this, [&effect](auto& m) {
+      if constexpr (requires { m.on_effect(effect); }) m.on_effect(effect);
+    });
+  };
   do {
     while (const auto effect = state.effects.next()) {
-      std::visit(Consequences{*this}, *effect);
+      std::visit(dispatch, *effect);
       state.services.tell(&Service::on_effect, *effect);
     }
   } while (tell_ring());

@@ -70,7 +70,8 @@ struct NodeCore::Impl {
   TermCourier term_courier{state, connections, sessions, joiner};
 
   // Visits the machines in that order. The core calls those of these functions that a machine has: on_timer,
-  // next_deadline, on_gap, on_ring, on_term and on_erase. Services are reached through `services`.
+  // next_deadline, on_gap, on_ring, on_term, on_erase, on_sync_ended, and on_effect for each kind of effect. Services
+  // are reached through `services`.
   template <class Self, class Act>
   static void each(Self& i, const Act& act) {
     const auto visit = [&act](auto&... machine) { (act(machine), ...); };
@@ -132,8 +133,6 @@ struct NodeCore::Impl {
   std::uint64_t hash_of(const Member& member) const;
   void remember(const Member& member, Snapshot& in) const;
   void remember_renewal(const Member& member, Snapshot& in) const;
-  Result<std::span<const Output>, VerdictError> bring(Instant now, RumorKind kind, Bytes record);
-  Result<std::span<const Output>, VerdictError> settle_order();
   std::optional<Instant> earliest() const;
 };
 

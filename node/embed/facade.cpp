@@ -12,6 +12,7 @@
 #include "node/io/store/first_release.h"
 #include "pki/files/carried.h"
 #include "services/coordinates/operations.h"
+#include "services/keys/commands.h"
 #include "services/lease/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
@@ -261,17 +262,14 @@ class Facade final : public Node {
     refuse_in_callback("a rotation; rotate");
     Epoch epoch;
     submit([&]() -> Fallible<void> {
-      if (const auto problem = rotation_problem(driver_.core().credential())) return fail(*problem);
-      auto begun = host_->announce("no epoch has begun", [](NodeCore& core, Instant now) { return core.rotate(now); });
-      epoch = driver_.core().stats().epoch;
-      return begun;
+      BOOST_OUTCOME_TRY(epoch, driver_.rotate({}));
+      return success();
     });
     wait_for_holders(epoch.value, to_wait(timeout));
     submit([&]() -> Fallible<void> {
       const Epoch through{epoch.value - 1};
-      if (driver_.core().keys().retired_floor >= through) return success();
-      return host_->announce("no epoch retires",
-                             [&](NodeCore& core, Instant now) { return core.retire(now, through); });
+      if (driver_.core().read(ReadKeys{}).retired_floor >= through) return success();
+      return driver_.retire(through);
     });
     return epoch.value;
   }

@@ -17,8 +17,6 @@ class Mailbox;
 class Host : public std::enable_shared_from_this<Host> {
  public:
   using Work = std::function<void()>;
-  using Announced = Result<std::span<const Output>, KeysError>;
-  using Announce = std::function<Announced(NodeCore& core, Instant now)>;
 
   virtual ~Host() = default;
 
@@ -40,10 +38,6 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual Duration boot_time() const = 0;  // a monotonic clock that counts suspended time; on any thread
   virtual void check_process() const {}    // throws Error in a child of fork()
   virtual void log(const Notice& /*about_process*/) {}
-  // Rotates or retires keys as Runtime::command does. Requires: called inside `run`, not from a callback.
-  virtual Fallible<void> announce(const char* /*without_disk*/, const Announce& /*make*/) {
-    return fail("a simulated node does not rotate keys");
-  }
 
   // Passes an event of the core to the program, and answers it if it is a query.
   void tell(const Event& event, WallTime at);

@@ -115,7 +115,6 @@ class ThreadHost final : public Host {
   Duration boot_time() const override;
   void check_process() const override;
   void log(const Notice& about_process) override;
-  Fallible<void> announce(const char* without_disk, const Announce& make) override;
 
   void on_event(const Event& event, WallTime at);
   void leave_by_command();
@@ -249,13 +248,6 @@ void ThreadHost::log(const Notice& about_process) {
   if (!log_) return;
   const auto level = about_process.kind == "error" ? LogEntry::Level::error : LogEntry::Level::warning;
   log_->write({about_process.at, level, about_process.kind, "", about_process.reason}, runtime_->now());
-}
-
-// First repeats a failed write that the announcement would wait for, in case the disk has room again.
-Fallible<void> ThreadHost::announce(const char* without_disk, const Announce& make) {
-  const Announce write_again = [](NodeCore& core, Instant now) { return Announced(core.write_again(now)); };
-  if (auto written = runtime_->command(without_disk, write_again); !written) return written;
-  return runtime_->command(without_disk, make);
 }
 
 void ThreadHost::on_event(const Event& event, WallTime at) {

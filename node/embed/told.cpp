@@ -2,6 +2,7 @@
 
 #include "membership/table/precedence.h"
 #include "node/io/runtime/event_name.h"
+#include "services/keys/commands.h"
 #include "wire/tags.h"
 
 #include <algorithm>
@@ -143,7 +144,7 @@ std::vector<MemberInfo> members_of(const NodeCore& core) {
 
 KeysInfo keys_of(const NodeCore& core) {
   constexpr std::size_t kNamesMax = 16;  // in each of two lists
-  const KeysView view = core.keys();
+  const KeysView view = core.read(ReadKeys{});
   KeysInfo out{.retired_through = view.retired_floor.value,
                .alive = view.alive,
                .keymaster = view.keymaster,
@@ -152,7 +153,7 @@ KeysInfo keys_of(const NodeCore& core) {
   if (newest == view.epochs.end()) return out;
   out.epoch = newest->epoch.value;
   out.holders = newest->holders;
-  const Laggards laggards = core.laggards(newest->epoch, kNamesMax);
+  const Laggards laggards = core.read(ReadLaggards{newest->epoch, kNamesMax});
   out.laggards = laggards.lacking;
   out.laggards.insert(out.laggards.end(), laggards.unheard.begin(), laggards.unheard.end());
   return out;

@@ -33,10 +33,7 @@ api::Site site_json(const RouteContext& context, SiteView view) {
 
 }  // namespace
 
-Fallible<NoResult> GatewayStep::run(const Services& services) const {
-  step(services.get<Federation>());
-  return NoResult{};
-}
+void GatewayStep::apply(const Services& services) const { step(services.get<Federation>()); }
 
 Fallible<RouteAnswer> ListSites::serve(const RouteContext& context) {
   const Federation& federation = context.services().get<Federation>();

@@ -17,12 +17,10 @@ inline constexpr const char* kPinRootAdvice =
     "of "
     "signed_by, and restart this node";
 
-// Runs a gateway's step (forwarder.h) as one call of the core. Do not pass it to a call that may be deferred.
+// Runs a gateway's step (forwarder.h) as one call of the core.
 struct GatewayStep {
   FunctionRef<void(Federation&)> step;
-  using Result = NoResult;
-
-  Fallible<Result> run(const Services& services) const;
+  void apply(const Services& services) const;
 };
 
 namespace api {

@@ -293,7 +293,7 @@ void Joiner::sync_with_somebody() {
   if (whom == nullptr) return;
   synced_at_.own(*whom) = s_.now;
   const bool has_begun = sessions_.begin(*dial_address_of(s_, *whom), cause).has_value();
-  // The next sync waits for the end of this one (on_ended), so their rate follows the available CPU.
+  // The next sync waits for the end of this one (on_sync_ended), so their rate follows the available CPU.
   if (has_begun && s_.services.get<Overload>().is_on()) last_sync_ = s_.now + s_.config.stream_deadline;
 }
 
@@ -328,7 +328,7 @@ void Joiner::for_each_reached_seed(const std::function<void(const Endpoint&, con
   }
 }
 
-void Joiner::on_ended(const StreamEnded& ended) {
+void Joiner::on_sync_ended(const StreamEnded& ended) {
   if (ended.refusal == Refusal::expired && !ended.by_us) expired_at_ = ended.endpoint;
   if (const auto seed = find_seed(ended.endpoint); seed != seeds_.end() && !ended.inbound) {
     seed->reached = ended.succeeded ? std::optional(ended.peer) : std::nullopt;

@@ -54,8 +54,17 @@ class Joiner {
   void set_named_seeds(std::span<const Endpoint> endpoints, std::span<const Endpoint> news);
   void on_timer();
   std::optional<Instant> next_deadline() const;
+  const Needs& state() const noexcept { return s_; }
   // A session for a join or a sync has ended.
-  void on_ended(const StreamEnded& ended);
+  void on_sync_ended(const StreamEnded& ended);
+  void on_effect(const StreamEnded& ended) {
+    if (ended.shows_other_keys) on_other_keys(ended.peer);
+    if (ended.needs_ring) bring_ring(ended.peer);
+  }
+  void on_effect(const SyncWished& wish) { wish.by_its_word ? bring_ring(wish.peer) : sync_with(wish.peer); }
+  void on_effect(const RecordHeld& held) {
+    if (held.kind == RumorKind::credential && held.id == s_.id()) on_renewed();
+  }
   // This node has a newer credential. If it was refused as expired, or has not joined, it dials again without backoff.
   void on_renewed() noexcept { renewed_at_ = s_.now + kRefusalLag; }
   void set_joined(const std::string& reason);

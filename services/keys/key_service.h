@@ -11,7 +11,8 @@ namespace quorumor {
 
 class KeyService final : public Service {
  public:
-  using Needs = quorumor::Needs<ReadsRing, ReadsTable, ReadsVerdicts, UsesServices>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsRing, ReadsTable, ReadsContacts, ReadsVerdicts,
+                                ReadsForeign, UsesServices>;
 
   static constexpr RumorKind kRumors[] = {RumorKind::announcement};
   static constexpr MessageRule kMessages[] = {{MessageKind::epoch_key_request}, {MessageKind::epoch_key}};
@@ -20,6 +21,8 @@ class KeyService final : public Service {
   KeyService(const Needs& needs, Epochs& epochs, KeyExchange& keys) : s_(needs), epochs_(epochs), keys_(keys) {
     s_.services.add(kDeclaration, *this);
   }
+
+  const Needs& state() const noexcept { return s_; }
 
   IntakeResult on_rumor(RumorOffer& offer) override {
     if (is_announced_by_copy(s_, offer.rumor)) return IntakeResult::known;

@@ -5,6 +5,11 @@
 //   Fallible<Result> run(const Services&) const;          ends within the call (NodeCore::call)
 //   Fallible<void> begin(const Services&, Ticket) const;  the service pushes OperationNews when it ends
 //
+// An operation without a result that only this program calls is a *command*. It may hold views, because it is never
+// deferred, and its error may be any type with a to_string (NodeCore::call, Driver::command):
+//
+//   std::optional<Error> apply(const Services&) const;    or void, if it cannot fail
+//
 // After an error nothing has changed. These members are optional:
 //
 //   static constexpr OperationInfo kInfo;                 needed for a route (route_of.h) and for a client's call
@@ -59,6 +64,11 @@ concept IsImmediate = requires(const Operation& operation, const Services& servi
 template <class Operation>
 concept IsLate = requires(const Operation& operation, const Services& services) {
   operation.begin(services, Ticket{});
+};
+
+template <class Operation>
+concept IsCommand = requires(const Operation& operation, const Services& services) {
+  operation.apply(services);
 };
 
 // An operation that changes something, without its type.

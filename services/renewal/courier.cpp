@@ -52,6 +52,15 @@ WallTime RenewalCourier::expiry_of(const Member& member) const {
   return stored->serial > member.credential->credential.serial ? stored->not_after : in_force;
 }
 
+const Member& RenewalCourier::first_to_expire() const {
+  const Member* first = s_.self;
+  for (const Member* const m : s_.table.all()) {
+    if (m->state == MemberState::left || m->state == MemberState::evicted || is_revoked(*m)) continue;
+    if (expiry_of(*m) < expiry_of(*first)) first = m;
+  }
+  return *first;
+}
+
 void RenewalCourier::on_timer() {
   if (s_.leaving) return;
   if (version_seen_ != renewals_.version() && s_.now >= news_at_) {

@@ -38,6 +38,11 @@ class RenewalCourier final : private ConnectionUser, private RenewalDesk {
   void on_news_of(const NodeId& id);
   // When the member loses its place. A member that is away will get its renewal on its return, so that one counts.
   WallTime expiry_of(const Member& member) const;
+  const Member& first_to_expire() const;
+  void on_effect(const RecordHeld& held) { on_news_of(held.id); }
+  void on_effect(const ProbeResult& result) {
+    if (result.answered) on_news_of(result.target);
+  }
   void on_timer();
   std::optional<Instant> next_deadline() const;
 

@@ -34,6 +34,10 @@ class TermCourier {
   void on_start();
   void on_other_authority(const Endpoint& server);
   void on_unanswered(const NodeId& member);
+  void on_effect(const OtherAuthority& other) { on_other_authority(other.at); }
+  void on_effect(const ProbeResult& result) {
+    if (!result.answered && result.over && !result.by_stream) on_unanswered(result.target);
+  }
   // Before the change of term removes a listed member from the table.
   void remember(const Member& member);
   void on_term();

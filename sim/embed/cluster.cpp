@@ -1,5 +1,7 @@
 // The other members of an embedding program's simulated cluster: they do what a script says (quorumor/fuzz.h).
+#include "membership/state/forget_member.h"
 #include "quorumor/fuzz.h"
+#include "services/events/commands.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
 #include "sim/embed/simulated_host.h"
@@ -59,7 +61,8 @@ class Others {
       case Verb::start: world_.restart(who); return tell_tags(who);
       case Verb::evict: sim::revoke(world_, who, kSelf); return;
       case Verb::forget:
-        sim::bring(world_, kSelf, [&](NodeCore& core) { return core.forget(world_.now(), world_.spec(who).name); });
+        sim::bring(world_, kSelf,
+                   [&](NodeCore& core) { return core.call(world_.now(), ForgetMember{world_.spec(who).name}); });
         return;
       default: break;
     }
@@ -82,8 +85,9 @@ class Others {
   void broadcast(Index who, const Step& step, EventPolicy policy) {
     const Payload payload = payload_of(step);
     if (payload->size() > payload_max_) return;
-    sim::bring(world_, who,
-               [&](NodeCore& core) { return core.broadcast_payload(world_.now(), step.name, payload, 60s, policy); });
+    sim::bring(world_, who, [&](NodeCore& core) {
+      return core.call(world_.now(), BroadcastEvent{step.name, payload, 60s, policy});
+    });
   }
   void send(const Step& step) {
     const DirectMessage message{world_.spec(kSelf).name, step.name, payload_of(step)};
@@ -102,7 +106,7 @@ class Others {
   }
   void ask(const Step& step) {
     const Question question{0, step.name, to_vector(as_bytes(step.bytes)), 1s, {}};
-    sim::bring(world_, step.member, [&](NodeCore& core) { return core.ask(world_.now(), question); });
+    sim::bring(world_, step.member, [&](NodeCore& core) { return core.call(world_.now(), AskQuery{question}); });
   }
   void tag(const Step& step) {
     Tags tags = tags_[step.member];
@@ -120,9 +124,9 @@ class Others {
     if (event.kind == Event::Kind::left) return world_.crash(who);
     const auto found = answers_[who].find(event.topic);
     world_.act(who, [&](NodeCore& core) {
-      if (found == answers_[who].end()) return core.answer(world_.now(), event, AnswerStatus::received);
+      if (found == answers_[who].end()) return core.call(world_.now(), AnswerQuery{event, AnswerStatus::received});
       const AnswerStatus status = found->second.verb == Verb::fail ? AnswerStatus::failed : AnswerStatus::answered;
-      return core.answer(world_.now(), event, status, bytes_of(payload_of(found->second)));
+      return core.call(world_.now(), AnswerQuery{event, status, bytes_of(payload_of(found->second))});
     });
   }
 

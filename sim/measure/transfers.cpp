@@ -1,5 +1,6 @@
 // What large payloads cost and whether they arrive intact, and how direct messages end. events.cpp has the times of
 // large events. Received bytes are those of all streams, so they include handshakes, offers, proofs and syncs.
+#include "services/payloads/payloads.h"
 #include "sim/cast/application.h"
 #include "sim/measure/parts.h"
 
@@ -15,9 +16,10 @@ class Transfers final : public Measure {
     if (std::exchange(phase_, phase) != Phase::measured) return;
     for (World::Index i = 0; i < stage.cast.size(); ++i) {
       if (!stage.cast.is_reader(i)) continue;
-      incomplete_ += std::ranges::count_if(stage.world.peek(i).payloads(), [](const PayloadView& view) {
-        return view.held > 0 && view.held < view.manifest.size;
-      });
+      incomplete_ +=
+          std::ranges::count_if(stage.world.peek(i).services().get<Payloads>().views(), [](const PayloadView& view) {
+            return view.held > 0 && view.held < view.manifest.size;
+          });
     }
   }
 

@@ -1,4 +1,5 @@
 // What a scenario does to its cluster.
+#include "services/keys/commands.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 
@@ -238,8 +239,8 @@ void Run::on_epochs(const Action& action) {
         return std::span<const Output>();
       };
       if (newest == nullptr) return refused(KeysError::no_ring);
-      const auto done = action.what == What::rotate ? core.rotate(world_.now())
-                                                    : core.retire(world_.now(), Epoch{newest->epoch().value - 1});
+      const auto done = action.what == What::rotate ? core.call(world_.now(), Rotate{})
+                                                    : core.call(world_.now(), Retire{Epoch{newest->epoch().value - 1}});
       if (!done) return refused(done.error());
       note(to_string(action.what), i);
       return done.value();

@@ -1,5 +1,6 @@
 #include "sim/run/applications.h"
 
+#include "services/events/commands.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"
 #include "sim/cast/inspect.h"
@@ -29,8 +30,8 @@ void Applications::send_event(Index from, const TestData& data, std::chrono::mil
   const NodeParts& state = look_into(world_, from);
   const SentEvent event{from, state.generation, state.next_event, ttl, data.size, zone};
   world_.act(from, [&](NodeCore& core) {
-    const auto sent = core.broadcast_payload(world_.now(), data.name(), make_payload(data.bytes()), ttl,
-                                             EventPolicy::origin_signed, zone);
+    const auto sent = core.call(world_.now(), BroadcastEvent{data.name(), make_payload(data.bytes()), ttl,
+                                                             EventPolicy::origin_signed, zone});
     if (sent) audience_.tell_event(event);
     return outputs_or_none(sent);
   });
@@ -73,7 +74,7 @@ void Applications::ask(Index from, std::size_t answer_size, std::chrono::millise
   question.of.zone = zone;
   question.wants_large_answers = true;
   world_.act(from, [&](NodeCore& core) {
-    const auto asked = core.ask(world_.now(), question);
+    const auto asked = core.call(world_.now(), AskQuery{question});
     if (asked) audience_.tell_query({from, question.ticket, timeout, answer_size, zone});
     return outputs_or_none(asked);
   });
@@ -92,7 +93,9 @@ void Applications::on_event(const Stage&, const Recorded& r) {
     world_.call_at(r.at + delay, [this, r, query, status, boot = world_.boot(r.node)] {
       if (world_.boot(r.node) != boot || world_.is_paused(r.node)) return;
       const std::string bytes = status == AnswerStatus::answered ? query->answer_of(r.node) : std::string();
-      world_.act(r.node, [&](NodeCore& core) { return core.answer(world_.now(), r.event, status, as_bytes(bytes)); });
+      world_.act(r.node, [&](NodeCore& core) {
+        return core.call(world_.now(), AnswerQuery{r.event, status, as_bytes(bytes)});
+      });
     });
   };
   answer(Duration{}, AnswerStatus::working);

@@ -17,7 +17,7 @@ constexpr Duration kPoolStep = Duration{1s} / kPoolStepsPerSecond;
 Forwarder::Pool side_of(std::string name, World& world, World::Index node) {
   return {std::move(name), [&world, node](FunctionRef<void(Federation&)> step) {
             if (!world.is_running(node)) return;
-            world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{step}).value(); });
+            world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{step}); });
           }};
 }
 

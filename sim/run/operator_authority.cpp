@@ -2,6 +2,7 @@
 #include "membership/parts/cluster_features.h"
 #include "node/core/services.h"
 #include "services/admission/operations.h"
+#include "services/renewal/commands.h"
 #include "services/views/views.h"
 #include "sim/cast/inspect.h"
 #include "sim/run/operator.h"
@@ -213,7 +214,7 @@ void Operator::renew_all() {
   }
   const std::vector<Bytes> credentials(records.begin(), records.end());
   run_.note("renew", *by);
-  world_.act(*by, [&](NodeCore& core) { return core.take_renewals(world_.now(), credentials); });
+  world_.act(*by, [&](NodeCore& core) { return core.call(world_.now(), TakeRenewals{credentials}); });
   expect("the renewal", running, [this](Index i) { return world_.credential(i).credential.serial >= run_.issued_[i]; });
 }
 

@@ -1,6 +1,8 @@
 // The cluster of a run: its machines, how they start, and who of them lies.
 #include "membership/table/member_log.h"
 #include "node/core/impl.h"
+#include "services/keys/commands.h"
+#include "services/keys/keymaster/keymaster.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
@@ -278,7 +280,7 @@ bool Run::wait_for_the_interval(const NodeCore& keymaster) {
   for (Digest before{}; before != newest().digest();) {
     before = newest().digest();
     const std::chrono::seconds interval{newest().announcement.parameters.min_interval_s};
-    const Duration wait = keymaster.keys().rotation_allowed_in;
+    const Duration wait = keymaster.read(ReadKeys{}).rotation_allowed_in;
     if (wait > std::min<Duration>(interval, std::chrono::minutes(2))) return false;
     audience_.run_for(wait + std::chrono::milliseconds(1));
   }
@@ -297,11 +299,11 @@ void Run::prove_rotation() {
   for (Index i = 0; i < cast_.size(); ++i) {
     if (!cast_.is_reader(i)) continue;
     const NodeCore& core = world_.peek(i);
-    if (core.check_keymaster() || core.keys().rotates_in) continue;  // it does so by itself
+    if (core.services().get<Keymaster>().check() || core.read(ReadKeys{}).rotates_in) continue;  // it does so by itself
     if (!wait_for_the_interval(core)) return;
     note("announce", i);
     world_.act(i, [&](NodeCore& node) -> std::span<const Output> {
-      const auto done = node.rotate(world_.now());
+      const auto done = node.call(world_.now(), Rotate{});
       return done ? done.value() : std::span<const Output>();
     });
     note("announced", i);

@@ -1,6 +1,8 @@
 #include "sim/world/authority.h"
 
 #include "node/core/impl.h"
+#include "services/renewal/commands.h"
+#include "services/revocation/commands.h"
 
 #include <algorithm>
 
@@ -43,12 +45,16 @@ ByteVector sign_force_leave(World& world, World::Index subject, World::Index wit
 std::optional<VerdictError> revoke(World& world, World::Index subject, World::Index by, std::string reason,
                                    std::optional<Serial> serial) {
   const ByteVector record = sign_revocation(world, subject, std::move(reason), serial);
-  return bring(world, by, [&](NodeCore& core) { return core.revoke(world.now(), record); });
+  return bring(world, by, [&](NodeCore& core) {
+    return core.call(world.now(), PublishOrder{RumorKind::revocation, record});
+  });
 }
 
 std::optional<VerdictError> force_leave(World& world, World::Index subject, World::Index by) {
   const ByteVector record = sign_force_leave(world, subject, by);
-  return bring(world, by, [&](NodeCore& core) { return core.force_leave(world.now(), record); });
+  return bring(world, by, [&](NodeCore& core) {
+    return core.call(world.now(), PublishOrder{RumorKind::force_leave, record});
+  });
 }
 
 SignedCredential next_credential(const World& world, World::Index subject, Serial issued) {
@@ -73,7 +79,7 @@ void install(World& world, World::Index subject, const SignedCredential& credent
   if (world.credential(subject).credential.serial >= credential.credential.serial) return;
   world.set_credential(subject, credential);
   if (world.is_running(subject)) {
-    bring(world, subject, [&](NodeCore& core) { return core.renew(world.now(), credential); });
+    bring(world, subject, [&](NodeCore& core) { return core.call(world.now(), RenewCredential{credential}); });
   }
 }
 
@@ -82,7 +88,8 @@ void reissue(World& world, World::Index subject) { world.set_credential(subject,
 std::optional<RenewError> renew(World& world, World::Index subject) {
   reissue(world, subject);
   if (!world.is_running(subject)) return std::nullopt;
-  return bring(world, subject, [&](NodeCore& core) { return core.renew(world.now(), world.credential(subject)); });
+  return bring(world, subject,
+               [&](NodeCore& core) { return core.call(world.now(), RenewCredential{world.credential(subject)}); });
 }
 
 }  // namespace quorumor::sim

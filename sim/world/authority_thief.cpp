@@ -1,5 +1,7 @@
 #include "sim/world/authority_thief.h"
 
+#include "services/keys/commands.h"
+#include "services/revocation/commands.h"
 #include "services/succession/term_message.h"
 #include "services/views/chain/view_order.h"
 #include "services/views/operations.h"
@@ -84,14 +86,17 @@ void AuthorityThief::send_to_all(RumorKind kind, const ByteVector& record) {
 }
 
 bool AuthorityThief::rotate() {
-  if (bring(world_, machines_.front(), [this](NodeCore& core) { return core.rotate(world_.now()); })) return false;
+  if (bring(world_, machines_.front(), [this](NodeCore& core) { return core.call(world_.now(), Rotate{}); }))
+    return false;
   ++acts_;
   return true;
 }
 
 std::uint32_t AuthorityThief::begin_highest_era() {
   const ByteVector views = sign(SignDomain::features, encode_feature_order({kViews, world_.wall_of(0)}));
-  bring(world_, machines_.front(), [&](NodeCore& core) { return core.enable(world_.now(), views); });
+  bring(world_, machines_.front(), [&](NodeCore& core) {
+    return core.call(world_.now(), PublishOrder{RumorKind::features, views});
+  });
   std::vector<ViewMember> members;
   members.reserve(machines_.size());
   for (const Index i : machines_) members.push_back(ViewMember::of(world_.ledger_entry(i)));

@@ -1,6 +1,7 @@
 #include "sim/world/invitations.h"
 
 #include "node/core/impl.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 
 #include <algorithm>
@@ -45,7 +46,7 @@ std::optional<VerdictError> close_invitation(World& world, World::Index by, cons
   const ByteVector record = join_record(content, world.authority().sign(SignDomain::closure, world.cluster(), content));
   std::optional<VerdictError> error;
   world.act(by, [&](NodeCore& core) {
-    const auto outputs = core.revoke(world.now(), record);
+    const auto outputs = core.call(world.now(), PublishOrder{RumorKind::revocation, record});
     if (!outputs) error = outputs.error();
     return outputs ? outputs.value() : std::span<const Output>();
   });

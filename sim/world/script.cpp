@@ -1,6 +1,7 @@
 #include "sim/world/script.h"
 
 #include "membership/table/precedence.h"
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/script_words.h"
 
@@ -185,7 +186,7 @@ void ScriptRun::on_broadcast(Words& words) {
 void ScriptRun::on_rotate(Words& words) {
   std::optional<KeysError> refused;
   world().act(running(words), [&](NodeCore& core) -> std::span<const Output> {
-    const auto done = core.rotate(world().now());
+    const auto done = core.call(world().now(), Rotate{});
     if (!done) refused = done.error();
     return done ? done.value() : std::span<const Output>();
   });

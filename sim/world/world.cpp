@@ -3,6 +3,8 @@
 #include "node/core/impl.h"
 #include "node/core/reported_files.h"
 #include "services/crashes/crashes.h"
+#include "services/events/commands.h"
+#include "services/joining/commands.h"
 #include "sim/world/streams.h"
 #include "sim/world/world_parts.h"
 
@@ -40,7 +42,7 @@ WallTime World::wall(const Node& node) const {
 WallTime World::wall_of(Index node) const { return wall(*nodes_[node]); }
 
 void World::join(Index node, const std::vector<Endpoint>& endpoints) {
-  carry_out(node, nodes_[node]->core->join(now_, endpoints));
+  carry_out(node, nodes_[node]->core->call(now_, AddSeeds{endpoints}));
 }
 
 void World::read_disk(const Node& node, CoreOptions& options) const {
@@ -144,7 +146,7 @@ void World::wipe_disk(Index index) { nodes_[index]->disk.wipe(); }
 std::optional<BroadcastError> World::broadcast(Index node, std::string_view name, std::string_view payload,
                                                std::chrono::milliseconds ttl, bool needs_quorum) {
   const EventPolicy policy = needs_quorum ? EventPolicy::corroborated : EventPolicy::origin_signed;
-  const auto sent = core(node).broadcast(now_, name, as_bytes(payload), ttl, policy);
+  const auto sent = core(node).call(now_, BroadcastEvent{name, make_payload(as_bytes(payload)), ttl, policy});
   if (sent) carry_out(node, sent.value());
   return sent ? std::nullopt : std::optional{sent.error()};
 }

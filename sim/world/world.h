@@ -10,7 +10,10 @@
 #pragma once
 
 #include "crypto/primitives/drbg.h"
+#include "membership/parts/authority_errors.h"
 #include "node/core/core.h"
+#include "services/events/selection.h"
+#include "services/keys/keys.h"
 #include "sim/disk/disk.h"
 #include "sim/net/ending.h"
 #include "sim/net/network_model.h"

@@ -1,5 +1,6 @@
 // Each promise about what members say is really broken once, by force, and its checker says so; nothing else does what
 // force was not used on.
+#include "services/keys/commands.h"
 #include "sim/broken.h"
 
 using namespace quorumor;
@@ -121,7 +122,7 @@ TEST_CASE("equal-incarnation: a suspicion may end with the epoch of its accusati
   };
   for (int epochs = 2; epochs <= 5; ++epochs) {
     w.run(3s);
-    w.world.act(0, [&](NodeCore& core) { return core.rotate(w.world.now()).value(); });
+    w.world.act(0, [&](NodeCore& core) { return core.call(w.world.now(), Rotate{}).value(); });
     if (epochs == 4) doubt();
   }
   CHECK(w.count("equal-incarnation") == 1);

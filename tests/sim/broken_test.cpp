@@ -3,6 +3,7 @@
 #include "sim/broken.h"
 #include "defense/quorum/quorum_policy.h"
 #include "membership/table/suspicion.h"
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 
 using namespace quorumor;
@@ -283,7 +284,7 @@ TEST_CASE("retirement: an epoch is given up by who has heard enough under the ne
   parameters.min_interval_s = 1;
   Watched w(23, 6, parameters);
   w.run(3s);
-  w.world.act(0, [&](NodeCore& core) { return core.rotate(w.world.now()).value(); });
+  w.world.act(0, [&](NodeCore& core) { return core.call(w.world.now(), Rotate{}).value(); });
   const auto retired = [&](std::size_t node) {
     w.world.act(node, [&](NodeCore& core) {
       auto& impl = CoreAccess::impl(core);
@@ -326,7 +327,7 @@ TEST_CASE("on-disk: an epoch, a retirement or a generation that is said before i
     CHECK(first(w, "on-disk").what.find("n0 speaks while its disk does not hold its own epoch 2") == 0);
   }
   SUBCASE("a retirement") {
-    w.world.act(0, [&](NodeCore& core) { return core.rotate(w.world.now()).value(); });
+    w.world.act(0, [&](NodeCore& core) { return core.call(w.world.now(), Rotate{}).value(); });
     w.run(3s);
     CHECK(w.count("on-disk") == 0);
     w.world.act(0, [&](NodeCore&) {
@@ -354,7 +355,7 @@ TEST_CASE("on-disk: a key that is lost for everybody, and a generation that is u
   SUBCASE("a key: its maker is gone, without it, and the others know of the epoch") {
     const ByteVector before = w.world.disk(0).file(Persist::What::ring);
     for (std::size_t i = 1; i < 4; ++i) w.world.network().cut(0, i);
-    w.world.act(0, [&](NodeCore& core) { return core.rotate(w.world.now()).value(); });
+    w.world.act(0, [&](NodeCore& core) { return core.call(w.world.now(), Rotate{}).value(); });
     const auto& entry = *w.world.peek(0).ring().newest_with_key();
     const ByteVector record = join_record(entry.announcement.content, entry.announcement.signature);
     w.run(1s);

@@ -1,4 +1,5 @@
 // Crashes in the middle of a call, and disks that fail, tear and lose.
+#include "services/keys/commands.h"
 #include "sim/disk/disk.h"
 #include "support/labs/support.h"
 
@@ -28,7 +29,7 @@ struct Falling {
   }
   void rotate() {
     world.act(0, [&](NodeCore& core) -> std::span<const Output> {
-      const auto done = core.rotate(world.now());
+      const auto done = core.call(world.now(), Rotate{});
       return done ? done.value() : std::span<const Output>{};
     });
   }

@@ -1,6 +1,7 @@
 // A joiner whose first seed lies about the draw of observers, the chain of epochs, what has retired, or who is revoked
 // ends with the ring and the verdicts that everybody has.
 #include "crypto/identity/record.h"
+#include "services/joining/commands.h"
 #include "sim/adversary/rewriting.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
@@ -91,7 +92,7 @@ TEST_CASE("a joiner whose first seed lies ends with the same ring as everybody")
     CHECK(lies.told > 0);
     lab.world.act(late, [&](NodeCore& core) {  // it hears of another member
       const Endpoint other = lab.world.endpoint(2);
-      return core.join(lab.world.now(), std::span(&other, 1));
+      return core.call(lab.world.now(), AddSeeds{std::span(&other, 1)});
     });
     const auto is_same = [&] {
       const Keyring &own = lab.world.peek(late).ring(), &others = lab.world.peek(4).ring();

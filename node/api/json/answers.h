@@ -14,6 +14,7 @@
 #include "services/events/selection.h"
 #include "services/keys/keys.h"
 #include "services/operations/line_queue.h"
+#include "services/renewal/commands.h"
 #include "services/state/check_results.h"
 #include "services/sync/session_log.h"
 #include "wire/tags.h"

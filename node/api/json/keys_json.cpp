@@ -2,6 +2,7 @@
 #include "base/duration_text.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/answers.h"
+#include "services/keys/commands.h"
 
 #include <algorithm>
 
@@ -43,9 +44,9 @@ api::KeyEpoch epoch_of(const EpochView& e, const KeysReport& report) {
 
 KeysReport keys_report(const NodeCore& core, WallTime now) {
   KeysReport out;
-  out.view = core.keys();
+  out.view = core.read(ReadKeys{});
   for (const EpochView& e : out.view.epochs) {
-    if (e.is_newest) out.laggards = core.laggards(e.epoch, kLaggardsTold);
+    if (e.is_newest) out.laggards = core.read(ReadLaggards{e.epoch, kLaggardsTold});
   }
   out.name_of = [&core](const NodeId& id) {
     std::string name;

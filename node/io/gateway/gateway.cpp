@@ -20,11 +20,10 @@ struct Gateway::State : std::enable_shared_from_this<State> {
   void start(const std::vector<ForwardRule>& rules) {
     std::vector<Forwarder::Pool> sides;
     for (const Pool& pool : pools) {
-      sides.push_back(
-          {pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
-             // The runtime reports a failed write itself, and a closed one has nothing to forward.
-             (void)runtime->command("", [&](NodeCore& core, Instant now) { return core.call(now, GatewayStep{step}); });
-           }});
+      sides.push_back({pool.name, [runtime = pool.runtime](FunctionRef<void(Federation&)> step) {
+                         // The runtime reports a failed write itself, and a closed one has nothing to forward.
+                         runtime->call(GatewayStep{step});
+                       }});
     }
     const auto wake = [&on = loop, weak = weak_from_this()] {
       boost::asio::post(on, [weak] {

@@ -1,5 +1,9 @@
 #include "node/io/runtime/driver.h"
 
+#include "node/io/store/first_release.h"
+#include "services/events/commands.h"
+#include "services/events/events.h"
+#include "services/keys/commands.h"
 #include "wire/event_names.h"
 
 #include <memory>
@@ -37,16 +41,16 @@ Fallible<void> Driver::broadcast(std::string_view name, Bytes payload, std::chro
 Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& payload, std::chrono::milliseconds ttl,
                                          EventPolicy policy, std::string_view zone) {
   const std::size_t size = bytes_of(payload).size();
-  BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), name, policy));
-  auto error = closed_ ? BroadcastError::ending : core().check_broadcast(name, size, ttl, policy, zone);
+  BOOST_OUTCOME_TRYV(check_own_event(core().services().get<Events>().gate.rules, name, policy));
+  const BroadcastEvent event{name, payload, ttl, policy, zone};
+  auto error = closed_ ? BroadcastError::ending : event.check(core().services());
   if (!error && in_sink_) {
     post([this, name = std::string(name), payload, ttl, policy, zone = std::string(zone)] {
       const auto sent = broadcast_payload(name, payload, ttl, policy, zone);
       if (!sent) note("event " + name + " was not sent: " + sent.error().message);
     });
   } else if (!error) {
-    error = attempt(
-        [&](NodeCore& core, Instant now) { return core.broadcast_payload(now, name, payload, ttl, policy, zone); });
+    error = attempt(event);
   }
   if (error) return to_failure(*error, name, size);
   return success();
@@ -54,7 +58,7 @@ Fallible<void> Driver::broadcast_payload(std::string_view name, const Payload& p
 
 void Driver::answer(const Event& query, AnswerStatus status, Bytes payload) {
   if (in_sink_) return post([this, query, status, bytes = to_vector(payload)] { answer(query, status, bytes); });
-  call([&](NodeCore& core, Instant now) { return core.answer(now, query, status, payload); });
+  call(AnswerQuery{query, status, payload});
 }
 
 Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
@@ -79,7 +83,7 @@ Fallible<void> Driver::begin(AnyOperation operation, Sink sink) {
 }
 
 Fallible<void> Driver::start(const AnyOperation& operation, Ticket ticket) {
-  const auto error = attempt([&](NodeCore& core, Instant now) { return core.call(now, operation, ticket); });
+  const auto error = attempt(operation, ticket);
   if (error) return *error;
   return success();
 }
@@ -108,18 +112,45 @@ void Driver::run_as_sink(FunctionRef<void()> work) {
 }
 
 Fallible<void> Driver::ask(Question question, QuerySink sink) {
-  BOOST_OUTCOME_TRYV(check_own_event(core().event_rules(), question.name, EventPolicy::question));
+  BOOST_OUTCOME_TRYV(check_own_event(core().services().get<Events>().gate.rules, question.name, EventPolicy::question));
   if (closed_) return fail("this node has ended");
   question.ticket = next_ticket_++;
   pending_[question.ticket].sink = [sink = std::move(sink)](const OperationNews& news) {
     if (const auto* const of_query = std::any_cast<QueryNews>(&news.result)) sink(*of_query);
   };
-  const auto error = attempt([&](NodeCore& core, Instant now) { return core.ask(now, question); });
+  const auto error = attempt(AskQuery{question});
   if (!error) return success();
   pending_.erase(question.ticket);
   if (*error != BroadcastError::too_large) return to_failure(*error, question.name, question.payload.size());
   return misuse("the payload, the names and the tags' values of a query have " + std::to_string(limits::kEventPayload) +
                 " bytes together at most");
+}
+
+Fallible<void> Driver::check_keymaster_role() const {
+  const Credential own = core().credential();
+  if (own.has_role(kKeymasterRole) || !core().stats().joined) return success();
+  std::string kept;  // --role replaces all roles
+  for (const std::string& role : own.roles) kept += " --role " + role;
+  return fail(
+      "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
+      " `quorumor authority admit --renew " +
+      own.name + " --role keymaster --out FILE" + kept + "`");
+}
+
+Fallible<Epoch> Driver::rotate(const RotateOptions& options) {
+  BOOST_OUTCOME_TRYV(check_keymaster_role());
+  if (const auto problem = rotation_problem(core().credential())) return fail(*problem);
+  call(WriteAgain{});
+  if (write_failure_) return fail("no epoch has begun: " + write_failure_->message);
+  BOOST_OUTCOME_TRYV(command("no epoch has begun", Rotate{options}));
+  return core().stats().epoch;
+}
+
+Fallible<void> Driver::retire(Epoch through) {
+  BOOST_OUTCOME_TRYV(check_keymaster_role());
+  call(WriteAgain{});
+  if (write_failure_) return fail("no epoch retires: " + write_failure_->message);
+  return command("no epoch retires", Retire{through});
 }
 
 void Driver::mark_closed() {

@@ -10,6 +10,7 @@
 #include "node/core/core.h"
 #include "node/io/driver_counters.h"
 #include "services/events/selection.h"
+#include "services/keys/keys.h"
 #include "wire/tags.h"
 
 #include <functional>
@@ -44,6 +45,24 @@ class Driver {
   // after the end, or when this node closes. Fails as `broadcast` does. Do not call from a sink.
   Fallible<void> ask(Question question, QuerySink sink);
 
+  // Carries out a command (services/operations/operation.h). If a write fails, the message begins with `without_disk`,
+  // which says what holds then. Do not call from a sink.
+  template <class Command>
+  Fallible<void> command(const char* without_disk, const Command& given) {
+    if (closed_) return fail("this node has ended");
+    if (const auto error = attempt(given)) return fail(to_string(*error));
+    if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
+    return success();
+  }
+  // The same for a command that cannot fail.
+  template <IsCommand Command>
+  void call(const Command& command) {
+    call([&](NodeCore& core, Instant now) { return core.call(now, command); });
+  }
+  // These first repeat a failed write that the announcement would wait for: the operator may just have freed the disk.
+  Fallible<Epoch> rotate(const RotateOptions& options);
+  Fallible<void> retire(Epoch through);
+
   virtual void join(std::vector<std::string> endpoints) = 0;  // HOST:PORT; an unusable address becomes a note
   // Replaces the configured tags; members get them with this node's next claim. On error nothing has changed.
   virtual Fallible<void> configure_tags(const Tags& configured) = 0;
@@ -73,11 +92,11 @@ class Driver {
     if (!closed_) perform(make);
   }
   // A call that the core may refuse. Returns the core's error, if any.
-  template <class Make>
-  auto attempt(const Make& make) {
-    std::optional<typename std::invoke_result_t<Make, NodeCore&, Instant>::error_type> error;
+  template <class... Arguments>
+  auto attempt(const Arguments&... arguments) {
+    std::optional<typename decltype(std::declval<NodeCore&>().call(Instant{}, arguments...))::error_type> error;
     call([&](NodeCore& core, Instant now) -> std::span<const Output> {
-      const auto done = make(core, now);
+      const auto done = core.call(now, arguments...);
       if (done) return done.value();
       error = done.error();
       return {};
@@ -97,6 +116,7 @@ class Driver {
     Sink sink;
     OperationInfo info{};
   };
+  Fallible<void> check_keymaster_role() const;
   Fallible<void> start(const AnyOperation& operation, Ticket ticket);
 
   std::map<Ticket, Pending> pending_;  // each service limits the number of its open operations

@@ -13,6 +13,10 @@
 #include "pki/files/system_rng.h"
 #include "quorumor/version.h"
 #include "services/crashes/crashes.h"
+#include "services/events/events.h"
+#include "services/joining/commands.h"
+#include "services/renewal/commands.h"
+#include "services/revocation/commands.h"
 #include "wire/event_names.h"
 
 #include <boost/asio/post.hpp>
@@ -109,7 +113,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   resolver_ = std::make_shared<SeedResolver>(
       loop_,
       [this](const auto& news, const auto& all) {
-        call([&](NodeCore& core, Instant now) { return core.join_by_names(now, all, news); });
+        call(SetNamedSeeds{all, news});
       },
       say, [this](const HostPort& name, auto then) { lookup_.ask(name, std::move(then)); }, SeedResolver::Times{});
 
@@ -363,7 +367,7 @@ void Runtime::join(std::vector<std::string> endpoints) {
   for (const std::string& text : endpoints) {  // one at a time: a bad one keeps no good one out
     if (const auto sorted = sort_seeds({text}, numeric, named); !sorted) note(sorted.error().message);
   }
-  if (!numeric.empty()) call([&](NodeCore& core, Instant now) { return core.join(now, numeric); });
+  if (!numeric.empty()) call(AddSeeds{numeric});
   for (const HostPort& name : named) resolver_->add(name);
 }
 
@@ -380,8 +384,8 @@ Fallible<void> Runtime::take_renewals() {
   }
   std::vector<ByteVector> endorsements;
   for (const Bytes record : list->endorsements) endorsements.push_back(to_vector(record));
-  BOOST_OUTCOME_TRYV(command(kInForce, [&](NodeCore& core, Instant now) { return core.endorse(now, endorsements); }));
-  call([&](NodeCore& core, Instant now) { return core.take_renewals(now, list->credentials); });
+  BOOST_OUTCOME_TRYV(command(kInForce, Endorse{endorsements}));
+  call(TakeRenewals{list->credentials});
   return success();
 }
 
@@ -392,14 +396,12 @@ Fallible<void> Runtime::renew() {
     return fail("the credential in " + directory_.path().string() +
                 " is gone or of another cluster; install the right one");
   }
-  BOOST_OUTCOME_TRYV(
-      command(kInForce, [&](NodeCore& core, Instant now) { return core.endorse(now, bundle->endorsements); }));
+  BOOST_OUTCOME_TRYV(command(kInForce, Endorse{bundle->endorsements}));
   const Introducers told = bundle->told();
   call([&](NodeCore& core, Instant now) {
     return core.tell_members(now, told.members, wall_from_seconds(told.told_at));
   });
-  BOOST_OUTCOME_TRYV(
-      command(kInForce, [&](NodeCore& core, Instant now) { return core.renew(now, bundle->credential); }));
+  BOOST_OUTCOME_TRYV(command(kInForce, RenewCredential{bundle->credential}));
   std::vector<std::string> notes;
   const auto former = std::exchange(introducers_, usable_introducers(told, notes));
   if (introducers_ == former) return success();
@@ -429,7 +431,7 @@ void Runtime::write_before_members(std::function<Fallible<void>()> write) {
 
 DriverCounters Runtime::counters() const {
   DriverCounters out = counters_;
-  out.events_refused = core_->events_refused();
+  out.events_refused = core_->services().get<Events>().gate.refused();
   for (const auto& socket : sockets_.all()) out.datagrams_lost += socket->lost();
   return out;
 }

@@ -61,7 +61,7 @@ struct RuntimeOptions {
 // Fails unless this release and its OpenSSL support all these features. `needed_by` is the subject of the message.
 Fallible<void> check_supported(std::string_view needed_by, Features features);
 
-// The `without_disk` (Runtime::command) of a record that the authority has signed.
+// The `without_disk` (Driver::command) of a record that the authority has signed.
 inline constexpr const char* kInForce =
     "it is in force and is told to others, but a restart of this node would forget it";
 
@@ -86,20 +86,6 @@ class Runtime final : public Driver {
 
   // Call all other functions on the loop's thread, or while the loop does not run.
 
-  // Calls `make(core, now)`, a command that the core may refuse, and carries out its outputs. If a write fails, the
-  // message begins with `without_disk`, which says what holds then. Do not call from a sink.
-  template <class Make>
-  Fallible<void> command(const char* without_disk, const Make& make) {
-    if (closed_) return fail("this node has ended");
-    const auto error = attempt(make);
-    if constexpr (std::is_same_v<decltype(*error), const Failure&>) {
-      if (error) return *error;
-    } else if (error) {
-      return fail(to_string(*error));
-    }
-    if (write_failure_) return fail(std::string(without_disk) + ": " + write_failure_->message);
-    return success();
-  }
   void join(std::vector<std::string> endpoints) override;
   Fallible<void> configure_tags(const Tags& configured) override { return tag_writer_->configure(configured); }
   Fallible<void> renew() override;

@@ -1,5 +1,6 @@
 // Whom a node with a view contacts, and that it judges all members as before.
 #include "membership/parts/sampler.h"
+#include "services/events/commands.h"
 #include "support/labs/detector_lab.h"
 
 namespace quorumor {
@@ -98,7 +99,7 @@ TEST_CASE("partial view: as long as this node's own events are live, it probes a
     return out.size();
   };
   CHECK(probed_outside() <= 2);
-  const auto sent = lab.f.node().broadcast(lab.f.now(), "deploy", {}, 60s);
+  const auto sent = lab.f.node().call(lab.f.now(), BroadcastEvent{"deploy", nullptr, 60s});
   REQUIRE(sent.has_value());
   lab.take(sent.value());
   CHECK(probed_outside() > 5);

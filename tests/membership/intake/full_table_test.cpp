@@ -1,5 +1,6 @@
 // A node that has no room for all members ranks other observers than the others do: it declares nobody dead, and says
 // so.
+#include "membership/state/forget_member.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -53,7 +54,7 @@ TEST_CASE("full table: a node that lacks a member declares nobody dead, until it
   CHECK_FALSE(is_dead_at(node));
 
   world.act(node, [&](NodeCore& core) {
-    const auto forgotten = core.forget(world.now(), "n" + std::to_string(held));
+    const auto forgotten = core.call(world.now(), ForgetMember{"n" + std::to_string(held)});
     REQUIRE(forgotten.has_value());
     return forgotten.value();
   });

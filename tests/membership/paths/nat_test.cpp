@@ -1,4 +1,5 @@
 // Members behind routers, in simulated clusters.
+#include "services/keys/commands.h"
 #include "site.h"
 
 #include <algorithm>
@@ -213,9 +214,9 @@ TEST_CASE("a hidden member returns after its only epoch has been wiped everywher
   const auto away = site.hide();
   site.settle(70s);
   site.world.set_reachable([away](Site::Index from, Site::Index to) { return from != away && to != away; });
-  site.world.act(0, [&](NodeCore& core) { return core.rotate(site.world.now()).value(); });
+  site.world.act(0, [&](NodeCore& core) { return core.call(site.world.now(), Rotate{}).value(); });
   site.world.run_for(30s);
-  site.world.act(0, [&](NodeCore& core) { return core.retire(site.world.now(), Epoch{1}).value(); });
+  site.world.act(0, [&](NodeCore& core) { return core.call(site.world.now(), Retire{Epoch{1}}).value(); });
   REQUIRE(site.world.run_until([&] { return site.total(&Counters::epochs_wiped) == 3; }, 10min));
   site.world.set_reachable([](Site::Index, Site::Index) { return true; });
   CHECK(site.world.run_until([&] { return site.state(away).ring.retired_floor() == Epoch{1}; }, 90s));

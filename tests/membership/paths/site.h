@@ -1,6 +1,7 @@
 // A simulated cluster of protocol 2, in which the first members are public and others may be behind routers.
 #pragma once
 
+#include "services/joining/commands.h"
 #include "sim/world/process.h"
 #include "support/labs/support.h"
 
@@ -78,7 +79,7 @@ struct Site {
     const std::uint64_t before = state(from).counters.syncs;
     world.act(from, [&](NodeCore& core) {
       StreamId stream = 0;
-      const auto outputs = core.sync(world.now(), world.id(to), stream);
+      const auto outputs = core.call(world.now(), BeginSync{world.id(to), stream});
       REQUIRE(outputs.has_value());
       return outputs.value();
     });

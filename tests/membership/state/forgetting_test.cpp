@@ -1,4 +1,5 @@
 // Who is gone is omitted by all together, then forgotten; it returns when it speaks, and by nobody else's list.
+#include "membership/state/forget_member.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -233,7 +234,7 @@ TEST_CASE("forget: a dead member goes at once, here alone; a live one is refused
   const auto forget = [&](const std::string& name) {
     std::string refused;
     f.world.act(0, [&](NodeCore& core) -> std::span<const Output> {
-      const auto done = core.forget(f.world.now(), name);
+      const auto done = core.call(f.world.now(), ForgetMember{name});
       if (done) return done.value();
       refused = to_string(done.error());
       return {};

@@ -2,6 +2,7 @@
 // owner signs under the older one counts until it is known to use the newer one, and an owner that meets it uses it.
 #include "membership/streams/handshake.h"
 #include "node/core/impl.h"
+#include "services/renewal/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 
@@ -313,7 +314,7 @@ TEST_CASE("renewal met: an operator that comes later than others finds it done, 
   form_cluster(world, 3);
   const SignedCredential next = sim::next_credential(world, 2);
   const auto renew = [&](const SignedCredential& c) {
-    return sim::bring(world, 2, [&](NodeCore& core) { return core.renew(world.now(), c); });
+    return sim::bring(world, 2, [&](NodeCore& core) { return core.call(world.now(), RenewCredential{c}); });
   };
   const SignedCredential old = world.credential(2);
   sim::hand_out(world, 2, next);

@@ -2,6 +2,8 @@
 // others make of one before its owner has it: renewal_met_test.cpp.
 #include "membership/streams/handshake.h"
 #include "node/core/impl.h"
+#include "services/renewal/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 
@@ -117,7 +119,7 @@ TEST_CASE("what is no renewal of this node is refused with a reason, and changes
   const auto try_it = [&](const SignedCredential& c) {
     std::optional<RenewError> error;
     world.act(1, [&](NodeCore& core) -> std::span<const Output> {
-      const auto outputs = core.renew(world.now(), c);
+      const auto outputs = core.call(world.now(), RenewCredential{c});
       if (outputs) return outputs.value();
       error = outputs.error();
       return {};
@@ -162,7 +164,9 @@ TEST_CASE("renewal in time pardons a member whose old serial is revoked, without
   REQUIRE_FALSE(sim::renew(world, 4).has_value());
   REQUIRE(world.run_until([&] { return all_hold_serial(world, 4, Serial{2}); }, 3s));
   world.clear_events();
-  world.act(0, [&](NodeCore& core) { return core.revoke(world.now(), record).value(); });
+  world.act(0, [&](NodeCore& core) {
+    return core.call(world.now(), PublishOrder{RumorKind::revocation, record}).value();
+  });
   world.run_for(20s);
   CHECK(world.all_alive());
   CHECK(world.count(Event::Kind::member_evicted) == 0);

@@ -1,4 +1,5 @@
 // Channels in simulated clusters, and against a peer that the test plays.
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
 #include "sim/world/process.h"
@@ -206,7 +207,9 @@ TEST_CASE("a connection closes when its peer is evicted, forgotten or dead") {
   c.connect(0, 1);
   SUBCASE("evicted") {
     const ByteVector record = sim::sign_revocation(c.world, 1);
-    REQUIRE_FALSE(sim::bring(c.world, 0, [&](NodeCore& core) { return core.revoke(c.world.now(), record); }));
+    REQUIRE_FALSE(sim::bring(c.world, 0, [&](NodeCore& core) {
+      return core.call(c.world.now(), PublishOrder{RumorKind::revocation, record});
+    }));
     CHECK(c.send(c.chat, 0, 1) == SendResult::unreachable);
   }
   SUBCASE("forgotten") {

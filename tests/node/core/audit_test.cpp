@@ -1,5 +1,6 @@
 // What a node certifies of a member must convince a stranger, and must be what the node's own events said.
 #include "defense/certificate/check.h"
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
@@ -49,7 +50,7 @@ TEST_CASE("audit: a death convinces a stranger, also after a rotation and the me
     CHECK(death.cause.accusers.size() >= 2);
   }
   world.run_for(60s);  // the least interval between epochs
-  world.act(0, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+  world.act(0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
   world.restart(4);
   REQUIRE(world.run_until([&] { return world.all_alive(); }, 60s));
   world.run_for(5min);  // the old epoch retires, and its accusations lapse

@@ -1,4 +1,5 @@
 // What happens to a cluster over years: restored backups, stepped clocks, a full member table.
+#include "membership/state/forget_member.h"
 #include "membership/streams/handshake.h"
 #include "membership/table/floor_record.h"
 #include "sim/world/authority.h"
@@ -29,7 +30,7 @@ struct Restore {
   }
   void forget() {
     for (World::Index i = 0; i < kOwner; ++i) {
-      REQUIRE(!sim::bring(world, i, [&](NodeCore& core) { return core.forget(world.now(), "n3"); }));
+      REQUIRE(!sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{"n3"}); }));
     }
   }
   // After each node has written its member list.

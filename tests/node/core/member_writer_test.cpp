@@ -1,5 +1,6 @@
 // What a node writes of its member list: changes alone, and the whole when they have outgrown it. Whatever a crash
 // tears, a restart finds the list as it was a moment before.
+#include "membership/state/forget_member.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -85,7 +86,7 @@ TEST_CASE("only what has changed is written, and nothing if nothing has") {
   REQUIRE(lab.world.run_until([&] { return lab.world.all_see(MemberState::dead, 5); }, 30s));
   lab.world.run_for(2min);
   CHECK(lab.is_current());
-  lab.world.act(0, [&](NodeCore& core) { return core.forget(lab.world.now(), "n5").value(); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.world.now(), ForgetMember{"n5"}).value(); });
   lab.world.run_for(12s);
   CHECK(lab.on_disk().members.size() == 5 + 1);  // and the credential that is kept with the floor
   CHECK(lab.on_disk().floors.size() == 1);

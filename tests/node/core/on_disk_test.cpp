@@ -1,5 +1,7 @@
 // What must be on disk before it is said: that it stands before all that is said, whatever it is, and that nothing has
 // changed where the disk refuses it.
+#include "services/keys/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/on_disk_lab.h"
 
@@ -34,13 +36,13 @@ TEST_CASE("what must be on disk stands before everything else of its call, in it
 
 TEST_CASE("a rotation: its key is written, and only then does the node hold it or say it") {
   OnDiskLab lab(1);
-  CHECK(lab.told([&](NodeCore& core) { return core.rotate(lab.now()).value(); }) == "RING");
+  CHECK(lab.told([&](NodeCore& core) { return core.call(lab.now(), Rotate{}).value(); }) == "RING");
   CHECK(lab.core().stats().epoch == Epoch{1});
   const auto on_disk = Keyring::deserialize(lab.world.cluster(), lab.written(Persist::What::ring));
   REQUIRE(on_disk.has_value());
   CHECK(on_disk.value().newest_with_key()->epoch() == Epoch{2});
-  CHECK(lab.core().rotate(lab.now()).error() == KeysError::being_written);
-  CHECK(lab.core().retire(lab.now(), Epoch{1}).error() == KeysError::being_written);
+  CHECK(lab.core().call(lab.now(), Rotate{}).error() == KeysError::being_written);
+  CHECK(lab.core().call(lab.now(), Retire{Epoch{1}}).error() == KeysError::being_written);
 
   SUBCASE("written") {
     // Not again: what is on disk is what is held.
@@ -54,11 +56,11 @@ TEST_CASE("a rotation: its key is written, and only then does the node hold it o
     // It has signed that number: whoever signs it again is a later process (two_epochs_test.cpp).
     CHECK(lab.told([&](NodeCore& core) { return core.on_written(lab.now(), Persist::What::ring, false); }) ==
           "GENERATION");
-    CHECK(lab.core().rotate(lab.now()).error() == KeysError::being_written);
+    CHECK(lab.core().call(lab.now(), Rotate{}).error() == KeysError::being_written);
     lab.world.run_for(6s);  // it is written again
     for (std::size_t i = 0; i < 3; ++i) CHECK(lab.world.peek(i).stats().epoch == Epoch{1});
     CHECK(lab.core().stats().counters.rotations == 0);
-    lab.world.act(0, [&](NodeCore& core) { return core.rotate(lab.now()).value(); });  // now the disk takes it
+    lab.world.act(0, [&](NodeCore& core) { return core.call(lab.now(), Rotate{}).value(); });  // now the disk takes it
     lab.world.run_for(3s);
     for (std::size_t i = 0; i < 3; ++i) CHECK(lab.world.peek(i).stats().epoch == Epoch{2});
   }
@@ -66,9 +68,9 @@ TEST_CASE("a rotation: its key is written, and only then does the node hold it o
 
 TEST_CASE("a retirement likewise") {
   OnDiskLab lab(2);
-  lab.world.act(0, [&](NodeCore& core) { return core.rotate(lab.now()).value(); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.now(), Rotate{}).value(); });
   lab.world.run_for(3s);
-  CHECK(lab.told([&](NodeCore& core) { return core.retire(lab.now(), Epoch{1}).value(); }) == "RING");
+  CHECK(lab.told([&](NodeCore& core) { return core.call(lab.now(), Retire{Epoch{1}}).value(); }) == "RING");
   CHECK_FALSE(lab.core().ring().retirement().has_value());
   bool takes = false;
   SUBCASE("written") { takes = true; }
@@ -110,7 +112,7 @@ TEST_CASE("the first epoch of a cluster is written before anything else") {
 TEST_CASE("an epoch whose maker ended before it announced it is announced at the next boot") {
   OnDiskLab lab(5);
   lab.world.set_fall(0, Fall{Fall::During::urgent_write, Fall::Where::after, 0});
-  lab.world.act(0, [&](NodeCore& core) { return core.rotate(lab.now()).value(); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.now(), Rotate{}).value(); });
   lab.world.run_for(2s);
   REQUIRE_FALSE(lab.world.is_running(0));
   CHECK(lab.world.peek(1).stats().epoch == Epoch{1});
@@ -165,6 +167,8 @@ TEST_CASE("an order that the disk does not take is in force, spreads, and is wri
 TEST_CASE("an order that an operator brings is written before anything of its call is carried out") {
   OnDiskLab lab(8);
   const ByteVector record = sim::sign_revocation(lab.world, 2);
-  CHECK(lab.told([&](NodeCore& core) { return core.revoke(lab.now(), record).value(); }).substr(0, 14) ==
-        "VERDICTS event");
+  CHECK(lab.told([&](NodeCore& core) {
+             return core.call(lab.now(), PublishOrder{RumorKind::revocation, record}).value();
+           })
+            .substr(0, 14) == "VERDICTS event");
 }

@@ -3,6 +3,7 @@
 #include "invitation_lab.h"
 #include "services/admission/admissions.h"
 #include "services/admission/operations.h"
+#include "services/renewal/commands.h"
 #include "wire/admission_records.h"
 
 #include <map>
@@ -187,7 +188,7 @@ TEST_CASE("a renewal reaches its owner although the only other member lists the 
   const SignedCredential issued = issue_credential(lab.world.authority(), lab.world.cluster(), renewed);
   const ByteVector record = join_record(issued.content, issued.signature);
   const std::vector<Bytes> records{record};
-  lab.world.act(kFirstKeymaster, [&](NodeCore& core) { return core.take_renewals(lab.world.now(), records); });
+  lab.world.act(kFirstKeymaster, [&](NodeCore& core) { return core.call(lab.world.now(), TakeRenewals{records}); });
   CHECK(lab.world.run_until([&] { return lab.sees_alive(kFirstKeymaster, first); }, 600s));
 }
 

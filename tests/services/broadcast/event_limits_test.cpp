@@ -1,5 +1,7 @@
 // Events beyond the limits of protocol 1: higher rates and large payloads.
 #include "services/broadcast/tree_lab.h"
+#include "services/payloads/payloads.h"
+#include "services/revocation/commands.h"
 
 using namespace quorumor;
 using quorumor::test::TreeLab;
@@ -9,7 +11,9 @@ namespace {
 std::optional<VerdictError> switch_on(sim::World& world, Features features) {
   const ByteVector content = encode_feature_order({features, world.wall_of(0)});
   const ByteVector order = join_record(content, world.authority().sign(SignDomain::features, world.cluster(), content));
-  return sim::bring(world, 0, [&](NodeCore& core) { return core.enable(world.now(), order); });
+  return sim::bring(world, 0, [&](NodeCore& core) {
+    return core.call(world.now(), PublishOrder{RumorKind::features, order});
+  });
 }
 
 std::string large_text(std::size_t size) {
@@ -83,7 +87,7 @@ TEST_CASE("large event: a quorum signs the payload, and a copy of its manifest i
   lab.world.run_for(40s);
   const std::string text = large_text(40'000);
   REQUIRE_FALSE(lab.world.broadcast(0, "q", text, 60s, true));
-  const auto manifest = encode_manifest(lab.world.peek(0).payloads().at(0).manifest);
+  const auto manifest = encode_manifest(lab.world.peek(0).services().get<Payloads>().views().at(0).manifest);
   REQUIRE_FALSE(lab.world.broadcast(1, "q", as_text(manifest), 60s, true));
   lab.world.run_for(5s);
   CHECK(lab.delivered() == 0);

@@ -1,5 +1,7 @@
 // Reserved names and event rules in a simulated cluster.
+#include "services/events/commands.h"
 #include "services/events/event_rules.h"
+#include "services/events/events.h"
 #include "support/labs/support.h"
 
 #include <map>
@@ -38,7 +40,7 @@ struct GateLab {
   Texts ask(const std::string& name, const std::string& payload = "") {
     answers.clear();
     const Question question{0, name, to_vector(as_bytes(payload)), 2s, {{}, {}, true}};
-    world.act(0, [&](NodeCore& core) { return core.ask(world.now(), question).value(); });
+    world.act(0, [&](NodeCore& core) { return core.call(world.now(), AskQuery{question}).value(); });
     world.run_for(3s);
     return answers;
   }
@@ -62,8 +64,8 @@ TEST_CASE("event gate: rules keep events from one node's application, its own in
   CHECK(lab.heard(4, "deploy") + lab.heard(4, "debug.heap") + lab.heard(4, "debug.own") == 0);
   CHECK(lab.heard(4, "other") == 1);
   CHECK(lab.heard(1, "deploy") + lab.heard(1, "debug.heap") + lab.heard(1, "debug.own") == 3);
-  CHECK(lab.world.peek(4).events_refused() == 3);
-  CHECK(lab.world.peek(1).events_refused() == 0);
+  CHECK(lab.world.peek(4).services().get<Events>().gate.refused() == 3);
+  CHECK(lab.world.peek(1).services().get<Events>().gate.refused() == 0);
 
   for (std::size_t node = 0; node < 5; ++node) {
     for (const char* name : {"deploy", "debug.agreed"}) REQUIRE(!lab.world.broadcast(node, name, "v2", 60s, true));

@@ -1,5 +1,6 @@
 // In which order an application hears of events: a burst as it was sent, a gap waited for, but not for ever.
 #include "services/events/restarts.h"
+#include "services/joining/commands.h"
 #include "support/labs/event_lab.h"
 #include "support/labs/support.h"
 
@@ -92,7 +93,7 @@ TEST_CASE("a gossiped event waits for the end of the first sync, which may bring
       if (request != nullptr && request->action == StreamRequest::Action::dial) dials.push_back(request->id);
     }
   };
-  note_dials(node.join(lab.f.now(), std::array{Endpoint::v6({std::byte{0xfd}}, 7947)}));
+  note_dials(node.call(lab.f.now(), AddSeeds{std::array{Endpoint::v6({std::byte{0xfd}}, 7947)}}));
   note_dials(node.on_timer(lab.f.now()));
   REQUIRE_FALSE(dials.empty());
   CHECK(lab.say(3, lab.header(3, 2)));

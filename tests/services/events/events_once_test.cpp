@@ -1,5 +1,8 @@
 // A member that is reachable during an event's TTL gets it exactly once, whatever happens to the origin or the member.
 #include "membership/parts/budgets.h"
+#include "membership/state/forget_member.h"
+#include "services/events/events.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 
@@ -51,7 +54,7 @@ struct OnceLab {
     return node;
   }
   void forget(std::size_t at, std::size_t whom) {
-    world.act(at, [&](NodeCore& core) { return core.forget(world.now(), world.spec(whom).name).value(); });
+    world.act(at, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{world.spec(whom).name}).value(); });
   }
   void leave(std::size_t node) {
     world.leave(node);
@@ -75,8 +78,8 @@ TEST_CASE("events once: a full share reaches a restarted member and a newcomer i
   lab.send(1, EventStore::kShare, 11min);
   lab.world.run_for(70s);
   CHECK(lab.world.broadcast(1, "e", "") == BroadcastError::store_full);
-  CHECK_FALSE(lab.world.peek(1).check_broadcast("q", 0, 1s, EventPolicy::question));
-  CHECK_FALSE(lab.world.peek(0).check_broadcast("e", 0, 1s, EventPolicy::origin_signed));
+  CHECK_FALSE(lab.world.peek(1).services().get<Events>().check("q", 0, 1s, EventPolicy::question));
+  CHECK_FALSE(lab.world.peek(0).services().get<Events>().check("e", 0, 1s, EventPolicy::origin_signed));
   lab.world.start(2);
   const std::size_t newcomer = lab.add_newcomer();
   lab.world.run_for(3s);
@@ -84,7 +87,7 @@ TEST_CASE("events once: a full share reaches a restarted member and a newcomer i
   lab.restart(1);
   CHECK(lab.world.broadcast(1, "e", "") == BroadcastError::store_full);
   CHECK(lab.got[1] == lab.sent);
-  CHECK(lab.world.run_until([&] { return !lab.world.peek(1).check_broadcast("e", 0, 1s, {}); }, 2min));
+  CHECK(lab.world.run_until([&] { return !lab.world.peek(1).services().get<Events>().check("e", 0, 1s, {}); }, 2min));
 }
 
 TEST_CASE("events once: a backlog arrives after a partition, and its origin is not taken for a flooder") {
@@ -204,7 +207,9 @@ TEST_CASE("events once: an evicted origin's events are dropped everywhere, and c
   lab.send(1, 5);
   lab.world.run_for(3s);
   const ByteVector record = sim::sign_revocation(lab.world, 1);
-  lab.world.act(0, [&](NodeCore& core) { return core.revoke(lab.world.now(), record).value(); });
+  lab.world.act(0, [&](NodeCore& core) {
+    return core.call(lab.world.now(), PublishOrder{RumorKind::revocation, record}).value();
+  });
   lab.world.run_for(10s);
   const std::size_t newcomer = lab.add_newcomer();
   lab.world.run_for(30s);

@@ -1,6 +1,7 @@
 // Queries in a cluster: whoever is asked answers once, the asker says who has not, and liars are not counted.
 #include "services/events/queries.h"
 #include "membership/parts/budgets.h"
+#include "services/events/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 
@@ -49,12 +50,14 @@ struct QueryLab {
     }
   }
   void act(sim::World::Index node, const Event& query, AnswerStatus status, std::string_view payload = {}) {
-    world.act(node, [&](NodeCore& core) { return core.answer(world.now(), query, status, as_bytes(payload)); });
+    world.act(node, [&](NodeCore& core) {
+      return core.call(world.now(), AnswerQuery{query, status, as_bytes(payload)});
+    });
   }
   std::optional<BroadcastError> ask(sim::World::Index node, Question question) {
     std::optional<BroadcastError> out;
     world.act(node, [&](NodeCore& core) -> std::span<const Output> {
-      const auto sent = core.ask(world.now(), question);
+      const auto sent = core.call(world.now(), AskQuery{question});
       if (sent) return sent.value();
       out = sent.error();
       return {};

@@ -1,5 +1,6 @@
 // Events that need several members' signatures: how many are enough, what does not add up, and who hears that it
 // failed.
+#include "services/events/commands.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -16,7 +17,8 @@ struct QuorumLab {
                                      std::chrono::milliseconds ttl = 60s) {
     std::optional<BroadcastError> out;
     world.act(by, [&](NodeCore& core) -> std::span<const Output> {
-      const auto sent = core.broadcast(world.now(), name, as_bytes(payload), ttl, EventPolicy::corroborated);
+      const auto sent =
+          core.call(world.now(), BroadcastEvent{name, make_payload(as_bytes(payload)), ttl, EventPolicy::corroborated});
       if (sent) return sent.value();
       out = sent.error();
       return {};

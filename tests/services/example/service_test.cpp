@@ -2,6 +2,7 @@
 #include "node/core/services.h"
 #include "services/example/greeting/greeting.h"
 #include "services/example/recorder.h"
+#include "services/keys/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 
@@ -132,7 +133,7 @@ TEST_CASE("services: hooks report members, round trips, keys and deadlines") {
   CHECK(recorder.seen.contains("n3 suspect"));
   CHECK(recorder.seen.contains("n3 failed"));
   CHECK(recorder.round_trip > Duration{});
-  lab.world.act(0, [&](NodeCore& core) { return core.rotate(lab.world.now()).value(); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.world.now(), Rotate{}).value(); });
   lab.world.run_for(5s);
   CHECK(recorder.epoch == Epoch{2});
 }

@@ -1,5 +1,6 @@
 #include "services/failures/failure_digest.h"
 
+#include "services/joining/commands.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -69,7 +70,7 @@ TEST_CASE("failure digest: acks carry it only from a failure until the member is
   world.run_for(Config{}.rank_after + 2min);
   CHECK_FALSE(has_note(world, 0));
   for (Index i = 0; i < 7; ++i) {
-    CHECK(std::ranges::count(world.peek(i).syncs(), SyncCause::records, &SyncReport::cause) == 0);
+    CHECK(std::ranges::count(world.peek(i).read(ReadSyncs{}), SyncCause::records, &SyncReport::cause) == 0);
   }
 }
 

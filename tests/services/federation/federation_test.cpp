@@ -1,5 +1,6 @@
 // What a member makes of the envelopes that a gateway brings.
 #include "crypto/identity/invitation.h"
+#include "services/events/commands.h"
 #include "services/federation/pool_lab.h"
 #include "sim/world/foreign_site.h"
 #include "support/term_cast.h"
@@ -299,7 +300,9 @@ TEST_CASE("a query names a pool whose gateways stay silent") {
     }
     return outputs;
   });
-  lab.world.act(2, [&](NodeCore& core) { return core.ask(lab.world.now(), {1, "load", {}, 2s, {}}).value(); });
+  lab.world.act(2, [&](NodeCore& core) {
+    return core.call(lab.world.now(), AskQuery{Question{1, "load", {}, 2s, {}}}).value();
+  });
   lab.world.run_for(3s);
   CHECK(std::ranges::count(*missing, "far/*") == 1);
 }
@@ -308,7 +311,9 @@ TEST_CASE("a gateway cannot forge or repeat an answer") {
   ReceiverLab lab;
   lab.send(kBulletinName, encode_bulletin({{"load"}, {lab.report(0, 4)}}));
   const EventKey key{lab.world.id(2), {lab.state(2).generation, lab.state(2).next_event}};
-  lab.world.act(2, [&](NodeCore& core) { return core.ask(lab.world.now(), {1, "load", {}, 30s, {}}).value(); });
+  lab.world.act(2, [&](NodeCore& core) {
+    return core.call(lab.world.now(), AskQuery{Question{1, "load", {}, 30s, {}}}).value();
+  });
   const QueryReply reply{query_digest(pool_tag(lab.world.cluster()), key), AnswerStatus::answered, false,
                          event_payload_digest(as_bytes("up"))};
   const auto answers_after = [&](std::string_view payload, const SigningKey* signer) {

@@ -1,5 +1,8 @@
 // Honest gateways between simulated pools.
+#include "services/events/commands.h"
 #include "services/federation/pool_lab.h"
+#include "services/payloads/payloads.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/term_lab.h"
 
@@ -23,8 +26,9 @@ AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const 
       if (r.event.kind != Event::Kind::query || (is_far && r.node == silent)) return;
       world->call_at(world->now(), [=] {
         const Bytes said = is_far ? as_bytes(answer) : Bytes{};
-        world->act(r.node,
-                   [&](NodeCore& core) { return core.answer(world->now(), r.event, AnswerStatus::answered, said); });
+        world->act(r.node, [&](NodeCore& core) {
+          return core.call(world->now(), AnswerQuery{r.event, AnswerStatus::answered, said});
+        });
       });
     });
   }
@@ -37,7 +41,7 @@ AskedQuery ask(PoolLab& lab, Site::Index asker, const Question& question, const 
     }
     return outputs;
   });
-  lab.a.world.act(asker, [&](NodeCore& core) { return core.ask(lab.a.world.now(), question).value(); });
+  lab.a.world.act(asker, [&](NodeCore& core) { return core.call(lab.a.world.now(), AskQuery{question}).value(); });
   lab.run(3s);
   lab.a.world.remove_meddler(asker, meddler);
   return out;
@@ -86,7 +90,7 @@ TEST_CASE("named events reach each member of each pool once, in order and with t
     CHECK(heard[i].origin_pool == "a");
     CHECK((heard[i].gateway == "n0" || heard[i].gateway == "n1"));
   }
-  CHECK(lab.b.world.peek(2).payload(heard[2].manifest.root) != nullptr);
+  CHECK(lab.b.world.peek(2).services().get<Payloads>().find(heard[2].manifest.root) != nullptr);
   CHECK(lab.b.count(2, "forwarded_copies") == 3);
   // Nothing was sent back.
   CHECK(lab.wan.count(2, "forwarded_sent") == 0);
@@ -192,7 +196,9 @@ TEST_CASE("a revocation crosses with the gateways") {
   const ByteVector content = encode_revocation({lab.a.world.id(3), Serial{1}, lab.a.world.wall_of(0), "stolen"});
   const ByteVector record =
       join_record(content, lab.a.world.authority().sign(SignDomain::revocation, lab.a.world.cluster(), content));
-  lab.a.world.act(2, [&](NodeCore& core) { return core.revoke(lab.a.world.now(), record).value(); });
+  lab.a.world.act(2, [&](NodeCore& core) {
+    return core.call(lab.a.world.now(), PublishOrder{RumorKind::revocation, record}).value();
+  });
   lab.run(4s);
   lab.b.with(3, [&](Federation& federation) {
     REQUIRE(federation.revocation_versions().contains(pool_tag(lab.a.world.cluster())));

@@ -22,7 +22,7 @@ struct LabPool : Site {
   }
   template <class Act>
   void with(Index node, const Act& act) {
-    world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{act}).value(); });
+    world.act(node, [&](NodeCore& core) { return core.call(world.now(), GatewayStep{act}); });
   }
   void accept(std::vector<ForeignPool> pools) {
     accepted = std::move(pools);

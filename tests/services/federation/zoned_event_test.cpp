@@ -1,5 +1,8 @@
 // Events and queries for one zone.
+#include "services/events/commands.h"
+#include "services/events/events.h"
 #include "services/federation/pool_lab.h"
+#include "services/payloads/payloads.h"
 
 using namespace quorumor;
 using namespace quorumor::test;
@@ -23,7 +26,7 @@ struct ZonedEventLab : Site {
   }
   void send(Index from, const Payload& payload, EventPolicy policy = EventPolicy::origin_signed) {
     world.act(from, [&](NodeCore& core) {
-      return core.broadcast_payload(world.now(), "deploy", payload, 60s, policy, "west").value();
+      return core.call(world.now(), BroadcastEvent{"deploy", payload, 60s, policy, "west"}).value();
     });
   }
   // The members that have got it since the last call.
@@ -54,7 +57,8 @@ TEST_CASE("only the zone's members deliver its event, and all members hold its p
     lab.send(0, sample_payload(size));
     CHECK(lab.receivers(Event::Kind::user_event, sample_payload(size)) == kWest);
   }
-  CHECK(lab.world.peek(1).payloads().size() == lab.world.peek(3).payloads().size());
+  CHECK(lab.world.peek(1).services().get<Payloads>().views().size() ==
+        lab.world.peek(3).services().get<Payloads>().views().size());
   for (Site::Index i = 0; i < 4; ++i) lab.send(i, sample_payload(2000), EventPolicy::corroborated);
   CHECK(lab.receivers(Event::Kind::user_event, sample_payload(2000)) == kWest);
 }
@@ -63,13 +67,13 @@ TEST_CASE("only the zone's members are asked its query") {
   ZonedEventLab lab;
   Question question{1, "deploy", {}, 10s, {}};
   question.of.zone = "west";
-  lab.world.act(0, [&](NodeCore& core) { return core.ask(lab.world.now(), question).value(); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.world.now(), AskQuery{question}).value(); });
   CHECK(lab.receivers(Event::Kind::query, sample_payload(0)) == kWest);
 }
 
 TEST_CASE("a zone needs a valid name and protocol 2") {
   const auto check = [](const ZonedEventLab& lab, std::string_view zone) {
-    return lab.world.peek(0).check_broadcast("deploy", 0, 60s, EventPolicy::origin_signed, zone);
+    return lab.world.peek(0).services().get<Events>().check("deploy", 0, 60s, EventPolicy::origin_signed, zone);
   };
   CHECK(check(ZonedEventLab(), "West 1") == BroadcastError::bad_zone);
   CHECK(check(ZonedEventLab(0), "west") == BroadcastError::bad_zone);

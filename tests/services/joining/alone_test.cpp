@@ -1,4 +1,5 @@
 // A node that has nobody to tell keeps little, and the first that comes is told what holds now, not what once did.
+#include "services/keys/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 
@@ -89,7 +90,7 @@ TEST_CASE("alone: what a keymaster announces, and a node says of itself, does no
   start_cluster(world, 1);
   for (std::uint64_t i = 0; i < 300; ++i) {
     world.run_for(2s);
-    world.act(0, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+    world.act(0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
     ByteVector metadata(8);
     store_le(metadata.data(), i);
     REQUIRE(world.core(0).set_metadata(world.now(), metadata));

@@ -1,5 +1,6 @@
 // Who gets in, and what the others are told: each refusal by name, and nothing changes inside.
 #include "membership/parts/budgets.h"
+#include "services/joining/commands.h"
 #include "support/labs/detector_lab.h"
 #include "support/labs/support.h"
 
@@ -191,14 +192,14 @@ TEST_CASE("seeds by name: what the names no longer have goes first, and an addre
   const std::vector<Endpoint> given{address(200)};
   std::vector<Endpoint> named;
   for (unsigned i = 0; i < Joiner::kSeedsMax; ++i) named.push_back(address(i));
-  lab.take(lab.f.node().join(lab.f.now(), given));
-  lab.take(lab.f.node().join_by_names(lab.f.now(), named, named));
+  lab.take(lab.f.node().call(lab.f.now(), AddSeeds{given}));
+  lab.take(lab.f.node().call(lab.f.now(), SetNamedSeeds{named, named}));
   const auto is_dialled = [&](const Endpoint& to) {
     return std::any_of(lab.dials.begin(), lab.dials.end(), [&](const StreamRequest& r) { return r.to == to; });
   };
   const Endpoint former = named[5];
   const Endpoint news = named[5] = address(100);
-  lab.take(lab.f.node().join_by_names(lab.f.now(), named, std::span(&news, 1)));
+  lab.take(lab.f.node().call(lab.f.now(), SetNamedSeeds{named, std::span(&news, 1)}));
   CHECK(is_dialled(former));
   CHECK(is_dialled(news));
   lab.dials.clear();

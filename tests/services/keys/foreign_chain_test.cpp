@@ -1,4 +1,6 @@
 // Two halves that were bootstrapped apart under one authority: they find out, say so, and an operator ends it.
+#include "services/joining/commands.h"
+#include "services/keys/commands.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -34,7 +36,7 @@ struct Halves {
     REQUIRE(epoch(kLone) == 6);
   }
   void rotate(std::size_t by) {
-    world.act(by, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+    world.act(by, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
     world.run_for(3s);
   }
   void meet() {
@@ -42,11 +44,11 @@ struct Halves {
     world.run_for(150s);
   }
   std::uint64_t epoch(std::size_t i) const { return world.peek(i).stats().epoch.value; }
-  std::uint64_t chain(std::size_t i) const { return world.peek(i).keys().chain; }
+  std::uint64_t chain(std::size_t i) const { return world.peek(i).read(ReadKeys{}).chain; }
   std::optional<KeysError> adopt(std::size_t i, std::uint64_t name) {
     std::optional<KeysError> error;
     world.act(i, [&](NodeCore& core) {
-      const auto adopted = core.adopt_chain(world.now(), name);
+      const auto adopted = core.call(world.now(), AdoptChain{name});
       if (adopted) return adopted.value();
       error = adopted.error();
       return std::span<const Output>{};
@@ -57,7 +59,7 @@ struct Halves {
     for (std::size_t i = 0; i < kAll; ++i) {
       CHECK(chain(i) == chain(0));
       CHECK(world.peek(i).stats().foreign_chains == 0);
-      CHECK(world.peek(i).keys().foreign.empty());
+      CHECK(world.peek(i).read(ReadKeys{}).foreign.empty());
     }
     const auto before = world.peek(0).stats().counters.messages_in[static_cast<std::size_t>(MessageKind::ack)];
     world.run_for(60s);
@@ -82,7 +84,7 @@ TEST_CASE("foreign chain: both halves say so, once, with a name that the other h
   for (std::size_t i = 0; i < kAll; ++i) {
     CAPTURE(i);
     const std::size_t other = i == kLone ? 0 : kLone;
-    const KeysView keys = halves.world.peek(i).keys();
+    const KeysView keys = halves.world.peek(i).read(ReadKeys{});
     REQUIRE(keys.foreign.size() == 1);
     CHECK(keys.foreign[0].name == halves.chain(other));
     CHECK(keys.foreign[0].epoch == Epoch{halves.epoch(other)});
@@ -175,14 +177,14 @@ TEST_CASE("foreign chain: where three hold the greater chain the others take it 
   for (const std::size_t i : {1U, 3U, 4U, 5U}) world.start(i);
   world.run_for(5s);
   for (int i = 0; i < 5; ++i) {
-    world.act(2, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+    world.act(2, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
     world.run_for(3s);
   }
   world.join(0, {world.endpoint(2)});
   world.run_for(200s);
   for (std::size_t i = 0; i < 6; ++i) {
     CHECK(world.peek(i).stats().epoch == Epoch{6});
-    CHECK(world.peek(i).keys().foreign.empty());
+    CHECK(world.peek(i).read(ReadKeys{}).foreign.empty());
   }
   CHECK(world.count(Event::Kind::foreign_chain) == 0);
   CHECK(world.all_alive());

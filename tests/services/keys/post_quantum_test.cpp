@@ -1,4 +1,7 @@
 // The feature post-quantum in the core (docs/protocol/post-quantum.md). tests/e2e/keys/post_quantum.py tests real TLS.
+#include "services/joining/commands.h"
+#include "services/keys/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/own_frames.h"
 #include "sim/world/authority.h"
@@ -116,10 +119,12 @@ struct QuantumLab {
     return join_record(content, world.authority().sign(SignDomain::features, world.cluster(), content));
   }
   std::optional<VerdictError> enable(Index by) {
-    return sim::bring(world, by, [&](NodeCore& core) { return core.enable(world.now(), order()); });
+    return sim::bring(world, by, [&](NodeCore& core) {
+      return core.call(world.now(), PublishOrder{RumorKind::features, order()});
+    });
   }
   void rotate(Index by) {
-    REQUIRE_FALSE(sim::bring(world, by, [&](NodeCore& core) { return core.rotate(world.now()); }));
+    REQUIRE_FALSE(sim::bring(world, by, [&](NodeCore& core) { return core.call(world.now(), Rotate{}); }));
   }
   bool holds(Index node, std::uint64_t epoch) const {
     const Keyring::Entry* const newest = world.peek(node).ring().newest_with_key();
@@ -166,7 +171,9 @@ TEST_CASE("a recorder follows the keys from one classical join, unless post-quan
     const std::size_t tunnelled = recorder.tunnelled_bytes();
     lab.rotate(0);
     StreamId stream = 0;
-    lab.world.act(0, [&](NodeCore& core) { return core.sync(lab.world.now(), lab.world.id(hidden), stream).value(); });
+    lab.world.act(0, [&](NodeCore& core) {
+      return core.call(lab.world.now(), BeginSync{lab.world.id(hidden), stream}).value();
+    });
     REQUIRE(lab.spreads(2));
     lab.world.run_for(5s);
     CHECK(recorder.tunnelled_bytes() > tunnelled);

@@ -1,5 +1,6 @@
 // What a joiner takes on one server's word does not outlive the contradiction of three others: a chain of epochs that
 // is not the cluster's, a retired floor that is too high.
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"
@@ -94,7 +95,7 @@ TEST_CASE("members that restart keep their own ring, whatever one keymaster show
     lab.world.run_for(5min);
     CHECK(captured(lab, 1) == 0);
   }
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in <= 1s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in <= 1s);
 }
 
 TEST_CASE("nor does a revoked keymaster's key lead members that restart away") {

@@ -1,5 +1,7 @@
 // Keymasters that would stop all epochs after theirs: revocations that do not exist, withheld forks, intervals without
 // end. An honest keymaster announces within one minimum interval, while they are at it and after their eviction.
+#include "services/keys/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"
@@ -81,7 +83,7 @@ TEST_CASE("what names a revocation that is still on its way waits for it, and is
   lab.world.run_for(3s);
   for (std::size_t i = 0; i < 7; ++i) CHECK_FALSE(lab.world.peek(i).ring().knows(told.digest()));
   lab.world.act(0, [&](NodeCore& core) -> std::span<const Output> {
-    const auto done = core.revoke(lab.world.now(), record);
+    const auto done = core.call(lab.world.now(), PublishOrder{RumorKind::revocation, record});
     REQUIRE(done);
     return done.value();
   });
@@ -137,14 +139,14 @@ TEST_CASE("an eviction of the newest epoch's signer is exempt from the interval,
   }
   const std::uint64_t before = lab.epoch_of(0).value;
   CHECK(lab.rotate(0) == KeysError::too_soon);
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in > 400s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in > 400s);
   REQUIRE_FALSE(sim::revoke(lab.world, 1, 0, "lies"));
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in == 0s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in == 0s);
   REQUIRE_FALSE(lab.rotate(0));
   lab.world.crash(1);
   CHECK(lab.world.run_until([&] { return lab.all_hold(before + 1) && lab.all_agree(); }, 5s));
   CHECK(lab.rotate(0) == KeysError::too_soon);  // its own is the newest now
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in > 400s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in > 400s);
 }
 
 TEST_CASE("the interval moves by a factor of two, between the floor of the bootstrap and a day") {

@@ -1,4 +1,5 @@
 // Clocks that jumped ahead and came back: rotation goes on after one minimum interval, and somebody says so.
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
 
@@ -23,11 +24,11 @@ TEST_CASE("all clocks jump 200 days ahead, one rotation, and back: the next one 
   REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
   CHECK(lab.world.count(Event::Kind::clock_warning) == 0);
   set_clocks(lab, 0s);
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in <= 1s);
-  CHECK(lab.world.peek(1).keys().rotation_allowed_in <= 1s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in <= 1s);
+  CHECK(lab.world.peek(1).read(ReadKeys{}).rotation_allowed_in <= 1s);
   lab.world.run_for(2s);
   CHECK(lab.world.count(Event::Kind::clock_warning) == lab.n);  // once each
-  CHECK(lab.world.peek(1).keys().rotation_allowed_in == 0s);
+  CHECK(lab.world.peek(1).read(ReadKeys{}).rotation_allowed_in == 0s);
   REQUIRE_FALSE(lab.rotate(1));
   CHECK(lab.world.run_until([&] { return lab.all_hold(3) && lab.all_agree(); }, 3s));
   for (std::uint64_t e = 4; e <= 6; ++e) {
@@ -49,7 +50,7 @@ TEST_CASE("and after a restart, from the restart on") {
   set_clocks(lab, 0s);
   for (std::size_t i = 0; i < lab.n; ++i) lab.world.restart(i);
   REQUIRE(lab.world.run_until([&] { return lab.world.all_alive(); }, 20s));
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in <= 1s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in <= 1s);
   lab.world.run_for(1500ms);
   REQUIRE_FALSE(lab.rotate(0));
   CHECK(lab.world.run_until([&] { return lab.all_hold(3) && lab.all_agree(); }, 3s));
@@ -68,7 +69,7 @@ TEST_CASE("a keymaster alone") {
   const auto rotate = [&] {
     bool done = false;
     world.act(0, [&](NodeCore& core) -> std::span<const Output> {
-      const auto out = core.rotate(world.now());
+      const auto out = core.call(world.now(), Rotate{});
       done = out.has_value();
       return done ? out.value() : std::span<const Output>{};
     });
@@ -77,7 +78,7 @@ TEST_CASE("a keymaster alone") {
   world.set_wall_offset_now(0, kJump);
   REQUIRE(rotate());
   world.set_wall_offset_now(0, 0s);
-  CHECK(world.peek(0).keys().rotation_allowed_in == 60s);
+  CHECK(world.peek(0).read(ReadKeys{}).rotation_allowed_in == 60s);
   CHECK_FALSE(rotate());
   world.run_for(59s);
   CHECK_FALSE(rotate());
@@ -113,7 +114,7 @@ TEST_CASE("a liar that signs as far ahead as others take holds up nobody for lon
     REQUIRE(lab.world.run_until([&] { return lab.epoch_of(1) == Epoch{e - 1}; }, 90s));
     REQUIRE_FALSE(lab.rotate(1));
     REQUIRE(lab.world.run_until([&] { return all_but_it_hold(Epoch{e}); }, 3s));
-    CHECK(lab.world.peek(0).keys().rotation_allowed_in <= 1s);
+    CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in <= 1s);
     lab.world.run_for(1500ms);
     REQUIRE_FALSE(lab.rotate(0));
     REQUIRE(lab.world.run_until([&] { return all_but_it_hold(Epoch{e + 1}); }, 3s));

@@ -1,4 +1,5 @@
 // Coming together again: forks, partitions that rotated on each side, members that were away, rings that are gone.
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
 
@@ -250,13 +251,13 @@ TEST_CASE("a rotation changes the suite, and pairs speak under either while both
   REQUIRE_FALSE(lab.rotate(0, options));
   CHECK(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
   lab.world.run_for(10s);
-  const KeysView keys = lab.world.peek(3).keys();
+  const KeysView keys = lab.world.peek(3).read(ReadKeys{});
   CHECK(keys.epochs[0].parameters.suite == Suite::chacha20_poly1305);
   CHECK(keys.epochs[1].parameters.suite == Suite::aes256_gcm);
   CHECK(keys.epochs[1].users == 9);
   REQUIRE_FALSE(lab.rotate(0));  // stays
   lab.world.run_for(5s);
-  CHECK(lab.world.peek(3).keys().epochs.back().parameters.suite == Suite::aes256_gcm);
+  CHECK(lab.world.peek(3).read(ReadKeys{}).epochs.back().parameters.suite == Suite::aes256_gcm);
   CHECK(lab.unreadable() == 0);
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
 }

@@ -1,4 +1,5 @@
 // Who would misuse epochs: keymasters that lie, thieves of epoch keys, replays. It costs the others counters.
+#include "services/keys/commands.h"
 #include "sim/world/process.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"
@@ -170,8 +171,8 @@ TEST_CASE("retired too early: held, and obeyed by nobody until its conditions ar
   lab.world.run_for(30s);
   for (std::size_t i = 0; i < lab.n; ++i) {
     CHECK(lab.world.peek(i).ring().retired_floor() == Epoch{});
-    if (i != 1) REQUIRE(lab.world.peek(i).keys().retirement);
-    if (i != 1) CHECK_FALSE(lab.world.peek(i).keys().retirement->newer_key);
+    if (i != 1) REQUIRE(lab.world.peek(i).read(ReadKeys{}).retirement);
+    if (i != 1) CHECK_FALSE(lab.world.peek(i).read(ReadKeys{}).retirement->newer_key);
   }
   check_unharmed(lab);
 }

@@ -1,5 +1,6 @@
 // Under which key one member speaks to another. Each story is a counterexample of a Spin model (model/README.md): two
 // members that share a key, and would not hear each other.
+#include "services/keys/commands.h"
 #include "support/labs/rotation_lab.h"
 
 using namespace quorumor;
@@ -248,7 +249,7 @@ TEST_CASE("acks of members that have gone since speak for no retirement") {
   cut_all(lab);
   for (std::size_t i = 1; i < 4; ++i) epochs_of(lab, 0).on_restart(member_of(lab, 0, i));
   REQUIRE_FALSE(lab.retire(0, 1));
-  const auto pending = lab.world.peek(0).keys().retirement;
+  const auto pending = lab.world.peek(0).read(ReadKeys{}).retirement;
   REQUIRE(pending);
   CHECK(pending->needed == 2);
   CHECK(pending->acked == 0);

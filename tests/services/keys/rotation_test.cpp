@@ -1,4 +1,5 @@
 // Rotation and retirement among honest members: nothing is lost, nobody is suspected, everybody arrives.
+#include "services/keys/commands.h"
 #include "support/labs/rotation_lab.h"
 
 #include <set>
@@ -10,15 +11,15 @@ TEST_CASE("one rotation: every member holds the new key within 3 s, and pairs mo
   RotationLab lab(1, 20);
   REQUIRE_FALSE(lab.rotate(0));
   CHECK(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
-  REQUIRE(lab.world.run_until([&] { return lab.world.peek(0).keys().epochs.back().users == 19; }, 20s));
-  const KeysView keys = lab.world.peek(0).keys();
+  REQUIRE(lab.world.run_until([&] { return lab.world.peek(0).read(ReadKeys{}).epochs.back().users == 19; }, 20s));
+  const KeysView keys = lab.world.peek(0).read(ReadKeys{});
   REQUIRE(keys.epochs.size() == 2);
   CHECK(keys.alive == 20);
   CHECK(keys.epochs[1].holders == 20);
   CHECK(keys.epochs[1].users == 19);
   CHECK(keys.epochs[1].is_newest);
   CHECK(keys.epochs[0].users == 0);
-  CHECK(lab.world.peek(0).laggards(Epoch{2}, 10).empty());
+  CHECK(lab.world.peek(0).read(ReadLaggards{Epoch{2}, 10}).empty());
   CHECK(lab.unreadable() == 0);
   CHECK(lab.world.count(Event::Kind::epoch_began) == 20);
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
@@ -29,8 +30,8 @@ TEST_CASE("who rotates hears soon from everybody who holds the new key, however 
   REQUIRE_FALSE(lab.rotate(0));
   REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 3s));
   // Most say so themselves; the others, who have not proven the keymaster's address, are asked.
-  CHECK(lab.world.run_until([&] { return lab.world.peek(0).keys().epochs.back().holders >= 45; }, 100ms));
-  CHECK(lab.world.run_until([&] { return lab.world.peek(0).laggards(Epoch{2}, 60).empty(); }, 3s));
+  CHECK(lab.world.run_until([&] { return lab.world.peek(0).read(ReadKeys{}).epochs.back().holders >= 45; }, 100ms));
+  CHECK(lab.world.run_until([&] { return lab.world.peek(0).read(ReadLaggards{Epoch{2}, 60}).empty(); }, 3s));
   const Duration interval = Config::local().probe_interval;
   lab.world.run_for(2 * interval);
   CHECK_FALSE(CoreAccess::impl(lab.world.peek(0)).poll.next_deadline());  // there is nobody left to ask
@@ -55,7 +56,7 @@ TEST_CASE("who rotates stops asking whom it does not reach") {
   const Duration interval = Config::local().probe_interval;
   lab.world.run_for(2 * interval);
   CHECK(CoreAccess::impl(lab.world.peek(0)).poll.next_deadline());
-  CHECK_FALSE(lab.world.peek(0).laggards(Epoch{2}, 8).empty());
+  CHECK_FALSE(lab.world.peek(0).read(ReadLaggards{Epoch{2}, 8}).empty());
   lab.world.run_for((HolderPoll::kPasses + 1) * interval);
   CHECK_FALSE(CoreAccess::impl(lab.world.peek(0)).poll.next_deadline());
 }
@@ -69,12 +70,12 @@ TEST_CASE("a retirement is obeyed everywhere, then the old key is wiped, and not
   CHECK(lab.retire(1, 1) == KeysError::not_keymaster);
   REQUIRE_FALSE(lab.retire(0, 1));
   CHECK(lab.retire(0, 1) == KeysError::is_retired);
-  const auto pending = lab.world.peek(0).keys().retirement;
+  const auto pending = lab.world.peek(0).read(ReadKeys{}).retirement;
   REQUIRE(pending);
   CHECK(pending->through == Epoch{1});
   CHECK(pending->needed == 10);
   REQUIRE(lab.world.run_until([&] { return lab.all_retired(1); }, 20s));
-  CHECK_FALSE(lab.world.peek(0).keys().retirement);
+  CHECK_FALSE(lab.world.peek(0).read(ReadKeys{}).retirement);
   for (std::size_t i = 0; i < lab.n; ++i) CHECK(lab.world.peek(i).ring().find(Epoch{1}) == nullptr);
   CHECK(lab.world.run_until([&] { return lab.sum([](const Stats& s) { return s.counters.epochs_wiped; }) == lab.n; },
                             30s));
@@ -93,9 +94,9 @@ TEST_CASE("commands are refused for their reason") {
   CHECK(lab.rotate(0, options) == KeysError::bad_parameters);
   REQUIRE_FALSE(lab.rotate(0));
   CHECK(lab.rotate(0) == KeysError::too_soon);
-  CHECK(lab.world.peek(0).keys().rotation_allowed_in == 1s);
+  CHECK(lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in == 1s);
   // Once it says that it may, it may.
-  CHECK(lab.world.run_until([&] { return lab.world.peek(0).keys().rotation_allowed_in == 0s; }, 2s));
+  CHECK(lab.world.run_until([&] { return lab.world.peek(0).read(ReadKeys{}).rotation_allowed_in == 0s; }, 2s));
   CHECK_FALSE(lab.rotate(0));
   lab.world.leave(0);
   CHECK(lab.rotate(0) == KeysError::ending);

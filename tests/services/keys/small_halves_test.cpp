@@ -1,5 +1,6 @@
 // Two halves of two members each that were bootstrapped apart become one cluster by themselves; a chain that liars have
 // made moves nobody who has company.
+#include "services/keys/commands.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;
@@ -39,10 +40,10 @@ struct TwoParts {
     REQUIRE(this->epoch(all - 1) == static_cast<unsigned>(second_epoch));
   }
   void rotate(std::size_t by) {
-    world.act(by, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+    world.act(by, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
   }
   std::uint64_t epoch(std::size_t i) const { return world.peek(i).stats().epoch.value; }
-  std::uint64_t chain(std::size_t i) const { return world.peek(i).keys().chain; }
+  std::uint64_t chain(std::size_t i) const { return world.peek(i).read(ReadKeys{}).chain; }
   bool is_one() const {
     for (std::size_t i = 1; i < all; ++i) {
       if (chain(i) != chain(0)) return false;
@@ -91,7 +92,7 @@ TEST_CASE("small halves: nobody goes before its companion has seen the other cha
       [](std::size_t from, std::size_t to) { return std::min(from, to) != 1 || std::max(from, to) < 2; });
   parts.world.join(0, {parts.world.endpoint(2)});
   parts.world.run_for(10min);
-  CHECK(parts.world.peek(0).keys().foreign.size() == 1);
+  CHECK(parts.world.peek(0).read(ReadKeys{}).foreign.size() == 1);
   CHECK(parts.epoch(0) == 1);
   CHECK(parts.epoch(1) == 1);
   parts.world.set_reachable({});
@@ -123,7 +124,7 @@ TEST_CASE("small halves: two of four members that turn to a chain of their own t
   }
   parts.world.run_for(10min);
   CHECK(parts.epoch(3) == 6);
-  CHECK(parts.world.peek(0).keys().foreign.size() == 1);
+  CHECK(parts.world.peek(0).read(ReadKeys{}).foreign.size() == 1);
   CHECK(parts.epoch(0) == 1);
   CHECK(parts.epoch(1) == 1);
 }

@@ -1,5 +1,6 @@
 // Two announcements of one keymaster under one number: wherever they meet they are a proof. And whatever happens to an
 // honest keymaster, it never signs two.
+#include "services/keys/commands.h"
 #include "services/sync/ring_exchange.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"
@@ -148,7 +149,7 @@ TEST_CASE("an honest keymaster whose disk refuses an epoch signs its number agai
   CHECK(lab.rotate(0) == KeysError::being_written);
   lab.world.set_disk_fault(0, sim::Disk::Fault::none);
   CHECK(lab.rotate(0) == KeysError::being_written);
-  lab.world.act(0, [&](NodeCore& core) { return core.write_again(lab.world.now()); });
+  lab.world.act(0, [&](NodeCore& core) { return core.call(lab.world.now(), WriteAgain{}); });
   REQUIRE(lab.world.run_until([&] { return !lab.rotate(0); }, 1s));  // by itself it would take 5 s
   REQUIRE(lab.world.run_until([&] { return lab.all_hold(2); }, 5s));
   lab.world.run_for(2s);

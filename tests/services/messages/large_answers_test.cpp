@@ -1,4 +1,5 @@
 // Answers to queries that do not fit in a datagram.
+#include "services/events/commands.h"
 #include "services/payloads/payload_lab.h"
 #include "sim/world/authority.h"
 
@@ -24,7 +25,7 @@ struct AnswerLab : PayloadLab {
       world.call_at(world.now(), [this, size, r] {
         const Payload answer = answer_of(r.node, size);
         world.act(r.node, [&](NodeCore& core) {
-          return core.answer(world.now(), r.event, AnswerStatus::answered, bytes_of(answer));
+          return core.call(world.now(), AnswerQuery{r.event, AnswerStatus::answered, bytes_of(answer)});
         });
         after_answer(r.node);
       });
@@ -43,7 +44,7 @@ struct AnswerLab : PayloadLab {
     question.name = "dump";
     question.timeout = timeout;
     question.wants_large_answers = wants_large;
-    world.act(asker, [&](NodeCore& core) { return core.ask(world.now(), question).value(); });
+    world.act(asker, [&](NodeCore& core) { return core.call(world.now(), AskQuery{question}).value(); });
     REQUIRE(world.run_until([&] { return end.has_value(); }, timeout + 1ms));
     CHECK(end.value_or(QueryNews{}).missing.empty());
     CHECK(answers.size() == world.size());

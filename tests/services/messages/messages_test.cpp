@@ -1,5 +1,6 @@
 // Direct messages in simulated clusters.
 #include "services/messages/messages.h"
+#include "services/events/events.h"
 #include "services/messages/operations.h"
 #include "services/payloads/payload_lab.h"
 
@@ -259,7 +260,7 @@ TEST_CASE("the receiver's rules refuse a message before its payload is fetched")
   }
   CHECK(lab.inbox(1).empty());
   CHECK(lab.count(1, "chunks_received") == 0);
-  CHECK(lab.world.peek(1).events_refused() == 4);
+  CHECK(lab.world.peek(1).services().get<Events>().gate.refused() == 4);
 }
 
 TEST_CASE("a message that cannot be sent fails at once, and says what to do") {

@@ -1,6 +1,7 @@
 // Events with large payloads keep the promises of small ones: arrival, order, and an orderly stop.
 #include "membership/spread/zone_lab.h"
 #include "membership/table/member_log.h"
+#include "services/events/commands.h"
 #include "services/payloads/payload_lab.h"
 
 #include <string>
@@ -77,7 +78,8 @@ TEST_CASE("large events reach a zone of one member from all senders") {
     for (std::size_t i = 0; i < 20; ++i) {
       const Payload payload = sample_payload(1000 + 20 * from + i);
       lab.world.act(from, [&](NodeCore& core) {
-        return core.broadcast_payload(lab.world.now(), "news", payload, 30s, EventPolicy::origin_signed, zone).value();
+        return core.call(lab.world.now(), BroadcastEvent{"news", payload, 30s, EventPolicy::origin_signed, zone})
+            .value();
       });
     }
   }

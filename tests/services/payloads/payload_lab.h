@@ -2,6 +2,7 @@
 #pragma once
 
 #include "membership/paths/site.h"
+#include "services/payloads/payloads.h"
 #include "services/payloads/swarm.h"
 #include "support/counter.h"
 
@@ -51,7 +52,9 @@ struct PayloadLab : Site {
     for (Index i = first; i < world.size(); ++i) fetch(i, manifest, lease(0));
     return manifest;
   }
-  bool has(Index node, const Manifest& manifest) const { return world.peek(node).payload(manifest.root) != nullptr; }
+  bool has(Index node, const Manifest& manifest) const {
+    return world.peek(node).services().get<Payloads>().find(manifest.root) != nullptr;
+  }
   bool all_get(const Manifest& manifest, Duration limit, Index first = 1) {
     return world.run_until(
         [&] {

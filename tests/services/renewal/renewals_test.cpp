@@ -1,5 +1,7 @@
 // One node is given the authority's renewals, and every member gets its own: now, or when it returns.
 #include "crypto/primitives/container.h"
+#include "membership/state/forget_member.h"
+#include "services/renewal/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 #include "wire/first_frame.h"
@@ -49,7 +51,7 @@ struct RenewalLab {
   }
   void give(World::Index to, const std::vector<ByteVector>& records) {
     const std::vector<Bytes> views(records.begin(), records.end());
-    world.act(to, [&](NodeCore& core) { return core.take_renewals(world.now(), views); });
+    world.act(to, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{views}); });
   }
   void renew_all(World::Index by) {
     std::vector<ByteVector> records;
@@ -136,13 +138,13 @@ Greeted greet(RenewalLab& lab, World::Index server, World::Index as, World::Inde
 
 TEST_CASE("renewals: one node renews all members, and nobody is suspected") {
   RenewalLab lab(12, 0);
-  CHECK(lab.world.peek(3).earliest_expiry().not_after == wall_from_seconds(kStart + 86'400));
+  CHECK(lab.world.peek(3).read(ReadEarliestExpiry{}).not_after == wall_from_seconds(kStart + 86'400));
   lab.renew_all(5);
   CHECK(lab.world.run_until([&] { return lab.is_whole(); }, 5s));
   lab.world.run_for(15s);
   for (World::Index i = 0; i < 12; ++i) {
     CHECK(lab.store(i).all().size() == 12);
-    CHECK(lab.world.peek(i).earliest_expiry().not_after == kNextYear);
+    CHECK(lab.world.peek(i).read(ReadEarliestExpiry{}).not_after == kNextYear);
   }
   CHECK(lab.world.count(Event::Kind::member_suspect) == 0);
 }
@@ -167,13 +169,13 @@ TEST_CASE("renewals: an expired member returns after all have forgotten it and r
   World& world = lab.world;
   world.crash(4);
   REQUIRE(world.run_until([&] { return world.all_see(MemberState::dead, 4); }, 60s));
-  CHECK(world.peek(0).earliest_expiry().name == "n4");
+  CHECK(world.peek(0).read(ReadEarliestExpiry{}).name == "n4");
   lab.renew_all(3);
   world.run_for(kLifetime);
-  CHECK(world.peek(0).earliest_expiry().not_after == kNextYear);
+  CHECK(world.peek(0).read(ReadEarliestExpiry{}).not_after == kNextYear);
   world.crash(3);
   for (World::Index i = 0; i < 3; ++i) {
-    REQUIRE_FALSE(sim::bring(world, i, [&](NodeCore& core) { return core.forget(world.now(), "n4"); }));
+    REQUIRE_FALSE(sim::bring(world, i, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{"n4"}); }));
   }
   world.run_for(15s);
   for (World::Index i = 0; i < 3; ++i) world.crash(i);

@@ -1,6 +1,9 @@
 // Cluster features: how they are switched on, whom they reach, and whom they cut off. tests/e2e/packages/upgrade.py
 // does the same with the real old release.
 #include "membership/parts/cluster_features.h"
+#include "membership/state/forget_member.h"
+#include "services/keys/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/stream_lab.h"
 #include "support/labs/support.h"
@@ -20,7 +23,9 @@ ByteVector signed_order(const World& world, Features features, SignDomain domain
 }
 
 std::optional<VerdictError> enable(World& world, World::Index by, const ByteVector& order) {
-  return sim::bring(world, by, [&](NodeCore& core) { return core.enable(world.now(), order); });
+  return sim::bring(world, by, [&](NodeCore& core) {
+    return core.call(world.now(), PublishOrder{RumorKind::features, order});
+  });
 }
 
 bool has_protocol_2(const World& world, World::Index node) { return world.peek(node).stats().features == kProtocol2; }
@@ -73,7 +78,7 @@ TEST_CASE("a new cluster starts with its features, and a rotation keeps them") {
   world.set_parameters({.min_interval_s = 1, .features = kProtocol2});
   form_cluster(world, 5);
   CHECK(all_state(world, "simulated"));
-  REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.rotate(world.now()); }));
+  REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}); }));
   world.run_for(5s);
   for (World::Index i = 0; i < world.size(); ++i) {
     CHECK(world.peek(i).stats().epoch == Epoch{2});
@@ -328,7 +333,7 @@ TEST_CASE("a member that is too old gets no new claims, and cannot return withou
     world.set_reachable([](World::Index from, World::Index to) { return from != 3 && to != 3; });
     REQUIRE(world.run_until([&] { return world.all_see(MemberState::dead, 3); }, 120s));
     const std::string name = world.spec(3).name;
-    REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.forget(world.now(), name); }));
+    REQUIRE_FALSE(sim::bring(world, 0, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{name}); }));
     change_body(world, 3, [](Body& body) { body.metadata = to_vector(as_bytes("changed")); });
     world.set_reachable([](World::Index, World::Index) { return true; });
     world.act(3, [&](NodeCore& core) {

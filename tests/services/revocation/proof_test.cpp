@@ -2,6 +2,7 @@
 // everywhere.
 #include "crypto/identity/record.h"
 #include "defense/proof/equivocation.h"
+#include "services/keys/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "support/counter.h"
@@ -227,6 +228,6 @@ TEST_CASE("copy: what a keymaster that was copied announces waits for its later 
     const bool copied = CoreAccess::impl(world.core(i)).state.table.find(world.id(0))->copied;
     CHECK_FALSE(copied);
   }
-  world.act(0, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+  world.act(0, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
   CHECK(world.run_until([&] { return world.peek(4).stats().epoch == Epoch{2}; }, 10s));
 }

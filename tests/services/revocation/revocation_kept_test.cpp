@@ -1,4 +1,5 @@
 // Revocations are not lost: on disk, across restarts and partitions, and the same set everywhere in the end.
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/revocation_lab.h"
 
@@ -77,7 +78,7 @@ TEST_CASE("a revocation is on disk at once where an operator gives it, and soon 
   form_cluster(world, 3);
   bool before_sending = false;
   world.act(0, [&](NodeCore& core) {
-    const auto outputs = core.revoke(world.now(), sim::sign_revocation(world, 2));
+    const auto outputs = core.call(world.now(), PublishOrder{RumorKind::revocation, sim::sign_revocation(world, 2)});
     for (const Output& o : outputs.value()) {
       const auto* p = std::get_if<Persist>(&o);
       if (p != nullptr && p->what == Persist::What::verdicts) before_sending = p->before_sending;

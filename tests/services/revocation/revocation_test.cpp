@@ -1,6 +1,7 @@
 // A revoked node is out, everywhere, for good: at once, across partitions and restarts, whatever it still holds and
 // whatever it says; and nobody but the authority can make it so.
 #include "node/core/impl.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/revocation_lab.h"
 
@@ -177,9 +178,12 @@ TEST_CASE("a forged, altered or foreign revocation is a counted drop") {
   CHECK(world.all_alive());
   CHECK(world.peek(0).verdicts().size() == 0);
   world.act(0, [&](NodeCore& core) -> std::span<const Output> {
-    CHECK(core.revoke(world.now(), altered).error() == VerdictError::wrong_signature);
-    CHECK(core.revoke(world.now(), ByteVector(7)).error() == VerdictError::malformed);
-    CHECK(core.revoke(world.now(), sim::sign_revocation(world, 0)).error() == VerdictError::own);
+    CHECK(core.call(world.now(), PublishOrder{RumorKind::revocation, altered}).error() ==
+          VerdictError::wrong_signature);
+    CHECK(core.call(world.now(), PublishOrder{RumorKind::revocation, ByteVector(7)}).error() ==
+          VerdictError::malformed);
+    CHECK(core.call(world.now(), PublishOrder{RumorKind::revocation, sim::sign_revocation(world, 0)}).error() ==
+          VerdictError::own);
     return {};
   });
 }
@@ -236,7 +240,7 @@ TEST_CASE("streams with a revoked member end at once") {
   REQUIRE(world.run_until(authenticated, 1s));
   bool closed = false;
   world.act(0, [&](NodeCore& core) {
-    const auto outputs = core.revoke(world.now(), sim::sign_revocation(world, 1));
+    const auto outputs = core.call(world.now(), PublishOrder{RumorKind::revocation, sim::sign_revocation(world, 1)});
     REQUIRE(outputs.has_value());
     for (const Output& o : outputs.value()) {
       const auto* r = std::get_if<StreamRequest>(&o);

@@ -2,6 +2,9 @@
 // that a node can hear of it; and nobody but an authority can make one.
 #include "membership/streams/handshake.h"
 #include "node/core/impl.h"
+#include "services/keys/commands.h"
+#include "services/renewal/commands.h"
+#include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/support.h"
 
@@ -42,7 +45,7 @@ SignedCredential credential_by(const World& world, const SigningKey& by, World::
 }
 
 std::optional<VerdictError> endorse(World& world, World::Index to, const std::vector<ByteVector>& records) {
-  return bring(world, to, [&](NodeCore& core) { return core.endorse(world.now(), records); });
+  return bring(world, to, [&](NodeCore& core) { return core.call(world.now(), Endorse{records}); });
 }
 
 bool all_hold(const World& world, std::size_t endorsements) {
@@ -120,7 +123,7 @@ TEST_CASE("a keymaster that a standby admitted rotates, and whoever was away mea
   world.start(master);
   REQUIRE(world.run_until([&] { return world.peek(master).stats().joined; }, 5s));
   world.run_for(5s);
-  world.act(master, [&](NodeCore& core) { return core.rotate(world.now()).value(); });
+  world.act(master, [&](NodeCore& core) { return core.call(world.now(), Rotate{}).value(); });
   world.run_for(5s);
   CHECK(world.peek(0).stats().epoch == Epoch{2});
   world.wipe_disk(4);  // all that it will know of epochs is in the ring that it joins by
@@ -135,10 +138,13 @@ TEST_CASE("an order of a standby: its endorsement first, then it is obeyed every
   World world(5);
   form_cluster(world, 8);
   const ByteVector order = revocation_by(world, standby(1), 6);
-  CHECK(bring(world, 2, [&](NodeCore& core) { return core.revoke(world.now(), order); }) ==
-        VerdictError::wrong_signature);
+  CHECK(bring(world, 2, [&](NodeCore& core) {
+          return core.call(world.now(), PublishOrder{RumorKind::revocation, order});
+        }) == VerdictError::wrong_signature);
   REQUIRE_FALSE(endorse(world, 2, by_root(world)).has_value());
-  REQUIRE_FALSE(bring(world, 2, [&](NodeCore& core) { return core.revoke(world.now(), order); }).has_value());
+  REQUIRE_FALSE(bring(world, 2, [&](NodeCore& core) {
+                  return core.call(world.now(), PublishOrder{RumorKind::revocation, order});
+                }).has_value());
   CHECK(world.run_until([&] { return world.all_see(MemberState::evicted, 6); }, 3s));
   CHECK(world.run_until([&] { return world.count(Event::Kind::revoked) == 1; }, 5s));  // it believes the record too
   // A restart verifies it again, under what the disk says of the standby.
@@ -158,7 +164,9 @@ TEST_CASE("a revoked node that has not heard of the standby is shown by whom, by
   const auto thief = world.add(test::spec("thief", {1}));
   REQUIRE_FALSE(endorse(world, 0, by_root(world)).has_value());
   const ByteVector order = revocation_by(world, standby(1), thief);
-  REQUIRE_FALSE(bring(world, 0, [&](NodeCore& core) { return core.revoke(world.now(), order); }).has_value());
+  REQUIRE_FALSE(bring(world, 0, [&](NodeCore& core) {
+                  return core.call(world.now(), PublishOrder{RumorKind::revocation, order});
+                }).has_value());
   world.run_for(3s);
   world.start(thief);
   CHECK(world.run_until([&] { return world.count(Event::Kind::revoked) == 1; }, 5s));
@@ -172,7 +180,7 @@ TEST_CASE("a member renewed by a standby goes on, also among those who hear of t
   const auto renew = [&] {
     std::optional<RenewError> error;
     world.act(4, [&](NodeCore& core) -> std::span<const Output> {
-      const auto outputs = core.renew(world.now(), next);
+      const auto outputs = core.call(world.now(), RenewCredential{next});
       if (outputs) return outputs.value();
       error = outputs.error();
       return {};

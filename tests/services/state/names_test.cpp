@@ -1,8 +1,11 @@
 // Several members under one name (membership/parts/names.h): lookups, state, notices, messages and queries must mean
 // the same member at every node.
 #include "membership/parts/names.h"
+#include "membership/state/forget_member.h"
 #include "node/core/explanation.h"
+#include "services/events/commands.h"
 #include "services/messages/operations.h"
+#include "services/renewal/commands.h"
 #include "services/state/operations.h"
 #include "sim/world/invitations.h"
 #include "state_lab.h"
@@ -59,7 +62,7 @@ struct NameLab : test::StateLab {
   }
   void forget(Index reader, Index node) {
     const std::string id = to_hex(world.id(node));
-    REQUIRE_FALSE(sim::bring(world, reader, [&](NodeCore& core) { return core.forget(world.now(), id); }));
+    REQUIRE_FALSE(sim::bring(world, reader, [&](NodeCore& core) { return core.call(world.now(), ForgetMember{id}); }));
   }
 
   Words listed(Index reader) const {
@@ -112,7 +115,7 @@ struct NameLab : test::StateLab {
     question.name = "load";
     question.timeout = 2s;
     question.of.names = {"web"};
-    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.ask(world.now(), question); }));
+    REQUIRE_FALSE(sim::bring(world, 1, [&](NodeCore& core) { return core.call(world.now(), AskQuery{question}); }));
     world.run_for(3s);
     std::vector<Index> out;
     for (const sim::Recorded& r : world.events()) {
@@ -257,7 +260,8 @@ TEST_CASE("names: a credential with another name moves the member to that name")
   renamed.name = "db";
   renamed.serial = Serial{renamed.serial.value + 1};
   const SignedCredential issued = issue_credential(lab.world.authority(), lab.world.cluster(), renamed);
-  REQUIRE_FALSE(sim::bring(lab.world, heir, [&](NodeCore& core) { return core.renew(lab.world.now(), issued); }));
+  REQUIRE_FALSE(
+      sim::bring(lab.world, heir, [&](NodeCore& core) { return core.call(lab.world.now(), RenewCredential{issued}); }));
   lab.world.run_for(5s);
   lab.check_holder(former, {"first"});
   for (const NameLab::Index reader : {NameLab::Index{1}, heir}) {

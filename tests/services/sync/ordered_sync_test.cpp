@@ -1,4 +1,5 @@
 // What an operator sees of syncs, and a sync by an operator's command.
+#include "services/joining/commands.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"
 
@@ -16,7 +17,7 @@ struct SyncOrderLab {
   std::optional<NoSync> sync(std::size_t client, const NodeId& member, StreamId& stream) {
     std::optional<NoSync> refused;
     world.act(client, [&](NodeCore& core) -> std::span<const Output> {
-      const auto begun = core.sync(world.now(), member, stream);
+      const auto begun = core.call(world.now(), BeginSync{member, stream});
       if (begun) return begun.value();
       refused = begun.error();
       return {};
@@ -24,7 +25,7 @@ struct SyncOrderLab {
     return refused;
   }
   const SyncReport* report(std::size_t node, StreamId stream) {
-    for (const SyncReport& r : world.peek(node).syncs()) {
+    for (const SyncReport& r : world.peek(node).read(ReadSyncs{})) {
       if (r.stream == stream) return &r;
     }
     return nullptr;
@@ -54,8 +55,8 @@ TEST_CASE("a sync by command is reported at both ends, with what differed") {
   CHECK(r.bytes_in > 0);
   CHECK(r.bytes_out > 0);
 
-  REQUIRE(lab.world.run_until([&] { return !lab.world.peek(1).syncs().empty(); }, 2s));
-  const SyncReport& other = lab.world.peek(1).syncs().back();
+  REQUIRE(lab.world.run_until([&] { return !lab.world.peek(1).read(ReadSyncs{}).empty(); }, 2s));
+  const SyncReport& other = lab.world.peek(1).read(ReadSyncs{}).back();
   CHECK(other.cause == SyncCause::peer);
   CHECK(other.name == "n0");
   CHECK(other.told == 1);

@@ -1,4 +1,5 @@
 // What operators do to a cluster in which everybody votes.
+#include "services/joining/commands.h"
 #include "views_lab.h"
 
 using namespace quorumor;
@@ -165,7 +166,9 @@ TEST_CASE("operations: after two bootstraps all raise an alarm, and one half sto
   lab.world.start(lab.world.add(spec("n4", {3})));
   lab.world.start(lab.world.add(spec("n5", {3})));
   lab.world.run_for(15s);
-  lab.world.act(4, [&](NodeCore& core) { return core.join(lab.world.now(), std::array{lab.world.endpoint(1)}); });
+  lab.world.act(4, [&](NodeCore& core) {
+    return core.call(lab.world.now(), AddSeeds{std::array{lab.world.endpoint(1)}});
+  });
   const auto is_forked = [&](ViewsLab::Index i) { return lab.status(i).is_forked; };
   REQUIRE(lab.within(120s, [&] { return std::ranges::all_of(lab.running(), is_forked); }));
   lab.world.run_for(20s);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "node/core/impl.h"
+#include "services/keys/commands.h"
 #include "support/labs/support.h"
 
 namespace quorumor::test {
@@ -48,7 +49,7 @@ struct RotationLab {
   std::optional<KeysError> rotate(std::size_t node, const RotateOptions& options = {}) {
     std::optional<KeysError> error;
     world.act(node, [&](NodeCore& core) -> std::span<const Output> {
-      const auto done = core.rotate(world.now(), options);
+      const auto done = core.call(world.now(), Rotate{options});
       if (!done) error = done.error();
       return done ? done.value() : std::span<const Output>{};
     });
@@ -57,7 +58,7 @@ struct RotationLab {
   std::optional<KeysError> retire(std::size_t node, std::uint64_t through) {
     std::optional<KeysError> error;
     world.act(node, [&](NodeCore& core) -> std::span<const Output> {
-      const auto done = core.retire(world.now(), Epoch{through});
+      const auto done = core.call(world.now(), Retire{Epoch{through}});
       if (!done) error = done.error();
       return done ? done.value() : std::span<const Output>{};
     });

@@ -1,0 +1,27 @@
+// The command `quorumor forget`.
+#pragma once
+
+#include <optional>
+#include <string>
+#include "membership/table/precedence.h"
+
+namespace quorumor {
+
+class Services;
+
+// Why a member was not forgotten.
+struct NotForgotten {
+  std::string name;
+  MemberState state = MemberState::unknown;  // unknown: there is no such member
+  bool is_self = false;
+};
+std::string to_string(const NotForgotten& why);  // a sentence for a person
+
+// Removes from this node's list the members of this name, or the member of this id, that are neither alive nor suspect.
+// They return if they speak again (membership/table/floors.h). Other members keep theirs.
+struct ForgetMember {
+  std::string_view name;
+  std::optional<NotForgotten> apply(const Services& services) const;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,50 @@
+// The commands that make this node dial, and the reads of their results.
+#pragma once
+
+#include "services/keys/keys.h"
+#include "services/operations/operation.h"
+#include "services/sync/session_log.h"
+
+namespace quorumor {
+
+struct AddSeeds {
+  std::span<const Endpoint> endpoints;
+  void apply(const Services& services) const;
+};
+
+// Replaces the seeds that come from names: `endpoints` is what all names resolve to now, with a fair share for each
+// name; `news` is what is new (node/io/dns/seed_resolver.h).
+struct SetNamedSeeds {
+  std::span<const Endpoint> endpoints, news;
+  void apply(const Services& services) const;
+};
+
+// Why no sync with a member has begun.
+enum class NoSync : std::uint8_t { ending, not_joined, itself, unknown, evicted, no_address, busy };
+const char* to_string(NoSync why) noexcept;  // one phrase for a person
+
+// Begins a sync with this member, whenever the last one was. ReadSyncs reports it under `stream` once it is over.
+struct BeginSync {
+  NodeId member;
+  StreamId& stream;
+  std::optional<NoSync> apply(const Services& services) const;
+};
+
+// Replaces this node's chain of epochs by the chain of this name (KeysView::foreign) as soon as a member shows it; asks
+// the members that have shown it.
+struct AdoptChain {
+  std::uint64_t name = 0;
+  std::optional<KeysError> apply(const Services& services) const;
+};
+
+// The last joins and syncs, in order of their ends.
+struct ReadSyncs {
+  static const std::deque<SyncReport>& read(const Services& services);
+};
+
+// The seeds that answered the last time, each with the name of the live member that did.
+struct ReadReachedSeeds {
+  static std::vector<std::pair<Endpoint, std::string_view>> read(const Services& services);
+};
+
+}  // namespace quorumor

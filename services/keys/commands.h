@@ -1,0 +1,40 @@
+// The commands and reads of key rotation.
+#pragma once
+
+#include "services/keys/keys.h"
+#include "services/operations/operation.h"
+
+namespace quorumor {
+
+// Begins the next epoch, on top of the newest epoch whose key is held: generates its key, signs it, and announces it
+// once the key is on disk (NodeCore::on_written). Other members adopt the epoch when they hear of it, and ask for its
+// key; no member waits for another. If the write fails, nothing has changed.
+struct Rotate {
+  RotateOptions options{};
+  std::optional<KeysError> apply(const Services& services) const;
+};
+
+// Announces that every epoch up to `through` retires. Each member applies the retirement under its own conditions
+// (KeysView::retirement), and wipes the keys later. If the write fails, nothing has changed.
+struct Retire {
+  Epoch through;
+  std::optional<KeysError> apply(const Services& services) const;
+};
+
+// Writes again, now, what the disk has refused and the next announcement waits for; by itself a node does so every 5 s.
+struct WriteAgain {
+  static void apply(const Services& services);
+};
+
+struct ReadKeys {
+  static KeysView read(const Services& services);
+};
+
+// At most `most` names in each list.
+struct ReadLaggards {
+  Epoch epoch;
+  std::size_t most = 0;
+  Laggards read(const Services& services) const;
+};
+
+}  // namespace quorumor

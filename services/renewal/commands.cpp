@@ -1,0 +1,19 @@
+#include "services/renewal/commands.h"
+
+#include "services/renewal/courier.h"
+
+namespace quorumor {
+
+std::optional<RenewError> RenewCredential::apply(const Services& services) const {
+  return services.get<OwnRenewal>().by_order(credential);
+}
+
+void TakeRenewals::apply(const Services& services) const { services.get<Renewals>().take_verified(credentials); }
+
+EarliestExpiry ReadEarliestExpiry::read(const Services& services) {
+  const RenewalCourier& courier = services.get<RenewalCourier>();
+  const Member& first = courier.first_to_expire();
+  return {std::string(first.credential->credential.name), courier.expiry_of(first)};
+}
+
+}  // namespace quorumor
