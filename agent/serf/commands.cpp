@@ -1,6 +1,7 @@
 #include "agent/serf/commands.h"
 
 #include "node/api/json/objects.h"
+#include "node/api/operations.h"
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
 
@@ -72,7 +73,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const SendEvent&
 }
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const ChangeTags& tags) {
-  post_and_reply(client, "/v1/tags", tag_changes_json(tags.changes));
+  post_and_reply(client, "/v1/tags", api::json_text(api::EditTags::of(tags.changes)));
 }
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const Leave& /*leave*/) {
@@ -83,7 +84,7 @@ void Commands::run(const Client& client, std::uint64_t /*seq*/, const Leave& /*l
 
 void Commands::run(const Client& client, std::uint64_t /*seq*/, const Join& join) {
   const WallTime began = runtime_.wall_now();
-  const std::string body = api::json_text(api::JoinBody{join.addresses});
+  const std::string body = api::json_text(api::JoinSeeds{join.addresses});
   const std::string error = error_of(admin_.answer({"POST", "/v1/join", body}));
   if (!error.empty()) return client->reply(error, join_reply(0));
   joining_.push_back({client, join.addresses, began, runtime_.now() + kJoinPatience});

@@ -3,7 +3,7 @@
 #include "base/names.h"
 #include "base/typed_text.h"
 #include "node/api/address.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "services/operations/described.h"
 #include "wire/event_names.h"
 

@@ -1,7 +1,7 @@
 #include "cli/client/closures.h"
 
 #include "cli/client/asking.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "services/admission/operations.h"
 
 #include <algorithm>
@@ -46,7 +46,8 @@ Fallible<std::vector<std::string>> voided_members(const std::string& dir, const 
 
 Fallible<void> publish_closures(const std::string& dir, const AuthorityRecord& order) {
   for (const ByteVector& record : order.closures) {
-    BOOST_OUTCOME_TRYV(ask_agent(dir, "POST", "/v1/revoke", order_json({record, order.endorsements})));
+    BOOST_OUTCOME_TRYV(
+        ask_agent(dir, "POST", "/v1/revoke", api::json_text(api::OrderBody::of(record, order.endorsements))));
   }
   return success();
 }

@@ -6,7 +6,7 @@
 #include "cli/common/answer.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "services/state/check_results.h"
 
 #include <unistd.h>
@@ -119,7 +119,7 @@ Fallible<int> tags(const TagsOptions& o) {
   }
   if (!changes.empty()) {
     BOOST_OUTCOME_TRYV(ask_status(o.dir));
-    BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/tags", tag_changes_json(changes)));
+    BOOST_OUTCOME_TRYV(store_at_agent(o.dir, "/v1/tags", api::json_text(api::EditTags::of(changes))));
   }
   BOOST_OUTCOME_TRY(const auto status, ask_status(o.dir));
   std::vector<Row> rows;

@@ -8,8 +8,8 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/common/value_options.h"
-#include "node/api/json/requests.h"
 #include "node/api/log_ring.h"
+#include "node/api/operations.h"
 #include "pki/files/file.h"
 #include "services/coordinates/operations.h"
 #include "services/events/event_rules.h"
@@ -119,7 +119,7 @@ Fallible<int> claimed_rtt(const ReachOptions& o) {
   question.payload = to_vector(as_bytes(o.other));
   question.of.names = {o.name};
   BOOST_OUTCOME_TRY(auto client, AdminClient::connect(o.dir));
-  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", question_json(question)));
+  BOOST_OUTCOME_TRYV(client.follow("/v1/query", "POST", api::json_text(api::SendQuery::of(question))));
   for (;;) {
     BOOST_OUTCOME_TRY(const auto line, next_entry(client, "the agent of " + o.dir + " has ended"));
     if (const auto asked = api::from_json<api::QueryEnd>(line).asked) {

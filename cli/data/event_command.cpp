@@ -4,7 +4,7 @@
 #include "cli/common/number_option.h"
 #include "cli/common/table.h"
 #include "cli/data/payload_io.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "services/operations/url_query.h"
 #include "wire/event_names.h"
 #include "wire/limits.h"
@@ -45,14 +45,9 @@ Fallible<std::chrono::milliseconds> read_ttl(const std::string& text) {
 }
 
 // A small event takes the route that older agents have too.
-Fallible<std::string> post_event(const std::string& dir, const EventOrder& order) {
-  if (order.payload->size() <= limits::kEventPayload)
-    return ask_agent(dir, "POST", "/v1/event", event_order_json(order));
-  const UrlQuery query{{"name", order.name},
-                       {"ttl_ms", std::to_string(order.ttl.count())},
-                       {"quorum", order.needs_quorum ? "true" : ""},
-                       {"zone", order.zone}};
-  return ask_agent(dir, "POST", "/v1/event/raw" + url_query_text(query), *order.payload);
+Fallible<std::string> post_event(const std::string& dir, const api::SendRawEvent& event) {
+  const bool is_small = event.payload->size() <= limits::kEventPayload;
+  return send_to_agent(dir, is_small ? request_of(api::SendJsonEvent::of(event)) : request_of(event));
 }
 
 Fallible<api::HeldPayloads> ask_payloads(const std::string& dir) {
@@ -131,8 +126,9 @@ Fallible<int> send_event(const EventFlags& o) {
   BOOST_OUTCOME_TRY(const auto ttl, read_ttl(o.ttl));
   BOOST_OUTCOME_TRY(const std::string zone, o.zone ? parse_zone(*o.zone) : std::string());
   BOOST_OUTCOME_TRY(std::string payload, read_payload(o.payload));
-  BOOST_OUTCOME_TRY(const std::string answer,
-                    post_event(o.dir, {o.name, make_payload(std::move(payload)), ttl, o.needs_quorum, zone}));
+  api::SendRawEvent event{o.name, ttl, o.needs_quorum, {}, make_payload(std::move(payload))};
+  if (!zone.empty()) event.zone = zone;
+  BOOST_OUTCOME_TRY(const std::string answer, post_event(o.dir, event));
   BOOST_OUTCOME_TRY(const auto sent, read_answer<api::EventSent>(answer));
   boost::json::object out = api::to_object(sent);
   const std::string who = zone.empty() ? "every member" : "every member of the zone " + zone;

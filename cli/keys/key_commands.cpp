@@ -10,7 +10,7 @@
 #include "cli/common/value_options.h"
 #include "cli/keys/rotation.h"
 #include "cli/node/node_commands.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "pki/authority_directory.h"
 #include "pki/times.h"
 
@@ -37,7 +37,7 @@ struct KeyOptions {
 };
 
 std::string rotate_body(const KeyOptions& o) {
-  api::RotateBody body;
+  api::RotateKeys body;
   if (!o.suite.empty()) body.suite = o.suite;
   if (!o.beta.empty()) body.beta = o.beta;
   if (!o.epsilon.empty()) body.epsilon = o.epsilon;
@@ -70,12 +70,12 @@ std::string rotated_text(const RotationResult& done, bool kept) {
 // What the agent would refuse only once the minimum interval is over; after an eviction, with the member revoked and no
 // new key.
 Fallible<void> check_options(const KeyOptions& o, const api::Keys& keys) {
-  BOOST_OUTCOME_TRY(const auto wanted, parse_rotate(rotate_body(o)));
-  if (!wanted.min_interval_s) return success();
+  BOOST_OUTCOME_TRY(const auto wanted, parse_valid<api::RotateKeys>({.body = rotate_body(o)}));
+  if (!wanted.options.min_interval_s) return success();
   for (const api::KeyEpoch& epoch : keys.epochs) {
     if (epoch.state != "newest") continue;
     const std::chrono::milliseconds now{epoch.epoch_interval_min_ms};
-    const std::chrono::seconds next{*wanted.min_interval_s};
+    const std::chrono::seconds next{*wanted.options.min_interval_s};
     if (next <= 2 * now && now <= 2 * next) continue;
     return misuse("--epoch-interval-min " + o.interval + " is too far from the current " + to_text(Duration(now)) +
                   "; a rotation may at most double or halve it");
@@ -130,7 +130,7 @@ Fallible<int> adopt(const KeyOptions& o) {
                   "' is not a chain's name; give the 16 hexadecimal digits that `quorumor keys list` shows");
   }
   BOOST_OUTCOME_TRY(const auto before, ask_keys(o.dir));
-  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(api::AdoptBody{o.chain})));
+  BOOST_OUTCOME_TRYV(ask_agent(o.dir, "POST", "/v1/keys/adopt", api::json_text(api::AdoptKeys{o.chain})));
   const auto timeout = parse_duration(o.timeout).value_or(60s);
   for (const auto end = std::chrono::steady_clock::now() + timeout; std::chrono::steady_clock::now() < end;) {
     std::this_thread::sleep_for(std::chrono::milliseconds{200});
@@ -192,7 +192,8 @@ Fallible<int> evict(const KeyOptions& o) {
   std::optional<Failure> doubt;
   const auto tell = [&](const AuthorityRecord& order) -> Fallible<Finish> {
     return Finish([&]() -> Fallible<void> {
-      const auto told = ask_agent(o.dir, "POST", "/v1/revoke", order_json({order.rumor(), order.endorsements}));
+      const auto told =
+          ask_agent(o.dir, "POST", "/v1/revoke", api::json_text(api::OrderBody::of(order.rumor(), order.endorsements)));
       if (told) return success();
       if (!may_be_revoked(o.dir, id)) return told.error();
       doubt = told.error();

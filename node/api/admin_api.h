@@ -1,6 +1,5 @@
-// The admin API without its transport: one table of commands (admin_api.cpp). A row has the method, the path, the
-// parser of its parameters, the handler, and its text in docs/reference/http-api.md. Routing, the 404 and 405 answers
-// and `GET /v1/commands` follow from the table. Each route that a service declares adds a row.
+// The admin API without its transport. Every route is a declared operation (services/operations/route_of.h), of the
+// node itself (operations.h) or of a service. Routing, the 404 and 405 answers and `GET /v1/commands` follow from them.
 //
 // A request is parsed completely before any handler runs. So a bad request changes nothing, and the parsers can be
 // fuzzed without a node.

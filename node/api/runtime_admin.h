@@ -7,7 +7,6 @@
 #include "node/api/admin_server.h"
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
-#include "node/api/json/requests.h"
 #include "node/api/metrics.h"
 #include "node/api/seed_news.h"
 #include "node/io/clock.h"

@@ -11,13 +11,17 @@
 
 namespace quorumor {
 
-// The answer to a request that has succeeded. One of the three forms is set.
+class LineRing;  // node/api/log_ring.h
+
+// The answer to a request that has succeeded. One of the four forms is set.
 struct RouteAnswer {
-  std::string json{};
+  std::string json{};  // or the text of OperationInfo::content_type
   Payload raw{};
   std::shared_ptr<LineQueue> lines{};
+  const LineRing* ring = nullptr;  // the notices or the log, from the line `follow` on
+  std::uint64_t follow = 0;
 };
-// A failure becomes the status 400 with `usage`, 404 with `not_found`, and otherwise 409.
+// A failure becomes the status 400 with `usage`, 404 with `not_found`, and otherwise OperationInfo::failure_status.
 using Respond = std::function<void(const Fallible<RouteAnswer>&)>;
 
 // The running node, for one request.

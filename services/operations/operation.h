@@ -44,6 +44,8 @@ struct OperationInfo {
   std::string_view command{};  // a subcommand that takes the fields as arguments; empty: none
   std::string_view help{};     // of the subcommand
   unsigned status = 200;       // of a success
+  unsigned failure_status = 409;
+  std::string_view content_type = "application/json";
   Wait wait = Wait::nothing;
   std::string_view form{};  // replaces the errors about a body's keys and types
   // Begins the error if a write with before_sending fails in the call, and says what holds then. Empty: no error.

@@ -3,6 +3,7 @@
 //
 // The fields of a GET, and of an operation with `has_query`, are the URL's query; a field of type Payload is the body.
 // There, a Text field is required, and all others may be left out. The fields of any other request are a JSON body.
+// Such a request may also read a query, with `Fallible<void> read_query(std::string_view)`.
 #pragma once
 
 #include "services/operations/described.h"
@@ -98,6 +99,11 @@ template <class Request>
 concept IsInQuery = api::IsObject<Request> &&(Request::kInfo.method == "GET" || Request::kInfo.has_query);
 
 template <class Request>
+concept ReadsQuery = requires(Request& request) {
+  request.read_query("");
+};
+
+template <class Request>
 Fallible<Request> parse_query_request(const RequestText& text) {
   const RequestShape shape = shape_of<Request>();
   BOOST_OUTCOME_TRY(const UrlQuery query, parse_url_query(text.query, shape.fields));
@@ -111,6 +117,9 @@ Fallible<Request> parse_query_request(const RequestText& text) {
     }
   });
   if (problem) return *problem;
+  if (Request::kInfo.method != "GET" && !shape.has_payload) {
+    BOOST_OUTCOME_TRYV(parse_empty(text.body));
+  }
   return out;
 }
 
@@ -128,6 +137,18 @@ Fallible<Request> parse_request(const RequestText& text) {
     }
     return Request{};
   }
+}
+
+template <class Request>
+Fallible<Request> parse_valid(const RequestText& text) {
+  BOOST_OUTCOME_TRY(Request request, parse_request<Request>(text));
+  if constexpr (ReadsQuery<Request>) {
+    BOOST_OUTCOME_TRYV(request.read_query(text.query));
+  }
+  if constexpr (requires { request.validate(); }) {
+    BOOST_OUTCOME_TRYV(request.validate());
+  }
+  return request;
 }
 
 // What a client sends.

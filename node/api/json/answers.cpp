@@ -2,8 +2,8 @@
 #include "node/api/json/answers.h"
 
 #include "membership/table/precedence.h"
-#include "node/api/json/requests.h"
 #include "node/core/services.h"
+#include "services/operations/payload_text.h"
 #include "wire/refusal_name.h"
 
 #include <algorithm>

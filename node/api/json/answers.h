@@ -129,7 +129,6 @@ struct KeysReport {
 };
 KeysReport keys_report(const NodeCore& core, WallTime now);
 std::string keys_json(const KeysReport& report);
-std::string rotated_json(Epoch epoch);
 
 // Adds the line for an answer to a query, or ends the queue with the query's summary.
 void add_answer(LineQueue& lines, const QueryNews& news);

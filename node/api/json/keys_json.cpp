@@ -88,6 +88,4 @@ std::string keys_json(const KeysReport& report) {
   return api::json_text(out);
 }
 
-std::string rotated_json(Epoch epoch) { return api::json_text(api::Rotated{true, U64(epoch.value)}); }
-
 }  // namespace quorumor

@@ -192,23 +192,4 @@ using HeldPayloads = vector<Received<HeldPayload>>;
 QUORUMOR_JSON_OBJECT(Route, (Text, method), (Text, path), (Text, description));
 QUORUMOR_JSON_OBJECT(NoticeText, (Text, name), (Text, description));
 
-// --- request bodies; requests.cpp says which fields are required ---
-
-QUORUMOR_JSON_OBJECT(JoinBody, (Omittable<Texts>, endpoints));
-QUORUMOR_JSON_OBJECT(EventBody, (Omittable<Text>, name), (Omittable<Text>, payload),
-                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, ttl_ms), (Omittable<bool>, quorum),
-                     (Omittable<Text>, zone));
-QUORUMOR_JSON_OBJECT(QueryBody, (Omittable<Text>, name), (Omittable<Text>, payload),
-                     (Omittable<Text>, payload_encoding), (Omittable<Integer>, timeout_ms), (Omittable<Texts>, nodes),
-                     (Omittable<TextsMap>, tags), (Omittable<bool>, acks), (Omittable<bool>, large_answers),
-                     (Omittable<Text>, zone));
-QUORUMOR_JSON_OBJECT(TagsBody, (Omittable<TextMap>, set), (Omittable<Texts>, delete_));
-QUORUMOR_JSON_OBJECT(OrderBody, (Omittable<Text>, record), (Omittable<boost::json::value>, endorsements));
-// The values are written as in a configuration file.
-QUORUMOR_JSON_OBJECT(RotateBody, (Omittable<Text>, suite), (Omittable<Text>, beta), (Omittable<Text>, epsilon),
-                     (Omittable<Text>, epoch_interval_min), (Omittable<bool>, defense),
-                     (Omittable<bool>, path_attacker));
-QUORUMOR_JSON_OBJECT(RetireBody, (Omittable<Text>, through));
-QUORUMOR_JSON_OBJECT(AdoptBody, (Omittable<Text>, chain));
-
 }  // namespace quorumor::api

@@ -3,7 +3,7 @@
 #include "admin_node.h"
 #include "fake_handler.h"
 
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -115,7 +115,7 @@ TEST_CASE("paths, methods and mistakes") {
       {"GET", "/v1/why?name=", "", 400, ""},
       {"GET", "/v1/why?nam=n1", "", 400, ""},
       {"GET", "/v1/why?name=n!1", "", 400, ""},
-      {"GET", "/v1/why?name=n%31", "", 400, ""},
+      {"GET", "/v1/why?name=n%31", "", 200, ""},
       {"GET", "/v1/why?name=n1&x=1", "", 400, ""},
       {"POST", "/v1/why?name=n1", "", 405, "GET"},
       {"GET", "/v1/audit?name=n1", "", 200, ""},
@@ -170,9 +170,10 @@ TEST_CASE("paths, methods and mistakes") {
 namespace {
 
 std::string signed_order(const AdminNode& node, SignDomain domain, const ByteVector& content,
-                         const SigningKey& key = test::test_authority(), std::vector<ByteVector> endorsements = {}) {
+                         const SigningKey& key = test::test_authority(),
+                         const std::vector<ByteVector>& endorsements = {}) {
   const ByteVector record = join_record(content, key.sign(domain, node.runtime->cluster(), content));
-  return order_json({record, std::move(endorsements)});
+  return api::json_text(api::OrderBody::of(record, endorsements));
 }
 
 struct AdminPair {
@@ -238,11 +239,11 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
   boost::asio::io_context loop{1};
   AdminNode node(loop, 1);
   const TagChanges changes{{"old", std::nullopt}, {"role", "a \"b\""}};
-  CHECK(node.ask("POST", "/v1/tags", tag_changes_json(changes)).status == 202);
+  CHECK(node.ask("POST", "/v1/tags", api::json_text(api::EditTags::of(changes))).status == 202);
   CHECK(node.runtime->tags() == Tags{{"role", "a \"b\""}});
   Question question{
       0, "uptime", to_vector(as_bytes("short")), 25s, {{"n1", "n2"}, {{"role", {"a \"b\"", "db"}}}, false}};
-  const AdminAnswer out = node.ask("POST", "/v1/query", question_json(question));
+  const AdminAnswer out = node.ask("POST", "/v1/query", api::json_text(api::SendQuery::of(question)));
   const Event asked = node.wait_for(Event::Kind::query);
   CHECK(asked.topic == question.name);
   CHECK(asked.ttl == question.timeout);
@@ -255,7 +256,7 @@ TEST_CASE("a query is sent as the command line writes it, and its stream ends wi
         R"({"asked":1,"answered":1,"no_answer":[]})"
         "\n");
   question.of.tags = {{"role", {"db"}}};
-  CHECK(node.ask("POST", "/v1/query", question_json(question)).queue->take(1000) ==
+  CHECK(node.ask("POST", "/v1/query", api::json_text(api::SendQuery::of(question))).queue->take(1000) ==
         R"({"asked":0,"answered":0,"no_answer":[]})"
         "\n");
 }
@@ -337,7 +338,7 @@ TEST_CASE("a disk that refuses a keymaster's new key: no epoch begins, the node 
   std::filesystem::remove_all(ring);
   const AdminAnswer rotated = c.n1.ask("POST", "/v1/keys/rotate", R"({"beta":"0.1"})");
   CHECK(rotated.status == 202);
-  CHECK(rotated.body == rotated_json(Epoch{2}));
+  CHECK(rotated.body == R"({"accepted":true,"epoch":"2"})");
   CHECK(std::filesystem::is_regular_file(ring));  // before anybody has heard of it
   CHECK_FALSE(c.n1.runtime->disk_trouble().failing);
   CHECK(test::run_until(c.loop, [&] { return c.n2.runtime->core().stats().epoch == Epoch{2}; }));

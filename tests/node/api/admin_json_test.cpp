@@ -1,5 +1,5 @@
 #include "node/api/json/answers.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -210,12 +210,12 @@ TEST_CASE("days left are rounded down, also below zero") {
 }
 
 TEST_CASE("a join's body") {
-  const auto good = parse_join(R"({"endpoints": ["127.0.0.1", "h:80", "[::1]:9"]})");
+  const auto good = parse_valid<api::JoinSeeds>({.body = R"({"endpoints": ["127.0.0.1", "h:80", "[::1]:9"]})"});
   REQUIRE(good);
-  CHECK(good.value() == std::vector<std::string>{"127.0.0.1:7947", "h:80", "[::1]:9"});
+  CHECK(*good.value().endpoints == std::vector<std::string>{"127.0.0.1:7947", "h:80", "[::1]:9"});
   std::string many = R"({"endpoints": ["h")";
   for (std::size_t i = 1; i < kJoinEndpointsMax; ++i) many += R"(, "h")";
-  CHECK(parse_join(many + "]}"));
+  CHECK(parse_valid<api::JoinSeeds>({.body = many + "]}"}));
   const std::string bad[] = {"",
                              "{",
                              "[]",
@@ -233,7 +233,7 @@ TEST_CASE("a join's body") {
                              std::string(5000, '[')};
   for (const std::string& body : bad) {
     CAPTURE(body.substr(0, 60));
-    const auto out = parse_join(body);
+    const auto out = parse_valid<api::JoinSeeds>({.body = body});
     CHECK(!out);
     if (!out) CHECK(!out.error().message.empty());
   }

@@ -1,4 +1,4 @@
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 
 #include <doctest/doctest.h>
 
@@ -9,17 +9,17 @@ using namespace quorumor;
 TEST_CASE("an order comes back as it was given") {
   using namespace std::string_view_literals;
   for (const std::string_view payload : {"v1.2 \"x\""sv, "\0\xff"sv, ""sv}) {
-    EventOrder order;
+    api::SendRawEvent order;
     order.name = "deploy";
     order.payload = make_payload(std::string(payload));
-    order.ttl = std::chrono::milliseconds{1500};
-    const auto back = parse_event(event_order_json(order));
+    order.ttl_ms = std::chrono::milliseconds{1500};
+    const auto back = parse_valid<api::SendJsonEvent>({.body = api::json_text(api::SendJsonEvent::of(order))});
     REQUIRE(back.has_value());
-    CHECK(back.value().name == order.name);
-    CHECK(*back.value().payload == *order.payload);
-    CHECK(back.value().ttl == order.ttl);
+    CHECK(back.value().event.name == order.name);
+    CHECK(*back.value().event.payload == *order.payload);
+    CHECK(back.value().event.ttl_ms.value_or(0ms) == 1500ms);
   }
-  CHECK(parse_event(R"({"name":"e"})").value().ttl == kEventTtlDefault);
+  CHECK(parse_valid<api::SendJsonEvent>({.body = R"({"name":"e"})"}).value().event.ttl_ms == kEventTtlDefault);
 }
 
 TEST_CASE("what is wrong with an order is said in one line") {
@@ -28,7 +28,7 @@ TEST_CASE("what is wrong with an order is said in one line") {
     const char* needle;
   };
   static constexpr Case kCases[] = {
-      {"", "not JSON"},
+      {"{", "not JSON"},
       {"[]", "not a JSON object"},
       {"{}", "\"name\" is missing"},
       {R"({"name":7})", "\"name\" must be a string"},
@@ -45,7 +45,7 @@ TEST_CASE("what is wrong with an order is said in one line") {
   };
   for (const Case& c : kCases) {
     CAPTURE(c.body);
-    const auto out = parse_event(c.body);
+    const auto out = parse_valid<api::SendJsonEvent>({.body = c.body});
     REQUIRE(!out.has_value());
     CHECK(out.error().usage);
     CHECK(out.error().message.find(c.needle) != std::string::npos);

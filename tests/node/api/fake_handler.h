@@ -6,7 +6,7 @@
 #include "node/api/admin_server.h"
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
-#include "node/api/json/requests.h"
+#include "node/api/operations.h"
 #include "services/events/selection.h"
 
 #include <functional>
@@ -44,7 +44,7 @@ struct FakeHandler {
       waiting.push_back(request.later);
       return {.is_deferred = true, .ends_by_itself = is_message};
     }
-    if (target == "/v1/join") joined = parse_join(request.body).value();
+    if (target == "/v1/join") joined = parse_valid<api::JoinSeeds>({.body = request.body}).value().endpoints.value();
     if (target == "/v1/leave") {
       ++leaves;
       if (on_leave) on_leave();

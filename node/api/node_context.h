@@ -1,0 +1,41 @@
+// The running node, as the node's own operations see it during one request.
+#pragma once
+
+#include "node/api/runtime_admin.h"
+#include "services/operations/route_of.h"
+
+namespace quorumor {
+
+class NodeContext final : public RouteContext {
+ public:
+  explicit NodeContext(RuntimeAdmin& of) : admin(of), runtime(of.runtime()), core(runtime.core()) {}
+
+  const Services& services() const override { return core.services(); }
+  const std::string& label() const override { return runtime.label(); }
+  WallTime wall_now() const override { return runtime.wall_now(); }
+  Fallible<Named> find_member(const std::string& member) const override;
+  Fallible<void> begin(AnyOperation operation, Sink sink) const override {
+    return runtime.begin(std::move(operation), std::move(sink));
+  }
+  void watch(const std::shared_ptr<LineQueue>& lines, Watcher watcher) const override {
+    admin.watch(lines, std::move(watcher));
+  }
+  // The member with this name or id. Fails with `not_found` if there is none, or several live ones.
+  Fallible<Explanation> explain(const std::string& member) const;
+
+  RuntimeAdmin& admin;
+  Runtime& runtime;
+  const NodeCore& core;
+};
+
+template <class... Operations>
+std::vector<ServiceRoute> node_routes() {
+  return {route_of<Operations, NodeContext>()...};
+}
+std::vector<ServiceRoute> reading_routes();   // readings.cpp
+std::vector<ServiceRoute> probe_routes();     // readings.cpp; only these exist on the port of --http
+std::vector<ServiceRoute> changing_routes();  // operations.cpp
+// Those, and the routes of services.
+std::span<const ServiceRoute> all_routes();
+
+}  // namespace quorumor
