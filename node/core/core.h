@@ -119,8 +119,8 @@ class NodeCore {
       return end_call();
     } else {
       auto error = command.apply(services());
-      using Outcome = Result<std::span<const Output>, typename decltype(error)::value_type>;
-      return error ? Outcome(std::move(*error)) : Outcome(end_call());
+      using Called = Result<std::span<const Output>, typename decltype(error)::value_type>;
+      return error ? Called(std::move(*error)) : Called(end_call());
     }
   }
   template <class Operation>

@@ -56,7 +56,7 @@ void serve_operation(const Operation& operation, const Context& context, const R
   }
 }
 
-template <class Operation, class Context>
+template <class Operation, class Context = RouteContext>
 Fallible<ServiceRoute::Serve> parse_operation(const RequestText& text) {
   BOOST_OUTCOME_TRY(Operation operation, parse_valid<Operation>(text));
   return ServiceRoute::Serve([operation = std::move(operation)](const RouteContext& context, const Respond& respond) {
