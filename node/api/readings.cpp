@@ -243,7 +243,7 @@ struct GetCommands {
 
   static std::vector<api::Route> serve(const NodeContext& /*c*/) {
     return api::list_of(all_routes(), [](const ServiceRoute& route) {
-      return api::Route{Text(route.info.method), api::Text(route.info.path), api::Text(route.info.text)};
+      return api::Route{api::Text(route.info.method), api::Text(route.info.path), api::Text(route.info.text)};
     });
   }
 };
