@@ -6,21 +6,21 @@
 #include <algorithm>
 
 namespace quorumor {
-namespace {
 
 // How much of the origin's budget of refutations must be left for one more claim. The burst is smaller in a flood,
-// except for a claim that may prevent a false death.
-std::uint32_t refutations_needed(const Quotas& quotas, Instant now, const Member& origin, bool is_doubted) {
+// except for a claim that may prevent a false death. It is also smaller for a member that became alive too recently to
+// have made that many claims since. After a pause this node cannot tell, because it reads old claims all at once.
+std::uint32_t LateClaims::refutations_needed(const Member& origin, bool is_doubted) const {
   constexpr std::uint32_t kExtra = budgets::kRefutations.burst() - budgets::kRefutationsInFlood;
-  const bool is_flood = quotas.floods(now, origin) || quotas.is_flooded(now);
-  return is_flood && !is_doubted ? 1 + kExtra : 1;
+  const auto is_recent = [this](Instant at) { return s_.now < at + budgets::kRefutations.time_of(kExtra); };
+  const bool is_flood = s_.quotas.floods(s_.now, origin) || s_.quotas.is_flooded(s_.now);
+  const bool is_new = is_recent(origin.state_since) && !(resumed_at_ && is_recent(*resumed_at_));
+  return (is_flood || is_new) && !is_doubted ? 1 + kExtra : 1;
 }
-
-}  // namespace
 
 bool LateClaims::admits(const Member& origin, Urgency urgency) {
   const bool is_proven = urgency == Urgency::by_origin;
-  const std::uint32_t needed = refutations_needed(s_.quotas, s_.now, origin, urgency == Urgency::ends_doubt);
+  const std::uint32_t needed = refutations_needed(origin, urgency == Urgency::ends_doubt);
   if (s_.quotas.admits(s_.now, origin, Channel::refutations, needed, is_proven) &&
       (urgency != Urgency::none || s_.quotas.admits(s_.now, origin, Channel::claims, 1, is_proven))) {
     return true;
@@ -56,7 +56,7 @@ bool LateClaims::ask(Late& late) {
   if (origin == nullptr || late.tries == kTries) return false;
   late.due = s_.now + kPause;
   const bool is_doubted = !origin->is_live() || !origin->evidence().witnesses().empty();
-  const std::uint32_t needed = refutations_needed(s_.quotas, s_.now, *origin, is_doubted);
+  const std::uint32_t needed = refutations_needed(*origin, is_doubted);
   const bool has_budget = s_.quotas.allows(s_.now, *origin, Channel::refutations, needed) &&
                           (is_doubted || s_.quotas.allows(s_.now, *origin, Channel::claims));
   if (!has_budget) return true;

@@ -40,6 +40,7 @@ class LateClaims {
   // This node doubts the member from now on.
   void on_doubted(const Member& member);
   void on_erase(const Member& member);
+  void on_gap() noexcept { resumed_at_ = s_.now; }
   void on_timer();
   std::optional<Instant> next_deadline() const;
   std::size_t size() const noexcept { return late_.size(); }
@@ -51,10 +52,12 @@ class LateClaims {
     unsigned tries = 0;
   };
   bool ask(Late& late);
+  std::uint32_t refutations_needed(const Member& origin, bool is_doubted) const;
 
   Needs s_;
   Sender& sender_;
   std::vector<Late> late_;
+  std::optional<Instant> resumed_at_;  // the end of this process's last pause
 };
 
 }  // namespace quorumor
