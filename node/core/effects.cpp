@@ -14,9 +14,10 @@ struct Consequences {
 
   void operator()(const StreamEnded& e) const {
     if (e.succeeded) i.intake.on_stream_over(e.peer);
-    CoreAccess::Impl::each(i, [&e](auto& m) {
-      if constexpr (requires { m.on_sync_ended(e); }) {
-        if (e.purpose != StreamPurpose::probe) m.on_sync_ended(e);
+    const bool was_joined = i.state.joined;  // this sync may change that
+    CoreAccess::Impl::each(i, [&](auto& m) {
+      if constexpr (requires { m.on_sync_ended(e, was_joined); }) {
+        if (e.purpose != StreamPurpose::probe) m.on_sync_ended(e, was_joined);
       }
     });
     if (e.succeeded) i.probes.on_stream_answer(e.peer);

@@ -328,7 +328,7 @@ void Joiner::for_each_reached_seed(const std::function<void(const Endpoint&, con
   }
 }
 
-void Joiner::on_sync_ended(const StreamEnded& ended) {
+void Joiner::on_sync_ended(const StreamEnded& ended, bool /*was_joined*/) {
   if (ended.refusal == Refusal::expired && !ended.by_us) expired_at_ = ended.endpoint;
   if (const auto seed = find_seed(ended.endpoint); seed != seeds_.end() && !ended.inbound) {
     seed->reached = ended.succeeded ? std::optional(ended.peer) : std::nullopt;

@@ -56,7 +56,7 @@ class Joiner {
   std::optional<Instant> next_deadline() const;
   const Needs& state() const noexcept { return s_; }
   // A session for a join or a sync has ended.
-  void on_sync_ended(const StreamEnded& ended);
+  void on_sync_ended(const StreamEnded& ended, bool was_joined);
   void on_effect(const StreamEnded& ended) {
     if (ended.shows_other_keys) on_other_keys(ended.peer);
     if (ended.needs_ring) bring_ring(ended.peer);

@@ -24,14 +24,14 @@ class SecondLook {
   static constexpr unsigned kLooks = 3;
 
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, ReadsContacts, UsesSampler, UsesTable, ReadsLive,
-                                ReadsJoined, ReadsSilent, ReadsLeaving, UsesPolicy>;
+                                ReadsSilent, ReadsLeaving, UsesPolicy>;
 
   SecondLook(const Needs& needs, FrameIntake& frames, Probes& probes) : s_(needs), frames_(frames), probes_(probes) {}
 
   // Such a sync has succeeded. While it still looks because of another, this changes nothing.
   void on_synced(const NodeId& peer);
-  void on_sync_ended(const StreamEnded& ended) {
-    if (ended.succeeded && (!ended.inbound || !s_.joined)) on_synced(ended.peer);
+  void on_sync_ended(const StreamEnded& ended, bool was_joined) {
+    if (ended.succeeded && (!ended.inbound || !was_joined)) on_synced(ended.peer);
   }
   void on_timer();
   std::optional<Instant> next_deadline() const;

@@ -110,6 +110,16 @@ TEST_CASE("sampler: draws follow from the secret generator, and from nothing tha
   }
 }
 
+TEST_CASE("second look: it follows a join by a sync that the peer has begun") {
+  sim::World world(7);
+  test::form_cluster(world, 4);
+  const auto dialled = world.add(test::spec("n4"));
+  world.start(dialled);
+  world.join(0, {world.endpoint(dialled)});
+  REQUIRE(world.run_until([&] { return world.peek(dialled).stats().joined; }, 10s));
+  CHECK(CoreAccess::impl(world.core(dialled)).second_look.next_deadline().has_value());
+}
+
 // The honest members share the zone of the liar that has taught this node, and its two friends are elsewhere.
 TEST_CASE("second look: two liars in other groups do not get all of them") {
   Sampling sampling(false);
