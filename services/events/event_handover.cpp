@@ -18,13 +18,28 @@ bool EventHandover::stays(const NodeId& id) const noexcept {
 
 void EventHandover::on_added(const EventHeader& event) {
   confirmed_before_ = std::min(confirmed_before_, event.at);
-  if (!stays(event.origin)) is_syncing_ = has_synced_ = false;
+  if (s_.leaving) heard_.insert(event.origin);
+  if (!stays(event.origin)) begin_again();
+}
+
+void EventHandover::begin_again() {
+  is_syncing_ = has_synced_ = false;
+  outdated_.merge(asked_);
+  asked_.clear();
 }
 
 // A peer that has left takes no events, and says so in the sync.
 void EventHandover::on_stream_ended(const StreamEnded& ended) {
-  const bool is_own_sync = ended.succeeded && !ended.inbound && ended.purpose != StreamPurpose::probe;
-  if (is_syncing_ && is_own_sync && stays(ended.peer)) has_synced_ = true;
+  if (ended.purpose == StreamPurpose::probe) return;
+  if (ended.inbound) {
+    if (heard_.erase(ended.peer) == 0) return;
+    inherited_.insert(ended.peer);
+    return begin_again();
+  }
+  asked_.erase(ended.peer);
+  const bool is_outdated = outdated_.erase(ended.peer) > 0;
+  if (is_syncing_ && ended.succeeded && !is_outdated && stays(ended.peer) && !inherited_.contains(ended.peer))
+    has_synced_ = true;
 }
 
 // Without another live member, the node's own events wait in the snapshot for the next start.
@@ -36,7 +51,8 @@ std::size_t EventHandover::unconfirmed() const noexcept {
   };
   std::size_t count = 0;
   for (const auto& [id, origin] : store_.all()) {
-    if (!stays(id)) count += static_cast<std::size_t>(std::ranges::count_if(origin.events, is_unconfirmed));
+    if (!stays(id) || inherited_.contains(id))
+      count += static_cast<std::size_t>(std::ranges::count_if(origin.events, is_unconfirmed));
   }
   return count;
 }
@@ -44,6 +60,7 @@ std::size_t EventHandover::unconfirmed() const noexcept {
 void EventHandover::hand_over(Heirs heirs) {
   if (heirs.empty()) return;
   is_syncing_ = true;
+  asked_.insert(heirs.back()->id());
   s_.effects.post(SyncWished{heirs.back()->id()});
 }
 

@@ -3,17 +3,20 @@
 //
 // The node syncs with the newest heir, until a sync has ended. A sync transfers all events that the peer lacks, and
 // every release has it. No sync is needed for events that the summary in the last ack has covered (event_store.h).
+// If a peer brings its events by a sync during the leave, it may be leaving too. Those are handed over again.
 #pragma once
 
 #include "membership/parts/service.h"
 #include "services/events/counters.h"
 #include "services/events/event_store.h"
 
+#include <set>
+
 namespace quorumor {
 
 class EventHandover {
  public:
-  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLive, UsesEffects, UsesOutputs>;
+  using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLive, ReadsLeaving, UsesEffects, UsesOutputs>;
 
   EventHandover(const Needs& needs, EventCounters counters, const EventStore& store)
       : s_(needs), counters_(counters), store_(store) {}
@@ -28,12 +31,16 @@ class EventHandover {
 
  private:
   bool stays(const NodeId& id) const noexcept;
+  void begin_again();
 
   Needs s_;
   EventCounters counters_;
   const EventStore& store_;
   WallTime confirmed_before_;  // a peer holds the events that were sent earlier
   bool is_syncing_ = false, has_synced_ = false;
+  // All are empty until the leave, and hold only members and origins of the store.
+  std::set<NodeId> asked_, outdated_;   // heirs; the syncs of the second began before the last event arrived
+  std::set<NodeId> heard_, inherited_;  // origins of events during the leave; the second have synced with this node
 };
 
 }  // namespace quorumor
