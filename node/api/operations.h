@@ -29,10 +29,10 @@ struct JoinSeeds {
       .method = "POST",
       .path = "/v1/join",
       .text =
-          R"(Adds addresses to join through. Body: `{"endpoints": ["HOST:PORT"]}`. The results appear under `seeds` in )"
-          R"(the status.)",
+          R"(Adds addresses to join through. Body: `{"endpoints": ["HOST:PORT"]}`. The results appear under `seeds` )"
+          R"(in the status.)",
       .status = 202,
-      .form = R"("endpoints" must be an array of "HOST:PORT")"};
+      .form = R"("endpoints" must be an array of "HOST:PORT", and no other key is known)"};
 
   Fallible<void> validate();
   NoResult serve(const NodeContext& c) const;
@@ -80,8 +80,9 @@ struct SendJsonEvent {
       .path = "/v1/event",
       .text =
           R"(Sends an event. Body: `{"name": "deploy", "payload": "v2", "payload_encoding": "text", "ttl_ms": 60000, )"
-          R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more than )"
-          R"(512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get the event.)",
+          R"("quorum": false}`. Only `name` is required. The encoding is `text` or `base64`. For a payload of more )"
+          R"(than 512 bytes, the answer has its `size` and `root`. With `zone`, only the members of that zone get )"
+          R"(the event.)",
       .status = 202};
 
   static SendJsonEvent of(const SendRawEvent& event);

@@ -262,6 +262,7 @@ class Facade final : public Node {
     refuse_in_callback("a rotation; rotate");
     Epoch epoch;
     submit([&]() -> Fallible<void> {
+      BOOST_OUTCOME_TRYV(host_->check_rotation());
       BOOST_OUTCOME_TRY(epoch, driver_.rotate({}));
       return success();
     });

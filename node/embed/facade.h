@@ -37,6 +37,7 @@ class Host : public std::enable_shared_from_this<Host> {
   virtual void close() = 0;
   virtual Duration boot_time() const = 0;  // a monotonic clock that counts suspended time; on any thread
   virtual void check_process() const {}    // throws Error in a child of fork()
+  virtual Fallible<void> check_rotation() const { return fail("a simulated node does not rotate keys"); }
   virtual void log(const Notice& /*about_process*/) {}
 
   // Passes an event of the core to the program, and answers it if it is a query.

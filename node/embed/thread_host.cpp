@@ -112,6 +112,7 @@ class ThreadHost final : public Host {
   void wake() override;
   bool guard(const char* callback, const Work& work) override;
   void close() override;
+  Fallible<void> check_rotation() const override { return success(); }
   Duration boot_time() const override;
   void check_process() const override;
   void log(const Notice& about_process) override;

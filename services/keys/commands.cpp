@@ -15,6 +15,8 @@ std::optional<KeysError> Retire::apply(const Services& services) const {
 
 void WriteAgain::apply(const Services& services) { services.get<SelfClaim>().write_again(); }
 
+std::optional<KeysError> ReadKeysError::read(const Services& services) { return services.get<Keymaster>().check(); }
+
 KeysView ReadKeys::read(const Services& services) {
   return view_keys(services.get<KeyService>().state(), services.get<Epochs>(), services.get<Keymaster>());
 }

@@ -26,6 +26,11 @@ struct WriteAgain {
   static void apply(const Services& services);
 };
 
+// The error that Rotate and Retire check first.
+struct ReadKeysError {
+  static std::optional<KeysError> read(const Services& services);
+};
+
 struct ReadKeys {
   static KeysView read(const Services& services);
 };

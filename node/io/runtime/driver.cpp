@@ -127,8 +127,8 @@ Fallible<void> Driver::ask(Question question, QuerySink sink) {
 }
 
 Fallible<void> Driver::check_keymaster_role() const {
+  if (core().read(ReadKeysError{}) != KeysError::not_keymaster) return success();
   const Credential own = core().credential();
-  if (own.has_role(kKeymasterRole) || !core().stats().joined) return success();
   std::string kept;  // --role replaces all roles
   for (const std::string& role : own.roles) kept += " --role " + role;
   return fail(
