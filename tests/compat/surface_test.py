@@ -49,7 +49,8 @@ class Surface(unittest.TestCase):
         layers = ("services/operations", "pki", "node", "agent", "cli")
         words = found(literal, *(f"{layer}/**/*.cpp" for layer in layers))
         words |= found(r"\([\w:<>]+, (\w+?)_?\)", "node/api/json/objects.h", "services/events/event_text.h",
-                       "cli/keys/rotation.h")
+                       "cli/keys/rotation.h", "node/api/operations.h")
+        words |= found(r'field\("(\w+)"', "wire/*.h")  # as `decode` prints records
         words |= found(r"\b(?:ONE|BY)\((\w+),", "membership/parts/counters.h", "node/io/driver_counters.h")
         words |= found(r'"(QUORUMOR_\w+=)"', "services/**/*.cpp")
         words |= found(r'\{"(\w+)",\s+"', "services/**/*.h")  # declared counters

@@ -196,6 +196,7 @@ TEST_CASE("queries-answered reports each way to break it") {
                               .status = AnswerStatus::answered,
                               .payload = to_vector(as_bytes(bytes)),
                               .is_truncated = is_truncated,
+                              .id = lab.world.id(node),
                               .missing = {}});
   };
   const auto end = [&] {

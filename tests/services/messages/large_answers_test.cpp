@@ -93,7 +93,7 @@ TEST_CASE("an answer keeps its member's id when another member takes the name") 
   };
   lab.world.set_uplink(10'000'000);
   lab.ask(0, 1'000'000);
-  REQUIRE(lab.member(2, 0).superseded);
+  REQUIRE(bool{lab.member(2, 0).superseded});
   CHECK(lab.whole(1'000'000) == 3);
   for (const auto& [name, answer] : lab.answers) CHECK(lab.world.spec(lab.world.find(answer.id).value()).name == name);
 }
