@@ -1,7 +1,6 @@
 // Declares which parts of its node a machine of the core may use: those that its constructor names, and no others.
 // `Reads...` gives const access to a part, `Uses...` mutable access. So the machines' headers show which machine can
-// change what, and the compiler enforces it. (Rule: no machine takes the whole node. docs/development/architecture.md
-// has the table of who changes what.)
+// change what, and the compiler enforces it. (Rule: no machine takes the whole node.)
 //
 //     class Accuser {
 //      public:

@@ -1,6 +1,6 @@
 // The interface between the membership protocol and the services on top of it. A service declares what it uses in a
 // ServiceDeclaration and overrides the hooks that it needs. The core knows services only through `Services`.
-// docs/development/architecture.md has an example.
+// services/README.md has an example.
 #pragma once
 
 #include "base/failure.h"

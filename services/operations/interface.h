@@ -1,5 +1,5 @@
 // What a service offers to applications (ServiceDeclaration::interface). The admin API, the command line, the metrics
-// and the handlers read these tables, and know no service by name. docs/development/architecture.md has an example.
+// and the handlers read these tables, and know no service by name. services/README.md has an example.
 #pragma once
 
 #include "services/operations/line_queue.h"
