@@ -86,7 +86,8 @@ TEST_CASE("the agent's refusal in its own words") {
   Served served;
   const auto out = ask_agent(served.directory, "POST", "/v1/join", "{}");
   REQUIRE(!out);
-  CHECK(out.error().message == "the agent refused: \"endpoints\" must be an array of \"HOST:PORT\"");
+  CHECK(out.error().message ==
+        "the agent refused: \"endpoints\" must be an array of \"HOST:PORT\", and no other key is known");
   const auto large = ask_agent(served.directory, "POST", "/v1/join", std::string(500'000, ' '));
   REQUIRE(!large);
   CHECK(large.error().message.find("64 KiB") != std::string::npos);

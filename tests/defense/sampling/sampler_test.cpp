@@ -1,6 +1,7 @@
 // Whom a node contacts, by what kind of cluster it is in and by what it has met with.
 #include "node/core/impl.h"
 #include "sim/world/formed.h"
+#include "support/labs/support.h"
 
 #include <doctest/doctest.h>
 
