@@ -9,7 +9,7 @@
 #include "node/io/store/generation_file.h"
 #include "pki/files/sealed_file.h"
 #include "pki/files/seed_file.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/verdict_file.h"
 #include "sim/world/formed.h"
 #include "wrong.h"

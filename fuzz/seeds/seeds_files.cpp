@@ -11,7 +11,7 @@
 #include "pki/files/seed_file.h"
 #include "pki/ledger.h"
 #include "seeds.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/adversary/adversary.h"
 #include "sim/scenario/keys.h"
 #include "sim/world/authority.h"

@@ -3,7 +3,7 @@
 
 #include "insider.h"
 #include "seeds.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "signing.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"

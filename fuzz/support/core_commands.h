@@ -8,7 +8,7 @@
 #include "node/core/explanation.h"
 #include "services/events/commands.h"
 #include "services/joining/commands.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/keys/keymaster/keymaster.h"
 #include "services/revocation/commands.h"
 #include "sim/world/authority.h"

@@ -12,7 +12,7 @@
 #include "node/io/store/first_release.h"
 #include "pki/files/carried.h"
 #include "services/coordinates/operations.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/lease/operations.h"
 #include "services/messages/operations.h"
 #include "services/state/operations.h"

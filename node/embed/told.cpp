@@ -2,7 +2,7 @@
 
 #include "membership/table/precedence.h"
 #include "node/io/runtime/event_name.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "wire/tags.h"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // What a scenario does to its cluster.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 

@@ -1,7 +1,7 @@
 // The cluster of a run: its machines, how they start, and who of them lies.
 #include "membership/table/member_log.h"
 #include "node/core/impl.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/keys/keymaster/keymaster.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"

@@ -1,6 +1,6 @@
 #include "sim/world/authority_thief.h"
 
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"
 #include "services/succession/term_message.h"
 #include "services/views/chain/view_order.h"

@@ -1,7 +1,7 @@
 #include "sim/world/script.h"
 
 #include "membership/table/precedence.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/script_words.h"
 

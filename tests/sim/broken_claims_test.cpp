@@ -1,6 +1,6 @@
 // Each promise about what members say is really broken once, by force, and its checker says so; nothing else does what
 // force was not used on.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/broken.h"
 
 using namespace quorumor;

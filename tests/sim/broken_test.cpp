@@ -3,7 +3,7 @@
 #include "sim/broken.h"
 #include "defense/quorum/quorum_policy.h"
 #include "membership/table/suspicion.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 
 using namespace quorumor;

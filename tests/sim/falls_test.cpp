@@ -1,5 +1,5 @@
 // Crashes in the middle of a call, and disks that fail, tear and lose.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/disk/disk.h"
 #include "support/labs/support.h"
 

@@ -2,7 +2,7 @@
 #include "base/duration_text.h"
 #include "node/api/cluster_options.h"
 #include "node/api/json/answers.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "node/io/store/first_release.h"
 #include "services/events/commands.h"
 #include "services/events/events.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "wire/event_names.h"
 
 #include <memory>

@@ -1,5 +1,5 @@
 // Members behind routers, in simulated clusters.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "site.h"
 
 #include <algorithm>

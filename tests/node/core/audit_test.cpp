@@ -1,6 +1,6 @@
 // What a node certifies of a member must convince a stranger, and must be what the node's own events said.
 #include "defense/certificate/check.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
 #include "support/labs/support.h"

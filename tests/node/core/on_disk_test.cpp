@@ -1,6 +1,6 @@
 // What must be on disk before it is said: that it stands before all that is said, whatever it is, and that nothing has
 // changed where the disk refuses it.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/on_disk_lab.h"

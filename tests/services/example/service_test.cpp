@@ -2,7 +2,7 @@
 #include "node/core/services.h"
 #include "services/example/greeting/greeting.h"
 #include "services/example/recorder.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 

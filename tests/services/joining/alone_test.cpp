@@ -1,5 +1,5 @@
 // A node that has nobody to tell keeps little, and the first that comes is told what holds now, not what once did.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/counter.h"
 #include "support/labs/support.h"
 

@@ -1,6 +1,6 @@
 // Two halves that were bootstrapped apart under one authority: they find out, say so, and an operator ends it.
 #include "services/joining/commands.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;

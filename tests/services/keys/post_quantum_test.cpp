@@ -1,6 +1,6 @@
 // The feature post-quantum in the core (docs/protocol/post-quantum.md). tests/e2e/keys/post_quantum.py tests real TLS.
 #include "services/joining/commands.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"
 #include "sim/cast/inspect.h"
 #include "sim/cast/own_frames.h"

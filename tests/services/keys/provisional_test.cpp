@@ -1,6 +1,6 @@
 // What a joiner takes on one server's word does not outlive the contradiction of three others: a chain of epochs that
 // is not the cluster's, a retired floor that is too high.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"

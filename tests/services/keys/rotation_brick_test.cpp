@@ -1,6 +1,6 @@
 // Keymasters that would stop all epochs after theirs: revocations that do not exist, withheld forks, intervals without
 // end. An honest keymaster announces within one minimum interval, while they are at it and after their eviction.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"

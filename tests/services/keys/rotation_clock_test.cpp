@@ -1,5 +1,5 @@
 // Clocks that jumped ahead and came back: rotation goes on after one minimum interval, and somebody says so.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
 

@@ -1,5 +1,5 @@
 // Coming together again: forks, partitions that rotated on each side, members that were away, rings that are gone.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/rotation_lab.h"
 

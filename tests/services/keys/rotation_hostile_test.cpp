@@ -1,5 +1,5 @@
 // Who would misuse epochs: keymasters that lie, thieves of epoch keys, replays. It costs the others counters.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/process.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"

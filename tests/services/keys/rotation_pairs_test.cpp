@@ -1,6 +1,6 @@
 // Under which key one member speaks to another. Each story is a counterexample of a Spin model (model/README.md): two
 // members that share a key, and would not hear each other.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/labs/rotation_lab.h"
 
 using namespace quorumor;

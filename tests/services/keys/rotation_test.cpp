@@ -1,5 +1,5 @@
 // Rotation and retirement among honest members: nothing is lost, nobody is suspected, everybody arrives.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/labs/rotation_lab.h"
 
 #include <set>

@@ -1,6 +1,6 @@
 // Two halves of two members each that were bootstrapped apart become one cluster by themselves; a chain that liars have
 // made moves nobody who has company.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/labs/support.h"
 
 using namespace quorumor;

@@ -1,6 +1,6 @@
 // Two announcements of one keymaster under one number: wherever they meet they are a proof. And whatever happens to an
 // honest keymaster, it never signs two.
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/sync/ring_exchange.h"
 #include "sim/world/signing.h"
 #include "support/labs/rotation_lab.h"

@@ -2,7 +2,7 @@
 // does the same with the real old release.
 #include "membership/parts/cluster_features.h"
 #include "membership/state/forget_member.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/revocation/commands.h"
 #include "sim/world/authority.h"
 #include "support/labs/stream_lab.h"

@@ -2,7 +2,7 @@
 // everywhere.
 #include "crypto/identity/record.h"
 #include "defense/proof/equivocation.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "sim/world/authority.h"
 #include "sim/world/signing.h"
 #include "support/counter.h"

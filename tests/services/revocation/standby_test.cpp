@@ -2,7 +2,7 @@
 // that a node can hear of it; and nobody but an authority can make one.
 #include "membership/streams/handshake.h"
 #include "node/core/impl.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "services/renewal/commands.h"
 #include "services/revocation/commands.h"
 #include "sim/world/authority.h"

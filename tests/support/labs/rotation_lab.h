@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/core/impl.h"
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 #include "support/labs/support.h"
 
 namespace quorumor::test {

@@ -1,4 +1,4 @@
-#include "services/keys/commands.h"
+#include "services/keys/keymaster/commands.h"
 
 #include "services/keys/key_service.h"
 #include "services/keys/keymaster/keys_view.h"
