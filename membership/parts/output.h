@@ -79,6 +79,15 @@ struct Cause {
 };
 const char* to_string(Cause::Kind kind) noexcept;  // "none", "accusations", "force_leave", ...
 
+// What an authority has signed about a member, as far as it holds at this node (services/access/access.h).
+struct Principal {
+  std::string pool{};  // empty: this node's own
+  std::string name{};  // empty if another member holds it
+  std::string zone{};
+  std::vector<std::string> roles{};
+  friend bool operator==(const Principal&, const Principal&) = default;
+};
+
 // A change or problem that is reported to operators and embedding programs.
 struct Event {
   enum class Kind : std::uint8_t {
@@ -141,6 +150,8 @@ struct Event {
   std::string zone{};
   // user_event, query: the pool of the origin, and the member that has forwarded it. Both are empty for this pool.
   std::string origin_pool{}, gateway{};
+  // Of an application's data: the member `id`, then some of the other signers.
+  std::vector<Principal> senders{};
   bool is_unconfirmed = false;  // for the simulator's checkers; applications do not hear of it
   std::any detail{};            // of a service's notice; its kind says of which type
 

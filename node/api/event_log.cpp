@@ -121,7 +121,7 @@ namespace {
 
 Sentence sentence_of_user_event(const Event& event, const std::string& member) {
   std::string by = member;
-  if (event.needs_quorum) {
+  if (event.needs_quorum || !event.signers.empty()) {
     by = std::to_string(event.signers.size()) + " members";
     for (std::size_t i = 0; i < event.signers.size(); ++i) by += (i == 0 ? ": " : ", ") + event.signers[i];
   }

@@ -160,11 +160,13 @@ NodeCore::NodeCore(CoreOptions options, const ValidatedConfig& config, Instant n
   const std::vector<VerdictRecord> verdicts = options.verdicts;
   const std::vector<Endpoint> seeds = options.seeds;
   EventRules event_rules = std::move(options.event_rules);
+  AllowRules allow_rules = std::move(options.allow_rules);
   const bool had_ring = options.ring.has_value();
   impl_ = std::make_unique<Impl>(std::move(options), *config, now, wall);
   Impl& i = *impl_;
   Impl::each(i, [&i](auto& machine) { i.state.services.add_machine(machine); });
   i.events.gate.rules = std::move(event_rules);
+  i.events.gate.access.set_rules(std::move(allow_rules));
   i.state.services.set_probes(i.probes);
   i.ring_told = i.ring_written = had_ring ? i.state.ring.version() : 0;
   i.snapshot_at = now + kSnapshotInterval;

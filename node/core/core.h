@@ -15,6 +15,7 @@
 #include "membership/parts/software.h"
 #include "membership/parts/stats.h"
 #include "membership/table/snapshot.h"
+#include "services/access/allow_rules.h"
 #include "services/events/event_rules.h"
 #include "services/operations/operation.h"
 #include "services/revocation/verdict_file.h"
@@ -54,7 +55,8 @@ struct CoreOptions {
   Groups::SystemOf system_of;          // may be empty: addresses are not grouped by autonomous system
   ByteVector metadata;                 // at most limits::kMetadata
   ByteArray<32> entropy{};             // all randomness comes from this, until the first renewal
-  EventRules event_rules;              // checked
+  AllowRules allow_rules;
+  EventRules event_rules;  // checked
   Software software{};
   std::vector<std::any> service_options{};  // each service takes the one of its own type (ServiceHost::option)
 };

@@ -10,6 +10,9 @@ OwnEvents::OwnEvents(const Needs& needs, SelfClaim& self, Probes& probes)
     const auto [status, text] = answer(query);
     s_.services.get<Queries>().answer(query, status, as_bytes(text));
   };
+  events_.gate.answer_refused = [this](const Event& query) {
+    s_.services.get<Queries>().answer(query, AnswerStatus::failed, as_bytes("refused by an [[allow]] rule"));
+  };
 }
 
 std::pair<AnswerStatus, std::string> OwnEvents::answer(const Event& query) const {

@@ -1,8 +1,9 @@
-// The services of this program. Each may use the ones before it.
+// The services of this program. The constructor of each may use the ones before it.
 #include "membership/spread/overload.h"
 #include "membership/spread/zones.h"
 #include "membership/state/tag_pacer.h"
 #include "node/core/services.h"
+#include "services/access/access.h"
 #include "services/admission/admission_verdicts.h"
 #include "services/admission/admissions.h"
 #include "services/admission/issued.h"
@@ -28,15 +29,19 @@ namespace quorumor {
 
 std::span<const ServiceDeclaration* const> declared_services() noexcept {
   static constexpr std::array kServices{
-      &Zones::kDeclaration,         &Revocations::kDeclaration,  &AdmissionVerdicts::kDeclaration,
-      &Broadcast::kDeclaration,     &Payloads::kDeclaration,     &SyncProgress::kDeclaration,
-      &Restarts::kDeclaration,      &Events::kDeclaration,       &Queries::kDeclaration,
-      &Messages::kDeclaration,      &Renewals::kDeclaration,     &Issued::kDeclaration,
-      &Admissions::kDeclaration,    &MemberStates::kDeclaration, &Coordinates::kDeclaration,
-      &Crashes::kDeclaration,       &Votes::kDeclaration,        &Views::kDeclaration,
-      &Terms::kDeclaration,         &Federation::kDeclaration,   &TagPacer::kDeclaration,
-      &FailureDigest::kDeclaration, &Overload::kDeclaration,     &CrashHints::kDeclaration,
-      &Leases::kDeclaration,
+      &Access::kDeclaration,        &Zones::kDeclaration,
+      &Revocations::kDeclaration,   &AdmissionVerdicts::kDeclaration,
+      &Broadcast::kDeclaration,     &Payloads::kDeclaration,
+      &SyncProgress::kDeclaration,  &Restarts::kDeclaration,
+      &Events::kDeclaration,        &Queries::kDeclaration,
+      &Messages::kDeclaration,      &Renewals::kDeclaration,
+      &Issued::kDeclaration,        &Admissions::kDeclaration,
+      &MemberStates::kDeclaration,  &Coordinates::kDeclaration,
+      &Crashes::kDeclaration,       &Votes::kDeclaration,
+      &Views::kDeclaration,         &Terms::kDeclaration,
+      &Federation::kDeclaration,    &TagPacer::kDeclaration,
+      &FailureDigest::kDeclaration, &Overload::kDeclaration,
+      &CrashHints::kDeclaration,    &Leases::kDeclaration,
   };
   return kServices;
 }

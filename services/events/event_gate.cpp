@@ -4,12 +4,22 @@
 
 namespace quorumor {
 
-void EventGate::deliver(Event event) {
-  if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return;
-  if (!is_own_name(event.topic)) {
-    if (rules.admits(event)) return s_.out.push(std::move(event));
-    ++refused_;
+bool EventGate::deliver(Event event) {
+  if (!event.zone.empty() && event.zone != s_.self->credential->credential.zone) return false;
+  if (is_own_name(event.topic) || !rules.admits(event)) {
+    keep_back(std::move(event));
+    return false;
   }
+  if (!access.admits(event)) {
+    if (event.kind == Event::Kind::query) answer_refused(event);
+    return false;
+  }
+  s_.out.push(std::move(event));
+  return true;
+}
+
+void EventGate::keep_back(Event event) {
+  if (!is_own_name(event.topic)) ++refused_;
   if (event.kind == Event::Kind::query) return answer_itself(event);
   if (forwarding != nullptr && !event.needs_quorum) forwarding->on_reserved_event(event);
   if (event.topic != kClonedName) return;

@@ -5,11 +5,12 @@
 // * A reserved name (event_rules.h) never reaches the application as an event or a query. kClonedName is reported as
 //   Event::member_cloned. Other reserved events go to the federation service, which drops unknown ones.
 // * An event for another zone is dropped.
-// * Any other name must pass the node's EventRules. Refusals are counted.
+// * Any other name must pass the node's EventRules and its [[allow]] rules. Refusals are counted.
 // * The node itself answers each query that the application does not get, so that the asker does not wait for it.
 #pragma once
 
 #include "membership/parts/needs.h"
+#include "services/access/access.h"
 #include "services/events/event_rules.h"
 
 #include <functional>
@@ -23,17 +24,22 @@ class EventGate {
  public:
   using Needs = quorumor::Needs<ReadsSelf, UsesOutputs>;
 
-  explicit EventGate(const Needs& needs) : s_(needs) {}
+  EventGate(const Needs& needs, Access& rules_holder) : access(rules_holder), s_(needs) {}
 
-  void deliver(Event event);
+  // True if the application gets it.
+  bool deliver(Event event);
   std::uint64_t refused() const noexcept { return refused_; }
 
-  // Both are set before the first event arrives (node/core/own_events.h).
+  Access& access;
+  // These are set before the first event arrives (node/core/own_events.h).
   EventRules rules;
   std::function<void(const Event& query)> answer_itself;
-  Forwarding* forwarding = nullptr;  // null without the federation service
+  std::function<void(const Event& query)> answer_refused;  // by an [[allow]] rule
+  Forwarding* forwarding = nullptr;                        // null without the federation service
 
  private:
+  void keep_back(Event event);
+
   Needs s_;
   std::uint64_t refused_ = 0;
 };

@@ -82,9 +82,14 @@ void EventSequencer::tell(Event& event) {
   const EventKey key = key_of_notice(event);
   while (has_earlier(awaited_, key)) overtaken_.insert(awaited_.extract(awaited_.lower_bound({key.origin, {}})));
   if (event.needs_quorum) return quorum_.take(key);
-  deliveries_.add(key.origin, key.at);
+  if (!gate_.access.rules().empty()) {  // a renewal may have come during the wait
+    if (auto sender = gate_.access.find_principal(event.id)) event.senders = {std::move(*sender)};
+  }
+  const bool needs_others = cosigned_.needs_others(event);
+  if (!needs_others) deliveries_.add(key.origin, key.at);
   if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(event, {&key, 1});
   if (event.kind == Event::Kind::query && !open_query(event, *s_.self)) return;
+  if (needs_others) return cosigned_.take(std::move(event));
   gate_.deliver(std::move(event));
 }
 

@@ -20,8 +20,8 @@
 //   omits sequences delays and reorders only its own events.
 #pragma once
 
+#include "services/events/cosigned_events.h"
 #include "services/events/event_gaps.h"
-#include "services/events/quorum_events.h"
 
 #include <map>
 #include <set>
@@ -36,8 +36,9 @@ class EventSequencer {
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsSelf, UsesTable, UsesEffects, ReadsQuotas, ReadsJoined,
                                 ReadsServices>;
 
-  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, EventGate& gate)
-      : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum) {}
+  EventSequencer(const Needs& needs, Deliveries& deliveries, QuorumEvents& quorum, CosignedEvents& cosigned,
+                 EventGate& gate)
+      : s_(needs), deliveries_(deliveries), gate_(gate), quorum_(quorum), cosigned_(cosigned) {}
 
   // False if the event is waiting already. Requires: it is verified and not delivered yet.
   bool add(Event event);
@@ -73,6 +74,7 @@ class EventSequencer {
   Deliveries& deliveries_;
   EventGate& gate_;
   QuorumEvents& quorum_;  // where statements go that need others
+  CosignedEvents& cosigned_;
   HeldMap held_;
   std::set<EventKey> awaited_, overtaken_;  // events that lack their payload; the store bounds them
   bool has_news_ = false;                   // an event was added since the last tell_ready

@@ -71,6 +71,7 @@ Event EventStore::notice_of(const EventKey& key) const {
   out.kind = event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
   out.id = event.origin;
   out.name = origin_name(key.origin);
+  out.senders.push_back(access_.principal_of(*from.credential));
   out.generation = event.generation;
   const Member* const member = s_.table.find(key.origin);
   if (member != nullptr && member->core && member->core->core.at.generation == event.generation) {

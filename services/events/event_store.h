@@ -18,6 +18,7 @@
 #include "base/gcra.h"
 #include "membership/parts/needs.h"
 #include "membership/table/event_snapshot.h"
+#include "services/access/access.h"
 #include "services/events/budgets.h"
 
 #include <functional>
@@ -67,7 +68,7 @@ class EventStore {
 
   using Needs = quorumor::Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsVerdicts, ReadsLive, ReadsQuotas>;
 
-  explicit EventStore(const Needs& needs) : s_(needs) {}
+  EventStore(const Needs& needs, const Access& access) : s_(needs), access_(access) {}
 
   // `listener` is called with each event just before it is dropped. It must not change the store.
   void on_drop(std::function<void(const EventKey&, const Held&)> listener) { listener_ = std::move(listener); }
@@ -133,6 +134,7 @@ class EventStore {
   std::uint8_t summary_of(std::uint64_t slot) const;
 
   Needs s_;
+  const Access& access_;
   Origins origins_;
   std::size_t size_ = 0, bytes_ = 0;
   mutable std::array<Sum, kSlots> sums_{};  // computed on first use, then updated with each change

@@ -1,6 +1,7 @@
 #include "services/events/event_text.h"
 
 #include "base/duration_text.h"
+#include "services/operations/notice.h"
 #include "services/operations/payload_text.h"
 
 namespace quorumor {
@@ -14,7 +15,10 @@ api::UserEvent user_event_of(const Event& event, const char* mode) {
                      .sent = to_text_ms(event.sent_at),
                      .ttl_ms = event.ttl.count(),
                      .mode = mode};
-  if (event.needs_quorum) out.signers = event.signers;
+  const Principal& sender = sender_of(event);
+  if (!sender.roles.empty()) out.from_roles = sender.roles;
+  if (!sender.zone.empty()) out.from_zone = sender.zone;
+  if (event.needs_quorum || !event.signers.empty()) out.signers = event.signers;
   if (!event.zone.empty()) out.zone = event.zone;
   if (!event.origin_pool.empty()) out.origin_pool = event.origin_pool;
   if (!event.gateway.empty()) out.gateway = event.gateway;

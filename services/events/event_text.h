@@ -10,10 +10,11 @@ namespace api {
 // A printable payload has the encoding "text", any other "base64". `mode` is "signed", "quorum", "query" or
 // "message". A large payload has the encoding "omitted", and its `size` and `root` instead. `zone` is
 // the only zone that gets the event. An event of another pool has `origin_pool`, and the `gateway` that forwarded it.
+// `from_roles` and `from_zone` are from the sender's credential.
 QUORUMOR_JSON_OBJECT(UserEvent, (Text, name), (Text, payload), (Text, payload_encoding), (U64, sequence), (Text, sent),
                      (Integer, ttl_ms), (Text, mode), (Omittable<Texts>, signers), (Omittable<Count>, size),
                      (Omittable<Text>, root), (Omittable<Text>, zone), (Omittable<Text>, origin_pool),
-                     (Omittable<Text>, gateway));
+                     (Omittable<Text>, gateway), (Omittable<Texts>, from_roles), (Omittable<Text>, from_zone));
 }  // namespace api
 
 api::UserEvent user_event_of(const Event& event, const char* mode);

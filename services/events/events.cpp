@@ -152,13 +152,14 @@ constexpr ServiceDeclaration Events::kDeclaration{.name = "events",
                                                   .counters = kEventCounters};
 
 Events::Events(const ServiceHost& host)
-    : gate(host),
-      store(host),
+    : gate(host, host.services.get<Access>()),
+      store(host, gate.access),
       deliveries(host),
       gaps(host, EventCounters(host.own_counters), host.sender, store, deliveries),
       large(host, host.services.get<Payloads>(), store, [this](const EventKey& key) { on_payload(key); }),
       quorum(host, EventCounters(host.own_counters), host.transitions, store, deliveries, gate, large),
-      order(host, deliveries, quorum, gate),
+      cosigned(host, store, deliveries, quorum, gate),
+      order(host, deliveries, quorum, cosigned, gate),
       s_(host),
       budget_(host.quotas.channel_of(kEventBudgets[0])),
       counters_(host.own_counters),

@@ -104,6 +104,7 @@ class Events final : public Service {
   EventGaps gaps;
   LargeEvents large;
   QuorumEvents quorum;
+  CosignedEvents cosigned;
   EventSequencer order;
 
  private:

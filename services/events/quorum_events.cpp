@@ -87,6 +87,7 @@ void QuorumEvents::take(const EventKey& statement) {
     if (gate_.forwarding != nullptr) gate_.forwarding->on_late_statement(statement);
     return deliveries_.add(statement.origin, statement.at);
   }
+  if (gate_.forwarding != nullptr && refused_.contains(content)) gate_.forwarding->on_late_statement(statement);
   const Instant until = held->until - EventStore::kSkew;
   follow_quorum();
   const std::size_t needed = std::max(needed_, assumed_for(until - (held->ends - held->at)));
@@ -127,6 +128,11 @@ std::size_t QuorumEvents::assumed_for(Instant signed_at) const {
   return tolerated_liars(kQuorumMembersMin, given.beta_ppm) + 1;
 }
 
+bool QuorumEvents::is_live(const Open::value_type& statement) const noexcept {
+  const EventKey& key = statement.first.key;
+  return statement.second.until > s_.now && key.at.generation > s_.verdicts.copied_through(key.origin);
+}
+
 // The statements of one content lie together, ordered by signer. Those that need more than `needed_most` are ignored.
 QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t needed_most) const {
   Count out;
@@ -137,8 +143,7 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
   for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
     const EventKey& key = at->first.key;
     const Terms& terms = at->second;
-    if (terms.until <= s_.now || key.at.generation <= s_.verdicts.copied_through(key.origin)) continue;
-    if (terms.needed > needed_most) continue;
+    if (!is_live(*at) || terms.needed > needed_most) continue;
     out.needed = std::max(out.needed, terms.needed);
     if (!out.statements.empty() && out.statements.back().origin == key.origin) {
       if (terms.until > longest) out.statements.back() = key;
@@ -156,6 +161,27 @@ QuorumEvents::Count QuorumEvents::count(const Digest& content, std::size_t neede
   return out;
 }
 
+Event QuorumEvents::notice_of(const Digest& content, const Count& counted) const {
+  const auto signed_at = [this](const EventKey& key) { return store_.find(key)->at; };
+  Event out = store_.notice_of(*std::ranges::min_element(counted.statements, {}, signed_at));
+  std::map<NodeId, Principal> others;
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
+    const EventKey& key = at->first.key;
+    if (!is_live(*at) || others.contains(key.origin)) continue;
+    const Principal& signer = others[key.origin] = gate_.access.principal_of(*store_.origin(key.origin)->credential);
+    if (!gate_.access.counts(out.senders.front(), out.topic) && gate_.access.counts(signer, out.topic))
+      out = store_.notice_of(key);
+  }
+  others.erase(out.id);
+  std::vector<Principal> signers;
+  for (auto& other : others) signers.push_back(std::move(other.second));
+  gate_.access.add_signers(out, std::move(signers));
+  for (const EventKey& key : counted.statements) out.signers.push_back(store_.origin_name(key.origin));
+  if (std::ranges::count(counted.statements, out.id, &EventKey::origin) == 0) out.signers.push_back(out.name);
+  std::sort(out.signers.begin(), out.signers.end());
+  return out;
+}
+
 void QuorumEvents::judge(const Digest& content) {
   if (!transitions_.may_declare()) {
     was_gated_ = true;
@@ -165,25 +191,28 @@ void QuorumEvents::judge(const Digest& content) {
   if (counted.needed > needed_) retire(content);
   while (!counted.is_enough() && counted.needed > needed_) counted = count(content, counted.needed - 1);
   if (!counted.is_enough()) return;
-  const auto held = [this](const EventKey& key) -> const auto& { return store_.origin(key.origin)->events.at(key.at); };
-  const auto is_earlier = [&](const EventKey& a, const EventKey& b) { return held(a).at < held(b).at; };
-  Event out = store_.notice_of(*std::min_element(counted.statements.begin(), counted.statements.end(), is_earlier));
+  Event out = notice_of(content, counted);
   if (!large_.complete(out)) return;
-  WallTime ends;
-  for (const EventKey& key : counted.statements) {
-    out.signers.push_back(store_.origin_name(key.origin));
-    ends = std::max(ends, held(key).ends);
-  }
-  std::sort(out.signers.begin(), out.signers.end());
-  note_delivered(content, ends);
   own_.erase(content);
   std::vector<EventKey> statements;
-  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content;) {
+  for (auto at = open_.lower_bound({content, {}}); at != open_.end() && at->first.content == content; ++at) {
     statements.push_back(at->first.key);
-    deliveries_.add(at->first.key.origin, at->first.key.at);
-    at = open_.erase(at);
   }
-  if (gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, statements);
+  const bool is_first = !refused_.contains(content);
+  if (is_first && gate_.forwarding != nullptr) gate_.forwarding->on_local_event(out, statements);
+  if (!is_own_name(out.topic) && gate_.access.rules().refusing(out)) {
+    refused_.insert(content);
+    if (is_first) gate_.deliver(std::move(out));  // it reports the refusal
+    return;
+  }
+  refused_.erase(content);
+  WallTime ends;
+  for (const EventKey& key : counted.statements) ends = std::max(ends, store_.find(key)->ends);
+  note_delivered(content, ends);
+  for (const EventKey& key : statements) {
+    deliveries_.add(key.origin, key.at);
+    open_.erase({content, key});
+  }
   gate_.deliver(std::move(out));
   ++counters_["events_delivered"];
 }
@@ -236,6 +265,10 @@ void QuorumEvents::on_timer() {
   unwritten_ = std::min(unwritten_, done_.size());
   if (s_.now < look_at_) return;
   look_at_ = s_.now + kLookEvery;
+  std::erase_if(refused_, [this](const Digest& content) {
+    const auto at = open_.lower_bound({content, {}});
+    return at == open_.end() || at->first.content != content;
+  });
   follow_quorum();
   if (transitions_.may_declare() && std::exchange(was_gated_, false)) {
     on_ring();

@@ -17,6 +17,8 @@
 //   change, and kJudgedAgain contents are judged each second because the standing of members changes.
 // * A delivered event absorbs all statements that were signed before the last of its own statements ended. Otherwise
 //   late signers would cause it twice. Statements enter the record of deliveries when they are used or absorbed.
+// * If an [[allow]] rule refuses the event, its statements stay open, so that permitted members can still sign. The
+//   application sees one of those as the sender.
 // * If the event is not delivered when this node's own statement ends, the application gets Event::undeliverable.
 //
 // Bound: statements live in the event store, and this class only indexes them. So each signer has its own share, and
@@ -32,6 +34,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 
 namespace quorumor {
 
@@ -98,6 +101,8 @@ class QuorumEvents {
     bool is_enough() const noexcept { return tally.condemned && tally.counting >= needed && !statements.empty(); }
   };
 
+  bool is_live(const Open::value_type& statement) const noexcept;
+  Event notice_of(const Digest& content, const Count& counted) const;
   void follow_quorum();
   void retire(const Digest& content);
   std::size_t assumed_for(Instant signed_at) const;
@@ -117,6 +122,7 @@ class QuorumEvents {
   Instant member_since_;  // the start of this process, unless it has a stored member list
   Open open_;
   std::map<Digest, Own> own_;  // contents that this process has signed and not delivered yet
+  std::set<Digest> refused_;   // contents of open statements whose quorum a rule has refused
   std::deque<Done> done_;      // oldest first
   std::size_t unwritten_ = 0;  // at the end of done_
   Digest judged_{};            // the last content that was judged again

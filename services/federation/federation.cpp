@@ -14,9 +14,15 @@ NodeId delivery_id(PoolTag pool, const Credential& signer) noexcept {
   return out;
 }
 
-Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large) {
-  const auto& first = *std::ranges::min_element(forwarded.statements, {}, [](const auto& s) { return s.event.at; });
+Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const Payload& large,
+                const std::string& pool, const Access& access) {
+  const auto principal = [&pool](const Credential& of) { return Principal{pool, of.name, of.zone, of.roles}; };
+  const auto& first = *std::ranges::min_element(forwarded.statements, {}, [&](const auto& s) {
+    return std::pair(!access.counts(principal(s.signer), s.event.name), s.event.at);
+  });
   Event out;
+  out.origin_pool = pool;
+  out.senders.push_back(principal(first.signer));
   out.kind = first.event.policy == EventPolicy::question ? Event::Kind::query : Event::Kind::user_event;
   out.id = first.signer.id;
   out.name = first.signer.name;
@@ -33,7 +39,12 @@ Event notice_of(const ForwardedEvent& forwarded, const Envelope& envelope, const
   }
   out.needs_quorum = first.event.policy == EventPolicy::corroborated;
   if (!out.needs_quorum) return out;
-  for (const auto& statement : forwarded.statements) out.signers.push_back(statement.signer.name);
+  std::vector<Principal> others;
+  for (const auto& statement : forwarded.statements) {
+    out.signers.push_back(statement.signer.name);
+    if (&statement != &first) others.push_back(principal(statement.signer));
+  }
+  access.add_signers(out, std::move(others));
   std::ranges::sort(out.signers);
   return out;
 }
@@ -107,8 +118,8 @@ void Federation::on_carrier(const Event& carrier) {
   export_event(*envelope, carrier.large);
   if (!record_delivery(envelope->pool, opened.value())) return void(++counters_["forwarded_copies"]);
   ++counters_["forwarded_delivered"];
-  Event event = notice_of(opened.value(), *envelope, carrier.large);
-  event.origin_pool = pools_.find(envelope->pool)->given.name;
+  Event event =
+      notice_of(opened.value(), *envelope, carrier.large, pools_.find(envelope->pool)->given.name, events_.gate.access);
   event.gateway = carrier.name;
   if (is_query && (!open_query(event, *s_.self) || !event.zone.empty())) return;
   events_.gate.deliver(std::move(event));

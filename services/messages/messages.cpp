@@ -73,7 +73,7 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   Payload payload;
   if (letter.type == Letter::Type::small) {
     payload = make_payload(letter.payload);
-  } else if (admits(letter.name) || letter.name == kForwardedAnswerName) {
+  } else if (admits(from, letter.name) || letter.name == kForwardedAnswerName) {
     const Instant until = s_.now + kFetchFor;
     payload = payloads_.fetch(letter.manifest, {from.id(), from.id(), until});
     if (!payload) {
@@ -86,8 +86,10 @@ Letter::Status Messages::receive(const Member& from, const Letter& letter) {
   return slot.status;
 }
 
-bool Messages::admits(std::string_view name) const noexcept {
-  return !is_own_name(name) && gate_.rules.rule_of(name) == EventRules::Rule::any_member;
+// The gate's answer in advance, so that no payload is fetched in vain.
+bool Messages::admits(const Member& from, std::string_view name) const {
+  return !is_own_name(name) && gate_.rules.rule_of(name) == EventRules::Rule::any_member &&
+         !gate_.access.clearance_of(from).refusing(AllowKind::message, name);
 }
 
 Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
@@ -101,6 +103,7 @@ Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::st
   event.kind = kMessageNotice;
   event.id = from.id();
   event.name = reported_name(from);
+  event.senders.push_back(gate_.access.principal_of(from));
   event.generation = id.generation;
   event.sequence = Sequence{id.number};
   event.sent_at = s_.wall_now();
@@ -112,8 +115,7 @@ Letter::Status Messages::deliver(const Member& from, const LetterId& id, std::st
   } else {
     event.payload = to_vector(bytes_of(payload));
   }
-  gate_.deliver(std::move(event));  // it counts refusals
-  if (!admits(name)) return Letter::Status::refused;
+  if (!gate_.deliver(std::move(event))) return Letter::Status::refused;
   ++counters_["direct_messages_delivered"];
   return Letter::Status::delivered;
 }

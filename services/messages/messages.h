@@ -119,7 +119,7 @@ class Messages final : public Service {
   // messages.cpp
   bool send_letter(Member& to, Bytes letter, const std::optional<Endpoint>& at = std::nullopt);
   Letter::Status receive(const Member& from, const Letter& letter);
-  bool admits(std::string_view name) const noexcept;
+  bool admits(const Member& from, std::string_view name) const;
   Letter::Status deliver(const Member& from, const LetterId& id, std::string_view name, const Payload& payload,
                          const Manifest& manifest);
   void on_payload(const Manifest& manifest, const Payload& payload);

@@ -23,7 +23,8 @@ struct HandlerInput {
   std::vector<std::string>& environment;  // "NAME=VALUE"
   std::string& input;
 };
-// QUORUMOR_FROM, QUORUMOR_FROM_ID and QUORUMOR_PAYLOAD_SIZE, and the event's payload as standard input.
+const Principal& sender_of(const Event& event) noexcept;  // all empty if the event has none
+// QUORUMOR_FROM with _ID, _ROLES and _ZONE, QUORUMOR_PAYLOAD_SIZE, and the event's payload as standard input.
 void add_sender(const Event& event, const HandlerInput& out);
 
 // A word in a handler's `on`.

@@ -15,6 +15,7 @@ Renewals::Renewals(const ServiceHost& host)
       file_(host, host.own_slot, {.is_awaited = false, .delay = kWritePause}),
       sender_(host.sender),
       counters_(host.own_counters) {
+  host.services.get<Access>().set_renewals(*this);
   const auto stored = decode_renewals(host.own_file);
   if (!stored || stored->cluster != s_.authorities.term_id()) return;
   for (const Bytes record : stored->credentials) {
@@ -44,6 +45,11 @@ void Renewals::put(const Credential& credential, Bytes record) {
   eager_rounds_ = kEagerRounds;
   round_at_ = std::min(round_at_, s_.now + kEagerPause / 4);
   file_.mark_changed();
+}
+
+Bytes Renewals::find_newer(const NodeId& id, Serial serial) const {
+  const RenewalStore::Entry* const entry = store_.find(id);
+  return entry != nullptr && entry->serial > serial ? Bytes(entry->record) : Bytes();
 }
 
 void Renewals::take_verified(std::span<const Bytes> credentials) {

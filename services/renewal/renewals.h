@@ -15,13 +15,14 @@
 #include "base/gcra.h"
 #include "membership/parts/durable_file.h"
 #include "membership/parts/service.h"
+#include "services/access/access.h"
 #include "services/renewal/renewal_store.h"
 
 #include <map>
 
 namespace quorumor {
 
-class Renewals final : public Service {
+class Renewals final : public Service, private HeldRenewals {
  public:
   static constexpr Duration kQuietPause = 30s;
   static constexpr Duration kEagerPause = 1s;
@@ -54,7 +55,7 @@ class Renewals final : public Service {
   void take_verified(std::span<const Bytes> credentials);
   const RenewalStore& store() const noexcept { return store_; }
   // Rises with each credential that is taken.
-  std::uint64_t version() const noexcept { return version_; }
+  std::uint64_t version() const noexcept override { return version_; }
   void count(Counter counter) noexcept { ++counters_[counter]; }
 
   MessageResult on_message(Member& sender, const Endpoint& from, const Message& message) override;
@@ -69,6 +70,8 @@ class Renewals final : public Service {
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesTable, ReadsContacts,
                                 ReadsVerdicts, UsesQuotas, UsesSampler, UsesOutputs, UsesServices>;
+  Bytes find_newer(const NodeId& id, Serial serial) const override;
+
   struct Peer {
     Gcra asks, answers;
   };

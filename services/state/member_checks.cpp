@@ -13,7 +13,7 @@ bool has_failed_or_gone(const Member& member) noexcept {
 
 }  // namespace
 
-CheckResults MemberChecks::results(const Member& member) const {
+CheckResults MemberChecks::signed_results(const Member& member) const {
   const StateStore::Held* const held = store_.find(member.id());
   if (held == nullptr || member.superseded) return {};
   CheckResults results = decode_check_results(bytes_of(held->image.checks())).value_or(CheckResults{});
@@ -22,6 +22,26 @@ CheckResults MemberChecks::results(const Member& member) const {
     for (auto& result : results) result.second = false;
   }
   return results;
+}
+
+CheckResults MemberChecks::results(const Member& member) const {
+  CheckResults out = signed_results(member);
+  if (out.empty()) return out;
+  const Clearance clearance = access_.clearance_of(member);
+  std::erase_if(out,
+                [&](const auto& result) { return clearance.refusing(AllowKind::check, result.first).has_value(); });
+  return out;
+}
+
+void MemberChecks::note_refusals(const Member& member) {
+  if (access_.rules().empty()) return;
+  const Clearance clearance = access_.clearance_of(member);
+  for (const auto& result : signed_results(member)) {
+    if (const auto rule = clearance.refusing(AllowKind::check, result.first)) {
+      access_.note_refusal(member.id(), std::string(member.credential->credential.name),
+                           {AllowKind::check, result.first, false}, *rule);
+    }
+  }
 }
 
 void MemberChecks::touch(const NodeId& id) {
@@ -70,6 +90,7 @@ void MemberChecks::report(const Member& member, CheckResults now) {
 void MemberChecks::output(const Member& member, std::string name, CheckResults results) {
   Event event;
   event.kind = kChecksNotice;
+  event.senders.push_back(access_.principal_of(member));
   event.id = member.id();
   event.name = std::move(name);
   if (member.core) event.generation = member.core->core.at.generation;

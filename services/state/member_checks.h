@@ -6,7 +6,8 @@
 //    failed nor gone. Otherwise it is failing, so no result outlives the process that can correct it.
 //  * No notice says "passing" before this node has met the member, which may be long dead. The notice waits instead of
 //    saying "failing", so that a restart of this node drains no backend.
-//  * A superseded member has no results, and neither has a member whose results are malformed.
+//  * A superseded member has no results, and neither has a member whose results are malformed. A check that an
+//    [[allow]] rule refuses has none either.
 //  * The end of a member's results is reported under its name. If another holder of the name has results, the end is
 //    reported under the id, and those results are reported again.
 //
@@ -21,22 +22,26 @@ namespace quorumor {
 
 class MemberChecks {
  public:
-  MemberChecks(const ServiceHost& host, const StateStore& store) : s_(host), store_(store) {}
+  MemberChecks(const ServiceHost& host, const StateStore& store)
+      : s_(host), store_(store), access_(host.services.get<Access>()) {}
 
   CheckResults results(const Member& member) const;
   // The member or its state may have changed. The notice follows at the end of the call.
   void touch(const NodeId& id);
+  void note_refusals(const Member& member);  // its results have changed
   void on_erase(const Member& member) { report(member, {}); }
   // No hook tells of a first meeting, so the timer looks for it.
   void on_timer();
   void on_call_end();
 
  private:
+  CheckResults signed_results(const Member& member) const;
   void report(const Member& member, CheckResults now);
   void output(const Member& member, std::string name, CheckResults results);
 
   Needs<ReadsTable, UsesOutputs> s_;
   const StateStore& store_;
+  Access& access_;
   std::map<NodeId, CheckResults> reported_;  // none is empty
   std::set<NodeId> touched_;
   std::set<NodeId> unmet_;  // their notices wait

@@ -29,6 +29,7 @@ MemberStates::MemberStates(const ServiceHost& host)
     : s_(host),
       budget_(host.quotas.channel_of(kStateBudgets[0])),
       broadcast_(host.services.get<Broadcast>()),
+      access_(host.services.get<Access>()),
       store_(host),
       own_(host, store_),
       server_(host, store_),
@@ -80,8 +81,10 @@ std::vector<StateView> MemberStates::views(std::string_view member, std::string_
     const bool is_wanted = by_id != nullptr ? by_id == &owner : member.empty() || member == name;
     if (!is_wanted || owner.superseded) return;
     StateView view{owner.id(), std::string(name), generation, version};
+    const Clearance clearance = access_.clearance_of(owner);
     for (const auto& entry : image.entries()) {
-      if (entry->value && entry->key.starts_with(prefix)) view.values.emplace(entry->key, entry->value);
+      if (!entry->value || !entry->key.starts_with(prefix)) continue;
+      if (!clearance.refusing(AllowKind::state, entry->key)) view.values.emplace(entry->key, entry->value);
     }
     if (!view.values.empty()) views.push_back(std::move(view));
   };
@@ -133,7 +136,22 @@ void MemberStates::publish() {
   checks_.touch(s_.id());
 }
 
-void MemberStates::on_call_end() { checks_.on_call_end(); }
+void MemberStates::on_call_end() {
+  if (const Access::Version version = access_.version(); version != reviewed_) {
+    reviewed_ = version;
+    for (const Member* const member : s_.table.all()) review(*member);
+  }
+  checks_.on_call_end();
+}
+
+void MemberStates::review(const Member& owner) {
+  checks_.touch(owner.id());
+  if (&owner == s_.self) {
+    store_.review(owner, own_.version(), own_.image());
+  } else if (const StateStore::Held* const held = store_.find(owner.id())) {
+    store_.review(owner, held->head.version, held->image);
+  }
+}
 
 void MemberStates::hand_over(Heirs heirs) {
   for (const Member* const heir : heirs) handover_.offer(*heir);
@@ -199,12 +217,15 @@ IntakeResult MemberStates::take_rumor(const SignedHead& head, Bytes delta, const
 // `rumor_from`: the member whose rumor has led here. Without one, the head is not passed on.
 StateStore::Applied MemberStates::apply(const SignedHead& head, Bytes delta, std::optional<NodeId> rumor_from) {
   std::size_t changed_bytes = 0;
+  const StateStore::Held* const before = store_.find(head.head.owner);
+  const Payload checks_before = before != nullptr ? before->image.checks() : nullptr;
   const StateStore::Applied applied = store_.apply(head, delta, changed_bytes);
   if (applied != StateStore::Applied::yes) return applied;
   pulls_.on_applied(head.head.owner);
   checks_.touch(head.head.owner);
-  if (!rumor_from) return applied;
   const Member& owner = *s_.table.find(head.head.owner);
+  if (!equal(bytes_of(checks_before), bytes_of(store_.find(owner.id())->image.checks()))) checks_.note_refusals(owner);
+  if (!rumor_from) return applied;
   for (std::uint32_t paid = 1; paid < budgets::state_head_cost(changed_bytes); ++paid) {
     if (s_.quotas.allows(s_.now, owner, budget_)) s_.quotas.take(s_.now, owner, budget_);
   }
@@ -284,7 +305,7 @@ void MemberStates::on_probe_acked(const Member& member, Epoch /*under*/) {
 void MemberStates::check_owner(const Member& owner) {
   const bool was_held = store_.find(owner.id()) != nullptr;
   store_.check(owner);
-  checks_.touch(owner.id());
+  review(owner);
   pulls_.check(owner);
   if (was_held && store_.find(owner.id()) == nullptr) broadcast_.withdraw(owner.id(), kStateRumor);
 }
@@ -315,12 +336,12 @@ void MemberStates::on_erase(const Member& member) {
 }
 
 void MemberStates::on_name(const Member& member) {
-  checks_.touch(member.id());
   if (&member == s_.self) {
     if (has_started_) store_.report_name(member, own_.version(), own_.image());
   } else if (const StateStore::Held* const held = store_.find(member.id())) {
     store_.report_name(member, held->head.version, held->image);
   }
+  review(member);
 }
 
 void MemberStates::on_effect(const Effect& effect) {

@@ -75,11 +75,13 @@ class MemberStates final : public Service {
   void publish();
   void end_changes();
   void check_owner(const Member& owner);
+  void review(const Member& owner);
   void end_answer(const NodeId& peer, bool is_complete = false);
 
   Needs<ReadsClock, ReadsSelf, ReadsTable, ReadsLeaving, UsesQuotas, UsesOutputs> s_;
   Channel budget_;
   Broadcast& broadcast_;
+  const Access& access_;
   StateStore store_;
   OwnState own_;
   StateServer server_;
@@ -94,7 +96,8 @@ class MemberStates final : public Service {
     std::uint64_t version;  // of the image that has the change
   };
   std::vector<OpenChange> open_changes_;  // they wait for the disk
-  bool has_started_ = false;              // this node's own keys have been reported
+  Access::Version reviewed_{};
+  bool has_started_ = false;  // this node's own keys have been reported
 };
 
 }  // namespace quorumor

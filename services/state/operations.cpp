@@ -109,6 +109,7 @@ Event state_key_event(const Event& notice, const StateChange& change) {
   out.kind = kStateNotice;
   out.id = notice.id;
   out.name = notice.name;
+  out.senders = notice.senders;
   out.topic = change.key;
   out.large = change.value;
   return out;

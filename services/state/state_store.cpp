@@ -135,19 +135,20 @@ void StateStore::drop(const Member& owner) {
   if (!gone) return;
   changed_at_[StateBuckets::of(owner.id())] = s_.now;
   report(owner, gone.mapped().head.version, gone.mapped().image.changes_to({}));
+  reported_under_.erase(owner.id());
 }
 
-void StateStore::report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const {
+void StateStore::report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) {
   if (!owner.superseded) report_under_name(owner, version, std::move(changes));
 }
 
-void StateStore::report_name(const Member& owner, std::uint64_t version, const StateImage& image) const {
+void StateStore::report_name(const Member& owner, std::uint64_t version, const StateImage& image) {
   report_under_name(owner, version, owner.superseded ? image.changes_to({}) : StateImage{}.changes_to(image));
 }
 
 // Under a shared secret a name can have two holders. A key that the other one has must not vanish from the name. So its
 // deletion is reported under the owner's id, and the other's value is reported again.
-void StateStore::report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const {
+void StateStore::report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) {
   const std::string name(owner.credential->credential.name);
   for (const Member* const other : s_.table.namesakes(owner)) {
     const Held* const held = other != &owner && !other->superseded ? find(other->id()) : nullptr;
@@ -168,9 +169,38 @@ void StateStore::report_under_name(const Member& owner, std::uint64_t version, s
 }
 
 void StateStore::output(const Member& owner, std::string name, std::uint64_t version,
-                        std::vector<StateChange> changes) const {
+                        std::vector<StateChange> changes) {
+  if (changes.empty()) return;
+  auto known = reported_under_.find(owner.id());
+  if (known == reported_under_.end()) known = reported_under_.emplace(owner.id(), access_.clearance_of(owner)).first;
+  std::erase_if(changes, [&](const StateChange& change) {
+    const auto rule = known->second.refusing(AllowKind::state, change.key);
+    if (rule && change.value) access_.note_refusal(owner.id(), name, {AllowKind::state, change.key}, *rule);
+    return rule.has_value();
+  });
+  push(owner, std::move(name), version, std::move(changes));
+}
+
+void StateStore::review(const Member& owner, std::uint64_t version, const StateImage& image) {
+  const auto known = reported_under_.find(owner.id());
+  if (known == reported_under_.end()) return;
+  const Clearance before = std::exchange(known->second, access_.clearance_of(owner));
+  if (before == known->second || owner.superseded) return;
+  std::vector<StateChange> changes;
+  for (StateChange& change : StateImage{}.changes_to(image)) {
+    const bool is_refused = known->second.refusing(AllowKind::state, change.key).has_value();
+    if (is_refused == before.refusing(AllowKind::state, change.key).has_value()) continue;
+    if (is_refused) change.value = nullptr;
+    changes.push_back(std::move(change));
+  }
+  push(owner, std::string(owner.credential->credential.name), version, std::move(changes));
+}
+
+void StateStore::push(const Member& owner, std::string name, std::uint64_t version,
+                      std::vector<StateChange> changes) const {
   if (changes.empty()) return;
   Event event;
+  event.senders.push_back(access_.principal_of(owner));
   event.kind = kStateNotice;
   event.id = owner.id();
   event.name = std::move(name);

@@ -7,10 +7,12 @@
 //  * A state changes only when a delta leads to the signed root.
 //  * Of a state above `state_max` only the head is held, so that summaries agree and nobody sends it again.
 //  * The state of a superseded member (membership/parts/names.h) is held and served, but not reported.
+//    So are keys that an [[allow]] rule refuses.
 //
 // Bound: one state of `state_max` bytes, kStateKeysMax keys and kStateTombstonesMax tombstones for each member.
 #pragma once
 
+#include "services/access/access.h"
 #include "services/state/state_limits.h"
 #include "services/state/state_wire.h"
 
@@ -36,7 +38,8 @@ class StateStore {
   };
   enum class Applied : std::uint8_t { yes, lacks_delta, mismatch };
 
-  explicit StateStore(const ServiceHost& host) : s_(host), counters_(host.own_counters) {}
+  explicit StateStore(const ServiceHost& host)
+      : s_(host), counters_(host.own_counters), access_(host.services.get<Access>()) {}
 
   const std::map<NodeId, Held>& all() const noexcept { return held_; }
   const Held* find(const NodeId& owner) const noexcept;
@@ -62,20 +65,25 @@ class StateStore {
   void check(const Member& owner);
   void drop(const Member& owner);
   // Outputs Event::state_changed, unless there are no changes or the owner is superseded.
-  void report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const;
+  void report(const Member& owner, std::uint64_t version, std::vector<StateChange> changes);
   // The owner has gained or lost its name: reports all keys of its state as set, or as deleted.
-  void report_name(const Member& owner, std::uint64_t version, const StateImage& image) const;
+  void report_name(const Member& owner, std::uint64_t version, const StateImage& image);
+  // The owner's clearance may have changed: reports the keys that it has gained as set, and the lost ones as deleted.
+  void review(const Member& owner, std::uint64_t version, const StateImage& image);
 
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsConfig, ReadsCluster, ReadsSelf, ReadsTable, ReadsRing, ReadsVerdicts,
                                 ReadsAblation, UsesCounters, UsesOldKey, UsesOutputs>;
 
   void put(Held held);
-  void report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes) const;
-  void output(const Member& owner, std::string name, std::uint64_t version, std::vector<StateChange> changes) const;
+  void report_under_name(const Member& owner, std::uint64_t version, std::vector<StateChange> changes);
+  void output(const Member& owner, std::string name, std::uint64_t version, std::vector<StateChange> changes);
+  void push(const Member& owner, std::string name, std::uint64_t version, std::vector<StateChange> changes) const;
 
   Needs s_;
   StateCounters counters_;
+  Access& access_;
+  std::map<NodeId, Clearance> reported_under_;  // of each owner of which something was reported
   std::map<NodeId, Held> held_;
   std::array<std::optional<Instant>, StateBuckets::kCount> changed_at_{};
 };

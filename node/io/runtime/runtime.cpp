@@ -122,6 +122,7 @@ Fallible<void> Runtime::open(const RuntimeOptions& options, Boot& booted) {
   booted.core.advertise = advertised_;
   booted.core.networks = options.networks;
   booted.core.event_rules = options.events;
+  booted.core.allow_rules = options.allow;
   booted.core.system_of = options.system_of;
   // The seed determines the first session key. Each move of `booted` has left a copy of the earlier one in memory.
   const MutableBytes seed = booted.core.entropy;

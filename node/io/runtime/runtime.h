@@ -49,6 +49,7 @@ struct RuntimeOptions {
   Config config;
   PassphraseSource passphrase;  // for a sealed directory
   EventRules events;
+  AllowRules allow;
   Tags tags;              // under the changes that are kept in the directory (own_tags.h)
   std::string release{};  // stated to other members; empty: the library's version
 

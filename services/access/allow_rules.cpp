@@ -1,0 +1,228 @@
+#include "services/access/allow_rules.h"
+
+#include "base/names.h"
+#include "base/text.h"
+#include "base/typed_text.h"
+#include "crypto/identity/invitation.h"
+#include "wire/event_names.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace quorumor {
+namespace {
+
+constexpr std::array<std::string_view, 5> kAllowKindWords{"user", "query", "message", "state", "check"};
+constexpr std::array<std::string_view, 3> kAllowFieldWords{"role", "zone", "name"};
+constexpr std::size_t kAllowPrefixMax = 256;
+
+Failure refuse_allow_word(std::string_view word, std::string_view advice) {
+  return misuse("'" + one_line(std::string(word.substr(0, kNameMax))) + "': " + std::string(advice));
+}
+
+bool is_allow_name(AllowKind kind, std::string_view name) noexcept {
+  if (kind == AllowKind::check) return is_valid_name(name);
+  if (kind != AllowKind::state) return is_event_name(name);
+  const auto is_plain = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '\x7f' && c != '*'; };
+  return !name.empty() && name.size() <= kAllowPrefixMax && std::ranges::all_of(name, is_plain);
+}
+
+}  // namespace
+
+bool AllowTarget::matches(AllowKind of, std::string_view given) const noexcept {
+  if (of != kind) return false;
+  if (is_prefix) given = given.substr(0, name.size());
+  if (kind == AllowKind::state) return given == name;
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
+  return std::ranges::equal(given, name, {}, lower, lower);
+}
+
+bool AllowTarget::covers(const AllowTarget& other) const noexcept {
+  return (is_prefix || !other.is_prefix) && matches(other.kind, other.name);
+}
+
+std::string AllowTarget::text() const {
+  const std::string word(kAllowKindWords.at(static_cast<std::size_t>(kind)));
+  return name.empty() ? word : word + ":" + name + (is_prefix && kind != AllowKind::state ? "*" : "");
+}
+
+Fallible<std::vector<AllowTarget>> parse_allow_targets(std::string_view text) {
+  std::vector<AllowTarget> out;
+  const std::size_t colon = text.find(':');
+  const std::string word = word_from(text.substr(0, colon));
+  for (std::size_t i = 0; i < kAllowKindWords.size(); ++i) {
+    if (word == kAllowKindWords.at(i) || trim(text) == "*") out.push_back({static_cast<AllowKind>(i)});
+  }
+  if (out.empty())
+    return refuse_allow_word(text, "write user, query, message, state or check, with :NAME or not, or *");
+  if (colon == std::string_view::npos) return out;
+  AllowTarget& target = out.front();
+  std::string_view name = trim(text.substr(colon + 1));
+  if (name == "*") return out;
+  target.is_prefix = name.ends_with('*') || target.kind == AllowKind::state;
+  if (name.ends_with('*')) name.remove_suffix(1);
+  target.name = target.kind == AllowKind::check ? lower_case(name) : std::string(name);
+  if (is_allow_name(target.kind, target.name)) return out;
+  return refuse_allow_word(text, "after the colon, write one name, or the beginning of names and *");
+}
+
+bool AllowTerm::matches(const Principal& member) const noexcept {
+  if (pool != member.pool) return false;
+  if (field == Field::role) return std::ranges::find(member.roles, value) != member.roles.end();
+  if (field == Field::zone) return member.zone == value;
+  return !member.name.empty() && matches_pattern(value, member.name);
+}
+
+Fallible<AllowTerm> parse_allow_term(std::string_view text) {
+  constexpr std::string_view kForm = "write role:ROLE, zone:ZONE or name:PATTERN; name:* is every member";
+  const std::size_t colon = text.find(':');
+  if (colon == std::string_view::npos) return refuse_allow_word(text, kForm);
+  AllowTerm out;
+  std::string word = word_from(text.substr(0, colon));
+  if (const std::size_t slash = word.find('/'); slash != std::string::npos) {
+    out.pool = word_from(word.substr(0, slash));
+    word = word_from(word.substr(slash + 1));
+    if (!is_valid_name(out.pool)) return refuse_allow_word(text, "before the slash, write the name of an [[accept]]");
+  }
+  const auto* const field = std::ranges::find(kAllowFieldWords, word);
+  if (field == kAllowFieldWords.end()) return refuse_allow_word(text, kForm);
+  out.field = static_cast<AllowTerm::Field>(field - kAllowFieldWords.begin());
+  out.value = word_from(text.substr(colon + 1));
+  const bool is_name = out.field == AllowTerm::Field::name;
+  if (is_name ? is_valid_pattern(out.value) || is_valid_member_name(out.value) : is_valid_name(out.value)) return out;
+  return refuse_allow_word(text, is_name ? "a pattern has a-z, 0-9, '.', '_', '-' and '*'"
+                                         : "write one name of a-z, 0-9, '.', '_' and '-'");
+}
+
+Fallible<AllowRule> AllowRule::parse(AllowText text) {
+  if (text.on.empty()) return misuse("`on` is empty; write what the rule is for, such as \"user:deploy\"");
+  if (std::max(text.on.size(), text.from.size()) > kListMax) {
+    return misuse("`on` and `from` take " + std::to_string(kListMax) + " entries at most; use patterns or roles");
+  }
+  AllowRule out;
+  for (const std::string& word : text.on) {
+    BOOST_OUTCOME_TRY(const auto targets, parse_allow_targets(word));
+    out.on.insert(out.on.end(), targets.begin(), targets.end());
+  }
+  for (const std::string& word : text.from) {
+    BOOST_OUTCOME_TRY(auto term, parse_allow_term(word));
+    out.from.push_back(std::move(term));
+  }
+  if (text.signers < 1 || text.signers > kSignersMax) {
+    return misuse("`signers` takes a number from 1 to " + std::to_string(kSignersMax));
+  }
+  // An invitation gives its thief any number of names in a zone, and never a role.
+  const auto is_own_role = [](const AllowTerm& t) { return t.field == AllowTerm::Field::role && t.pool.empty(); };
+  const auto is_event = [](const AllowTarget& t) { return t.kind == AllowKind::user; };
+  if (text.signers > 1 && !(std::ranges::all_of(out.on, is_event) && std::ranges::all_of(out.from, is_own_role))) {
+    return misuse("with `signers`, write only `user` in `on`, and only role: terms without a pool in `from`");
+  }
+  out.text = std::move(text);
+  return out;
+}
+
+bool AllowRule::admits(const Principal& member) const noexcept {
+  return std::ranges::any_of(from, [&](const AllowTerm& term) { return term.matches(member); });
+}
+
+Fallible<AllowRules> AllowRules::parse(std::span<const AllowText> texts) {
+  if (texts.size() > kMost) return misuse("too many [[allow]] rules; write " + std::to_string(kMost) + " at most");
+  AllowRules out;
+  std::vector<AllowRule> rules;
+  for (const AllowText& text : texts) {
+    auto rule = AllowRule::parse(text);
+    if (!rule) return misuse(allow_rule_name(rules.size()) + ": " + rule.error().message);
+    rules.push_back(std::move(rule.value()));
+    if (text.signers > 1) out.has_signers_ = true;
+  }
+  if (!rules.empty()) out.rules_ = std::make_shared<const std::vector<AllowRule>>(std::move(rules));
+  return out;
+}
+
+std::span<const AllowRule> AllowRules::all() const noexcept {
+  return rules_ ? std::span<const AllowRule>(*rules_) : std::span<const AllowRule>();
+}
+
+std::optional<std::size_t> AllowRules::find(AllowKind kind, std::string_view name) const noexcept {
+  const auto matches = [&](const AllowTarget& target) { return target.matches(kind, name); };
+  for (std::size_t i = 0; i < all().size(); ++i) {
+    if (std::ranges::any_of(all()[i].on, matches)) return i;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::size_t> AllowRules::refusing(AllowKind kind, std::string_view name,
+                                                std::span<const Principal> senders) const noexcept {
+  const auto index = find(kind, name);
+  if (!index) return std::nullopt;
+  const AllowRule& rule = all()[*index];
+  const auto admitted = std::ranges::count_if(senders, [&](const Principal& one) { return rule.admits(one); });
+  return std::cmp_less(admitted, rule.text.signers) ? index : std::nullopt;
+}
+
+std::optional<std::size_t> AllowRules::refusing(const Event& event) const noexcept {
+  return refusing(allow_kind_of(event), event.topic, event.senders);
+}
+
+// Two targets overlap only if one covers the other.
+AllowRules::Reach AllowRules::reach(const AllowTarget& wanted, const Principal& member) const {
+  Reach out;
+  std::vector<const AllowTarget*> earlier;
+  for (std::size_t i = 0; i < all().size(); ++i) {
+    const AllowRule& rule = all()[i];
+    for (const AllowTarget& target : rule.on) {
+      const bool is_last = target.covers(wanted);
+      const auto hides = [&](const AllowTarget* one) { return one->covers(target); };
+      if (!is_last && (!wanted.covers(target) || std::ranges::any_of(earlier, hides))) continue;
+      const std::size_t signers = rule.admits(member) ? rule.text.signers : 0;
+      if (out.signers == 0 || (signers > 0 && signers < out.signers)) out = {signers, i};
+      if (is_last) return out;
+      earlier.push_back(&target);
+    }
+  }
+  return {1, std::nullopt};
+}
+
+std::vector<std::string> AllowRules::hidden() const {
+  const auto first_covering = [this](const AllowTarget& target) {
+    const auto covers = [&](const AllowTarget& one) { return one.covers(target); };
+    const auto rule =
+        std::ranges::find_if(all(), [&](const AllowRule& r) { return std::ranges::any_of(r.on, covers); });
+    return static_cast<std::size_t>(rule - all().begin());
+  };
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < all().size(); ++i) {
+    for (const std::string& word : all()[i].text.on) {
+      const auto targets = parse_allow_targets(word);
+      std::size_t last = 0;
+      for (const AllowTarget& target : targets.value()) last = std::max(last, first_covering(target));
+      if (last == i) continue;
+      out.push_back(allow_rule_name(i) + " never decides '" + std::string(trim(word)) + "', because rule " +
+                    std::to_string(last + 1) + " matches first; move it above that rule");
+    }
+  }
+  return out;
+}
+
+bool operator==(const AllowRules& a, const AllowRules& b) noexcept {
+  return a.rules_ == b.rules_ || std::ranges::equal(a.all(), b.all(), {}, &AllowRule::text, &AllowRule::text);
+}
+
+AllowKind allow_kind_of(const Event& event) noexcept {
+  if (event.kind == Event::Kind::user_event) return AllowKind::user;
+  return event.kind == Event::Kind::query ? AllowKind::query : AllowKind::message;
+}
+
+std::string allow_rule_name(std::size_t index) { return "[[allow]] rule " + std::to_string(index + 1); }
+
+Clearance::Clearance(AllowRules rules, const Principal& member) : rules_(std::move(rules)) {
+  for (std::size_t i = 0; i < rules_.all().size(); ++i) admitting_[i] = rules_.all()[i].admits(member);
+}
+
+std::optional<std::size_t> Clearance::refusing(AllowKind kind, std::string_view name) const noexcept {
+  const auto index = rules_.find(kind, name);
+  return index && !admitting_[*index] ? index : std::nullopt;
+}
+
+}  // namespace quorumor

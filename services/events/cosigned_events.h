@@ -1,0 +1,42 @@
+// Events whose [[allow]] rule has `signers` above 1. The application gets such an event once, when that many permitted
+// members have live events with the same name and payload.
+//
+// The count is read from the event store. A waiting event is not recorded as delivered, so a sync brings it again after
+// a restart. This class holds nothing, and members that the rule does not admit cannot fill or reset the count. An
+// evicted or superseded member does not count.
+// A delivery enters the record of quorum events (quorum_events.h), and absorbs equal events in the same way.
+//
+// Cost: each event of a permitted member causes one pass over the events of the permitted members.
+#pragma once
+
+#include "services/events/quorum_events.h"
+
+namespace quorumor {
+
+class CosignedEvents {
+ public:
+  using Needs = quorumor::Needs<ReadsClock, ReadsTable, ReadsVerdicts, UsesOutputs>;
+
+  CosignedEvents(const Needs& needs, const EventStore& store, Deliveries& deliveries, QuorumEvents& quorum,
+                 EventGate& gate)
+      : s_(needs), store_(store), deliveries_(deliveries), quorum_(quorum), gate_(gate) {}
+
+  // False if the gate can decide alone.
+  bool needs_others(const Event& event) const noexcept;
+  // Delivers the event if it completes its count. Requires: needs_others.
+  void take(Event event);
+
+ private:
+  // Adds the origin's live events with this content that no delivery has used or absorbed. False if it has none.
+  bool find_statements(const NodeId& origin, const EventHeader& like, const Digest& content,
+                       std::vector<EventKey>& out) const;
+  void report_wait(const Event& event, std::size_t found, std::size_t rule) const;
+
+  Needs s_;
+  const EventStore& store_;
+  Deliveries& deliveries_;
+  QuorumEvents& quorum_;
+  EventGate& gate_;
+};
+
+}  // namespace quorumor

@@ -1,0 +1,237 @@
+// [[allow]] rules in a simulated cluster.
+#include "services/access/access.h"
+
+#include "services/renewal/commands.h"
+#include "services/state/operations.h"
+#include "support/labs/support.h"
+
+#include <map>
+#include <random>
+#include <set>
+
+using namespace quorumor;
+using namespace quorumor::test;
+
+namespace {
+
+struct AccessLab {
+  using Index = sim::World::Index;
+  using Names = std::vector<std::string>;
+  static constexpr Index kKeymaster = 0, kRuled = 1, kRunner = 2, kOps1 = 3, kOps2 = 4, kOps3 = 5, kSize = 6;
+
+  explicit AccessLab(const std::vector<AllowText>& texts, std::uint64_t seed = 72)
+      : world(seed), rules(AllowRules::parse(texts).value()) {
+    world.set_edit_options([this](Index node, CoreOptions& options) {
+      if (node == kRuled) options.allow_rules = rules;
+    });
+    ClusterParameters parameters = world.parameters();
+    parameters.features = initial_features(3);
+    world.set_parameters(parameters);
+    world.add(spec("k1"));
+    for (const char* const name : {"ruled", "runner-1", "ops-1", "ops-2", "ops-3"}) {
+      sim::NodeSpec one = spec(name, {kKeymaster});
+      if (one.name.starts_with("ops")) one.roles = {"ops"};
+      world.add(one);
+    }
+    world.start(kKeymaster, true);
+    world.run_for(100ms);
+    for (Index i = 1; i < kSize; ++i) world.start(i);
+    REQUIRE(world.run_until([this] { return world.all_alive(); }, 30s));
+    world.run_for(30s);
+  }
+
+  void change_rules(const std::vector<AllowText>& texts) {
+    rules = AllowRules::parse(texts).value();
+    world.act(kRuled, [&](NodeCore& core) { return core.call(world.now(), SetAllowRules{rules}); });
+  }
+  void send(Index from, const std::string& name, const std::string& payload = "v1", bool needs_quorum = false) {
+    REQUIRE(!world.broadcast(from, name, payload, 5min, needs_quorum));
+    world.run_for(4s);
+  }
+  void restart() {
+    world.run_for(60s);  // the record of deliveries reaches the disk
+    world.restart(kRuled);
+    world.run_for(20s);
+  }
+  // Only the ruled node needs to hear of it: a thief would ignore it.
+  void take_roles(Index node) {
+    Credential credential = world.credential(node).credential;
+    credential.serial = Serial{2};
+    credential.roles.clear();
+    const SignedCredential issued = issue_credential(world.authority(), world.cluster(), credential);
+    const ByteVector record = join_record(issued.content, issued.signature);
+    const std::vector<Bytes> records{record};
+    world.act(kRuled, [&](NodeCore& core) { return core.call(world.now(), TakeRenewals{records}); });
+  }
+  void publish(Index node) {
+    const ChangeState change{
+        {{"service/web", make_payload(std::string("80"))}, {"note", make_payload(std::string("x"))}}};
+    world.act(node, [&](NodeCore& core) { return core.call(world.now(), change).value(); });
+    world.act(node, [&](NodeCore& core) { return core.call(world.now(), SetChecks{{{"web", true}}}).value(); });
+    world.run_for(5s);
+  }
+
+  std::vector<Event> heard(Index node, Event::Kind kind = Event::Kind::user_event) const {
+    std::vector<Event> out;
+    for (const sim::Recorded& r : world.events()) {
+      if (r.node == node && r.event.kind == kind) out.push_back(r.event);
+    }
+    return out;
+  }
+  // The ruled node's state and checks. Its notices must add up to what it answers.
+  std::set<std::string> shown() const {
+    std::set<std::string> read, told;
+    for (const StateView& view : world.peek(kRuled).read(ReadStates{})) {
+      for (const auto& value : view.values) read.insert(view.member + " " + value.first);
+    }
+    for (Index i = 0; i < kSize; ++i) {
+      if (!world.peek(kRuled).read(ReadChecks{world.id(i)}).empty()) read.insert(world.spec(i).name + " check");
+    }
+    const auto note = [&told](const std::string& line, bool is_set) {
+      is_set ? void(told.insert(line)) : void(told.erase(line));
+    };
+    for (const Event& event : heard(kRuled, kStateNotice)) {
+      for (const StateChange& c : event.details<StateChangeList>()) note(event.name + " " + c.key, c.value != nullptr);
+    }
+    for (const Event& event : heard(kRuled, kChecksNotice))
+      note(event.name + " check", !event.details<CheckResults>().empty());
+    CHECK(read == told);
+    return read;
+  }
+
+  sim::World world;
+  AllowRules rules;
+};
+
+}  // namespace
+
+TEST_CASE("access: a rule keeps an event from one node, which names the sender and the rule") {
+  AccessLab lab({{{"user:deploy"}, {"role:ops"}}});
+  lab.send(AccessLab::kRunner, "deploy");
+  lab.send(AccessLab::kOps1, "deploy");
+  const auto heard = lab.heard(AccessLab::kRuled);
+  REQUIRE(heard.size() == 1);
+  CHECK(heard[0].senders == std::vector<Principal>{{"", "ops-1", "", {"ops"}}});
+  CHECK(lab.heard(AccessLab::kKeymaster).size() == 2);
+  const auto refusals = lab.heard(AccessLab::kRuled, kRefusedNotice);
+  REQUIRE(refusals.size() == 1);
+  CHECK(refusals[0].reason == "[[allow]] rule 1 refuses user:deploy of runner-1");
+
+  for (int i = 0; i < 40; ++i) REQUIRE(!lab.world.broadcast(AccessLab::kRunner, "deploy", ""));
+  lab.world.run_for(4s);
+  CHECK(lab.heard(AccessLab::kRuled, kRefusedNotice).size() <= 1 + Access::kNotices.burst());
+}
+
+TEST_CASE("access: a renewal takes a role from a member that never hears of it") {
+  AccessLab lab({{{"*"}, {"role:ops"}}});
+  lab.publish(AccessLab::kOps1);
+  REQUIRE(lab.shown().size() == 3);
+  REQUIRE(!lab.world.broadcast(AccessLab::kOps1, "deploy", ""));
+  lab.take_roles(AccessLab::kOps1);
+  CHECK(lab.shown().empty());
+  lab.world.run_for(4s);
+  CHECK(lab.heard(AccessLab::kRuled).empty());
+  CHECK(lab.heard(AccessLab::kKeymaster).size() == 1);
+}
+
+TEST_CASE("access: new rules apply to the state and checks that the node holds") {
+  using Shown = std::set<std::string>;
+  AccessLab lab({{{"state:service/", "check:web"}, {"role:ops"}}});
+  lab.publish(AccessLab::kRunner);
+  lab.publish(AccessLab::kOps1);
+  CHECK(lab.shown() == Shown{"ops-1 check", "ops-1 note", "ops-1 service/web", "runner-1 note"});
+  CHECK(lab.heard(AccessLab::kRuled, kRefusedNotice).size() == 2);
+  lab.change_rules({{{"*"}, {"name:runner-*"}}});
+  CHECK(lab.shown() == Shown{"runner-1 check", "runner-1 note", "runner-1 service/web"});
+  lab.change_rules({});
+  CHECK(lab.shown().size() == 6);
+}
+
+TEST_CASE("access: two signers deliver once, across restarts of the receiver") {
+  for (const std::string& payload : {std::string("v7"), std::string(5000, 'x')}) {
+    AccessLab lab({{{"user:deploy"}, {"role:ops"}, 2}});
+    for (const auto from : {AccessLab::kOps1, AccessLab::kOps1, AccessLab::kRunner}) lab.send(from, "deploy", payload);
+    lab.send(AccessLab::kOps2, "deploy", "another");
+    lab.restart();
+    CHECK(lab.heard(AccessLab::kRuled).empty());
+    lab.send(AccessLab::kOps2, "deploy", payload);
+    REQUIRE(lab.heard(AccessLab::kRuled).size() == 1);
+    const Event deploy = lab.heard(AccessLab::kRuled).front();
+    CHECK(deploy.signers == AccessLab::Names{"ops-1", "ops-2"});
+    CHECK(as_text(deploy.data()) == payload);
+    lab.send(AccessLab::kOps3, "deploy", payload);
+    lab.restart();
+    CHECK(lab.heard(AccessLab::kRuled).size() == 1);
+
+    lab.world.run_for(10min);
+    lab.send(AccessLab::kOps1, "deploy", payload);
+    CHECK(lab.heard(AccessLab::kRuled).size() == 1);
+    lab.send(AccessLab::kOps3, "deploy", payload);
+    CHECK(lab.heard(AccessLab::kRuled).size() == 2);
+  }
+}
+
+TEST_CASE("access: events that were delivered before the rule count for no later delivery") {
+  AccessLab lab({});
+  for (const auto from : {AccessLab::kOps1, AccessLab::kOps2}) lab.send(from, "deploy");
+  lab.change_rules({{{"user:deploy"}, {"role:ops"}, 2}});
+  lab.restart();
+  lab.send(AccessLab::kOps3, "deploy");
+  CHECK(lab.heard(AccessLab::kRuled).size() == 2);
+}
+
+TEST_CASE("access: a signer counts only while its event lives and it has the role") {
+  AccessLab lab({{{"user:deploy"}, {"role:ops"}, 2}});
+  lab.send(AccessLab::kOps1, "deploy", "expired");
+  lab.world.run_for(297s);
+  lab.send(AccessLab::kOps2, "deploy", "expired");
+  lab.send(AccessLab::kOps1, "deploy", "demoted");
+  lab.take_roles(AccessLab::kOps1);
+  lab.send(AccessLab::kOps2, "deploy", "demoted");
+  CHECK(lab.heard(AccessLab::kRuled).empty());
+  lab.send(AccessLab::kOps3, "deploy", "demoted");
+  CHECK(lab.heard(AccessLab::kRuled).size() == 1);
+}
+
+TEST_CASE("access: a quorum event waits for a permitted signer, who becomes its sender") {
+  AccessLab lab({{{"user:by-ops"}, {"role:ops"}}, {{"user"}, {"role:root"}}});
+  for (const char* const name : {"by-ops", "by-root"}) {
+    for (const auto from : {AccessLab::kRunner, AccessLab::kKeymaster, AccessLab::kRuled, AccessLab::kOps2}) {
+      lab.send(from, name, "v1", true);
+    }
+  }
+  CHECK(lab.heard(AccessLab::kKeymaster).size() == 2);
+  REQUIRE(lab.heard(AccessLab::kRuled).size() == 1);
+  CHECK(lab.heard(AccessLab::kRuled).front().topic == "by-ops");
+  CHECK(lab.heard(AccessLab::kRuled).front().name == "ops-2");
+  CHECK(lab.heard(AccessLab::kRuled, kRefusedNotice).size() == 2);
+}
+
+TEST_CASE("access: among drawn events, restarts and renewals, exactly the permitted events are delivered") {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    CAPTURE(seed);
+    std::mt19937_64 draw(seed);
+    AccessLab lab({{{"user:one"}, {"role:ops", "name:k*"}}, {{"user:two"}, {"role:ops"}, 2}}, seed);
+    std::set<AccessLab::Index> ops{AccessLab::kOps1, AccessLab::kOps2, AccessLab::kOps3}, signers;
+    std::size_t expected = 0;
+    bool is_absorbed = false;
+    for (int step = 0; step < 16; ++step) {
+      const AccessLab::Index from = draw() % AccessLab::kSize;
+      const std::uint64_t action = draw() % 8;
+      if (step == 8) lab.restart();
+      if (action == 0 && ops.erase(from) > 0) {
+        signers.erase(from);
+        lab.take_roles(from);
+        lab.world.run_for(5s);
+      } else if (action < 4) {
+        lab.send(from, "one");
+        if (ops.contains(from) || from == AccessLab::kKeymaster) ++expected;
+      } else {
+        lab.send(from, "two");
+        if (ops.contains(from)) signers.insert(from);
+        if (signers.size() >= 2 && !std::exchange(is_absorbed, true)) ++expected;
+      }
+      REQUIRE(lab.heard(AccessLab::kRuled).size() == expected);
+    }
+  }
+}
