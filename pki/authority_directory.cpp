@@ -624,7 +624,7 @@ Fallible<void> AuthorityDirectory::take_known_key(Admission& admission, bool has
 
 Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std::string& reason, const SigningKey& key,
                                                      WallTime now, const Handover<AuthorityRecord>& hand_over,
-                                                     bool anew, bool voids_unknown) const {
+                                                     bool anew, bool voids_unknown, bool closes_invitation) const {
   BOOST_OUTCOME_TRY(const auto guard, lock());
   BOOST_OUTCOME_TRY(const auto known, ledger());
   const LedgerEntry* entry = known.find_id(id);
@@ -640,6 +640,11 @@ Fallible<AuthorityRecord> AuthorityDirectory::revoke(const NodeId& id, const std
   AuthorityRecord order = sign(key, revocation);
   if (entry != nullptr) {
     BOOST_OUTCOME_TRY(const auto closures, close_grants(then, entry->identity, voids_unknown, revocation.at));
+    BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
+  }
+  if (const LedgerInvitation* const invitation = closes_invitation ? invitation_of(known, id) : nullptr) {
+    const Voiding voiding{false, {}, voids_unknown};
+    BOOST_OUTCOME_TRY(const auto closures, close_invitation(then, invitation->id(), voiding, revocation.at));
     BOOST_OUTCOME_TRYV(add_closures(order, closures, key));
   }
   BOOST_OUTCOME_TRYV(record(known, then, now, hand_over, order, &revocation));

@@ -148,9 +148,10 @@ class AuthorityDirectory {
   // same record, unless the member was pardoned in between. `anew`: the member is in the cluster although this ledger
   // has it as revoked, because the ledger does not know of a pardon: a new record. The order also closes a
   // keymaster's grants, so learn its admissions first: it fails if one is unknown, unless `voids_unknown`.
+  // With `closes_invitation`, the same holds for the invitation that has admitted the member.
   Fallible<AuthorityRecord> revoke(const NodeId& id, const std::string& reason, const SigningKey& key, WallTime now,
                                    const Handover<AuthorityRecord>& hand_over = {}, bool anew = false,
-                                   bool voids_unknown = false) const;
+                                   bool voids_unknown = false, bool closes_invitation = false) const;
   // Adds what this ledger lacks, because it is older: the newest credentials that this authority or a standby has
   // issued, and their revocations. Ignores records with any other signature, and fails for a node of another term.
   using Evidence = NodeEvidence;

@@ -139,7 +139,7 @@ Fallible<Finish> hand_over_both(const AdmitOptions& o, const std::optional<State
 // open, so no admission needs to be known.
 Fallible<std::vector<std::string>> learn_before_replacing(const AdmitOptions& o, const AuthorityDirectory& authority) {
   if (!o.from.empty()) {
-    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, o.from));
+    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.name, o.from, false));
   }
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   const LedgerEntry* const old = ledger.find_name(o.name);

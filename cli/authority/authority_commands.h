@@ -41,7 +41,9 @@ void add_void_unknown(CLI::App* command, bool& flag);
 // Learns from `from`, if given, which id an invited member's name has now, and a keymaster's admissions: its revocation
 // voids those that the ledger lacks. So it fails for such a keymaster without `from`.
 Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                     const std::string& from);
+                                     const std::string& from, bool closes_invitation);
+void add_close_invitation(CLI::App* c, bool& out);
+Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member);
 // Makes an invitation and writes its line. Returns its id.
 Fallible<std::string> write_invitation(const AuthorityDirectory& authority, const SigningKey& key,
                                        const InvitationRequest& request, const std::string& place);

@@ -205,14 +205,32 @@ Fallible<std::string> write_invitation(const AuthorityDirectory& authority, cons
   return named.id();
 }
 
+void add_close_invitation(CLI::App* c, bool& out) {
+  c->add_flag("--close-invitation", out, "Also close the member's invitation, so that its thief cannot join again");
+}
+
+Fallible<void> warn_of_open_invitation(const AuthorityDirectory& authority, const NodeId& member) {
+  BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
+  const LedgerInvitation* const open = invitation_of(ledger, member);
+  if (open == nullptr || open->is_closed() || open->expires < wall_now() || open->used() >= open->uses()) {
+    return success();
+  }
+  warn("its invitation " + open->id() + " is open until " + to_text(open->expires) +
+       ", so a copy on its disk can admit it again; repeat this command with --close-invitation");
+  return success();
+}
+
 Fallible<void> learn_before_revoking(const AuthorityDirectory& authority, const std::string& member,
-                                     const std::string& from) {
+                                     const std::string& from, bool closes_invitation) {
+  if (closes_invitation && from.empty()) {
+    return misuse("--close-invitation needs --from NODEDIR, so that the invitation's other members stay");
+  }
   if (!from.empty()) {
     BOOST_OUTCOME_TRY(const auto before, authority.ledger());
     const auto typed = array_from_hex<sizeof(NodeId)>(member);
     const LedgerEntry* const known = typed ? before.find_id(*typed) : before.find_name(member);
-    const bool is_keymaster = known != nullptr && known->has_role(kKeymasterRole);
-    BOOST_OUTCOME_TRYV(learn_from(authority, from, {is_keymaster, !is_keymaster}));
+    const bool closes = closes_invitation || (known != nullptr && known->has_role(kKeymasterRole));
+    BOOST_OUTCOME_TRYV(learn_from(authority, from, {closes, !closes}));
   }
   BOOST_OUTCOME_TRY(const NodeId id, authority.find_member(member));
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());

@@ -19,7 +19,7 @@ struct VerdictOptions {
   std::string authority, member, reason, passphrase_file, from;
   std::vector<std::string> features;
   std::uint64_t generation = 0;
-  bool json = false, anew = false, voids_unknown = false;
+  bool json = false, anew = false, voids_unknown = false, closes_invitation = false;
 };
 
 Fallible<int> sign_revoke(const VerdictOptions& o) {
@@ -28,14 +28,15 @@ Fallible<int> sign_revoke(const VerdictOptions& o) {
                   " printable ASCII characters: every node keeps and shows it");
   BOOST_OUTCOME_TRYV(check_order_place(o.out.place));
   BOOST_OUTCOME_TRY(const auto authority, AuthorityDirectory::open(o.authority));
-  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.from));
+  BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.from, o.closes_invitation));
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   BOOST_OUTCOME_TRY(const auto key, key_of(authority, o.passphrase_file));
   const auto hand_over = [&o](const AuthorityRecord& order) {
     return stage_carried(o.out, "ORDER", encode_record(order));
   };
-  BOOST_OUTCOME_TRY(const auto record,
-                    authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew, o.voids_unknown));
+  BOOST_OUTCOME_TRY(const auto record, authority.revoke(id, o.reason, key, wall_now(), hand_over, o.anew,
+                                                        o.voids_unknown, o.closes_invitation));
+  BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, id));
   const Revocation& revocation = std::get<Revocation>(record.what);
   BOOST_OUTCOME_TRY(const auto ledger, authority.ledger());
   if (ledger.find_id(id) == nullptr) {
@@ -137,6 +138,7 @@ void add_authority_orders(CLI::App* group, Chosen& chosen) {
   c->add_option("--reason", o->reason, "The reason; every node keeps it")->required();
   add_path(c, "--from", o->from,
            "A node's directory, to learn the invited members from; a keymaster's admissions stay");
+  add_close_invitation(c, o->closes_invitation);
   add_void_unknown(c, o->voids_unknown);
   c->add_flag("--anew", o->anew,
               "Sign a new order instead of repeating an earlier one; use it if the member was readmitted and this "

@@ -33,6 +33,7 @@ struct KeyOptions {
   bool force = false;
   bool watch = false;
   bool voids_unknown = false;
+  bool closes_invitation = false;
   bool json = false;
 };
 
@@ -158,7 +159,7 @@ Fallible<NodeId> check_eviction(const KeyOptions& o, const AuthorityDirectory& a
   const auto admissions = ask_admissions(o.dir);
   if (!ledger.invitations().empty() ||
       (admissions && std::ranges::any_of(admissions.value(), &AccountLine::is_admission))) {
-    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.dir));
+    BOOST_OUTCOME_TRYV(learn_before_revoking(authority, o.member, o.dir, o.closes_invitation));
   }
   BOOST_OUTCOME_TRY(const auto id, authority.find_member(o.member));
   if (agent.id == to_hex(id)) {
@@ -202,7 +203,9 @@ Fallible<int> evict(const KeyOptions& o) {
   };
   // A ledger from a backup may have it as revoked, and not know that it was pardoned.
   BOOST_OUTCOME_TRY(const auto revoked,
-                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id), o.voids_unknown));
+                    authority.revoke(id, o.reason, key, wall_now(), tell, !may_be_revoked(o.dir, id), o.voids_unknown,
+                                     o.closes_invitation));
+  BOOST_OUTCOME_TRYV(warn_of_open_invitation(authority, id));
   if (const auto closed = publish_closures(o.dir, revoked); !closed && !doubt) doubt = closed.error();
   if (doubt) {
     return fail(o.member + " is revoked, but the key is not rotated: " + doubt->message +
@@ -290,6 +293,7 @@ void add_key_commands(CLI::App& app, Chosen& chosen) {
   c->add_flag("--force", o->force, "Go on even if the views would lose their quorum of named voters");
   add_path(c, "--passphrase-file", o->passphrase_file,
            "File with the passphrase of a sealed authority key, or its token's PIN ('-': standard input)");
+  add_close_invitation(c, o->closes_invitation);
   add_void_unknown(c, o->voids_unknown);
   add_rotation(c, *o);
 }

@@ -148,6 +148,8 @@ NodeId invitation_id(const PublicKey& invitation) noexcept {
   return first_half_of(hash("quorumor invitation", {invitation}));
 }
 
+std::string invitation_text(const PublicKey& invitation) { return to_hex(invitation_id(invitation)).substr(0, 12); }
+
 NodeId invited_id(const PublicKey& invitation, std::uint16_t number) noexcept {
   ByteArray<sizeof(number)> digits{};
   store_le(digits.data(), number);

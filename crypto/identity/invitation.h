@@ -69,6 +69,7 @@ bool verify_application(const Authorities& authorities, Bytes record);
 
 // Names an invitation in commands, and in the record of its introducers.
 NodeId invitation_id(const PublicKey& invitation) noexcept;
+std::string invitation_text(const PublicKey& invitation);  // the beginning of that id, in hex
 NodeId invited_id(const PublicKey& invitation, std::uint16_t number) noexcept;
 
 // Returns the credential's record, which is valid only if the number, the time and the name are within the grant.

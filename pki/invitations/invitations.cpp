@@ -135,6 +135,15 @@ Fallible<std::size_t> find_invitation(const Ledger& ledger, const std::string& i
               "'; `quorumor authority invitations` lists the ids");
 }
 
+const LedgerInvitation* invitation_of(const Ledger& ledger, const NodeId& member) {
+  for (const LedgerInvitation& invitation : ledger.invitations()) {
+    for (const auto& [number, use] : invitation.admitted) {
+      if (invited_id(invitation.key, number) == member) return &invitation;
+    }
+  }
+  return nullptr;
+}
+
 Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::string& id, const Voiding& voiding,
                                                 WallTime now) {
   BOOST_OUTCOME_TRY(const std::size_t index, find_invitation(ledger, id));

@@ -48,6 +48,8 @@ Fallible<LedgerInvitation> plan_invitation(const Ledger& ledger, const Invitatio
                                            WallTime now);
 // `id`: as LedgerInvitation::id shows it, or a beginning that only one has.
 Fallible<std::size_t> find_invitation(const Ledger& ledger, const std::string& id);
+// The invitation that has admitted the member; nullptr if there is none.
+const LedgerInvitation* invitation_of(const Ledger& ledger, const NodeId& member);
 // Changes the ledger, and returns at least one closure. Fails if it would void an unknown admission unasked.
 Fallible<std::vector<Closure>> close_invitation(Ledger& ledger, const std::string& id, const Voiding& voiding,
                                                 WallTime now);

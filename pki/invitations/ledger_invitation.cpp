@@ -17,7 +17,7 @@ bool read_ledger_time(Reader& r, WallTime& out) noexcept {
 
 }  // namespace
 
-std::string LedgerInvitation::id() const { return to_hex(invitation_id(key)).substr(0, 12); }
+std::string LedgerInvitation::id() const { return invitation_text(key); }
 
 std::size_t LedgerInvitation::uses() const noexcept {
   std::size_t sum = 0;
