@@ -55,6 +55,7 @@ void add_commands(CLI::App& app, Chosen& chosen, const Program& program) {
   add_join_command(app, chosen);
   add_sync_command(app, chosen);
   add_watch_commands(app, chosen);
+  add_access_command(app, chosen);
   add_dashboard_command(app, chosen);
   add_render_command(app, chosen);
   add_service_commands(app, chosen);
@@ -106,7 +107,7 @@ void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Run a node", {"init", "agent", "config", "join", "wait", "leave", "dev"}},
       {"Work with members", {"members", "sites", "tags", "forget", "view", "leader", "owners", "lead"}},
-      {"Monitor a node", {"status", "check", "metrics", "monitor", "events", "dashboard"}},
+      {"Monitor a node", {"status", "check", "access", "metrics", "monitor", "events", "dashboard"}},
       {"Troubleshoot", {"why", "peers", "sync", "reachability", "rtt", "audit", "verify", "decode", "doctor", "debug"}},
       {"Send and share data", {"event", "query", "send", "state", "payloads", "render"}},
       {"Manage keys and admission",

@@ -3,6 +3,7 @@
 #include "cli/agent/check_view.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/asking.h"
+#include "cli/cluster/access_command.h"
 #include "cli/cluster/paths_view.h"
 #include "cli/common/answer.h"
 #include "cli/common/number_option.h"
@@ -97,6 +98,10 @@ Fallible<int> check(const CheckOptions& o) {
   BOOST_OUTCOME_TRY(const auto others, others_of(o.dir));
   findings.push_back(find_closed_paths(others));
   for (CheckResult& advice : advise_on_paths(status, others)) findings.push_back(std::move(advice));
+  // Earlier releases and the read-only socket lack this route.
+  if (const auto access = call_agent(o.dir, api::GetAccess{})) {
+    for (CheckResult& advice : advise_on_access(access.value())) findings.push_back(std::move(advice));
+  }
   const int printed = print_answer(o.json, findings_text(findings), findings_json(findings));
   return is_all_well(findings) ? printed : 1;
 }

@@ -34,14 +34,15 @@ void add_join_command(CLI::App& app, Chosen& chosen);                           
 void add_sync_command(CLI::App& app, Chosen& chosen);                               // sync
 void add_service_commands(CLI::App& app, Chosen& chosen);                           // those that services declare
 void add_client_commands(CLI::App& app, Chosen& chosen);  // status | why | peers | metrics | events | leave
-void add_watch_commands(CLI::App& app, Chosen& chosen);   // wait | check | reachability | rtt | monitor
-void add_debug_command(CLI::App& app, Chosen& chosen);    // debug bundle
-void add_doctor_command(CLI::App& app, Chosen& chosen);   // doctor
-void add_key_commands(CLI::App& app, Chosen& chosen);     // keys rotate | list | status | retire, and evict
-void add_order_commands(CLI::App& app, Chosen& chosen);   // revoke | force-leave | enable | renew
-void add_audit_command(CLI::App& app, Chosen& chosen);    // audit
-void add_verify_command(CLI::App& app, Chosen& chosen);   // verify
-void add_dev_command(CLI::App& app, Chosen& chosen);      // dev
+void add_access_command(CLI::App& app, Chosen& chosen);
+void add_watch_commands(CLI::App& app, Chosen& chosen);  // wait | check | reachability | rtt | monitor
+void add_debug_command(CLI::App& app, Chosen& chosen);   // debug bundle
+void add_doctor_command(CLI::App& app, Chosen& chosen);  // doctor
+void add_key_commands(CLI::App& app, Chosen& chosen);    // keys rotate | list | status | retire, and evict
+void add_order_commands(CLI::App& app, Chosen& chosen);  // revoke | force-leave | enable | renew
+void add_audit_command(CLI::App& app, Chosen& chosen);   // audit
+void add_verify_command(CLI::App& app, Chosen& chosen);  // verify
+void add_dev_command(CLI::App& app, Chosen& chosen);     // dev
 
 // Prints the failure to stderr; returns its exit code.
 int report(const Failure& failure);

@@ -376,7 +376,7 @@ struct Readiness {
 
 std::vector<ServiceRoute> reading_routes() {
   return node_routes<GetMembers, GetStatus, GetPeers, GetSyncs, GetMetrics, FollowEvents, FollowLog, GetHistory, GetWhy,
-                     GetAudit, GetKeys, GetPayloads, GetPayload, GetCommands, GetNotices>();
+                     GetAudit, api::GetAccess, GetKeys, GetPayloads, GetPayload, GetCommands, GetNotices>();
 }
 
 std::vector<ServiceRoute> probe_routes() {

@@ -4,6 +4,7 @@
 // It also keeps history for commands: the latest events, and the last result of each address to join through.
 #pragma once
 
+#include "node/api/access_report.h"
 #include "node/api/admin_server.h"
 #include "node/api/event_log.h"
 #include "node/api/json/answers.h"
@@ -28,6 +29,7 @@ class RuntimeAdmin {
     // Replaces the sentence about an event, in the log and in the status of seeds, unless it returns an empty text.
     std::function<std::string(const Event&)> reword{};
     std::function<std::vector<api::OwnCheck>()> health_checks{};  // empty: the program has none
+    std::function<std::vector<HandlerTrigger>()> triggers{};      // of its handlers; likewise
   };
 
   // Requires: the runtime outlives this object and has reported no event yet (the loop does not run). `directory`

@@ -16,6 +16,7 @@
 #include "services/admission/admission_verdicts.h"
 #include "services/admission/admitter.h"
 #include "services/admission/issued.h"
+#include "services/admission/open_invitations.h"
 
 #include <map>
 #include <string>
@@ -44,6 +45,7 @@ class Admissions final : public Service, private ConnectionUser {
   explicit Admissions(const ServiceHost& host);
 
   Account account() const;
+  std::vector<OpenInvitation> open_invitations() const { return find_open_invitations(s_); }
   bool is_silent() const noexcept { return s_.silent; }  // then its account may be out of date
 
   void on_start() override;

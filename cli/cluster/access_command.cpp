@@ -1,0 +1,82 @@
+#include "cli/cluster/access_command.h"
+
+#include "base/text.h"
+#include "cli/client/asking.h"
+#include "cli/common/answer.h"
+#include "cli/common/commands.h"
+#include "cli/common/table.h"
+#include "cli/common/value_options.h"
+
+namespace quorumor {
+namespace {
+
+struct AccessOptions {
+  std::string dir;
+  std::optional<std::string> name;
+  bool json = false;
+};
+
+std::string ability_word(const api::Ability& ability) {
+  if (!ability.signers) return "in a quorum";
+  if (*ability.signers <= 1) return *ability.signers == 1 ? "yes" : "no";
+  return "as one of " + std::to_string(*ability.signers);
+}
+
+std::string access_text(const api::GetAccess::Result& access) {
+  std::string out = "What any member can do on this node:\n";
+  if (access.member) {
+    out = printable("What " + *access.member + " can do on this node, with " +
+                    (access.roles.empty() ? "no role" : "the roles " + comma_list(access.roles)) + " and " +
+                    (access.zone.empty() ? "no zone" : "the zone " + access.zone)) +
+          ":\n";
+  }
+  const auto row = [](const api::Ability& one) {
+    return Row{one.on, one.handler.value_or("-"), ability_word(one), one.reason};
+  };
+  out += render_table({"ON", "HANDLER", "ALLOWED", "BY"}, api::list_of(access.abilities, row));
+  out += access.leads.empty() ? "It cannot lead, because the cluster has no agreed views.\n"
+                              : printable("It can lead: " + comma_list(access.leads)) + ".\n";
+  for (const api::InvitationLine& open : access.invitations) {
+    out += printable("The invitation " + open.id + " for " + open.pattern + " is open until " + open.expires) + ".\n";
+  }
+  for (const std::string& warning : access.warnings) out += "Warning: " + printable(warning) + ".\n";
+  return out;
+}
+
+Fallible<int> show_access(const AccessOptions& o) {
+  api::GetAccess request;
+  if (o.name) request.name = *o.name;
+  BOOST_OUTCOME_TRY(const auto access, call_agent(o.dir, request));
+  return print_answer(o.json, access_text(access), api::to_object(access));
+}
+
+}  // namespace
+
+std::vector<CheckResult> advise_on_access(const api::GetAccess::Result& any_member) {
+  std::vector<CheckResult> out;
+  std::vector<std::string> handlers;
+  for (const api::Ability& one : any_member.abilities) {
+    if (one.handler && one.by_rule && one.signers == 1U) handlers.push_back(*one.handler + " for " + one.on);
+  }
+  if (!handlers.empty()) {
+    out.push_back(
+        CheckResult::warning("access", "any member can run " + comma_list(handlers) + "; see `quorumor access`"));
+  }
+  for (const api::InvitationLine& open : any_member.invitations) {
+    if (open.evicted == 0) continue;
+    out.push_back(CheckResult::warning("invitation", "an evicted member may return by the invitation " + open.id +
+                                                         " until " + open.expires + "; run `quorumor authority close " +
+                                                         open.id + " --from NODEDIR`"));
+  }
+  return out;
+}
+
+void add_access_command(CLI::App& app, Chosen& chosen) {
+  const auto o = add_question<AccessOptions>(app, chosen, "access",
+                                             "Show what a member, or its thief, can make this node do", show_access);
+  app.get_subcommand("access")->add_option_function<std::string>(
+      "NAME", [o](const std::string& name) { o->name = typed_member(name); },
+      "A member's name, or its id (default: any member)");
+}
+
+}  // namespace quorumor

@@ -1,0 +1,144 @@
+#include "node/api/access_report.h"
+
+#include "base/duration_text.h"
+#include "node/api/node_context.h"
+#include "services/access/access.h"
+#include "services/admission/admissions.h"
+#include "services/events/events.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+// No member and no data has this name, so only the pattern `*` matches it.
+constexpr const char* kAnyOtherName = "?";
+
+api::Ability ability_for(const AllowRules& rules, const AllowTarget& target, const Principal& member) {
+  const AllowRules::Reach reach = rules.reach(target, member);
+  return {.on = target.text(),
+          .signers = reach.signers,
+          .by_rule = true,
+          .reason = reach.rule ? allow_rule_name(*reach.rule) : "no rule"};
+}
+
+void add_handler_abilities(const HandlerTrigger& trigger, const EventGate& gate, const Principal& member,
+                           std::vector<api::Ability>& out) {
+  const std::vector<AllowTarget> targets = targets_of(trigger);
+  for (const AllowTarget& target : targets) {
+    api::Ability ability = ability_for(gate.access.rules(), target, member);
+    ability.handler = trigger.handler;
+    if (trigger.word == "quorum" || !is_open_to_one(gate.rules, target)) {
+      const bool is_refused = target.kind != AllowKind::user ||
+                              (!target.is_prefix && gate.rules.rule_of(target.name) == EventRules::Rule::refused);
+      ability.signers = is_refused ? std::optional<api::Count>(0) : std::nullopt;
+      ability.reason = trigger.word == "quorum" ? "the handler's trigger" : "[events]";
+    }
+    out.push_back(std::move(ability));
+  }
+  if (!targets.empty() && trigger.word != "*") return;
+  out.push_back({.handler = trigger.handler,
+                 .on = trigger.word == "*" ? "member events" : trigger.word,
+                 .signers = 1,
+                 .by_rule = false,
+                 .reason = "no rule limits notices, such as those of joins, leaves and tags"});
+}
+
+// One for each state prefix and check that a rule names, and one for all others.
+void add_data_abilities(const AllowRules& rules, AllowKind kind, const Principal& member,
+                        std::vector<api::Ability>& out) {
+  const std::size_t before = out.size();
+  for (const AllowRule& rule : rules.all()) {
+    for (const AllowTarget& target : rule.on) {
+      if (target.kind != kind || target.name.empty() ||
+          std::ranges::count(out.begin() + static_cast<std::ptrdiff_t>(before), out.end(), target.text(),
+                             &api::Ability::on) > 0)
+        continue;
+      out.push_back(ability_for(rules, target, member));
+    }
+  }
+  api::Ability rest = ability_for(rules, {kind, kAnyOtherName, false}, member);
+  rest.on = (out.size() > before ? "any other " : "") + AllowTarget{kind}.text();
+  out.push_back(std::move(rest));
+}
+
+// True if some name matches both.
+bool patterns_overlap(std::string_view a, std::string_view b) {
+  if (a.find('*') == std::string_view::npos) return matches_pattern(b, a);
+  if (b.find('*') == std::string_view::npos) return matches_pattern(a, b);
+  const auto head = [](std::string_view pattern) { return pattern.substr(0, pattern.find('*')); };
+  const auto tail = [](std::string_view pattern) { return pattern.substr(pattern.rfind('*') + 1); };
+  return (head(a).starts_with(head(b)) || head(b).starts_with(head(a))) &&
+         (tail(a).ends_with(tail(b)) || tail(b).ends_with(tail(a)));
+}
+
+void warn_of_other_names(const AllowRules& rules, const Grant& grant, const Principal& member, api::Texts& out) {
+  for (std::size_t i = 0; i < rules.all().size(); ++i) {
+    const AllowRule& rule = rules.all()[i];
+    const auto term = std::ranges::find_if(rule.from, [&](const AllowTerm& one) {
+      return one.field == AllowTerm::Field::name && one.pool.empty() && patterns_overlap(one.value, grant.pattern);
+    });
+    if (term == rule.from.end() || rule.admits(member)) continue;
+    out.push_back("its invitation admits any name like " + grant.pattern + ", so its thief can also pass name:" +
+                  term->value + " in " + allow_rule_name(i) + "; close the invitation");
+  }
+}
+
+}  // namespace
+
+std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger) {
+  const auto named = [&](AllowKind kind) {
+    return std::vector{AllowTarget{kind, trigger.topic, trigger.topic.empty() || kind == AllowKind::state}};
+  };
+  if (trigger.word == "user" || trigger.word == "quorum" || trigger.word == "user_event") return named(AllowKind::user);
+  if (trigger.word == "query") return named(AllowKind::query);
+  if (trigger.word == "message") return named(AllowKind::message);
+  if (trigger.word == "state") return named(AllowKind::state);
+  if (trigger.word == "checks") return named(AllowKind::check);
+  if (trigger.word == "*") return {AllowTarget{AllowKind::user}, AllowTarget{AllowKind::query}};
+  return {};
+}
+
+bool is_open_to_one(const EventRules& events, const AllowTarget& target) {
+  if (target.kind == AllowKind::state || target.kind == AllowKind::check) return true;
+  return events.rule_of(target.is_prefix ? kAnyOtherName : target.name) == EventRules::Rule::any_member;
+}
+
+Fallible<api::GetAccess::Result> api::GetAccess::serve(const NodeContext& c) const {
+  const EventGate& gate = c.services().get<Events>().gate;
+  const AllowRules& rules = gate.access.rules();
+  Result out;
+  Principal member{.name = kAnyOtherName};
+  std::optional<NodeId> id;
+  if (name) {
+    BOOST_OUTCOME_TRY(const auto found, c.find_member(*name));
+    id = found.id;
+    member = gate.access.find_principal(found.id).value_or(Principal{});
+    out.member = found.name;
+    out.roles = member.roles;
+    out.zone = member.zone;
+  }
+  if (const auto& triggers = c.admin.program().triggers) {
+    for (const HandlerTrigger& trigger : triggers()) add_handler_abilities(trigger, gate, member, out.abilities);
+  }
+  for (const AllowKind kind : {AllowKind::state, AllowKind::check})
+    add_data_abilities(rules, kind, member, out.abilities);
+  if (has_all(c.core.stats().features, kViews)) {
+    out.leads.emplace_back("the cluster");
+    for (const std::string& role : member.roles) out.leads.push_back("the role " + role);
+    if (!member.zone.empty()) out.leads.push_back("the zone " + member.zone);
+  }
+  for (const auto& open : c.services().get<Admissions>().open_invitations()) {
+    if (id && std::ranges::count(open.members, *id) == 0) continue;
+    const Grant& grant = open.grant;
+    out.invitations.push_back(
+        {invitation_text(grant.invitation), grant.pattern, to_text(grant.expires), open.evicted.size()});
+    if (id) warn_of_other_names(rules, grant, member, out.warnings);
+  }
+  if (c.core.credential().has_role(kSharedSecretRole)) {
+    out.warnings.emplace_back("with the shared secret, a thief signs any name, role and zone; rules protect nothing");
+  }
+  return out;
+}
+
+}  // namespace quorumor

@@ -1,0 +1,46 @@
+// Answers "what if this member is stolen?" for one node: what its [[allow]] rules leave to that member's credential.
+#pragma once
+
+#include "services/access/allow_rules.h"
+#include "services/events/event_rules.h"
+#include "services/operations/fields.h"
+#include "services/operations/interface.h"
+#include "services/operations/request_text.h"
+
+namespace quorumor {
+
+class NodeContext;
+
+// One entry of a handler's `on`.
+struct HandlerTrigger {
+  std::string handler, word, topic;
+};
+// The data that runs the handler. Empty if only notices do.
+std::vector<AllowTarget> targets_of(const HandlerTrigger& trigger);
+// False if [events] keeps all of these names from a single member.
+bool is_open_to_one(const EventRules& events, const AllowTarget& target);
+
+namespace api {
+// `handler` is null for state and checks. `signers` is how many members it takes, this one among them: 0 if it cannot
+// contribute, and null for a quorum. `by_rule` is false if no rule can limit this.
+QUORUMOR_JSON_OBJECT(Ability, (optional<Text>, handler), (Text, on), (optional<Count>, signers), (bool, by_rule),
+                     (Text, reason));
+QUORUMOR_JSON_OBJECT(InvitationLine, (Text, id), (Text, pattern), (Text, expires), (Count, evicted));
+
+struct GetAccess {
+  QUORUMOR_FIELDS(GetAccess, (Omittable<Text>, name));
+  QUORUMOR_JSON_OBJECT(Result, (optional<Text>, member), (Texts, roles), (Text, zone), (vector<Ability>, abilities),
+                       (Texts, leads), (vector<InvitationLine>, invitations), (Texts, warnings));
+  static constexpr OperationInfo kInfo{
+      .method = "GET",
+      .path = "/v1/access",
+      .text =
+          "Lists what the member `?name=NAME` can make this node do, and its open invitation. Without a name: what "
+          "any member can, and all open invitations."};
+
+  Fallible<void> validate() { return name ? read_member_name("name", *name) : success(); }
+  Fallible<Result> serve(const NodeContext& c) const;
+};
+}  // namespace api
+
+}  // namespace quorumor
