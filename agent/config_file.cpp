@@ -1,5 +1,6 @@
 #include "agent/config_file.h"
 
+#include "agent/allow_settings.h"
 #include "agent/federation_settings.h"
 #include "agent/handler_settings.h"
 #include "agent/health_check_settings.h"
@@ -22,9 +23,10 @@ using Kind = TomlValue::Kind;
 constexpr std::string_view kBootstrapName = "bootstrap";
 constexpr std::string_view kTagsName = "tags";
 constexpr std::string_view kTables[] = {"keys", "events", kBootstrapName};
-constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable};
+constexpr std::string_view kArrays[] = {kPoolTable, kForwardTable, kAcceptTable, kHealthCheckTable, kAllowTable};
 constexpr const char* kAllTables =
-    "; the tables are [tags], [events], [keys], [bootstrap], [[health_check]] and [[handler]], and for sites [[pool]], "
+    "; the tables are [tags], [events], [keys], [bootstrap], [[allow]], [[health_check]] and [[handler]], and for "
+    "sites [[pool]], "
     "[[forward]] and "
     "[[accept]]";
 constexpr std::size_t kKeyMax = 64;  // of an unknown key, in a message
@@ -131,7 +133,7 @@ void apply(const std::vector<GivenSetting>& all, EffectiveSettings& out, Problem
       handlers.add(given);
       continue;
     }
-    if (array_of(e) == kForwardTable || array_of(e) == kAcceptTable || array_of(e) == kHealthCheckTable) continue;
+    if (array_of(e) != kPoolTable && std::ranges::count(kArrays, array_of(e)) > 0) continue;
     const bool is_empty = e.table.empty() && e.value.kind == Kind::table;
     if (is_empty && (is_known_table(e.key) || e.key == kTagsName)) continue;
     if (e.table == kTagsName && e.element == 0) {
@@ -238,6 +240,7 @@ EffectiveSettings resolve_node(const std::vector<GivenSetting>& file, const std:
   check_addresses(out, unset, problems);
   read_federation(file, out.settings, problems);
   out.settings.health_checks = read_health_checks(file, problems);
+  out.settings.allow = read_allow_rules(file, problems);
   return out;
 }
 

@@ -5,6 +5,7 @@
 #include "agent/health_check_settings.h"
 #include "agent/pool_settings.h"
 
+#include "agent/allow_settings.h"
 #include "base/text.h"
 
 #include <algorithm>
@@ -50,6 +51,26 @@ constexpr const char* kHandlerExample =
     "# on = [\"member-failed\", \"user:deploy\"]\n"
     "# command = [\"/usr/local/bin/notify\", \"--urgent\"]\n"
     "# timeout = \"30s\"\n";
+
+constexpr const char* kAllowDoc =
+    "Who may make this node act, an [[allow]] for each rule, 64 at most (docs/guide/access.md). Without a rule, any "
+    "member runs every handler. `on` takes user, query, message, state and check, each alone or with :NAME or "
+    ":PREFIX*, and * for all. The first rule whose `on` matches decides. `from` takes role:ROLE, zone:ZONE and "
+    "name:PATTERN. With `signers`, that many members must send the same event. SIGHUP applies changes.";
+constexpr const char* kAllowExample =
+    "#\n"
+    "# [[allow]]\n"
+    "# on = \"user:deploy\"\n"
+    "# from = [\"role:ops\"]\n"
+    "# signers = 2\n"
+    "#\n"
+    "# [[allow]]\n"
+    "# on = \"check:web\"\n"
+    "# from = [\"name:web-*\"]\n"
+    "#\n"
+    "# [[allow]]\n"
+    "# on = \"*\"\n"
+    "# from = [\"role:ops\"]\n";
 
 constexpr const char* kHealthChecksDoc =
     "Checks of the services on this machine, a [[health_check]] for each, 16 at most (docs/guide/health.md). `quorumor "
@@ -186,7 +207,8 @@ std::string effective_text(const EffectiveSettings& effective) {
     out += "\n[[pool]]\nname = " + toml_quote(all.pools[i].pool) + "\n" +
            settings_with_origins(all.pools[i], effective.pool_origins[i], Part::pool);
   }
-  return out + handlers_text(all.handlers) + health_checks_text(all.health_checks) + federation_text(all);
+  return out + allow_rules_text(all.allow) + handlers_text(all.handlers) + health_checks_text(all.health_checks) +
+         federation_text(all);
 }
 
 std::string example_text() {
@@ -211,6 +233,7 @@ std::string example_text() {
     out += std::string(setting.key()) + " = " + setting.text(settings).value_or("") + "\n";
   }
   out += "\n\n" + commented(kTagsDoc) + kTagsExample;
+  out += "\n\n" + commented(kAllowDoc) + kAllowExample;
   out += "\n\n" + commented(handlers_doc()) + kHandlerExample;
   out += "\n\n" + commented(kHealthChecksDoc) + kHealthCheckExample;
   out += "\n\n" + commented(kPoolsDoc) + kPoolsExample;

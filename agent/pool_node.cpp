@@ -9,6 +9,7 @@
 #include "node/api/admin_socket.h"
 #include "node/io/address_problem.h"
 #include "quorumor/version.h"
+#include "services/access/access.h"
 #include "services/state/operations.h"
 
 #include <boost/asio/post.hpp>
@@ -171,7 +172,8 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
                                 .is_leaving = [this] { return is_leaving_; },
                                 .pool = name(),
                                 .reword = hooks_.reword,
-                                .health_checks = [this] { return own_checks(); }};
+                                .health_checks = [this] { return own_checks(); },
+                                .triggers = [this] { return triggers_of(settings_.handlers); }};
   if (waiting_server_) {
     admin_ = RuntimeAdmin::take_over(std::move(waiting_server_), *runtime_, settings_.dir, settings_.join,
                                      std::move(program));
@@ -194,7 +196,7 @@ Fallible<void> PoolNode::start(const RuntimeOptions& options) {
 
 Fallible<void> PoolNode::resume() {
   if (!has_started()) return success();
-  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}));
+  BOOST_OUTCOME_TRYV(handlers_->resume({settings_.quorum_events, settings_.refused_events}, settings_.allow));
   const bool was_said = check_validity(runtime_->credential(), runtime_->wall_now()) != Validity::valid;
   if (!was_said) warn_of_expiry();  // else by the core, which doubts the clock
   start_checks();
@@ -258,6 +260,9 @@ void PoolNode::reload(const AgentSettings& now) {
   if (admin_) settings_.join = admin_->seeds();
   Reload news = compare_settings(settings_, now);
   settings_.log_level = now.log_level;
+  settings_.allow = now.allow;
+  if (news.has_new_rules && handlers_) handlers_->drop_refused(settings_.allow);
+  if (news.has_new_rules && runtime_) runtime_->call(SetAllowRules{settings_.allow});
   settings_.handlers = now.handlers;
   if (news.has_new_handlers && handlers_) handlers_->replace(settings_.handlers);
   settings_.health_checks = now.health_checks;

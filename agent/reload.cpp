@@ -22,6 +22,7 @@ Reload compare_settings(const AgentSettings& running, const AgentSettings& now) 
   out.join = missing_in(running.join, now.join);
   out.has_new_tags = running.tags != now.tags;
   out.has_new_handlers = running.handlers != now.handlers;
+  out.has_new_rules = running.allow != now.allow;
   out.has_new_checks = running.health_checks != now.health_checks;
   for (const Setting& setting : all_settings()) {
     const bool is_of_cluster = setting.table() == "bootstrap";  // counts where a cluster is started, and nowhere else
@@ -38,6 +39,7 @@ std::string to_sentence(const Reload& reload, const AgentSettings& now) {
   std::string out = "configuration read again: log_level is " + now.log_level;
   if (!reload.join.empty()) out += "; joins by " + comma_list(reload.join) + " too";
   if (reload.has_new_tags) out += "; the tags have changed";
+  if (reload.has_new_rules) out += "; allow rules: " + std::to_string(now.allow.all().size());
   if (reload.has_new_handlers) out += "; handlers: " + std::to_string(now.handlers.size());
   if (reload.has_new_checks) out += "; health checks: " + std::to_string(now.health_checks.size());
   if (!reload.deferred.empty()) {

@@ -1,5 +1,5 @@
-// What a running agent applies from settings that were read again: the log level, tags, handlers, health checks, and
-// new addresses to join through. All other settings are fixed at the start; changes to them are listed, so that
+// What a running agent applies from settings that were read again: the log level, tags, rules, handlers, health checks,
+// and new addresses to join through. All other settings are fixed at the start; changes to them are listed, so that
 // operators know that they need a restart.
 #pragma once
 
@@ -9,7 +9,7 @@ namespace quorumor {
 
 struct Reload {
   std::vector<std::string> join;  // new addresses
-  bool has_new_tags = false, has_new_handlers = false, has_new_checks = false;
+  bool has_new_tags = false, has_new_handlers = false, has_new_checks = false, has_new_rules = false;
   std::vector<std::string> deferred;  // names of changed settings that need a restart
 };
 Reload compare_settings(const AgentSettings& running, const AgentSettings& now);

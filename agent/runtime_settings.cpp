@@ -19,6 +19,7 @@ RuntimeOptions runtime_options(const AgentSettings& settings, bool bootstrap) {
   out.tags = settings.tags;
   out.passphrase = {settings.passphrase_file, settings.passphrase_credential};
   out.events = {settings.quorum_events, settings.refused_events};
+  out.allow = settings.allow;
   ForeignPools accepted;
   for (const AcceptSetting& pool : settings.accepted) {
     accepted.push_back({pool.name, pool.authority, make_cluster_id(pool.authority, pool.label), pool.liars, pool.root});

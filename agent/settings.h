@@ -8,6 +8,7 @@
 #include "agent/toml/toml_document.h"
 #include "crypto/keys/announcement.h"
 #include "membership/parts/config_keys.h"
+#include "services/access/allow_rules.h"
 #include "services/federation/forward_rule.h"
 #include "wire/features.h"
 #include "wire/tags.h"
@@ -49,6 +50,7 @@ struct AgentSettings {
   std::vector<Handler> handlers;      // handler_settings.h
   std::vector<ForwardRule> forwards;  // federation_settings.h, as the next
   std::vector<AcceptSetting> accepted;
+  AllowRules allow;                        // allow_settings.h
   std::vector<HealthCheck> health_checks;  // health_check_settings.h; only the first pool has them
   // The complete settings of each [[pool]], with its own handlers only. With pools, the fields above are those of the
   // first pool, but have all handlers.

@@ -12,7 +12,7 @@ namespace {
 // A second delivery of a quorum event may name another signer as its origin, so only its content identifies it. The
 // same content is a new event if it was signed after the first one's TTL (services/events/quorum_events.h).
 Digest identity_of(const Event& event) {
-  if (event.needs_quorum) {
+  if (event.needs_quorum || !event.signers.empty()) {
     const Digest name = hash("quorumor pending name", {as_bytes(event.topic)});
     if (event.large) return hash("quorumor pending large content", {name, event.manifest.root});
     return hash("quorumor pending content", {name, event.payload});

@@ -329,6 +329,24 @@ void HandlerRunner::replace(std::vector<Handler> handlers) {
   shared_->configure(std::move(handlers));
 }
 
+// State and checks need nothing here: the core reports their deletion, which replaces the waiting run.
+void HandlerRunner::drop_refused(const AllowRules& allow) {
+  const std::lock_guard lock{shared_->mutex};
+  for (const auto& lane : shared_->lanes) {
+    Lane refused;
+    refused.handler = lane->handler;
+    for (auto at = lane->queue.begin(); at != lane->queue.end();) {
+      const auto waiting = at++;
+      const Event& event = waiting->event;
+      if (event.senders.empty() || backlog_of(event.kind) == Backlog::newest_by_topic || !allow.refusing(event))
+        continue;
+      refused.queue.splice(refused.queue.end(), lane->queue, waiting);
+    }
+    shared_->drop(refused, "an [[allow]] rule refuses them");
+  }
+  shared_->notify();
+}
+
 void HandlerRunner::resume(std::shared_ptr<EventJournal> journal, PendingFile stored, const SharedEnvironment& own) {
   const std::lock_guard lock{shared_->mutex};
   std::vector<Handler> handlers;

@@ -1,5 +1,6 @@
 #include "agent/handlers/handlers.h"
 
+#include "agent/handlers/lane.h"
 #include "node/core/services.h"
 
 #include <boost/asio/post.hpp>
@@ -56,7 +57,7 @@ Fallible<void> Handlers::check_stored(const StateDirectory& directory) {
   return success();
 }
 
-Fallible<void> Handlers::resume(const EventRules& rules) {
+Fallible<void> Handlers::resume(const EventRules& rules, const AllowRules& allow) {
   BOOST_OUTCOME_TRY(const SigningKey identity, runtime_.directory().identity());
   journal_ = std::make_shared<EventJournal>(runtime_.directory().path() / "pending", identity);
   std::string note;
@@ -65,13 +66,13 @@ Fallible<void> Handlers::resume(const EventRules& rules) {
   const auto tell = [this](HandlerReport::End end, const std::string& text) { tell_({end, "queue: " + text}); };
   if (!note.empty()) tell(HandlerReport::End::failed, note);
   const std::size_t refused = std::erase_if(stored.runs, [&](const auto& run) {
-    if (rules.admits(run.second.event)) return false;
+    if (rules.admits(run.second.event) && !allow.refusing(run.second.event)) return false;
     journal_->remove(run.first);
     return true;
   });
   if (refused > 0) {
     tell(HandlerReport::End::failed,
-         std::to_string(refused) + " stored runs are dropped, because [events] refuses them");
+         std::to_string(refused) + " stored runs are dropped, because [events] or [[allow]] refuses them");
   }
   if (!stored.runs.empty()) {
     tell(HandlerReport::End::done, std::to_string(stored.runs.size()) + " runs are left from before the restart");
@@ -185,6 +186,14 @@ void Handlers::flush() {
 void Handlers::finish() {
   runner_.finish(Duration{});
   tell_reports();
+}
+
+std::vector<HandlerTrigger> triggers_of(const std::vector<Handler>& handlers) {
+  std::vector<HandlerTrigger> out;
+  for (const Handler& handler : handlers) {
+    for (const Trigger& trigger : handler.on) out.push_back({name_of(handler), trigger.word, trigger.topic});
+  }
+  return out;
 }
 
 }  // namespace quorumor

@@ -4,6 +4,7 @@
 
 #include "agent/handlers/handler_runner.h"
 #include "agent/handlers/member_news.h"
+#include "node/api/access_report.h"
 #include "node/io/runtime/runtime.h"
 
 #include <boost/asio/steady_timer.hpp>
@@ -23,9 +24,10 @@ class Handlers {
 
   // Fails if `resume` could not read the stored runs.
   static Fallible<void> check_stored(const StateDirectory& directory);
-  // Starts the runs that waited when the last agent ended, except those for events that `rules` now refuse. Reads the
+  // Starts the runs that waited when the last agent ended, except those for events that the rules now refuse. Reads the
   // disk. Requires: called once, before the first event.
-  Fallible<void> resume(const EventRules& rules);
+  Fallible<void> resume(const EventRules& rules, const AllowRules& allow);
+  void drop_refused(const AllowRules& allow) { runner_.drop_refused(allow); }
   // See HandlerRunner. Call it before the runtime closes, because the next agent may then open the journal.
   Fallible<std::size_t> suspend() { return runner_.suspend(); }
 
@@ -66,5 +68,7 @@ class Handlers {
   std::vector<HandlerReport> reports_;  // from the runner's thread; guarded by mutex_
   HandlerRunner runner_;                // last: its thread uses what stands above
 };
+
+std::vector<HandlerTrigger> triggers_of(const std::vector<Handler>& handlers);
 
 }  // namespace quorumor

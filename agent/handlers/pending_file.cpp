@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/names.h"
 #include "crypto/primitives/hash.h"
+#include "services/access/allow_rules.h"
 #include "services/messages/operations.h"
 #include "wire/event_names.h"
 #include "wire/records.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr std::string_view kMagic = "QPEND1";
 constexpr std::size_t kFixedFieldsMost = 128;  // bytes of a record, without its names and payload
 
-enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5, route = 6 };
+enum class Record : std::uint8_t { handler = 1, run = 2, done = 3, payload = 4, data_run = 5, route = 6, senders = 7 };
 
 template <class Write>
 void append_record(ByteVector& out, Record kind, std::size_t variable_bytes, Write write) {
@@ -51,6 +52,7 @@ bool read_event(Reader& r, Event& out) {
   out.kind = Event::Kind::user_event;
   out.id = r.array<16>();
   if (!read_name(r, out.name)) return false;
+  out.senders = {Principal{.name = out.name != to_hex(out.id) ? out.name : ""}};
   out.generation = Generation{r.u64()};
   out.sequence = Sequence{r.u64()};
   out.sent_at = wall_from_millis(r.i64());
@@ -64,6 +66,36 @@ bool read_event(Reader& r, Event& out) {
     if (!read_name(r, out.signers.emplace_back())) return false;
   }
   return out.payload.size() <= limits::kEventPayload;
+}
+
+bool read_senders(Reader& r, Event& event) {
+  const std::size_t count = r.u8();
+  if (count == 0 || count > 1 + AllowRule::kSignersMax) return false;
+  event.senders.assign(count, Principal{.pool = event.origin_pool});
+  for (Principal& sender : event.senders) {
+    for (std::string* const name : {&sender.name, &sender.zone}) {
+      if (!read_name(r, *name) && !name->empty()) return false;
+    }
+    for (std::size_t roles = r.u8(); roles > 0; --roles) {
+      if (!read_name(r, sender.roles.emplace_back())) return false;
+    }
+  }
+  return true;
+}
+
+void append_senders(ByteVector& out, std::uint64_t number, const std::vector<Principal>& senders) {
+  std::size_t names = 0;
+  for (const Principal& sender : senders) names += 2 + sender.roles.size();
+  append_record(out, Record::senders, names * (2 + kMemberNameMax), [&](Writer& w) {
+    w.u64(number);
+    w.u8(static_cast<std::uint8_t>(senders.size()));
+    for (const Principal& sender : senders) {
+      w.bytes8(as_bytes(sender.name));
+      w.bytes8(as_bytes(sender.zone));
+      w.u8(static_cast<std::uint8_t>(sender.roles.size()));
+      for (const std::string& role : sender.roles) w.bytes8(as_bytes(role));
+    }
+  });
 }
 
 // The fields that record 5 adds to a run.
@@ -106,7 +138,12 @@ bool read_record(Reader& r, PendingFile& out) {
       for (std::string* const name : {&event.zone, &event.origin_pool, &event.gateway}) {
         if (!read_name(r, *name) && !name->empty()) return false;
       }
+      event.senders.front().pool = event.origin_pool;
       return true;
+    }
+    case Record::senders: {
+      const auto run = out.runs.find(number);
+      return run != out.runs.end() && read_senders(r, run->second.event);
     }
     case Record::done: {
       const auto run = out.runs.find(number);
@@ -178,6 +215,9 @@ ByteVector encode_pending_run(std::uint64_t number, std::uint64_t handler, const
                       w.bytes8(as_bytes(*name));
                   });
   }
+  const Principal& first = sender_of(event);
+  if (event.senders.size() > 1 || !first.zone.empty() || !first.roles.empty())
+    append_senders(out, number, event.senders);
   out.shrink_to_fit();  // it may wait for long
   return out;
 }

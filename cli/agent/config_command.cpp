@@ -1,3 +1,4 @@
+#include "agent/allow_settings.h"
 #include "agent/config_text.h"
 #include "agent/pool_settings.h"
 #include "agent/serf_config.h"
@@ -24,6 +25,7 @@ struct ConfigOptions {
 int check_config(const AgentFlags& o) {
   const auto loaded = load_agent(o);
   if (!loaded) return report_all(loaded.error());
+  for (const std::string& line : advise_on_rules(loaded.value().settings)) warn(line);
   const char* const needed = loaded.value().settings.dir.empty() ? "; the agent needs --dir" : "";
   return print_answer(false, o.config + " is valid" + needed + "\n", {});
 }

@@ -54,13 +54,13 @@ TEST_CASE("unknown keys and tables, and what was meant") {
       {"\n  zzzzzzzz = 1", "f:2:3: unknown key 'zzzzzzzz'; `quorumor config example` prints all keys"},
       {"[gossip]\nfanout = 3",
        "f:2:1: unknown key 'gossip.fanout'; the tables are [tags], [events], [keys], [bootstrap], "
-       "[[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
+       "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"[gossip]",
        "f:1:2: unknown table [gossip]; the tables are [tags], [events], [keys], [bootstrap], "
-       "[[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
+       "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"a.b.c = 1",
        "f:1:3: unknown key 'a.b'; the tables are [tags], [events], [keys], [bootstrap], "
-       "[[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
+       "[[allow]], [[health_check]] and [[handler]], and for sites [[pool]], [[forward]] and [[accept]]"},
       {"[bootstrap]\nbetta = 0.1", "f:2:1: unknown key 'bootstrap.betta'; did you mean 'beta'?"},
       {"[bootstrap]\njoin = 'a'", "f:2:1: 'join' does not belong to [bootstrap]; move it above that line"},
       {"beta = 0.1", "f:1:1: 'beta' belongs under [bootstrap]"},

@@ -1,0 +1,104 @@
+#include "agent/allow_settings.h"
+
+#include "agent/handlers/lane.h"
+#include "agent/pool_settings.h"
+#include "base/text.h"
+#include "node/api/access_report.h"
+
+#include <algorithm>
+
+namespace quorumor {
+namespace {
+
+struct AllowTable {
+  std::string place{};  // as the start of a message
+  AllowText text{};
+  bool has_from = false;
+  bool is_wrong = false;
+};
+
+std::optional<std::string> read_allow_entry(const TomlEntry& entry, AllowTable& table) {
+  const TomlValue& value = entry.value;
+  if (entry.key == "signers") {
+    const auto read = value.kind == TomlValue::Kind::number ? parse_unsigned<unsigned>(value.text) : std::nullopt;
+    if (!read) return "takes a number, without quotes";
+    table.text.signers = *read;
+    return std::nullopt;
+  }
+  if (entry.key != "on" && entry.key != "from") return "unknown key; a rule takes on, from and signers";
+  if (!value.is_list()) return "takes a text in quotes, or an array of texts";
+  table.has_from = table.has_from || entry.key == "from";
+  (entry.key == "on" ? table.text.on : table.text.from) = value.list();
+  return std::nullopt;
+}
+
+}  // namespace
+
+AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& problems) {
+  std::vector<AllowTable> tables;
+  for (const GivenSetting& given : file) {
+    const TomlEntry& entry = given.entry;
+    if (array_of(entry) != kAllowTable) continue;
+    if (entry.element > AllowRules::kMost) {
+      problems.push_back(given.at_key() + "too many rules; write " + std::to_string(AllowRules::kMost) + " at most");
+      break;
+    }
+    if (tables.size() < entry.element) tables.resize(entry.element);
+    AllowTable& table = tables[entry.element - 1];
+    if (table.place.empty()) table.place = given.at_key();
+    if (entry.table.empty()) continue;  // an empty table
+    if (const auto problem = read_allow_entry(entry, table)) {
+      table.is_wrong = true;
+      problems.push_back(given.at_value() + "allow." + one_line(entry.key.substr(0, kNameMax)) + ": " + *problem);
+    }
+  }
+  std::vector<AllowText> texts;
+  for (AllowTable& table : tables) {
+    if (table.is_wrong) continue;
+    if (const auto rule = AllowRule::parse(table.text); !rule) {
+      problems.push_back(table.place + "[[allow]]: " + rule.error().message);
+    } else if (!table.has_from) {
+      problems.push_back(table.place + "this rule lacks `from`; write from = [\"role:ops\"], or from = [] for nobody");
+    } else {
+      texts.push_back(std::move(table.text));
+    }
+  }
+  return AllowRules::parse(texts).value();
+}
+
+std::string allow_rules_text(const AllowRules& rules) {
+  std::string out;
+  for (const AllowRule& rule : rules.all()) {
+    out += "\n[[allow]]\non = " + toml_array(rule.text.on) + "\nfrom = " + toml_array(rule.text.from) +
+           "\nsigners = " + std::to_string(rule.text.signers) + "\n";
+  }
+  return out;
+}
+
+std::vector<std::string> advise_on_rules(const AgentSettings& settings) {
+  std::vector<std::string> out = settings.allow.hidden();
+  for (const AllowRule& rule : settings.allow.all()) {
+    for (const AllowTerm& term : rule.from) {
+      const bool is_known = term.pool.empty() ||
+                            std::ranges::count(settings.accepted, term.pool, &AcceptSetting::name) > 0 ||
+                            std::ranges::count(settings.pools, term.pool, &AgentSettings::pool) > 0;
+      if (!is_known)
+        out.push_back("an [[allow]] rule names the pool '" + term.pool + "', and no [[accept]] does; correct the name");
+    }
+  }
+  const EventRules events{settings.quorum_events, settings.refused_events};
+  for (const Handler& handler : settings.handlers) {
+    for (const Trigger& trigger : handler.on) {
+      const auto is_uncovered = [&](const AllowTarget& target) {
+        return is_open_to_one(events, target) && !settings.allow.reach(target, {}).rule;
+      };
+      if (trigger.word == "quorum" || std::ranges::none_of(targets_of({"", trigger.word, trigger.topic}), is_uncovered))
+        continue;
+      out.push_back("any member can run the handler " + name_of(handler) + " for " + trigger.text() +
+                    "; add an [[allow]] rule");
+    }
+  }
+  return out;
+}
+
+}  // namespace quorumor

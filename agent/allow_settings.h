@@ -1,0 +1,19 @@
+// The [[allow]] tables of the agent's configuration file (services/access/allow_rules.h). Flags cannot set them.
+#pragma once
+
+#include "agent/config_file.h"
+#include "services/access/allow_rules.h"
+
+namespace quorumor {
+
+inline constexpr std::string_view kAllowTable = "allow";
+
+// Reads the entries of these tables, and skips all others.
+AllowRules read_allow_rules(const std::vector<GivenSetting>& file, Problems& problems);
+// As TOML tables, which read back to the same rules.
+std::string allow_rules_text(const AllowRules& rules);
+// One line for each rule that an earlier one hides, for each unknown pool, and for each handler that accepts names
+// which no rule covers.
+std::vector<std::string> advise_on_rules(const AgentSettings& settings);
+
+}  // namespace quorumor
