@@ -20,6 +20,15 @@ int choice_from(const std::string& name, const std::string& value, const std::ve
   return static_cast<int>(found - words.begin());
 }
 
+std::vector<std::string> split_at_commas(std::string_view text) {
+  std::vector<std::string> out;
+  for (std::size_t from = 0, end = 0; !trim(text).empty() && from <= text.size(); from = end + 1) {
+    end = std::min(text.find(',', from), text.size());
+    out.emplace_back(text.substr(from, end - from));
+  }
+  return out;
+}
+
 void set_option(NodeOptions& options, const std::string& name, const std::string& value) {
   const std::map<std::string_view, std::string*> texts{{"directory", &options.directory},
                                                        {"passphrase_file", &options.passphrase_file},
@@ -99,6 +108,13 @@ quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const 
       throw quorumor::UsageError("no accepted pool has this name; call quorumor_options_accept_pool first");
     }
     pool->root = text_from(root, "root");
+  });
+}
+
+quorumor_status quorumor_options_allow(quorumor_options* options, const char* on, const char* from, size_t signers) {
+  return guarded([&] {
+    auto& rules = required(options, "options").node.allow;
+    rules.push_back({split_at_commas(text_from(on, "on")), split_at_commas(text_from(from, "from")), signers});
   });
 }
 

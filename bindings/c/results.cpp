@@ -85,7 +85,9 @@ quorumor_event to_c(Arena& arena, const UserEvent& event, const std::string& pay
           .size = payload.size(),
           .generation = event.generation,
           .sequence = event.sequence,
-          .signers = to_c(arena, event.signers)};
+          .signers = to_c(arena, event.signers),
+          .member_roles = to_c(arena, event.member_roles),
+          .member_zone = event.member_zone.c_str()};
 }
 
 quorumor_answers to_c(Arena& arena, const Answers& answers) {

@@ -5,6 +5,7 @@ import "C"
 
 import (
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -33,6 +34,15 @@ type Options struct {
 	InvitationTimeout time.Duration // how long Start waits for admission; default 1 minute
 
 	Root string // the fingerprint of the root that may replace the authority; default: the one that it names
+
+	Allow []Allow // the first whose On matches decides
+}
+
+// Allow says which members may send what to a node, as an [[allow]] table of an agent.
+type Allow struct {
+	On      []string // such as "user:deploy"
+	From    []string // such as "role:ops"; empty: nobody
+	Signers int      // so many of them must send the same event; default 1
 }
 
 // AcceptedPool is another cluster whose forwarded events and queries a node accepts.
@@ -80,6 +90,13 @@ func (o *Options) apply(a *arguments, to *C.quorumor_options) {
 		a.check(func() C.quorumor_status { return C.quorumor_options_accept_pool(to, name, authority, label, liars) })
 		root := a.text(pool.Root)
 		a.check(func() C.quorumor_status { return C.quorumor_options_set_pool_root(to, name, root) })
+	}
+	for _, rule := range o.Allow {
+		on, from, signers := a.text(strings.Join(rule.On, ",")), a.text(strings.Join(rule.From, ",")), a.count(rule.Signers)
+		if signers == 0 {
+			signers = 1
+		}
+		a.check(func() C.quorumor_status { return C.quorumor_options_allow(to, on, from, signers) })
 	}
 	var kinds C.uint32_t = C.QUORUMOR_NOTICE | C.QUORUMOR_EVENT | C.QUORUMOR_MESSAGE | C.QUORUMOR_STATE | C.QUORUMOR_VIEW
 	if o.Queries {

@@ -44,7 +44,9 @@ type Event struct {
 	Zone                 string // the only zone that gets it; empty: all
 	OriginPool, Gateway  string // empty unless it comes from another cluster
 	Generation, Sequence uint64
-	Signers              []string // of an event that needed a quorum
+	Signers              []string // of an event that needed several
+	MemberRoles          []string // from the sender's credential
+	MemberZone           string   // likewise
 }
 
 // Message is a message to this node alone.
@@ -203,7 +205,7 @@ func toEvent(e *C.quorumor_event) Event {
 		Sent: time.UnixMilli(int64(e.sent_ms)), Name: toText(e.name), Payload: toBytes(e.payload, e.size),
 		Member: toText(e.member), ID: toText(e.id), Zone: toText(e.zone), OriginPool: toText(e.origin_pool),
 		Gateway: toText(e.gateway), Generation: uint64(e.generation), Sequence: uint64(e.sequence),
-		Signers: toTexts(&e.signers),
+		Signers: toTexts(&e.signers), MemberRoles: toTexts(&e.member_roles), MemberZone: toText(e.member_zone),
 	}
 }
 

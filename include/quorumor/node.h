@@ -75,6 +75,13 @@ struct AcceptedPool {
   std::string root{};     // the fingerprint of its root: this node then follows it to a new authority
 };
 
+// Which members may send what to this node's callbacks, as an [[allow]] table of an agent (docs/guide/access.md).
+struct Allow {
+  std::vector<std::string> on;    // such as "user:deploy", "query", "state:service/" or "*"
+  std::vector<std::string> from;  // such as "role:ops", "zone:dmz" or "name:web-*"; empty: nobody
+  std::size_t signers = 1;        // so many of them must send the same event
+};
+
 struct NodeOptions {
   std::string directory;  // the node's state directory
   // Addresses are written as for an agent: HOST[:PORT], with the port 7947 unless given.
@@ -121,6 +128,7 @@ struct NodeOptions {
   // The fingerprint of the root that may replace the authority, 64 hex digits. Empty: the root that the authority
   // names.
   std::string root{};
+  std::vector<Allow> allow{};  // at most 64; the first whose `on` matches decides
 };
 
 // `unconfirmed`: the member claims to be alive, but this process has not heard from it yet. After a start, each live
@@ -218,12 +226,14 @@ struct UserEvent {
   std::string id;                // the sender's id
   std::uint64_t generation = 0;  // the sender's generation
   std::uint64_t sequence = 0;    // the event's number within that generation
-  // For an event that needed a quorum: the names of the members that have signed it; `member` is one of them.
+  // For an event that needed several signers: the names of the members that have signed it; `member` is one of them.
   std::vector<std::string> signers;
   std::string zone{};  // the only zone that gets it; empty: all
   // If it comes from another cluster: that cluster's AcceptedPool::name, and the name of the member that forwarded it.
   // `member`, `id` and `signers` then belong to that cluster, so a member of this one may have the same name.
   std::string origin_pool{}, gateway{};
+  std::vector<std::string> member_roles{};  // from the sender's credential
+  std::string member_zone{};                // likewise
 };
 
 // Whom a query asks: every live member, this node included, unless something is listed.

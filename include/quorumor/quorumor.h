@@ -108,7 +108,9 @@ typedef struct quorumor_event {
   const char* payload;
   size_t size;
   uint64_t generation, sequence;
-  quorumor_texts signers;  // of an event that needed a quorum
+  quorumor_texts signers;       // of an event that needed several
+  quorumor_texts member_roles;  // from the sender's credential
+  const char* member_zone;      // likewise
 } quorumor_event;
 
 typedef struct quorumor_answer {
@@ -245,6 +247,9 @@ quorumor_status quorumor_options_accept_pool(quorumor_options* options, const ch
                                              const char* label, size_t liars);
 // Follows the accepted pool of this name to a new authority, if the root with this fingerprint orders that.
 quorumor_status quorumor_options_set_pool_root(quorumor_options* options, const char* name, const char* root);
+// Adds a rule, as an [[allow]] table of an agent. `on` and `from` are lists with commas: "user:deploy,query" and
+// "role:ops,name:web-*". `signers` is mostly 1. quorumor_start checks the rules.
+quorumor_status quorumor_options_allow(quorumor_options* options, const char* on, const char* from, size_t signers);
 // Chooses the kinds of items. The default is all except QUORUMOR_QUERY and QUORUMOR_LOG. Without QUORUMOR_QUERY, the
 // node declines queries.
 quorumor_status quorumor_options_receive(quorumor_options* options, uint32_t kinds);

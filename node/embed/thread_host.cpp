@@ -71,6 +71,10 @@ RuntimeOptions to_runtime_options(const NodeOptions& options) {
   out.directory = options.directory;
   out.passphrase.file = options.passphrase_file;
   out.events = {options.quorum_events, options.refused_events};
+  const auto text_of = [](const Allow& rule) { return AllowText{rule.on, rule.from, rule.signers}; };
+  const auto allow = AllowRules::parse(api::list_of(options.allow, text_of));
+  if (!allow) throw UsageError(allow.error().message);
+  out.allow = allow.value();
   require(apply_addresses(options, out));
   out.bootstrap = options.bootstrap;
   if (options.protocol < limits::kVersionMin || options.protocol > limits::kVersion) {

@@ -3,6 +3,7 @@
 #include "membership/table/precedence.h"
 #include "node/io/runtime/event_name.h"
 #include "services/keys/keymaster/commands.h"
+#include "services/operations/notice.h"
 #include "wire/tags.h"
 
 #include <algorithm>
@@ -81,6 +82,8 @@ UserEvent to_header(const Event& event) {
   out.zone = event.zone;
   out.origin_pool = event.origin_pool;
   out.gateway = event.gateway;
+  out.member_roles = sender_of(event).roles;
+  out.member_zone = sender_of(event).zone;
   return out;
 }
 

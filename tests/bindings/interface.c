@@ -84,6 +84,7 @@ static void check_bad_options(const char* directory) {
   FAILS(quorumor_options_set(options, "bind", NULL), QUORUMOR_INVALID, "'value' is NULL");
   FAILS(quorumor_options_receive(options, 256), QUORUMOR_INVALID, "kinds");
   CHECK(quorumor_start(options, &node) != QUORUMOR_OK && strstr(quorumor_last_error(), "the option bootstrap") != NULL);
+  OK(quorumor_options_allow(options, "user:deploy,query", "role:ops", 1));
   OK(quorumor_options_accept_pool(options, "east", "00", "label", 1));
   OK(quorumor_options_set_pool_root(options, "east", ""));
   FAILS(quorumor_options_set_pool_root(options, "west", ""), QUORUMOR_INVALID, "no accepted pool");

@@ -10,11 +10,11 @@ from ._async_node import AsyncNode
 from ._library import ClosedError, Error, ForkedError, UsageError, library_version
 from ._node import Node
 from ._notice_kind import NoticeKind
-from ._options import AcceptedPool, Options
+from ._options import AcceptedPool, Allow, Options
 from ._values import (Answer, Answers, Event, Item, Keys, Lease, Member, Message, Notice, Overflow, Query, Quorum,
                       State, StateUpdate, Term, View, ViewMember)
 
 __version__ = "0.4.0"
-__all__ = ["AcceptedPool", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError", "Item",
-           "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query",
+__all__ = ["AcceptedPool", "Allow", "Answer", "Answers", "AsyncNode", "ClosedError", "Error", "Event", "ForkedError",
+           "Item", "Keys", "Lease", "Member", "Message", "Node", "Notice", "NoticeKind", "Options", "Overflow", "Query",
            "Quorum", "State", "StateUpdate", "Term", "UsageError", "View", "ViewMember", "library_version"]

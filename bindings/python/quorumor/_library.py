@@ -61,7 +61,7 @@ ITEM = struct(
                               ("accusers", TEXTS)))),
     ("event", POINTER(struct(("sent_ms", c_int64), ("name member id zone origin_pool gateway", c_char_p),
                              ("payload", c_void_p), ("size", c_size_t), ("generation sequence", c_uint64),
-                             ("signers", TEXTS)))),
+                             ("signers member_roles", TEXTS), ("member_zone", c_char_p)))),
     ("state", POINTER(ONE_STATE)),
     ("view", POINTER(ONE_VIEW)),
     ("log", POINTER(struct(("time_ms", c_int64), ("level kind member message", c_char_p)))),
@@ -76,7 +76,7 @@ _WITH_STATUS = {
     "broadcast": "psszus", "propose": "psszus", "send": "pssszu", "query": "psszupbp", "change_state": "ppz",
     "get_states": "psp", "get_view": "pp", "get_leader": "pssp", "get_owners": "pszzssp", "get_quorum": "pp",
     "get_keys": "pp", "rotate_key": "pup", "ask_lease": "pssp", "release_lease": "pss", "scope_begin": "p",
-    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz"}
+    "options_set_pool_root": "pss", "get_term": "pp", "succeed": "psz", "options_allow": "pssz"}
 _WITH_BOOL = {"holds_lease": "pssu"}
 _WITHOUT_RESULT = {"free": "p", "options_destroy": "p", "close": "p", "destroy": "p", "scope_cancel": "p",
                    "scope_end": "p"}

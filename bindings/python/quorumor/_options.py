@@ -24,6 +24,14 @@ class AcceptedPool:
 
 
 @dataclass(frozen=True)
+class Allow:
+    """Which members may send what to this node, as an [[allow]] table of an agent."""
+    on: Sequence[str]  # such as "user:deploy"
+    senders: Sequence[str]  # the table's `from`, such as "role:ops"; empty: nobody
+    signers: int = 1
+
+
+@dataclass(frozen=True)
 class Options:
     """How a node starts. Addresses are HOST[:PORT] as for an agent, and port 0 in `bind` picks a free port."""
     directory: str | os.PathLike[str]
@@ -48,6 +56,7 @@ class Options:
     name: str = ""  # under which the invitation admits this node; empty: the host name
     invitation_timeout: float = 60  # how long the start waits for admission
     root: str = ""  # the fingerprint of the root that may replace the authority; empty: the one that it names
+    allow: Sequence[Allow] = ()  # the first whose `on` matches decides
 
 
 def _named_values(options: Options) -> Iterator[tuple[str, str]]:
@@ -82,6 +91,9 @@ def c_options(options: Options) -> Iterator[ctypes.c_void_p]:
             check(c.quorumor_options_accept_pool(handle, encode(pool.name), encode(pool.authority), encode(pool.label),
                                                  lib.count(pool.liars)))
             check(c.quorumor_options_set_pool_root(handle, encode(pool.name), encode(pool.root)))
+        for rule in options.allow:
+            on, senders = (encode(",".join(lib.several(words))) for words in (rule.on, rule.senders))
+            check(c.quorumor_options_allow(handle, on, senders, lib.count(rule.signers)))
         kinds = lib.NOTICE | lib.EVENT | lib.MESSAGE | lib.STATE | lib.VIEW
         kinds |= (lib.QUERY if options.queries else 0) | (lib.LOG if options.logger else 0)
         check(c.quorumor_options_receive(handle, kinds))

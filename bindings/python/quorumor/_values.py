@@ -51,6 +51,8 @@ class _Signed:
     generation: int
     sequence: int
     sent: float  # by the sender's clock
+    member_roles: list[str] = field(default_factory=list, kw_only=True)  # from the sender's credential
+    member_zone: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -259,6 +261,9 @@ def to_item(result: Result) -> Item:
     e = raw.event.contents
     fields = (decode(e.name), ctypes.string_at(e.payload, e.size), decode(e.member), decode(e.id), decode(e.zone),
               decode(e.origin_pool), decode(e.gateway), to_texts(e.signers), e.generation, e.sequence, e.sent_ms / 1000)
+    roles, zone = to_texts(e.member_roles), decode(e.member_zone)
     if raw.kind == lib.QUERY:
-        return Query(*fields, result)
-    return Event(*fields) if raw.kind == lib.EVENT else Message(*fields)
+        return Query(*fields, result, member_roles=roles, member_zone=zone)
+    if raw.kind == lib.EVENT:
+        return Event(*fields, member_roles=roles, member_zone=zone)
+    return Message(*fields, member_roles=roles, member_zone=zone)
