@@ -42,15 +42,15 @@ def guides(*names):
 RUNBOOK = "docs/guide/recovery.md"
 ALONE = ["README.md", *guides("getting-started", "sites", "leader"), "docs/reference/agent.md",
          "docs/development/simulator.md", "sim/README.md", "docs/recipes/one-job.md"]
-AT_FIVE = [*guides("members", "keys", "data", "events", "monitoring", "troubleshooting", "health", "older-clusters"),
-           "docs/reference/templates.md", "docs/reference/http-api.md"]
+AT_FIVE = [*guides("access", "members", "keys", "data", "events", "monitoring", "troubleshooting", "health",
+                   "older-clusters"), "docs/reference/templates.md", "docs/reference/http-api.md"]
 # These build fuzzers or run long simulations, which have tests of their own.
 NOT_RUN = ["docs/development/fuzzing.md", "fuzz/README.md", "docs/reference/attacks.md"]
 # For developers of one folder. They are checked like the manual, but are not part of it.
 FOLDER_PAGES = ["fuzz/README.md", "scripts/README.md", "services/README.md", "sim/README.md"]
 # What a reader needs to evaluate, deploy and operate a cluster.
 BEFORE_PRODUCTION = ["README.md", *guides("getting-started", "concepts", "security", "deploy", "containers", "networks",
-                                          "members", "keys", "monitoring", "routine", "recovery")]
+                                          "members", "keys", "monitoring", "routine", "recovery", "access")]
 PAGE_BYTES_MAX = 12_500
 BEFORE_PRODUCTION_WORDS_MAX = 8_000
 GUIDE_WORDS_MAX = 20_000  # all hand-written pages in docs/, except the next
