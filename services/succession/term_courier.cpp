@@ -12,7 +12,7 @@ constexpr Duration kTermRoundPause = 400ms;
 constexpr std::size_t kTermFanout = 3;        // members in one round
 constexpr Duration kTermDialPause = 3s;       // to one address
 constexpr Duration kKeymastersFirst = 2s;     // for a node without a cluster key
-constexpr Duration kFetchPause = 30s;         // between two tries to fetch the present term's order
+constexpr Duration kFetchPause = 30s;         // at most, between two tries to fetch the present term's order
 constexpr Duration kFirstEpochPause = 200ms;  // for other members to show that they have a key
 constexpr int kRankPeriods = 2;               // between the turns of two keymasters
 constexpr Rate kAfterRefusals{2, 1s, 8};
@@ -34,6 +34,7 @@ void TermCourier::on_start() {
   round_at_.reset();
   if (s_.authorities.term().number == 1) return;
   round_at_ = s_.now;
+  if (!terms_.present()) entered_at_ = s_.now;
   if (!may_begin_epochs()) return;
   first_epoch_at_ = terms_.present()->members().size() == 1 ? s_.now : s_.now + kAloneAfter;
 }
@@ -167,7 +168,9 @@ void TermCourier::dial_round() {
   }
   const bool pushes = s_.now < pushes_until_;
   if (!terms_.present()) {
-    round_at_ = s_.now + (s_.joined ? kFetchPause : kTermDialPause);
+    // The giver may lack the order too, and a gateway forwards nothing without it. So the first tries come quickly.
+    const Duration pause = std::clamp<Duration>((s_.now - entered_at_) / 8, kTermDialPause, kFetchPause);
+    round_at_ = s_.now + (s_.joined ? pause : kTermDialPause);
     const Member* const giver = s_.sampler.draw_one(s_.table.all(), [this](const Member& member) {
       return is_peer(s_, member) && !member.is_failed() && !has_relays(member) && endpoint_of(s_, member);
     });
