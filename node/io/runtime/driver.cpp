@@ -134,7 +134,7 @@ Fallible<void> Driver::check_keymaster_role() const {
   return fail(
       "this node's credential does not have the role keymaster; ask a node that has it, or renew this one with"
       " `quorumor authority admit --renew " +
-      own.name + " --role keymaster --out FILE" + kept + "`");
+      own.name + " --role keymaster --authority DIR --out FILE" + kept + "`");
 }
 
 Fallible<Epoch> Driver::rotate(const RotateOptions& options) {
