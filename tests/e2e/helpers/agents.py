@@ -209,11 +209,15 @@ class Followed:
 
 
 class Watchdog(threading.Thread):
-    """Measures how late this process itself is run: agents on a starved machine look like failed ones."""
+    """Measures how late this process itself is run: agents on a starved machine look like failed ones.
+
+    A busy disk or a descheduled core can stall one agent and not this process. `look` may ask an agent, and the time
+    until its answer counts too."""
     STARVED = {"local": 0.05, "lan": 0.25, "wan": 0.25}  # seconds; half of a probe's timeout, or less
 
-    def __init__(self, preset="lan"):
+    def __init__(self, preset="lan", look=lambda: None):
         super().__init__(daemon=True)
+        self.look = look
         self.starved = self.STARVED[preset]
         self.longest = 0.0
         self.stalls = 0
@@ -223,6 +227,7 @@ class Watchdog(threading.Thread):
         while True:
             begun = time.monotonic()
             time.sleep(0.02)
+            self.look()
             late = time.monotonic() - begun - 0.02
             self.longest = max(self.longest, late)
             self.stalls += late > self.starved

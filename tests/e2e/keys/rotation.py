@@ -43,6 +43,13 @@ class Run:
         self.dropped_before_join = {}  # a restarted member gets the keys that it has missed only with its join
         self.done = threading.Event()
         self.commands = []  # (epoch, `keys rotate`)
+        self.looks = 0
+
+    def look(self):
+        """Asks the next agent. A keymaster waits for its disk before it announces an epoch."""
+        self.looks += 1
+        if not self.done.is_set():
+            self.place.ask(f"n{self.looks % self.o.agents + 1}", "keys")
 
     def complain(self, text):
         self.broken.append(text)
@@ -256,8 +263,8 @@ def main():
     options.program = os.path.abspath(options.program)
     end_well_on_signals()
     for _ in range(AGAIN):
-        watchdog = Watchdog("local")
         run = Run(argparse.Namespace(**vars(options)))
+        watchdog = Watchdog("local", run.look)
         try:
             code = run.run()
         finally:
