@@ -47,6 +47,7 @@ struct StreamEnded {
   bool shows_other_keys = false;  // for a probe: this node does not know the server's newest epoch
   std::string name;               // if by_us: the name in the credential, if an authority has signed it
   std::string clocks;             // if by_us and time was the reason: both times (membership/streams/handshake.h)
+  Instant began{};
 };
 
 // This member has authenticated on a TCP connection that this node dialled.

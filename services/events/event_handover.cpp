@@ -19,13 +19,12 @@ bool EventHandover::stays(const NodeId& id) const noexcept {
 void EventHandover::on_added(const EventHeader& event) {
   confirmed_before_ = std::min(confirmed_before_, event.at);
   if (s_.leaving) heard_.insert(event.origin);
-  if (!stays(event.origin)) begin_again();
+  if (!s_.leaving || !stays(event.origin)) begin_again();
 }
 
 void EventHandover::begin_again() {
-  is_syncing_ = has_synced_ = false;
-  outdated_.merge(asked_);
-  asked_.clear();
+  has_synced_ = false;
+  changed_at_ = s_.now;
 }
 
 // A peer that has left takes no events, and says so in the sync.
@@ -36,10 +35,8 @@ void EventHandover::on_stream_ended(const StreamEnded& ended) {
     inherited_.insert(ended.peer);
     return begin_again();
   }
-  asked_.erase(ended.peer);
-  const bool is_outdated = outdated_.erase(ended.peer) > 0;
-  if (is_syncing_ && ended.succeeded && !is_outdated && stays(ended.peer) && !inherited_.contains(ended.peer))
-    has_synced_ = true;
+  const bool is_complete = s_.leaving && ended.succeeded && ended.began >= changed_at_;
+  if (is_complete && stays(ended.peer) && !inherited_.contains(ended.peer)) has_synced_ = true;
 }
 
 // Without another live member, the node's own events wait in the snapshot for the next start.
@@ -58,10 +55,7 @@ std::size_t EventHandover::unconfirmed() const noexcept {
 }
 
 void EventHandover::hand_over(Heirs heirs) {
-  if (heirs.empty()) return;
-  is_syncing_ = true;
-  asked_.insert(heirs.back()->id());
-  s_.effects.post(SyncWished{heirs.back()->id()});
+  if (!heirs.empty()) s_.effects.post(SyncWished{heirs.back()->id()});
 }
 
 void EventHandover::report() {

@@ -37,9 +37,9 @@ class EventHandover {
   EventCounters counters_;
   const EventStore& store_;
   WallTime confirmed_before_;  // a peer holds the events that were sent earlier
-  bool is_syncing_ = false, has_synced_ = false;
-  // All are empty until the leave, and hold only members and origins of the store.
-  std::set<NodeId> asked_, outdated_;   // heirs; the syncs of the second began before the last event arrived
+  Instant changed_at_;         // a sync that began earlier may lack an event
+  bool has_synced_ = false;
+  // Both are empty until the leave, and hold only origins of the store.
   std::set<NodeId> heard_, inherited_;  // origins of events during the leave; the second have synced with this node
 };
 

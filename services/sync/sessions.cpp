@@ -358,7 +358,7 @@ void Sessions::on_closed(Connection& connection) {
     s_.effects.post(StreamEnded{connection.endpoint, session.purpose, session.succeeded, connection.refusal,
                                 session.peer(), connection.is_inbound(), connection.refused_here, session.peer_has_ring,
                                 session.needs_ring, session.shows_other_keys, connection.refused.name,
-                                connection.refused.clocks});
+                                connection.refused.clocks, connection.began});
   }
   if (session.succeeded && session.owes_core) s_.effects.post(SyncWished{session.peer()});
 }

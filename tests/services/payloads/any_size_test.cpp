@@ -2,6 +2,7 @@
 #include "membership/spread/zone_lab.h"
 #include "membership/table/member_log.h"
 #include "services/events/commands.h"
+#include "services/events/events.h"
 #include "services/payloads/payload_lab.h"
 
 #include <string>
@@ -177,6 +178,27 @@ TEST_CASE("a leaver hands over the events of an origin that is gone") {
   lab.world.set_loss(1, 2, sim::World::kAll);  // only a stream can bring it
   lab.world.leave(1);
   CHECK(lab.gets(2, 1, 1s));
+}
+
+TEST_CASE("only a sync that began after a leaver's last event confirms it") {
+  SizeLab lab(2);
+  lab.world.set_pause(1, true);
+  const Instant before = lab.world.now();
+  lab.world.run_for(10ms);
+  lab.send_event(0, 10);
+  lab.world.leave(0);
+  lab.world.run_for(10ms);
+  Events& events = lab.state(0).services.get<Events>();
+  StreamEnded ended;
+  ended.purpose = StreamPurpose::sync;
+  ended.succeeded = true;
+  ended.peer = lab.world.id(1);
+  ended.began = before;
+  events.on_effect(ended);
+  CHECK(events.delays_leave(LeaveStep::claim));
+  ended.began = lab.world.now();
+  events.on_effect(ended);
+  CHECK(!events.delays_leave(LeaveStep::claim));
 }
 
 TEST_CASE("a node refutes accusations while it hands over") {
