@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -37,7 +39,8 @@ class Cast {
     bool is_thief = false;   // admitted with a stolen authority key; `running` stays false as well
     // In a term whose authority key has leaked. The thief can make such a member do and believe almost anything.
     bool is_captive = false;
-    bool is_victim = false;  // a thief has revoked, stopped, force-left or renewed it
+    bool is_victim = false;              // a thief has revoked, stopped, force-left or renewed it
+    std::set<std::string> forged_names;  // that a thief has signed for it
     bool running = false;
     bool paused = false;
     bool blocked = false;       // it handles no message, but its timers run; still a reader
@@ -79,7 +82,10 @@ class Cast {
   void corrupt(Index i);
   void steal(std::uint32_t term);  // requires: it is the newest
   void note_term(Index i, std::uint32_t term) { roles_[i].is_captive = term <= stolen_term_; }
-  void make_victim(Index i) { roles_[i].is_victim = true; }
+  void make_victim(Index i, std::string forged_name) {
+    roles_[i].is_victim = true;
+    roles_[i].forged_names.insert(std::move(forged_name));
+  }
   void set_calm_since(std::optional<Instant> since) { calm_since_ = since; }
   void revoke(Index i) { roles_[i].revoked = true; }
   void discard(Index i) { roles_[i].is_discarded = true; }

@@ -74,13 +74,13 @@ class QueriesAnswered final : public Checker {
     return !asked.has_ended && stage.cast.is_reader(asker) && stage.world.boot(asker) == asked.boot;
   }
 
-  // An answer names a superseded member by its id. A thief of the authority's key can give a member any name.
+  // An answer names a superseded member by its id. A thief of the authority's key can rename a member.
   static std::optional<World::Index> answerer_of(const Stage& stage, const Asked& asked, const QueryNews& news) {
     for (const auto& [node, boot] : asked.heard) {
       if (stage.world.id(node) != news.id) continue;
       const bool is_named =
           news.member == stage.world.credential(node).credential.name || news.member == to_hex(news.id);
-      if (is_named || stage.cast[node].is_victim) return node;
+      if (is_named || stage.cast[node].forged_names.contains(news.member)) return node;
     }
     return std::nullopt;
   }

@@ -77,10 +77,11 @@ void Operator::steal(const Action& action) {
 void Operator::harm(AuthorityThief& thief, const Machines& victims) {
   auto turn = static_cast<std::size_t>(run_.rng_.below(kMisdeedTurns.size()));
   for (const Index victim : victims) {
-    cast_.make_victim(victim);
+    const Misdeed misdeed = kMisdeedTurns[turn++ % kMisdeedTurns.size()];
+    cast_.make_victim(victim, thief.name_after(victim, misdeed));
     run_.disturb(victim);
     run_.note("is harmed", victim);
-    thief.harm(victim, kMisdeedTurns[turn++ % kMisdeedTurns.size()]);
+    thief.harm(victim, misdeed);
   }
   if (run_.rng_.below(4) != 0) return;
   sleep(period_);

@@ -112,12 +112,17 @@ std::uint32_t AuthorityThief::begin_highest_era() {
 
 void AuthorityThief::endorse_own_key() { send_to_all(RumorKind::endorsement, endorsement_); }
 
+std::string AuthorityThief::name_after(Index victim, Misdeed misdeed) const {
+  if (misdeed == Misdeed::rename) return world_.ledger_entry((victim + 1) % machines_.front()).name;
+  return world_.credential(victim).credential.name;
+}
+
 ByteVector AuthorityThief::renewal(Index victim, Misdeed misdeed) const {
   Credential forged = world_.credential(victim).credential;
   forged.admitted.reset();
   forged.not_before = wall_from_seconds(unix_seconds(world_.wall_of(victim)));
   if (misdeed == Misdeed::replace_key) forged.identity = own_key_.public_key();
-  if (misdeed == Misdeed::rename) forged.name = world_.ledger_entry((victim + 1) % machines_.front()).name;
+  forged.name = name_after(victim, misdeed);
   // The root's order will use the next serial too.
   forged.serial.value = misdeed == Misdeed::rename ? forged.serial.value + 1 : kHighestNumber;
   const SignedCredential issued = issue_credential(authority_, world_.cluster(), std::move(forged));

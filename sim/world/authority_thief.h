@@ -47,6 +47,8 @@ class AuthorityThief {
   void endorse_own_key();
   void harm(Index victim, Misdeed misdeed);
 
+  std::string name_after(Index victim, Misdeed misdeed) const;
+
   // For a minute, once a second: replays a frame and the endorsement to a member of a later term, and asks it for the
   // order's list under a listed id.
   void press();
