@@ -19,10 +19,11 @@ namespace quorumor {
 namespace {
 
 // For GET only.
-constexpr std::string_view kReadOnlyPaths[] = {"/v1/members",   "/v1/status", "/v1/why",   "/v1/peers",     "/v1/rtt",
-                                               "/v1/distances", "/v1/sites",  "/v1/state", "/v1/state/get", "/v1/view",
-                                               "/v1/leader",    "/v1/owners", "/v1/lease", "/v1/metrics",   "/metrics",
-                                               "/healthz",      "/readyz"};
+constexpr std::string_view kReadOnlyPaths[] = {"/v1/members",   "/v1/status",    "/v1/why",    "/v1/peers",
+                                               "/v1/rtt",       "/v1/distances", "/v1/sites",  "/v1/state",
+                                               "/v1/state/get", "/v1/view",      "/v1/leader", "/v1/owners",
+                                               "/v1/lease",     "/v1/metrics",   "/metrics",   "/healthz",
+                                               "/readyz",       "/v1/addresses"};
 constexpr HttpLimits kReadOnlyLimits{.body = 1024, .raw_body = 1024};
 
 constexpr std::size_t kReadOnlyWatchersMax = kReadOnlyLimits.connections / 2;

@@ -39,6 +39,12 @@ bool Endpoint::is_loopback() const noexcept {
   return family == Family::v6 && address == one;
 }
 
+bool Endpoint::is_link_local() const noexcept {
+  const auto first = std::to_integer<unsigned>(address[0]), second = std::to_integer<unsigned>(address[1]);
+  if (family == Family::v4) return first == 169 && second == 254;
+  return family == Family::v6 && first == 0xfe && (second & 0xc0U) == 0x80;
+}
+
 bool Endpoint::is_unusable() const noexcept {
   if (port == 0 || !is_ip()) return true;
   if (family == Family::v6) return address[0] == std::byte{0xff} || address == ByteArray<16>{};

@@ -25,6 +25,7 @@ struct Endpoint {
 
   bool is_ip() const noexcept { return family == Family::v4 || family == Family::v6; }
   bool is_loopback() const noexcept;
+  bool is_link_local() const noexcept;
   // Any address that no honest member has: unspecified, multicast, broadcast, or port 0.
   bool is_unusable() const noexcept;
 

@@ -28,6 +28,7 @@
 #include "pki/succession/root_order.h"
 #include "reasons.h"
 #include "sealed_box.h"
+#include "services/addresses/addresses.h"
 #include "services/admission/account.h"
 #include "services/admission/admission_book.h"
 #include "services/admission/decision.h"
@@ -388,6 +389,12 @@ void read_invitation_formats(Bytes bytes) {
                   matches_pattern(grant.pattern, application->name));
 }
 
+void read_addresses(Bytes bytes) {
+  const ClusterId cluster = cluster_in(bytes);
+  if (const auto stored = Addresses::decode(cluster, bytes))
+    QUORUMOR_ASSERT(equal(Addresses::encode(cluster, *stored), bytes));
+}
+
 struct FileReader {
   void (*read)(Bytes);
   std::string_view checksum;  // its domain; empty: the file has none, or one that anybody can compute
@@ -412,6 +419,7 @@ constexpr FileReader kReaders[] = {
     {read_log, ""},                                    // '@'
     {read_renewals, "quorumor renewals"},              // 'A'
     {read_invitation_formats, "quorumor admissions"},  // 'B'
+    {read_addresses, "quorumor addresses"},            // 'C'
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "cli/client/asking.h"
 #include "cli/render/escape.h"
+#include "services/addresses/addresses.h"
 #include "services/state/check_results.h"
 #include "services/state/operations.h"
 #include "services/views/operations.h"
@@ -13,7 +14,12 @@ namespace {
 
 constexpr std::chrono::seconds kSettleMin{5};
 constexpr std::chrono::seconds kSettleMax{30};
+constexpr std::chrono::seconds kAskingMax{10};
 constexpr std::chrono::seconds kLinePatience{5};
+
+Failure too_old(const std::string& directory) {
+  return fail("the agent of " + directory + " is older than this command; restart it with this release");
+}
 
 std::string process_of(const api::Status& status) { return status.id + "/" + status.generation; }
 
@@ -64,11 +70,13 @@ Fallible<std::optional<Snapshot>> AgentReader::look() {
   if (process_of(status) != process_) {
     process_ = process_of(status);
     ready_since_ = is_first ? now - time_since_join(status, snapshot) : now;
+    asks_until_ = now + kAskingMax;
     is_settled_ = false;
   }
   const Steady::duration age = now - ready_since_;
   is_settled_ = is_settled_ || age >= kSettleMax || (age >= kSettleMin && is_complete(status, snapshot));
-  if (!is_settled_) return std::optional<Snapshot>();
+  if (!is_settled_ || (snapshot.is_asking && now < asks_until_)) return std::optional<Snapshot>();
+  asks_until_ = now;
   remember(snapshot);
   return std::optional(std::move(snapshot));
 }
@@ -76,8 +84,9 @@ Fallible<std::optional<Snapshot>> AgentReader::look() {
 Fallible<Snapshot> AgentReader::read(const api::Received<api::Status>& status) const {
   Snapshot out;
   BOOST_OUTCOME_TRY(out.members, ask_members(directory_));
-  if (out.members.empty() || !out.members.front().source.contains("usable")) {
-    return fail("the agent of " + directory_ + " is older than this command; restart it with this release");
+  if (out.members.empty() || !out.members.front().source.contains("usable")) return too_old(directory_);
+  if (wanted_.addresses) {
+    BOOST_OUTCOME_TRYV(read_addresses(out));
   }
   for (const std::string& key : wanted_.state_keys) {
     BOOST_OUTCOME_TRYV(read_state(key, out));
@@ -94,6 +103,16 @@ Fallible<Snapshot> AgentReader::read(const api::Received<api::Status>& status) c
   BOOST_OUTCOME_TRY(const auto after, ask_status(directory_));
   if (process_of(after) != process_of(status)) return fail("the agent of " + directory_ + " has just restarted");
   return out;
+}
+
+Fallible<void> AgentReader::read_addresses(Snapshot& out) const {
+  const auto answer = call_agent(directory_, AskAddresses{});
+  if (!answer) return ask_status(directory_) ? too_old(directory_) : answer.error();
+  for (const api::AnsweredAddress& one : answer.value()) {
+    if (one.address) out.addresses[one.id] = *one.address;
+    out.is_asking = out.is_asking || one.asking;
+  }
+  return success();
 }
 
 Fallible<void> AgentReader::read_state(const std::string& key, Snapshot& out) const {

@@ -7,6 +7,7 @@
 //    checks and the state keys of those that are usable. The limit is 30 s after its join, so no member can freeze the
 //    file. A file from an earlier run has unknown members, and so gets the whole 30 s.
 //  * A member that is undecided even then keeps its last record. This happens in large clusters.
+//  * The first answer also waits, for at most 10 s, while the agent asks members at their addresses.
 #pragma once
 
 #include "base/failure.h"
@@ -28,8 +29,10 @@ using StateValues = std::map<std::string, std::optional<std::string>>;
 
 struct Snapshot {
   api::Members members;
-  std::map<std::string, StateValues> state;  // by member id
-  std::string leader_id;                     // empty: none
+  std::map<std::string, StateValues> state;      // by member id
+  std::map<std::string, std::string> addresses;  // where members have answered, by id
+  bool is_asking = false;                        // further addresses may still come
+  std::string leader_id;                         // empty: none
 };
 
 // True unless the member has failed, is gone, or has lost its name.
@@ -39,6 +42,7 @@ struct Wanted {
   std::set<std::string> state_keys;
   bool leader = false;
   std::string role, zone;  // of the leader; empty: any
+  bool addresses = false;
 };
 
 class AgentReader {
@@ -58,6 +62,7 @@ class AgentReader {
 
   Fallible<Snapshot> read(const api::Received<api::Status>& status) const;
   Fallible<void> read_state(const std::string& key, Snapshot& out) const;
+  Fallible<void> read_addresses(Snapshot& out) const;
   bool is_complete(const api::Status& status, const Snapshot& snapshot) const;
   void remember(Snapshot& snapshot);
 
@@ -67,6 +72,7 @@ class AgentReader {
   bool has_old_file_ = false;  // until the first snapshot
   std::string process_;        // the agent's id and generation
   Steady::time_point ready_since_{};
+  Steady::time_point asks_until_{};
   bool is_settled_ = false;
   std::map<std::string, Known> known_;  // the usable members of the last snapshot, by id
 };

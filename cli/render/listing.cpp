@@ -11,13 +11,6 @@
 namespace quorumor::render {
 namespace {
 
-bool is_link_local(const Endpoint& endpoint) {
-  const auto first = std::to_integer<unsigned>(endpoint.address[0]);
-  const auto second = std::to_integer<unsigned>(endpoint.address[1]);
-  if (endpoint.family == Endpoint::Family::v4) return first == 169 && second == 254;
-  return first == 0xfe && (second & 0xc0U) == 0x80;
-}
-
 // True in a cluster on one machine.
 bool is_on_loopback(const api::Member& member) {
   return !member.endpoints.empty() && std::ranges::all_of(member.endpoints, [](const std::string& written) {
@@ -27,10 +20,10 @@ bool is_on_loopback(const api::Member& member) {
 }
 
 // "192.0.2.1" or "[2001:db8::1]".
-std::optional<std::string> host_part(const api::Member& member, bool allows_loopback) {
-  for (const std::string& written : member.endpoints) {
+std::optional<std::string> host_part(const std::vector<std::string>& addresses, bool allows_loopback) {
+  for (const std::string& written : addresses) {
     const auto endpoint = Endpoint::parse(written);
-    if (!endpoint || endpoint->is_unusable() || is_link_local(*endpoint)) continue;
+    if (!endpoint || endpoint->is_unusable() || endpoint->is_link_local()) continue;
     if (endpoint->is_loopback() && !allows_loopback) continue;
     const std::string whole = endpoint->to_string();
     return whole.substr(0, whole.rfind(':'));
@@ -53,9 +46,14 @@ class MemberValues {
     add("host", member.name + "." + options_.at("domain"));
   }
 
-  void add_address(const std::optional<std::string>& host) {
+  void add_address(const std::vector<std::string>& claimed, const std::vector<std::string>& believed,
+                   bool allows_loopback) {
+    const auto host = host_part(believed, allows_loopback);
     if (!host) {
-      for (const char* const name : {"address", "target"}) refuse(name, "is missing, loopback or link-local");
+      const char* const reason = host_part(claimed, allows_loopback)
+                                     ? "has not answered this node; give --trust-address if the member is hidden"
+                                     : "is missing, loopback or link-local";
+      for (const char* const name : {"address", "target"}) refuse(name, reason);
       return;
     }
     add("address", host->starts_with('[') ? host->substr(1, host->size() - 2) : *host);
@@ -122,6 +120,13 @@ struct Holders {
 
 }  // namespace
 
+std::vector<std::string> Lister::believed_addresses(const api::Member& member, const Snapshot& snapshot) const {
+  if (member.self || (selection_.trusted && selection_.trusted->matches(member))) return member.endpoints;
+  const auto answered = snapshot.addresses.find(member.id);
+  if (answered == snapshot.addresses.end()) return {};
+  return {answered->second};
+}
+
 Listing Lister::list(const Snapshot& snapshot) const {
   std::vector<const api::Member*> present;
   std::map<std::string_view, Holders> holders;  // before the filters, which a member can match by its own tags
@@ -142,7 +147,7 @@ Listing Lister::list(const Snapshot& snapshot) const {
     if (!is_sole_holder || !(member->usable || selection_.all)) continue;
     MemberValues values(form_, selection_.options);
     values.add_name(*member);
-    values.add_address(host_part(*member, allows_loopback));
+    values.add_address(member->endpoints, believed_addresses(*member, snapshot), allows_loopback);
     add_statements(*member, snapshot, values);
     std::move(values).add_to(out, member->name);
   }

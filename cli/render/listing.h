@@ -5,12 +5,14 @@
 //  * Under a shared secret a name can have two live holders. Then neither is listed, whatever the template prints:
 //    otherwise any member could take over another's traffic. A replaced machine is listed once the old one has failed.
 //  * An address must mean the member on this machine too, so loopback and link-local addresses are refused.
+//  * A member can claim the address of any machine, so it must have answered the agent there, unless it is trusted.
 #pragma once
 
 #include "cli/cluster/members_view.h"
 #include "cli/render/agent_reader.h"
 #include "cli/render/template.h"
 
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,8 +22,9 @@ namespace quorumor::render {
 
 struct Selection {
   MemberFilter filter;
-  bool all = false;  // also members that are not usable, unless they have left or are evicted
-  Values options;    // service, domain, and perhaps port
+  std::optional<MemberFilter> trusted;  // members that are listed at the address that they claim
+  bool all = false;                     // also members that are not usable, unless they have left or are evicted
+  Values options;                       // service, domain, and perhaps port
 };
 
 struct Listing {
@@ -37,6 +40,8 @@ class Lister {
   Listing list(const Snapshot& snapshot) const;
 
  private:
+  std::vector<std::string> believed_addresses(const api::Member& member, const Snapshot& snapshot) const;
+
   const Template& form_;
   Selection selection_;
 };

@@ -18,7 +18,7 @@ namespace quorumor::render {
 namespace {
 
 struct Flags {
-  std::string source, dir, out, name, role, zone;
+  std::string source, dir, out, name, role, zone, trusted;
   std::string service = "backend", domain = "cluster.internal";
   std::vector<std::string> tags, healthy;
   Commands commands;
@@ -67,6 +67,9 @@ Fallible<Selection> selection_of(const Flags& o, const Template& form) {
   Selection out;
   BOOST_OUTCOME_TRY(out.filter, filter_of(o));
   out.all = o.all;
+  if (!o.trusted.empty()) {
+    BOOST_OUTCOME_TRY(out.trusted.emplace().name, parse_regex(o.trusted, "--trust-address"));
+  }
   const std::string domain = member_name_from(o.domain);
   if (!is_domain(domain)) return misuse("--domain '" + o.domain + "' is not a DNS name, such as cluster.internal");
   if (!escape(Format::word, o.service)) {
@@ -84,6 +87,7 @@ Fallible<Selection> selection_of(const Flags& o, const Template& form) {
 Wanted wanted_by(const Flags& o, const Template& form) {
   constexpr std::string_view kState = "state.";
   Wanted out{{}, form.names().contains("leader") || form.names().contains("is_leader"), o.role, o.zone};
+  out.addresses = form.names().contains("address") || form.names().contains("target");
   for (const std::string& name : form.names()) {
     if (name.starts_with(kState)) out.state_keys.insert(name.substr(kState.size()));
   }
@@ -125,6 +129,9 @@ void add_selection(CLI::App* c, Flags& o) {
   c->add_option("--zone", o.zone, "Only members of this zone");
   c->add_option("--name", o.name, "Only names that match this regular expression as a whole");
   c->add_flag("--all", o.all, "Also list members that are not usable, unless they have left or are evicted");
+  c->add_option("--trust-address", o.trusted,
+                "List names that match this regular expression at the address that they claim, although they have not "
+                "answered there");
   c->add_option("--port", o.port, "The port of the members' service")->check(CLI::Range(1U, 65535U));
   c->add_option("--service", o.service, "The name of the nginx upstream or HAProxy backend (backend)");
   c->add_option("--domain", o.domain, "The domain of the members' host names (cluster.internal)");

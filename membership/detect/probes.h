@@ -76,6 +76,8 @@ class Probes {
 
   // A ping outside any probe: to prove an endpoint, or as an answer to an introduction. Its ack changes nothing else.
   bool ping(Member& to, const Sender::Options& options);
+  // The same over TLS. An answer is the effect DialAnswered.
+  bool dial(const Endpoint& to, Duration deadline) { return streams_.dial_probe(to, deadline, false); }
   // True if it was the answer to a probe.
   // `agrees`: the ack states the same digest as this node's.
   bool on_ack(Member& from, Sequence sequence, bool direct, bool agrees = false);

@@ -4,6 +4,7 @@
 #include "membership/state/tag_pacer.h"
 #include "node/core/services.h"
 #include "services/access/access.h"
+#include "services/addresses/addresses.h"
 #include "services/admission/admission_verdicts.h"
 #include "services/admission/admissions.h"
 #include "services/admission/issued.h"
@@ -42,6 +43,7 @@ std::span<const ServiceDeclaration* const> declared_services() noexcept {
       &Federation::kDeclaration,    &TagPacer::kDeclaration,
       &FailureDigest::kDeclaration, &Overload::kDeclaration,
       &CrashHints::kDeclaration,    &Leases::kDeclaration,
+      &Addresses::kDeclaration,
   };
   return kServices;
 }

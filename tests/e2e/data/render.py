@@ -33,6 +33,7 @@ class MockAgent(socketserver.UnixStreamServer):
             agent, path = self.server, urllib.parse.urlsplit(self.path).path
             agent.looks += path == "/v1/members"
             answer = {"/v1/status": [agent.status], "/v1/members": [agent.members], "/v1/state": agent.state,
+                      "/v1/addresses": [agent.addresses()],
                       "/readyz": [{"error": "this node is leaving the cluster"} if agent.is_leaving else {}]}[path]
             body = "".join(json.dumps(line) + "\n" for line in answer).encode()
             self.send_response(503 if path == "/readyz" and agent.is_leaving else 200)
@@ -50,6 +51,11 @@ class MockAgent(socketserver.UnixStreamServer):
         self.members = [member("a", 1), member("b", 2)]
         self.state, self.is_leaving, self.looks = [], False, 0
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
+
+    def addresses(self):
+        """Each member answers at its last address, unless it has the field `answers`."""
+        return [{"id": m["id"], "member": m["name"], "address": m.get("answers", [None, *m["endpoints"]][-1]),
+                 "asking": False} for m in self.members]
 
     def handle_error(self, *_):
         pass  # a test has killed its client
@@ -148,6 +154,15 @@ class Render(RenderTest):
         self.agent.members = [member(f"m{i}", i, endpoints=given) for i, given in enumerate(addresses, 1)]
         self.assertEqual(self.printed("{{#members}}{{address}} {{target}},{{/members}}", "--port", "80"),
                          "192.0.2.1 192.0.2.1:80,2001:db8::2 [2001:db8::2]:80,192.0.2.3 192.0.2.3:80,")
+
+    def test_only_addresses_with_an_answer(self):
+        template = "{{#members}}{{address}} {{/members}}"
+        self.agent.members = [member("a", 1, answers=None), member("b", 2, answers=None), member("bb", 3, answers=None),
+                              member("c", 4, endpoints=["192.0.2.66:1", "192.0.2.4:1"])]
+        done = self.call(template)
+        self.assertEqual(done.stdout, "192.0.2.1 192.0.2.4 ")
+        self.assertIn("member b is left out: its address has not answered this node; give --trust-address", done.stderr)
+        self.assertEqual(self.printed(template, "--trust-address", "b"), "192.0.2.1 192.0.2.2 192.0.2.4 ")
 
     def test_mistakes(self):
         for template, words, said in [

@@ -14,7 +14,8 @@ import unittest
 from agents import AdminConnection, wait
 from rendering import RenderTest
 
-SERVED = {"/v1/members", "/v1/status", "/v1/why", "/v1/peers", "/v1/rtt", "/v1/distances", "/v1/sites", "/v1/state",
+SERVED = {"/v1/addresses",
+          "/v1/members", "/v1/status", "/v1/why", "/v1/peers", "/v1/rtt", "/v1/distances", "/v1/sites", "/v1/state",
           "/v1/state/get", "/v1/view", "/v1/leader", "/v1/owners", "/v1/lease", "/v1/metrics", "/metrics", "/healthz",
           "/readyz"}
 USER, GROUP = 60001, 60002
