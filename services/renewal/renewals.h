@@ -67,10 +67,11 @@ class Renewals final : public Service, private HeldRenewals {
   void on_timer() override;
   std::optional<Instant> next_deadline() const override;
 
+  Bytes find_newer(const NodeId& id, Serial serial) const override;
+
  private:
   using Needs = quorumor::Needs<ReadsClock, ReadsCluster, ReadsAuthorities, ReadsSelf, UsesTable, ReadsContacts,
                                 ReadsVerdicts, UsesQuotas, UsesSampler, UsesOutputs, UsesServices>;
-  Bytes find_newer(const NodeId& id, Serial serial) const override;
 
   struct Peer {
     Gcra asks, answers;

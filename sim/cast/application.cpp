@@ -1,6 +1,7 @@
 #include "sim/cast/application.h"
 
 #include "services/state/operations.h"
+#include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
 
 #include <charconv>
@@ -60,8 +61,10 @@ HeldState held_state(const World& world, World::Index reader, World::Index owner
   if (views.empty()) return {};
   std::string all;
   for (const auto& [key, value] : views.front().values) {
+    if (guard_of(key) != Guard::none) continue;
     all += std::to_string(key.size()) + ":" + key + std::to_string(value->size()) + ":" + *value;
   }
+  if (all.empty()) return {};
   return {views.front().generation, views.front().version, event_payload_digest(as_bytes(all))};
 }
 

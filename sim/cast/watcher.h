@@ -44,6 +44,7 @@ struct SentEvent {
   std::chrono::milliseconds ttl{};
   std::size_t size = 0;
   std::string zone{};  // empty: for all members
+  std::string name{};  // only if a rule guards it (guards.h)
 };
 
 // A query that a core has taken.

@@ -17,8 +17,11 @@
 // from then on any crash, and any leave without heirs, may lose the event. An origin with an intact disk also holds the
 // events that the manual says it stores.
 //
+// With [[allow]] rules, an event is due at a node whose rules have admitted its origin since it was sent.
+//
 // With a far pool, the same holds between the two pools for events without a zone, if a gateway runs in the end.
 #include "sim/cast/application.h"
+#include "sim/cast/guards.h"
 #include "sim/cast/inspect.h"
 #include "sim/check/in_touch.h"
 #include "sim/check/parts.h"
@@ -47,6 +50,8 @@ class DeliveredOnce final : public Checker {
     sent.size = event.size;
     sent.zone = event.zone;
     if (is_far) return;
+    sent.guard = guard_of(event.name);
+    sent.permits = Permits(stage, event.from, sent.guard);
     sent.term = stage.world.term_of(event.from);
     sent.holders[event.from] = stage.world.now() + event.ttl;
     const Duration transfer = transfer_time(stage, event.size);
@@ -63,7 +68,7 @@ class DeliveredOnce final : public Checker {
     // What a member delivers under a thief's authority counts too.
     if (event.kind != Event::Kind::user_event || stage.cast[r.node].byzantine) return;
     const Delivery now = delivery_at(stage, r);
-    if (event.needs_quorum) {
+    if (event.needs_quorum || event.senders.size() > 1) {
       const auto [first, is_new] = agreed_.try_emplace({r.node, event.topic, event.payload}, now);
       if (!is_new && event.sent_at < first->second.ends) check_repeat(stage, r, first->second);
       first->second = now;
@@ -73,7 +78,7 @@ class DeliveredOnce final : public Checker {
     if (!origin || (origin != kFarPool && stage.cast[*origin].byzantine)) return;
     const Key key{*origin, event.generation, event.sequence};
     const bool may_be_new = origin != kFarPool && stage.cast.is_honest(*origin) && sent_.size() < kEventsMost;
-    if (!may_be_new && !sent_.contains(key)) return;
+    if ((!may_be_new || guard_of(event.topic) != Guard::none) && !sent_.contains(key)) return;
     Sent& sent = sent_[key];
     sent.at = event.sent_at;
     sent.ends = now.ends;
@@ -135,6 +140,8 @@ class DeliveredOnce final : public Checker {
     WallTime at, ends;
     std::size_t size = 0;
     std::string zone;
+    Guard guard = Guard::none;
+    Permits permits;
     std::uint32_t term = 0;                       // of the origin; 0 unless the runner has sent the event
     std::map<World::Index, Instant> holders;      // running processes, and the TTL's end there
     std::optional<Instant> inherited_until;       // some heir of a leaver holds it
@@ -194,8 +201,9 @@ class DeliveredOnce final : public Checker {
 
   // An origin that crashes while it sends may never tell its own application.
   static bool lacks(const Stage& stage, World::Index reader, const Key& key, const Sent& sent) {
+    if (sent.guard == Guard::pair && has_rules(stage, reader)) return false;  // rules_hold.cpp
     return reader != std::get<0>(key) && is_in_zone(stage.world, reader, sent.zone) &&
-           !sent.deliveries.contains(reader);
+           !sent.deliveries.contains(reader) && sent.permits.hold_at(stage, reader);
   }
 
   void note_disks(const Stage& stage) {

@@ -25,6 +25,7 @@ class EventsInOrder final : public Checker {
   void on_event(const Stage& stage, const Recorded& r) override {
     if (r.event.kind == Event::Kind::joined) joined_at_[r.node] = r.at;
     if (r.event.kind != Event::Kind::user_event || r.event.needs_quorum || !stage.cast.is_honest(r.node)) return;
+    if (r.event.senders.size() > 1) return;  // it has waited for its signers
     const auto origin = stage.world.find(r.event.id);
     if (!origin || !stage.cast.is_honest(*origin)) return;
     const Position position{r.event.generation, r.event.sequence};

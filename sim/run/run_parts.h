@@ -6,6 +6,7 @@
 #include "sim/measure/measures.h"
 #include "sim/run/applications.h"
 #include "sim/run/casting.h"
+#include "sim/run/guarded_traffic.h"
 #include "sim/run/lease_jobs.h"
 #include "sim/run/operator.h"
 #include "sim/run/placement.h"
@@ -125,6 +126,7 @@ class Run : private Watcher {
   Audience audience_{stage_};
   std::unique_ptr<FarPool> far_pool_;  // null in most runs
   Applications applications_;
+  GuardedTraffic guarded_traffic_;
   std::unique_ptr<LeaseJobs> lease_jobs_;  // in runs with views and a workload
   Operator operator_{*this};
   const bool has_operations_ = scenario_.has_operations();

@@ -38,7 +38,9 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
       far_pool_(scenario.workload && scenario.workload->has_far_pool
                     ? std::make_unique<FarPool>(world_, cast_, audience_, seed)
                     : nullptr),
-      applications_(stage_, audience_, seed, far_pool_.get()) {
+      applications_(stage_, audience_, seed, far_pool_.get()),
+      guarded_traffic_(stage_, audience_, seed,
+                       [this](Index i) { return issued_[i] = Serial{newest_serial_of(i).value + 1}; }) {
   if (options_.cpu_seconds) cpu_begin_ = options_.cpu_seconds();
   world_.set_recording(false);
   world_.set_edit_options([this](Index i, CoreOptions& core_options) { edit_options(i, core_options); });
@@ -63,6 +65,7 @@ Run::Run(const Scenario& scenario, std::uint64_t seed, const RunOptions& options
   if (scenario_.check.liveness) liveness_ = liveness_checker(stage_);
   audience_.add(*this);
   audience_.add(applications_);
+  audience_.add(guarded_traffic_);
   if (lease_jobs_) audience_.add(*lease_jobs_);
   if (far_pool_) audience_.add(*far_pool_);
   for (const auto& m : measures_) audience_.add(*m);

@@ -3,6 +3,7 @@
 #include "node/core/impl.h"
 #include "services/keys/keymaster/commands.h"
 #include "services/keys/keymaster/keymaster.h"
+#include "sim/cast/guards.h"
 #include "sim/run/run_parts.h"
 #include "sim/world/authority.h"
 #include "sim/world/formed.h"
@@ -36,6 +37,7 @@ Run::Index Run::add_member(bool is_first) {
 
 void Run::edit_options(Index i, CoreOptions& options) const {
   applications_.edit_options(i, options);
+  if (has_rules(stage_, i)) options.allow_rules = rules_of_guards();
   if (scenario_.advertise == Advertise::own || !world_.router_of(i)) return;
   const Endpoint unused = Endpoint::v4(198, 51, 100, static_cast<std::uint8_t>(1 + i % 250), world_.endpoint(i).port);
   options.advertise = {scenario_.advertise == Advertise::wrong ? unused : world_.public_endpoint(i)};

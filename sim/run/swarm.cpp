@@ -271,6 +271,12 @@ void draw_crash_liars(std::uint64_t seed, Scenario& s) {
   s.adversaries.push_back(std::move(part));
 }
 
+// A thief of the authority's key can sign any role. Renewals spread only with protocol 2.
+void draw_rules(std::uint64_t seed, Scenario& s) {
+  s.has_rules =
+      Draws(seed, "swarm rules").chance(35) && has_all(s.cluster.parameters.features, kProtocol2) && !s.has_thief();
+}
+
 }  // namespace
 
 Picks random_members(std::size_t count) {
@@ -307,6 +313,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
     draw_operations(seed, options.nodes_most, s);
     draw_workload(seed, s);
     draw_advertise(seed, s);
+    draw_rules(seed, s);
     return s;
   }
   ClusterPart& c = s.cluster;
@@ -348,6 +355,7 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   draw_zones(seed, s);
   if (options.views) draw_views(seed, s);
   if (has_all(c.parameters.features, kProtocol2) && versions.chance(60)) c.parameters.features = initial_features(3);
+  draw_rules(seed, s);
   return s;
 }
 
@@ -362,6 +370,7 @@ std::string describe(const Scenario& s) {
   if (s.network.loss_ppm.value_or(0) != 0) out += ", " + std::to_string(*s.network.loss_ppm / 10'000) + "% loss";
   if (s.cluster.links_active != 0) out += ", keys of " + std::to_string(s.cluster.links_active) + " peers";
   if (s.cluster.config.rotate_interval > 0s) out += ", rotates";
+  if (s.has_rules) out += ", rules";
   if (s.workload) out += s.workload->has_bursts ? ", bursts of data" : ", data";
   if (s.workload && s.workload->has_far_pool) out += ", gateways";
   for (const NatPart& nat : s.nats) out += ", " + nat.who.text + " behind " + to_string(nat.kind) + " routers";

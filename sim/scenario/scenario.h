@@ -278,6 +278,7 @@ struct Scenario {
   std::vector<PortsPart> ports;
   std::vector<Action> actions;
   std::optional<Workload> workload;
+  bool has_rules = false;  // cast/guards.h; only the swarm draws them
   std::vector<AdversaryPart> adversaries;
   CheckPart check;
   std::vector<Expectation> expect;             // if cluster.is_defended()
