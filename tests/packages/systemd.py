@@ -14,7 +14,7 @@ import time
 from machines import SystemdMachine  # puts tests/e2e on the path
 from agents import Place, end_well_on_signals, wait
 from documents import blocks
-from production import Page
+from production import Page, settings_of
 from three_hosts import Hosts
 
 CONFIG = "/etc/quorumor/agent.toml"
@@ -94,10 +94,10 @@ class Fleet:
     def reload(self):
         web, process = self.web, show(self.web, "MainPID")
         assert not web.succeeds("test -e /usr/bin/kill"), "the test needs a system without procps"
-        web.configure(self.page.invited.text + "log_level = 'lowd'\n")
+        web.configure(settings_of(self.page.invited) + "log_level = 'lowd'\n")
         assert not web.succeeds("systemctl reload quorumor")
         prints(web, "journalctl -u quorumor", "lowd")
-        web.configure(self.page.invited.text + "tags.rack = 'seven'\n[[handler]]\non = 'user:try'\n"
+        web.configure(settings_of(self.page.invited) + "tags.rack = 'seven'\n[[handler]]\non = 'user:try'\n"
                       "shell = 'touch /etc/quorumor/escaped; touch /var/lib/quorumor/handled'\n")
         web.run("chown quorumor /etc/quorumor; systemctl reload quorumor")
         prints(self.durable[0], "quorumor members --json", "seven")
@@ -144,7 +144,7 @@ class Fleet:
                     f"{AS_AGENT} node seal --dir /var/lib/quorumor --passphrase-file /srv/passphrase\n"
                     "systemd-creds encrypt --name quorumor /srv/passphrase /etc/quorumor/passphrase.cred")
         drop_in(machine, "LoadCredentialEncrypted=quorumor:/etc/quorumor/passphrase.cred")
-        machine.configure(self.page.durable.text + "keys.passphrase_credential = 'quorumor'\n")
+        machine.configure(settings_of(self.page.durable) + "keys.passphrase_credential = 'quorumor'\n")
         machine.run("systemctl start quorumor; quorumor wait --members 5; systemctl reload quorumor")
         machine.run("apt-get remove quorumor")
         prints(self.web, "quorumor members", "^web-2 +left")
@@ -154,9 +154,9 @@ class Fleet:
         """The three recipes with their servers, also after a restart of the agent and of the machine."""
         web, backend = self.web, self.durable[2]
         backend.write("/etc/nginx/conf.d/test.conf", "server { listen 8080; return 200 'served\\n'; }\n")
-        backend.configure(self.page.durable.text + block("recipes/load-balancer", "toml", "health_check"))
+        backend.configure(settings_of(self.page.durable) + block("recipes/load-balancer", "toml", "health_check"))
         backend.run("systemctl enable --now nginx; systemctl reload quorumor")
-        web.configure(self.page.invited.text + block("guide/health", "toml", "read_only_dir"))
+        web.configure(settings_of(self.page.invited) + block("guide/health", "toml", "read_only_dir"))
         web.run("systemctl restart quorumor; systemctl enable --now nginx")
         for recipe in ("load-balancer", "dns", "prometheus"):
             web.run(block(f"recipes/{recipe}", "sh", "systemctl enable"))

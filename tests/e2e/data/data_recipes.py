@@ -24,7 +24,7 @@ class RecipeCluster(ViewCluster):
         super().__init__(PROGRAM)
         self.handler = next(block.text for block in blocks(page) if block.language == "toml")
         for name in FIRST:
-            self.admit(name, *(["--role", "keymaster"] if name == "n1" else []))
+            self.admit(name, *([] if name == "n2" else ["--role", "keymaster"]))
             self.begin(name, *(["--bootstrap"] if name == "n1" else ["--join", self.address("n1")]))
         wait(lambda: self.all_alive(FIRST), 30)
 
@@ -79,16 +79,15 @@ class Recipes(unittest.TestCase):
 
         def sign(payload, signers):
             for name in signers:
-                cluster.at(name, "event", "--quorum", "deploy", payload, "--ttl", "1h")
+                cluster.at(name, "event", "deploy", payload, "--ttl", "1h")
 
         def expect(versions, names):
             wait(lambda: all(cluster.file(name, "versions") == versions for name in names), 30, repr(versions))
 
-        sign("99 forged", ["n4"])
-        cluster.at("n4", "event", "deploy", "99 forged")
-        sign("7 v1", FIRST)
+        sign("99 forged", ["n4", "n4", "n2"])
+        sign("7 v1", ["n1", "n3"])
         expect(b"v1\n", FIRST)
-        cluster.after_a_run("n2", lambda: sign("6 older", FIRST))
+        cluster.after_a_run("n2", lambda: sign("6 older", ["n1", "n3"]))
         cluster.stop("n2")
         sign("8 v2", ["n1", "n3", "n4"])
         expect(b"v1\nv2\n", ["n1", "n3", "n4"])
@@ -113,7 +112,8 @@ class Recipes(unittest.TestCase):
         large = bytes(range(256)) * 250
         publish("n1", large)
         expect(large, FIRST)
-        cluster.after_a_run("n3", lambda: publish("n4", b"forged"))
+        publish("n4", b"forged")
+        wait(lambda: "refuses state:file/app.conf of n4" in cluster.log("n3"), 30)
         cluster.after_a_run("n3", lambda: publish("n1", b"another file", "file/app.conf.old"))
         self.assertEqual(cluster.file("n3", "shared/app.conf"), large)
         cluster.stop("n2")

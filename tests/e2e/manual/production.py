@@ -29,6 +29,11 @@ systemctl() {
 """
 
 
+def settings_of(block):
+    """A configuration of the page, without its rules."""
+    return block.text.partition("[[allow]]")[0]
+
+
 class Machine(Host):
     LOG = "cat agent.log"
 
@@ -40,7 +45,7 @@ class Machine(Host):
 
     def here(self, text):
         text = re.sub(r"sudo (-u quorumor )?|-o quorumor -g quorumor ", "", text)
-        return re.sub(r"""(?<=[ "])/(?=etc/|srv/|var/)""", self.directory + "/", text)
+        return re.sub(r"""(?<=[ "\n])/(?=etc/|run/|srv/|var/)""", self.directory + "/", text)
 
     def run(self, commands):
         return super().run(self.here(commands))

@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""The production layout with all six recipes as the manual prints them, and a stolen build runner.
+
+    stolen_member.py PATH_TO_QUORUMOR
+
+The runner has joined by an invitation for `runner-*`, and uses ordinary commands. Its second agent advertises the
+address of another machine. Without the rules, the same commands reach the handlers, the balancer and the job.
+"""
+import json
+import os
+import re
+import shutil
+import sys
+
+from agents import Place, end_well_on_signals, wait
+from documents import blocks
+from networks import missing_for_namespaces
+from production import Machine, Page, settings_of
+from rendering import installed, nginx_configuration
+from three_hosts import Hosts
+
+NODE = "--dir /var/lib/quorumor"
+PATIENCE = 60
+FOREIGN = "192.0.2.99"
+FILES = ("/var/lib/backends/web.conf", "/var/lib/member-names/hosts", "/var/lib/member-targets/nodes.json")
+TIED = "setpriv --pdeathsig KILL"
+
+
+def recipe(page, language, word):
+    return next(b.text for b in blocks(f"docs/recipes/{page}.md") if b.language == language and word in b.text)
+
+
+def service(page, language):
+    return re.search(r"^ExecStart=(.*)$", recipe(page, language, "ExecStart="), re.M).group(1)
+
+
+def without_rules(text):
+    return re.sub(r"^\[\[allow\]\]\n(.+\n)*", "", text, flags=re.M)
+
+
+def serve(machine, http):
+    machine.write("nginx.conf", nginx_configuration("map_hash_bucket_size 64; " + http).replace(
+        "daemon off;", "daemon off; master_process off;") + "\n")
+    machine.run(f"{TIED} {installed('nginx')} -p $PWD -c nginx.conf -e stderr >> nginx.log 2>&1 & NGINX=$!")
+
+
+class Fleet:
+    def __init__(self, machines):
+        self.k1, self.k2, self.k3, self.backend, self.balancer, self.runner, self.offline = machines
+        self.durable = machines[:3]
+        self.page = Page(self.offline)
+        self.handlers = recipe("deploy", "toml", "handler") + "\n" + recipe("shared-file", "toml", "handler").replace(
+            "name:n1", "name:k1")
+        self.check = recipe("load-balancer", "toml", "health_check")
+
+    def configure_balancer(self, edit=lambda text: text):
+        settings = settings_of(self.page.invited)
+        more = ['read_only_dir = "/run/quorumor"\n', recipe("load-balancer", "toml", "allow"), self.handlers]
+        self.balancer.configure(edit(self.page.invited.text.replace(settings, "\n".join([settings, *more, ""]))))
+        self.balancer.run("kill $AGENT; wait $AGENT; systemctl enable --now quorumor; AGENT=$!")
+        self.balancer.run(f"until quorumor wait {NODE} --members 5; do sleep 0.1; done")
+
+    def set_up(self):
+        self.page.deploy(self.durable, [self.backend, self.balancer])
+        self.balancer.run("AGENT=$!; install -d /run/quorumor /srv/app /srv/shared /var/lib/backends "
+                          "/var/lib/member-names /var/lib/member-targets; touch deploys")
+        self.balancer.write("/srv/app/deploy", f'#!/bin/sh\necho "$1" >> {self.balancer.directory}/deploys\n')
+        self.balancer.run("chmod +x /srv/app/deploy")
+        self.configure_balancer()
+        self.backend.configure(self.page.invited.text + self.check)
+        self.backend.run("kill -HUP $!")
+        serve(self.backend, "server { listen 8080; return 200 'web-1'; }")
+        for page in ("load-balancer", "dns", "prometheus"):
+            command = re.sub(r"--exec '.*'", "--exec 'test ! -e nginx.pid || kill -HUP $(cat nginx.pid)'",
+                             service(page, "sh"))
+            self.balancer.run(f"{TIED} {command} >> render.log 2>&1 &")
+        wait(lambda: self.balancer.succeeds(f"grep :8080 {FILES[0]}"), PATIENCE)
+        serve(self.balancer, recipe("load-balancer", "nginx", "include"))
+        wait(lambda: self.served() == {"web-1"}, PATIENCE)
+        for machine in self.durable:
+            self.start_job(machine)
+        wait(lambda: self.k1.succeeds("test -e led"), PATIENCE)
+
+    @staticmethod
+    def start_job(machine, edit=lambda text: text):
+        command = service("one-job", "ini").replace("/usr/local/bin/report", "sh -c 'touch led; exec sleep 600'")
+        machine.run(f"{TIED} {edit(command)} >> job.log 2>&1 &")
+
+    def served(self):
+        return set(self.balancer.run("for _ in 1 2 3 4 5 6; do curl -fsm 5 localhost:8000 || true; echo; done").split())
+
+    def rendered(self):
+        return self.balancer.run(f"cat {' '.join(FILES)} 2>&1 || true")
+
+    def start_thief(self, name, *more):
+        self.runner.run(f"{TIED} quorumor agent --config /etc/quorumor/agent.toml --dir {name} --name {name} "
+                        f"--http 127.0.0.1:994{name[-1]} --bind {self.address}:794{name[-1]} {' '.join(more)} "
+                        f">> {name}.log 2>&1 &")
+
+    def steal(self):
+        runner = self.runner
+        self.offline.run(self.page.invite.text.replace("web", "runner"))
+        shutil.copy(os.path.join(self.offline.directory, "runner.invitation"), runner.directory)
+        runner.configure(settings_of(self.page.invited) + self.check)
+        runner.run(self.page.join.text.replace("web", "runner"))
+        serve(runner, "server { listen 8080; return 200 'runner'; }")
+        self.address = runner.run("ip -br -4 addr | grep -o '192\\.0\\.2\\.[0-9]*'").strip()
+        self.start_thief("runner-2", f"--advertise {FOREIGN}:7942")
+        runner.run(f"until quorumor wait {NODE} --members 6; do sleep 0.1; done")
+        self.start_job(runner)
+        wait(lambda: "runner-2 is left out" in self.balancer.run("cat render.log"), PATIENCE)
+        wait(lambda: "runner-1.cluster.internal" in self.rendered(), PATIENCE)
+
+    def attack(self, serial):
+        for node in (NODE, "--dir runner-2"):
+            self.runner.run(f"quorumor event deploy '{serial} forged' {node}\n"
+                            f"quorumor event --quorum deploy '{serial} forged' {node}\n"
+                            f"quorumor state set file/app.conf forged-{serial} {node}")
+
+    def harms(self):
+        return {name for name, has_happened in (
+            ("deploy", "forged" in self.balancer.run("cat deploys")),
+            ("file", self.balancer.succeeds("grep forged /srv/shared/app.conf")),
+            ("requests", "runner" in self.served()),
+            ("address", FOREIGN in self.rendered()),
+            ("job", self.runner.succeeds("test -e led"))) if has_happened}
+
+    def the_runner_gains_nothing(self):
+        self.attack(1)
+        for refused in ("user:deploy of runner-1", "state:file/app.conf of runner-1"):
+            wait(lambda: self.refuses(refused), PATIENCE, refused)
+        assert not any(one["signers"] for one in json.loads(
+            self.balancer.run(f"quorumor access runner-1 --json {NODE}"))["abilities"] if one["on"] != "lead")
+        assert self.harms() == set()
+
+    def refuses(self, what):
+        """Refusals are logged at a limited rate, so the attack is repeated."""
+        if f"refuses {what}" in self.balancer.run("cat agent.log"):
+            return True
+        self.runner.run(f"quorumor event deploy '1 forged' {NODE}; quorumor state set file/app.conf forged-$RANDOM {NODE}; sleep 1")
+        return False
+
+    def the_operators_still_can(self):
+        for machine in (self.k1, self.k2):
+            machine.run(f"quorumor event deploy '7 v1.4' {NODE}")
+        self.k1.run(f"quorumor state set file/app.conf good {NODE}")
+        wait(lambda: self.balancer.run("cat deploys") == "v1.4\n", PATIENCE)
+        wait(lambda: self.balancer.succeeds("grep good /srv/shared/app.conf"), PATIENCE)
+        assert self.harms() == set()
+
+    def without_the_rules_it_gains_all_but_the_address(self):
+        self.configure_balancer(without_rules)
+        self.attack(8)
+        self.start_job(self.runner, lambda command: command.replace("--role voter", ""))
+        for machine in (*self.durable, self.backend):  # each returns as the youngest member
+            machine.run("pkill -TERM -P $$ -f 'quorumor agent'; while pgrep -P $$ -f 'quorumor agent'; do sleep 0.1; done\n"
+                        f"systemctl enable --now quorumor; until quorumor wait {NODE}; do sleep 0.1; done")
+        wait(lambda: self.harms() == {"deploy", "file", "requests", "job"}, 2 * PATIENCE)
+
+    def it_cannot_return_after_the_runbook(self):
+        revoke, publish, rotate = (line.partition("#")[0] for line in next(
+            b.text for b in blocks("docs/guide/recovery.md") if b.section == "A stolen node").splitlines())
+        for name, more in (("runner-1", "--close-invitation"), ("runner-2", "")):
+            wait(lambda: self.k1.succeeds("quorumor decode /var/lib/quorumor/members | grep runner-2"), PATIENCE)
+            shutil.copy(os.path.join(self.k1.directory, "var/lib/quorumor/members"), self.offline.directory)
+            self.offline.run(f"{revoke.replace('n5', name).replace('NODEDIR', 'members')} {more}")
+            self.offline.give(f"{name}.revoked", self.k1)
+            self.k1.run(publish.replace("n5", name).replace("--dir NODEDIR", NODE))
+        self.k1.run(rotate.replace("--dir KEYMASTERDIR", NODE))
+        self.start_thief("runner-3")
+        wait(lambda: self.runner.succeeds("grep closed runner-3.log"), PATIENCE)
+        wait(lambda: "runner" not in self.rendered() and self.served() == {"web-1"}, PATIENCE)
+        assert "runner" not in self.k2.run(f"quorumor members --usable {NODE}")
+
+
+def main():
+    why = missing_for_namespaces() or (None if installed("nginx") else "nginx is not installed")
+    if why:
+        print(f"skip  {why}")
+        return
+    network = Hosts()
+    place = Place(os.path.abspath(sys.argv[1]))
+    machines = []
+    try:
+        for name in ("k1", "k2", "k3", "web-1", "web-2", "runner-1", "offline"):
+            machines.append(Machine(network, place, name))
+        fleet = Fleet(machines)
+        for step in (fleet.set_up, fleet.steal, fleet.the_runner_gains_nothing, fleet.the_operators_still_can,
+                     fleet.without_the_rules_it_gains_all_but_the_address, fleet.it_cannot_return_after_the_runbook):
+            step()
+            print("ok   ", step.__name__.replace("_", " "), flush=True)
+    except AssertionError:
+        for machine in machines:
+            os.system(f"cd {machine.directory} && tail -v -n 8 ./*.log")
+        raise
+    finally:
+        for machine in machines:
+            machine.close()
+        place.close()
+        network.close()
+
+
+if __name__ == "__main__":
+    end_well_on_signals()
+    main()
