@@ -117,6 +117,7 @@ void Events::send(std::string_view name, Bytes payload, bool is_large, std::chro
   own_.take(s_.now, own_rate());
   const Rumor rumor{RumorKind::event, record, payload};
   store.add(*store.open(s_.self->credential), event, rumor);
+  handover_.on_added(event);
   if (policy != EventPolicy::question) {
     own_newest_ = key_in_store(event).at;
     s_.snapshot_dirty = true;
@@ -498,6 +499,7 @@ void Events::restore_own(const EventSnapshot::Own& own) {
   const PublicKey& signer = s_.self->credential->credential.identity;
   if (!verify(signer, SignDomain::event, s_.cluster, rumor.content(), rumor.signature())) return;
   store.add(*store.open(s_.self->credential), event, rumor);
+  handover_.on_added(event);
   has_restored_own_ = true;
   if (!is_delivered(event)) quorum.take(key);
 }
