@@ -39,9 +39,8 @@ def without_rules(text):
 
 
 def serve(machine, http):
-    machine.write("nginx.conf", nginx_configuration("map_hash_bucket_size 64; " + http).replace(
-        "daemon off;", "daemon off; master_process off;") + "\n")
-    machine.run(f"{TIED} {installed('nginx')} -p $PWD -c nginx.conf -e stderr >> nginx.log 2>&1 & NGINX=$!")
+    machine.write("nginx.conf", nginx_configuration(http) + "\n")
+    machine.run(f"setpriv --pdeathsig TERM {installed('nginx')} -p $PWD -c nginx.conf -e stderr >> nginx.log 2>&1 &")
 
 
 class Fleet:
@@ -62,7 +61,9 @@ class Fleet:
 
     def set_up(self):
         self.page.deploy(self.durable, [self.backend, self.balancer])
-        self.balancer.run("AGENT=$!; install -d /run/quorumor /srv/app /srv/shared /var/lib/backends "
+        for machine in (*self.durable, self.backend, self.balancer):
+            machine.run("AGENT=$!")
+        self.balancer.run("install -d /run/quorumor /srv/app /srv/shared /var/lib/backends "
                           "/var/lib/member-names /var/lib/member-targets; touch deploys")
         self.balancer.write("/srv/app/deploy", f'#!/bin/sh\necho "$1" >> {self.balancer.directory}/deploys\n')
         self.balancer.run("chmod +x /srv/app/deploy")
@@ -88,6 +89,10 @@ class Fleet:
 
     def served(self):
         return set(self.balancer.run("for _ in 1 2 3 4 5 6; do curl -fsm 5 localhost:8000 || true; echo; done").split())
+
+    def is_in_view(self, machine):
+        view = json.loads(self.runner.run(f"quorumor view --json {NODE} 2>> view.log || true"))
+        return any(member["name"] == machine.name for member in view["members"])
 
     def rendered(self):
         return self.balancer.run(f"cat {' '.join(FILES)} 2>&1 || true")
@@ -150,12 +155,17 @@ class Fleet:
 
     def without_the_rules_it_gains_all_but_the_address(self):
         self.configure_balancer(without_rules)
+        wait(lambda: "requests" in self.harms(), PATIENCE)
+        wait(lambda: self.balancer.succeeds(f"quorumor state get k1 file/app.conf {NODE}"), PATIENCE)
         self.attack(8)
+        wait(lambda: {"deploy", "file"} <= self.harms(), PATIENCE)
         self.start_job(self.runner, lambda command: command.replace("--role voter", ""))
-        for machine in (*self.durable, self.backend):  # each returns as the youngest member
-            machine.run("pkill -TERM -P $$ -f 'quorumor agent'; while pgrep -P $$ -f 'quorumor agent'; do sleep 0.1; done\n"
-                        f"systemctl enable --now quorumor; until quorumor wait {NODE}; do sleep 0.1; done")
-        wait(lambda: self.harms() == {"deploy", "file", "requests", "job"}, 2 * PATIENCE)
+        for machine in (*self.durable, self.backend, self.balancer):  # each returns as the youngest member
+            machine.run("kill $AGENT; wait $AGENT")
+            wait(lambda: not self.is_in_view(machine), PATIENCE)
+            machine.run(f"systemctl enable --now quorumor; AGENT=$!; until quorumor wait {NODE}; do sleep 0.1; done")
+        wait(lambda: "job" in self.harms(), PATIENCE)
+        assert "address" not in self.harms()
 
     def it_cannot_return_after_the_runbook(self):
         revoke, publish, rotate = (line.partition("#")[0] for line in next(
